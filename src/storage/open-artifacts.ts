@@ -4,13 +4,16 @@ import { awsCredentials } from './aws-credentials';
 import { encryptArtifacts } from './encryption/encrypt-artifacts';
 import { type Keyring, openKeyring } from './encryption/keyring';
 import { type Environment, artifactsFolder } from './folders';
+import { isPostgresAddress } from './postgres/address';
+import { openDatabase } from './postgres/database';
+import { PostgresArtifactStore } from './postgres/postgres-artifact-store';
 import { S3ArtifactStore } from './s3-artifact-store';
 import type { S3BucketOptions } from './s3-bucket';
 
 const FORM = 's3://BUCKET/PREFIX?endpoint=URL&region=REGION';
 
 /**
- * Returns the artifact store in `CADRE_ARTIFACTS`: a folder, or
+ * Returns the artifact store in `CADRE_ARTIFACTS`: a folder, `postgres://USER:PASSWORD@HOST/DATABASE`, or
  * `s3://BUCKET/PREFIX?endpoint=URL&region=REGION`, of which only the bucket is required. Default: the folder
  * `artifacts` in the data folder.
  *
@@ -24,6 +27,8 @@ export function openArtifacts(
   keyring: Keyring | undefined = openKeyring(undefined, environment),
 ): ArtifactStore {
   const own = environment['CADRE_ARTIFACTS'];
+  if (isPostgresAddress(own))
+    return encryptArtifacts(new PostgresArtifactStore(openDatabase('CADRE_ARTIFACTS', own)), keyring);
   const store = own?.startsWith('s3:')
     ? new S3ArtifactStore(bucketOf('CADRE_ARTIFACTS', own, environment))
     : new FileArtifactStore(artifactsFolder(environment));

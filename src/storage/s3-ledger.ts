@@ -1,222 +1,38 @@
-/**
- * The effect ledger in an S3 bucket. Each action has one object with its effects and its tombstone. A change
- * replaces the whole object, but only if its version is still the one that was read (`If-Match`). If two
- * workers write at the same time, one of them starts over.
- */
-import { setTimeout as delay } from 'node:timers/promises';
-import { CadreError } from '../core/failures';
-import type { Stored } from '../core/stored';
-import type {
-  ActionRecord,
-  Effect,
-  EffectLedger,
-  EffectRecord,
-  EffectStanding,
-  Intent,
-  Settlement,
-} from './effect-ledger';
-import { storedName } from './encryption/effect-name';
-import { S3Bucket, type S3BucketOptions, type S3Object } from './s3-bucket';
-import { omitUndefined } from '../core/omit-undefined';
-import { digest } from '../util/digest';
-
-/** Content of an action's object. */
-interface ActionObject extends ActionRecord {
-  readonly version: 1;
-  readonly action: string;
-}
-
-/** `to`: the new record. Undefined if nothing changes. */
-interface Change<Result> {
-  readonly to?: ActionRecord;
-  readonly result: Result;
-}
+import { S3Bucket, type S3BucketOptions } from './s3-bucket';
+import { type ActionObjects, type ReadEarlier, VersionedLedger } from './versioned-ledger';
 
 /**
- * Maximum number of tries while other workers write the same object, and the longest pause between them in
- * ms.
- */
-const CONFLICTS_MAXIMUM = 50;
-const PAUSE_MAXIMUM = 100;
-/** Number of recently written objects to remember. The next change of such an object needs no read. */
-const KNOWN_MAXIMUM = 1000;
-
-/**
- * An {@link EffectLedger} for workers on several machines, in an S3 bucket or on a compatible server that
+ * An effect ledger for workers on several machines, in an S3 bucket or on a compatible server that
  * supports `If-None-Match` and `If-Match` for PUT. Needs the same permissions as the artifact store.
  */
-export class S3Ledger implements EffectLedger {
-  /** Address of the ledger, for messages. */
-  readonly location: string;
+export class S3Ledger extends VersionedLedger {
   private readonly bucket: S3Bucket;
-  private readonly known = new Map<string, { readonly etag: string; readonly record: ActionRecord }>();
-  /** The last change of each action in this process. The next change waits for it. */
-  private readonly turns = new Map<string, Promise<undefined>>();
 
   /** `earlier`: reads an action without an object from an earlier ledger. Throws InputInvalid. */
-  constructor(
-    options: S3BucketOptions,
-    private readonly earlier?: (action: string) => Promise<ActionRecord>,
-  ) {
-    this.bucket = new S3Bucket(options, 'LedgerUnavailable');
-    this.location = this.bucket.location;
-  }
-
-  begin(effect: Effect, intent: Intent, replaces?: string): Promise<EffectStanding> {
-    return this.change<EffectStanding>(effect.action, (record) => {
-      if (record.undoneAt !== undefined) return { result: { kind: 'undone' } };
-      const { intent: open, outcome } = effectIn(record, effect) ?? {};
-      if (outcome !== undefined) return { result: { kind: 'done', outcome } };
-      if (open?.id === intent.id) return { result: { kind: 'fresh' } };
-      if (open !== undefined && open.id !== replaces) return { result: { kind: 'unknown', intent: open } };
-      return { to: withEffect(record, { ...keyOf(record, effect), intent }), result: { kind: 'fresh' } };
-    });
-  }
-
-  settle(effect: Effect, outcome: Stored): Promise<Settlement> {
-    return this.change(effect.action, (record) => {
-      const undone = record.undoneAt !== undefined;
-      const known = effectIn(record, effect);
-      if (known?.outcome !== undefined) return { result: { outcome: known.outcome, undone } };
-      const settled = { ...keyOf(record, effect), ...known, outcome };
-      return { to: withEffect(record, settled), result: { outcome, undone } };
-    });
-  }
-
-  withdraw(effect: Effect, intentId: string): Promise<void> {
-    return this.change(effect.action, (record) => {
-      const known = effectIn(record, effect);
-      if (known?.intent?.id !== intentId || known.outcome !== undefined) return { result: undefined };
-      return {
-        to: { ...record, effects: record.effects.filter((one) => one !== known) },
-        result: undefined,
-      };
-    });
-  }
-
-  tombstone(action: string): Promise<void> {
-    return this.change(action, (record) =>
-      record.undoneAt === undefined
-        ? { to: { ...record, undoneAt: Date.now() }, result: undefined }
-        : { result: undefined },
-    );
-  }
-
-  erase(action: string): Promise<number> {
-    return this.change(action, ({ effects, undoneAt = Date.now() }) =>
-      effects.length === 0 ? { result: 0 } : { to: { effects: [], undoneAt }, result: effects.length },
-    );
+  constructor(options: S3BucketOptions, earlier?: ReadEarlier) {
+    const bucket = new S3Bucket(options, 'LedgerUnavailable');
+    super(openActions(bucket), earlier);
+    this.bucket = bucket;
   }
 
   /** Tests conditional writes, and returns the required headers that the server ignores. */
   ignoredConditions(): Promise<readonly string[]> {
     return this.bucket.ignoredConditions(['If-None-Match', 'If-Match']);
   }
-
-  async isTombstoned(action: string): Promise<boolean> {
-    const { record } = await this.read(action);
-    return record.undoneAt !== undefined;
-  }
-
-  /**
-   * Runs the changes of an action one after the other. In parallel, they would conflict and have to be
-   * repeated.
-   */
-  private change<Result>(action: string, decide: (record: ActionRecord) => Change<Result>): Promise<Result> {
-    const before = this.turns.get(action) ?? Promise.resolve();
-    const turn = before.then(() => this.decideAndWrite(action, decide));
-    const over = turn.then(
-      () => undefined,
-      () => undefined,
-    );
-    this.turns.set(action, over);
-    void over.then(() => this.turns.get(action) === over && this.turns.delete(action));
-    return turn;
-  }
-
-  /**
-   * Applies `decide` to the current record and writes the result. Starts over if another worker has changed
-   * the record in the meantime.
-   */
-  private async decideAndWrite<Result>(
-    action: string,
-    decide: (record: ActionRecord) => Change<Result>,
-  ): Promise<Result> {
-    let standing = this.known.get(action) ?? (await this.read(action));
-    for (let tries = 1; tries <= CONFLICTS_MAXIMUM; tries += 1) {
-      const { to, result } = decide(standing.record);
-      if (to === undefined) {
-        // The remembered record may be out of date, so read it again before answering that nothing changes.
-        if (this.known.get(action) !== standing) return result;
-        this.known.delete(action);
-      } else if (await this.replace(action, standing.etag, to)) return result;
-      if (to !== undefined && tries > 1) await delay(Math.random() * PAUSE_MAXIMUM);
-      standing = await this.read(action);
-    }
-    throw this.bucket.unavailable('write', pathOf(action), 'other workers keep changing it');
-  }
-
-  /** Returns false if the object has another version. */
-  private async replace(action: string, etag: string | undefined, record: ActionRecord): Promise<boolean> {
-    const condition = etag === undefined ? { 'if-none-match': '*' as const } : { 'if-match': etag };
-    this.known.delete(action);
-    const written = await this.bucket.write(pathOf(action), encode(action, record), condition);
-    if (written === undefined) return false;
-    if (written !== '') this.known.set(action, { etag: written, record });
-    for (const oldest of this.known.keys()) {
-      if (this.known.size <= KNOWN_MAXIMUM) break;
-      this.known.delete(oldest);
-    }
-    return true;
-  }
-
-  /** `etag` is undefined if there is no object. */
-  private async read(action: string): Promise<{ etag: string | undefined; record: ActionRecord }> {
-    const found = await this.bucket.read(pathOf(action));
-    if (found !== undefined) return { etag: found.etag, record: this.decode(action, found) };
-    return { etag: undefined, record: (await this.earlier?.(action)) ?? { effects: [] } };
-  }
-
-  private decode(action: string, { content }: S3Object): ActionRecord {
-    const record = JSON.parse(Buffer.from(content).toString('utf8')) as ActionObject;
-    if (record.version === 1 && record.action === action) return record;
-    const message = `${pathOf(action)} in ${this.location} is not a version 1 record of the action "${action}"`;
-    throw new CadreError('LedgerUnavailable', message);
-  }
 }
 
-/**
- * Returns the path of an action's object. It contains a hash, because idempotency keys may have characters
- * that are not allowed in a path.
- */
-function pathOf(action: string): string {
-  const hash = digest(action);
-  return `effects/${hash.slice(0, 2)}/${hash.slice(2)}.json`;
-}
-
-function encode(action: string, { undoneAt, effects }: ActionRecord): Uint8Array {
-  const object: ActionObject = {
-    version: 1,
-    action,
-    ...omitUndefined({ undoneAt }),
-    effects,
+function openActions(bucket: S3Bucket): ActionObjects {
+  return {
+    location: bucket.location,
+    async read(path) {
+      const found = await bucket.read(path);
+      return found && { revision: found.etag, content: Buffer.from(found.content).toString('utf8') };
+    },
+    replace: (path, revision, content) =>
+      bucket.write(
+        path,
+        Buffer.from(content),
+        revision === undefined ? { 'if-none-match': '*' } : { 'if-match': revision },
+      ),
   };
-  return Buffer.from(JSON.stringify(object));
-}
-
-function keyOf({ effects }: ActionRecord, effect: Effect): Pick<Effect, 'agent' | 'name'> {
-  const { agent } = effect;
-  const exists = (name: string): boolean => effects.some((one) => one.agent === agent && one.name === name);
-  return { agent, name: storedName(effect, exists) };
-}
-
-function effectIn(record: ActionRecord, effect: Effect): EffectRecord | undefined {
-  const { agent, name } = keyOf(record, effect);
-  return record.effects.find((one) => one.agent === agent && one.name === name);
-}
-
-/** Returns `record` with `effect` added, or replaced if it already has an effect of that agent and name. */
-function withEffect(record: ActionRecord, effect: EffectRecord): ActionRecord {
-  const others = record.effects.filter((one) => one.agent !== effect.agent || one.name !== effect.name);
-  return { ...record, effects: [...others, effect] };
 }

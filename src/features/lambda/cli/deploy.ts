@@ -119,7 +119,7 @@ function check(
   const artifacts = environment['CADRE_ARTIFACTS'];
   if (!artifacts?.startsWith('s3:') && environment[LOCAL_FUNCTIONS] !== '1') {
     throw invalid(
-      `the variable CADRE_ARTIFACTS=s3://BUCKET/PREFIX, got ${artifacts ?? 'none'}: it loses the files of a folder when it ends`,
+      `the variable CADRE_ARTIFACTS=s3://BUCKET/PREFIX, got ${artifacts?.replace(/:\/\/.*/s, '://…') ?? 'none'}: it loses the files of a folder when it ends`,
     );
   }
   output.line(`${output.paint('green', '✓')} The function has ${memory} MB and ends after ${timeout} s.`);

@@ -1,0 +1,200 @@
+/**
+ * The connections of a process to one PostgreSQL database. All stores with the same address share them.
+ *
+ * 1. Nothing depends on a session: no named statement, no `SET`, no lock beyond a transaction. So a pooler may give each
+ *    transaction another connection.
+ * 2. Idle connections close soon, and do not keep the process alive.
+ * 3. All work must be safe to repeat. A connection may break after its commit, and the work then runs again.
+ */
+import type * as Driver from 'pg';
+import { codeOf } from '../../core/error-code';
+import { CadreError, isCadreError } from '../../core/failures';
+import { type STORES, accessDenied } from '../../core/store-outage';
+import { type PostgresAddress, parsePostgresAddress } from './address';
+import { SCHEMA_VERSION, createTables, formatGrants, formatSetup } from './schema';
+
+export type Query = <Row extends object>(sql: string, values?: unknown[]) => Promise<Row[]>;
+
+/** The failure with which a store reports an outage. */
+type Outage = keyof typeof STORES;
+
+/** A condition that is always true. It makes the commit wait for the disk, even if the server's default does not. */
+export const DURABLY =
+  "CASE WHEN current_setting('synchronous_commit') = 'off' THEN set_config('synchronous_commit', 'on', true) = 'on' ELSE true END";
+
+/** Times in ms. The wait for a connection includes the pool's queue. */
+const TIMES = { connectionTimeoutMillis: 15_000, query_timeout: 30_000, idleTimeoutMillis: 5000 };
+/** The server ends the transaction of a frozen worker, because its locks would block the retry on another one. */
+const BEGIN = {
+  write: `BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL idle_in_transaction_session_timeout = '20s'; SELECT ${DURABLY}`,
+  read: "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET LOCAL idle_in_transaction_session_timeout = '20s'",
+};
+const NO_PRIVILEGE = '42501';
+/** A refused login, a missing database and a missing privilege. Only a person can fix these. */
+const DENIED = /^(28...|3D000|42501)$/;
+/** A broken connection, a shutdown, a conflict of transactions, and a primary that has become a replica. */
+const PASSING = /^(ECONNRESET|EPIPE|57P0[125]|40001|40P01|25006|25P03)$/;
+
+/** A registered symbol, because a web app's routes and a configuration may each load a copy of this module. */
+const DATABASES = Symbol.for(`cadre.postgres.${SCHEMA_VERSION}`);
+
+/** Connects on first use. Throws InputInvalid, and ConfigInvalid if the driver is missing. */
+export function openDatabase(variable: string, address: string): Database {
+  const all = ((globalThis as { [DATABASES]?: Map<string, Database> })[DATABASES] ??= new Map<
+    string,
+    Database
+  >());
+  const database = all.get(address) ?? new Database(parsePostgresAddress(variable, address));
+  all.set(address, database);
+  return database;
+}
+
+export class Database {
+  readonly location: string;
+  /** The quoted name. */
+  readonly schema: string;
+  // Private fields keep the password out of logged objects.
+  readonly #address: PostgresAddress;
+  readonly #pool: Driver.Pool;
+  #prepared: Promise<void> | undefined;
+
+  constructor(address: PostgresAddress) {
+    this.location = address.location;
+    this.schema = `"${address.schema}"`;
+    this.#address = address;
+    this.#pool = new (loadDriver().Pool)({
+      ...this.#settings,
+      max: address.connections,
+      allowExitOnIdle: true,
+    });
+    // Queries report their errors. An event without a listener would end the process.
+    this.#pool.on('error', ignore).on('connect', (client) => client.on('error', ignore));
+  }
+
+  query<Row extends object>(outage: Outage, sql: string, values?: unknown[]): Promise<Row[]> {
+    return this.#run(outage, (query) => query<Row>(sql, values));
+  }
+
+  /** A `read` sees one snapshot, and a `write` is durable when it returns. `work` must use only its `query`. */
+  transaction<Result>(
+    outage: Outage,
+    kind: keyof typeof BEGIN,
+    work: (query: Query) => Promise<Result>,
+  ): Promise<Result> {
+    return this.#run(outage, async (query) => {
+      await query(BEGIN[kind]);
+      const result = await work(query);
+      await query('COMMIT');
+      return result;
+    });
+  }
+
+  /** @internal Returns a connection outside the pool, which is not open yet. */
+  makeClient(): Driver.Client {
+    return new (loadDriver().Client)(this.#settings).on('error', ignore);
+  }
+
+  get #settings(): Driver.ClientConfig {
+    return {
+      connectionString: this.#address.url,
+      fallback_application_name: 'cadre',
+      keepAlive: true,
+      ...TIMES,
+    };
+  }
+
+  async #run<Result>(outage: Outage, work: (query: Query) => Promise<Result>): Promise<Result> {
+    // After a restart of the server, each connection in the pool fails once.
+    for (let tries = this.#pool.totalCount + 2; ; tries -= 1) {
+      try {
+        await (this.#prepared ??= this.#use((query) => this.#prepare(query)).catch((error: unknown) => {
+          this.#prepared = undefined;
+          throw error;
+        }));
+        return await this.#use(work);
+      } catch (error) {
+        const passes =
+          PASSING.test(codeOf(error)) ||
+          /terminated unexpectedly|not queryable|server conn crashed/.test(String(error));
+        if (tries === 1 || !passes) throw this.#describe(outage, error);
+      }
+    }
+  }
+
+  async #use<Result>(work: (query: Query) => Promise<Result>): Promise<Result> {
+    const client = await this.#pool.connect();
+    let isBroken = true;
+    try {
+      const result = await work(async (sql, values) => (await client.query(sql, values)).rows as never);
+      isBroken = false;
+      return result;
+    } finally {
+      // Closing the connection also rolls its transaction back.
+      client.release(isBroken);
+    }
+  }
+
+  /** Makes the tables if they are missing, and checks their version. */
+  async #prepare(query: Query): Promise<void> {
+    const { schema } = this.#address;
+    const inspect = async (): Promise<{ role: string; hasSchema: boolean; hasTables: boolean }> => {
+      const sql = `SELECT quote_ident(current_user) AS role, EXISTS (SELECT FROM pg_namespace WHERE nspname = $1) AS "hasSchema",
+        EXISTS (SELECT FROM pg_tables WHERE schemaname = $1 AND tablename = 'version') AS "hasTables"`;
+      return (await query(sql, [schema]))[0] as never;
+    };
+    const { role, hasTables } = await inspect();
+    try {
+      if (!hasTables) {
+        await query(`${BEGIN.write}; SELECT pg_advisory_xact_lock(hashtext('cadre.${schema}'))`);
+        const now = await inspect();
+        // `IF NOT EXISTS` would need the right to create schemas even if this one exists.
+        if (!now.hasSchema) await query(`CREATE SCHEMA ${this.schema}`);
+        if (!now.hasTables) await query(createTables(schema));
+        await query('COMMIT');
+      }
+      const [found] = await query<{ version: number }>(
+        `SELECT max(version) AS version FROM ${this.schema}.version`,
+      );
+      if (found?.version !== SCHEMA_VERSION)
+        throw needsPerson(
+          `Expected version ${SCHEMA_VERSION} of Cadre's tables, got ${found?.version}. Upgrade Cadre`,
+        );
+    } catch (error) {
+      if (codeOf(error) !== NO_PRIVILEGE) throw error;
+      const [right, sql] = hasTables
+        ? ['use', formatGrants(schema, role)]
+        : ['create', formatSetup(schema, role)];
+      throw needsPerson(
+        `The role ${role} may not ${right} Cadre's tables. Run this SQL as an administrator:\n${sql}`,
+      );
+    }
+  }
+
+  /** Keeps no cause, because the driver's errors may refer to the connection or quote stored values. */
+  #describe(outage: Outage, error: unknown): CadreError {
+    if (isCadreError(error)) return error;
+    const reason = (error instanceof Error && error.message) || codeOf(error);
+    const message = `Cannot use ${this.location}: ${reason}`;
+    // PgBouncer reports a refused login as an error of the protocol.
+    const isDenied =
+      DENIED.test(codeOf(error)) ||
+      /authentication failed|password must be|no such (user|database)/.test(reason);
+    return isDenied ? accessDenied(outage, message) : new CadreError(outage, message);
+  }
+}
+
+function needsPerson(message: string): Error {
+  return Object.assign(new Error(message), { code: NO_PRIVILEGE });
+}
+
+function loadDriver(): typeof Driver {
+  try {
+    return require('pg') as typeof Driver;
+  } catch (cause) {
+    throw new CadreError('ConfigInvalid', 'A store in PostgreSQL requires the package pg: npm install pg', {
+      cause,
+    });
+  }
+}
+
+function ignore(): void {}
