@@ -80,3 +80,16 @@ export async function installTemporal(): Promise<{ server: string; sql: string }
   });
   return { server: join(folder, 'server'), sql: join(folder, 'sql') };
 }
+
+/** Unpacks Debian's PgBouncer and its libraries into `folder`. conda-forge does not have it. */
+export async function installPgBouncer(folder: string): Promise<{ program: string; libraries: string }> {
+  const packages = await cached('pgbouncer', async (cwd) => {
+    need('apt-get', 'PgBouncer');
+    mkdirSync(cwd);
+    await run('apt-get', ['download', 'pgbouncer', 'libevent-2.1-7', 'libc-ares2'], { cwd });
+  });
+  for (const file of readdirSync(packages))
+    await run('dpkg-deb', ['--extract', join(packages, file), folder]);
+  const platform = readdirSync(join(folder, 'usr/lib')).find((name) => name.endsWith('-linux-gnu')) ?? '';
+  return { program: join(folder, 'usr/sbin/pgbouncer'), libraries: join(folder, 'usr/lib', platform) };
+}

@@ -10,7 +10,7 @@ import { ServerProcess } from './server-process';
 
 export const LOGIN = { user: 'temporal', password: 'a-secret-for-tests' } as const;
 /** PostgreSQL does not run as root, so root starts it as an unprivileged user. */
-const OWNER = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : undefined;
+export const OWNER = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : undefined;
 
 /** A PostgreSQL server on 127.0.0.1 that remembers every row that was ever written. */
 export class Postgres {
