@@ -30,13 +30,22 @@ export function artifactsFolder(environment: Environment = process.env): string 
   if (scheme !== undefined) {
     throw new CadreError('InputInvalid', `Expected CADRE_ARTIFACTS to be a folder, got ${scheme}…`);
   }
-  return own ? resolve(own) : join(dataFolder(environment), 'artifacts');
+  return own ? toPath('CADRE_ARTIFACTS', own) : join(dataFolder(environment), 'artifacts');
 }
 
 /** Returns the file of the effect ledger: `CADRE_LEDGER`, or `ledger.db` in the data folder. */
 export function ledgerFile(environment: Environment = process.env): string {
   const own = environment['CADRE_LEDGER'];
-  return own ? resolve(own) : join(dataFolder(environment), 'ledger.db');
+  return own ? toPath('CADRE_LEDGER', own) : join(dataFolder(environment), 'ledger.db');
+}
+
+/** A mistyped address would become a path, and its password would then appear in messages. */
+function toPath(variable: string, value: string): string {
+  if (!/:\/\/.*@|postgres(ql)?:\//i.test(value)) return resolve(value);
+  throw new CadreError(
+    'InputInvalid',
+    `Expected ${variable} to be a path, or to start with postgres:// or s3://, got another address. Remove quotes and spaces around it`,
+  );
 }
 
 function folder(environment: Environment, own: string, xdg: string, inHome: string): string {

@@ -30,8 +30,8 @@ const BEGIN = {
   read: "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET LOCAL idle_in_transaction_session_timeout = '20s'",
 };
 const NO_PRIVILEGE = '42501';
-/** A refused login, a missing database and a missing privilege. Only a person can fix these. */
-const DENIED = /^(28...|3D000|42501)$/;
+/** A refused login, a missing database or privilege, and a wrong schema. Only a person can fix these. */
+const DENIED = /^(28...|3D000|42501|SETUP)$/;
 /** A broken connection, a shutdown, a conflict of transactions, and a primary that has become a replica. */
 const PASSING = /^(ECONNRESET|EPIPE|57P0[125]|40001|40P01|25006|25P03)$/;
 
@@ -184,7 +184,7 @@ export class Database {
 }
 
 function needsPerson(message: string): Error {
-  return Object.assign(new Error(message), { code: NO_PRIVILEGE });
+  return Object.assign(new Error(message), { code: 'SETUP' });
 }
 
 function loadDriver(): typeof Driver {

@@ -7,13 +7,18 @@ import type { Effect, EffectLedger, EffectStanding } from '../../../storage/effe
 import { artifactsFolder } from '../../../storage/folders';
 import { openArtifacts } from '../../../storage/open-artifacts';
 import { openLedger } from '../../../storage/open-ledger';
+import { isPostgresAddress } from '../../../storage/postgres/address';
+import { PostgresArtifactStore } from '../../../storage/postgres/postgres-artifact-store';
+import { PostgresLedger } from '../../../storage/postgres/postgres-ledger';
 import { S3ArtifactStore } from '../../../storage/s3-artifact-store';
 import { S3Ledger } from '../../../storage/s3-ledger';
 import { openStreams } from '../../../storage/streams/open-streams';
+import { checkDatabase } from './database';
 import { type Finding, ok } from './finding';
 
 export async function checkArtifacts(): Promise<Finding> {
   const artifacts = openArtifacts();
+  if (artifacts instanceof PostgresArtifactStore) return checkDatabase('artifacts', artifacts.database);
   if (artifacts instanceof S3ArtifactStore) return checkBucket(artifacts);
   const folder = artifactsFolder();
   try {
@@ -42,7 +47,7 @@ export async function checkStreams(): Promise<Finding> {
     await streams.read('0', { after: undefined });
     return ok('streams', new URL(String(process.env['CADRE_STREAMS'])).host);
   } catch (error) {
-    const fix = 'Start the Redis server, or correct CADRE_STREAMS.';
+    const fix = `Start the ${isPostgresAddress(process.env['CADRE_STREAMS']) ? 'PostgreSQL' : 'Redis'} server, or correct CADRE_STREAMS.`;
     return { check: 'streams', kind: 'failed', message: failureInfo(error).message, fix };
   } finally {
     await streams.close();
@@ -52,6 +57,8 @@ export async function checkStreams(): Promise<Finding> {
 /** Opens the ledger as a worker does. Throws LedgerUnavailable. */
 export async function checkLedger(): Promise<Finding> {
   const ledger = openLedger();
+  const store: EffectLedger = ledger;
+  if (store instanceof PostgresLedger) return checkDatabase('ledger', store.database);
   if (ledger instanceof S3Ledger) return checkLedgerInBucket(ledger);
   try {
     await ledger.isTombstoned('doctor');

@@ -2,6 +2,7 @@
 import { basename } from 'node:path';
 import { CadreError, inputInvalid } from '../../../../core/failures';
 import { PROVIDERS, chosenModel } from '../../../../models/providers/providers';
+import { isPostgresAddress } from '../../../../storage/postgres/address';
 import type { Environment } from '../../../../storage/folders';
 
 export interface StackFlags {
@@ -55,6 +56,11 @@ function defaultName(): string {
 function parseAssignment(assignment: string): readonly [string, string] {
   const [, name = '', value = ''] = /^([^=]*)=(.*)$/s.exec(assignment) ?? [];
   checkName('--env', 'NAME=VALUE', name);
+  if (name.startsWith('CADRE_') && isPostgresAddress(value))
+    throw new CadreError(
+      'InputInvalid',
+      `Expected --env ${name} without a database's address, because the template would contain its password. Use --secret ${name}`,
+    );
   return [name, value];
 }
 

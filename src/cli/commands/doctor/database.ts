@@ -1,0 +1,38 @@
+import { randomUUID } from 'node:crypto';
+import type { Database } from '../../../storage/postgres/database';
+import { Objects } from '../../../storage/postgres/objects';
+import { type Finding, ok } from './finding';
+
+/** Makes the tables if necessary, and checks the role's rights and the server's settings. Throws the store's outage. */
+export async function checkDatabase(check: 'artifacts' | 'ledger', database: Database): Promise<Finding> {
+  const { location, schema } = database;
+  const [server] = await database.query<{
+    version: string;
+    fsync: string;
+    role: string;
+    denied: string | null;
+  }>(
+    check === 'ledger' ? 'LedgerUnavailable' : 'ArtifactsUnavailable',
+    `SELECT split_part(current_setting('server_version'), ' ', 1) AS version, current_setting('fsync') AS fsync,
+       quote_ident(current_user) AS role,
+       (SELECT string_agg(DISTINCT oid::regclass::text, ', ') FROM pg_class, unnest('{SELECT,INSERT,UPDATE,DELETE}'::text[]) AS privilege
+        WHERE relnamespace = $1::regnamespace AND relkind = 'r' AND relname <> 'version'
+          AND NOT has_table_privilege(oid, privilege)) AS denied`,
+    [schema],
+  );
+  const { version, fsync, role, denied } = server ?? {};
+  if (denied) {
+    const fix = `Run as an administrator: GRANT SELECT, INSERT, UPDATE, DELETE ON ${denied} TO ${role};`;
+    return { check, kind: 'failed', message: `the role ${role} lacks rights in ${location}`, fix };
+  }
+  // A replica refuses even the removal of a missing row.
+  await new Objects(database).remove(`doctor/${randomUUID()}`);
+  if (fsync === 'on') return ok(check, `${location}, PostgreSQL ${version}`);
+  const fix = 'Set `fsync = on`, unless your provider makes commits durable in another way.';
+  return {
+    check,
+    kind: 'warning',
+    message: `${location} has fsync off: a power failure may lose recorded calls`,
+    fix,
+  };
+}
