@@ -9,6 +9,7 @@ export const SCHEMA_VERSION = 1;
  *   folder are one range of the index.
  * - `chunks` has the rest of an object that is larger than one chunk.
  * - `actions` has the effects and the tombstone of each action as JSON. It is text, because `jsonb` refuses some strings.
+ * - `streams` has the last position of each stream of live output, and `stream_pieces` has the lines of each append.
  */
 export function createTables(schema: string): string {
   return `CREATE TABLE "${schema}".objects (
@@ -27,6 +28,18 @@ CREATE TABLE "${schema}".actions (
   path text COLLATE "C" PRIMARY KEY,
   revision bigint NOT NULL,
   content text NOT NULL
+);
+CREATE TABLE "${schema}".streams (
+  name text COLLATE "C" PRIMARY KEY,
+  position bigint NOT NULL,
+  expires_at timestamptz NOT NULL
+);
+CREATE INDEX ON "${schema}".streams (expires_at);
+CREATE TABLE "${schema}".stream_pieces (
+  stream text COLLATE "C" REFERENCES "${schema}".streams ON DELETE CASCADE,
+  position bigint,
+  content bytea NOT NULL,
+  PRIMARY KEY (stream, position)
 );
 CREATE TABLE "${schema}".version (version integer PRIMARY KEY);
 INSERT INTO "${schema}".version VALUES (${SCHEMA_VERSION});`;
