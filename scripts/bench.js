@@ -25,6 +25,7 @@ const BENCHMARKS = {
   'long-agents': ['four minutes', 'one minute'],
   'open-chats': ['six minutes', 'one minute'],
   thread: ['five minutes', 'half a minute'],
+  postgres: ['one minute', 'ten seconds'],
   'user-memory': ['four minutes', 'one minute'],
   workspaces: ['four minutes', 'one minute'],
 };
