@@ -53,7 +53,7 @@ const COMMANDS: Readonly<Record<string, () => Promise<AddCommand>>> = {
   breaker: async () => (await import('./commands/breakers.js')).breakerCommand,
   cost: async () => (await import('./commands/cost.js')).costCommand,
   budget: async () => (await import('./commands/budget.js')).budgetCommand,
-  deploy: async () => (await import('../features/lambda/cli/deploy.js')).deployCommand,
+  deploy: async () => (await import('./commands/deploy.js')).deployCommand,
   server: async () => (await import('../features/dev-server/cli/server.js')).serverCommand,
   build: async () => (await import('./commands/build.js')).buildCommand,
   doctor: async () => (await import('./commands/doctor/index.js')).doctorCommand,

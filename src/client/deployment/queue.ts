@@ -7,6 +7,11 @@ import { tsToMs } from '../../core/sdk-time';
 /** Maximum time in ms since the last poll of a running worker. A long poll lasts a minute. */
 const POLLER_MAXIMUM_AGE = 70_000;
 
+export const QUEUE_TYPES = {
+  workflow: temporal.api.enums.v1.TaskQueueType.TASK_QUEUE_TYPE_WORKFLOW,
+  activity: temporal.api.enums.v1.TaskQueueType.TASK_QUEUE_TYPE_ACTIVITY,
+} as const;
+
 /** A worker that polls a queue. */
 export interface Poller {
   readonly identity: string;
@@ -27,12 +32,10 @@ export async function describeQueue(
   queue: string,
   kind: 'workflow' | 'activity',
 ): Promise<{ pollers: Poller[]; backlog?: number }> {
-  const { TaskQueueType } = temporal.api.enums.v1;
   const response = await client.workflowService.describeTaskQueue({
     namespace: client.options.namespace,
     taskQueue: { name: queue },
-    taskQueueType:
-      kind === 'workflow' ? TaskQueueType.TASK_QUEUE_TYPE_WORKFLOW : TaskQueueType.TASK_QUEUE_TYPE_ACTIVITY,
+    taskQueueType: QUEUE_TYPES[kind],
     reportStats: true,
   });
   const now = Date.now();
@@ -53,11 +56,12 @@ export async function describeQueue(
 export async function currentVersion(
   client: Client,
   queue: string,
+  kind: keyof typeof QUEUE_TYPES = 'workflow',
 ): Promise<temporal.api.deployment.v1.IWorkerDeploymentVersion | undefined> {
   const { versioningInfo } = await client.workflowService.describeTaskQueue({
     namespace: client.options.namespace,
     taskQueue: { name: queue },
-    taskQueueType: temporal.api.enums.v1.TaskQueueType.TASK_QUEUE_TYPE_WORKFLOW,
+    taskQueueType: QUEUE_TYPES[kind],
   });
   return versioningInfo?.currentDeploymentVersion ?? undefined;
 }

@@ -3,14 +3,23 @@ import type { Client } from '@temporalio/client';
 import { defaultPayloadConverter } from '@temporalio/common';
 import { temporal } from '@temporalio/proto';
 import { taskQueue } from '../../core/names';
+import { tsToMs } from '../../core/sdk-time';
 import { hasFunction } from './awake';
 import { GRPC_STATUS, hasStatus, unlessNotFound } from '../connection/grpc-status';
-import { currentVersion, describeQueue } from './queue';
+import { QUEUE_TYPES, currentVersion, describeQueue } from './queue';
 import { listExecutions } from '../listing/list-executions';
 
-export interface VersionReport {
+export interface Version {
   readonly deployment: string;
   readonly buildId: string;
+}
+
+export interface Queue {
+  readonly name: string;
+  readonly kind: keyof typeof QUEUE_TYPES;
+}
+
+export interface VersionReport extends Version {
   /** True if new tasks start on this version. */
   readonly current: boolean;
   /** True if a worker with this version runs. */
@@ -24,9 +33,9 @@ export interface VersionReport {
 export const TASKS_SHOWN = 5;
 
 /** Search attribute with the version of a workflow, as `DEPLOYMENT:BUILD_ID`. A deployment's name has no colon. */
-export const VERSION_ATTRIBUTE = 'TemporalWorkerDeploymentVersion';
+const VERSION_ATTRIBUTE = 'TemporalWorkerDeploymentVersion';
 /** Query for the workflows that need their version. */
-export const PINNED_TASKS = 'TemporalWorkflowVersioningBehavior = "Pinned" AND ExecutionStatus = "Running"';
+const PINNED_TASKS = 'TemporalWorkflowVersioningBehavior = "Pinned" AND ExecutionStatus = "Running"';
 const PAGE_SIZE = 100;
 const CURRENT = temporal.api.enums.v1.WorkerDeploymentVersionStatus.WORKER_DEPLOYMENT_VERSION_STATUS_CURRENT;
 
@@ -67,11 +76,60 @@ export async function readVersions(client: Client, cadre: string): Promise<Versi
 }
 
 /** Returns the command that sends new tasks to a version. */
-export function currentCommand({
-  deployment,
-  buildId,
-}: Pick<VersionReport, 'deployment' | 'buildId'>): string {
-  return `temporal worker deployment set-current-version --deployment-name ${deployment} --build-id ${buildId}`;
+export function currentCommand({ deployment, buildId }: Version): string {
+  return `cadre deploy workers --deployment ${deployment} --build-id ${buildId}`;
+}
+
+/** The build ids that get the new tasks of a deployment. */
+interface Routing {
+  readonly current: string | undefined;
+  readonly ramping: string | undefined;
+  /** Time at which the current version last changed, or 0. */
+  readonly changedAt: number;
+  /** Makes a change fail if another one came first. */
+  readonly conflictToken: Uint8Array | null;
+}
+
+export async function readRouting(
+  { workflowService, options: { namespace } }: Client,
+  deploymentName: string,
+): Promise<Routing> {
+  const described = await workflowService
+    .describeWorkerDeployment({ namespace, deploymentName })
+    .catch(unlessNotFound);
+  const routing = described?.workerDeploymentInfo?.routingConfig;
+  return {
+    current: routing?.currentDeploymentVersion?.buildId || undefined,
+    ramping: routing?.rampingDeploymentVersion?.buildId || undefined,
+    changedAt: routing?.currentVersionChangedTime ? tsToMs(routing.currentVersionChangedTime) : 0,
+    conflictToken: described?.conflictToken ?? null,
+  };
+}
+
+/** Returns the queues that the workers of a version have ever polled. `backlog` is only counted with `stats`. */
+export async function readVersionQueues(
+  { workflowService, options: { namespace } }: Client,
+  { deployment, buildId }: Version,
+  { stats: reportTaskQueueStats = false } = {},
+): Promise<(Queue & { readonly backlog: number })[]> {
+  const deploymentVersion = { deploymentName: deployment, buildId };
+  const described = await workflowService
+    .describeWorkerDeploymentVersion({ namespace, deploymentVersion, reportTaskQueueStats })
+    .catch(unlessNotFound);
+  return (described?.versionTaskQueues ?? []).flatMap(({ name, type, stats }) => {
+    const kind = (['workflow', 'activity'] as const).find((one) => QUEUE_TYPES[one] === type);
+    return name && kind ? { name, kind, backlog: Number(stats?.approximateBacklogCount ?? 0) } : [];
+  });
+}
+
+/** Returns the number of running workflows that need a version, on all queues. */
+export async function countPinned(
+  { workflowService, options: { namespace } }: Client,
+  { deployment, buildId }: Version,
+): Promise<number> {
+  const query = `${PINNED_TASKS} AND ${VERSION_ATTRIBUTE} = ${JSON.stringify(`${deployment}:${buildId}`)}`;
+  const { count } = await workflowService.countWorkflowExecutions({ namespace, query });
+  return Number(count);
 }
 
 /** Returns the versions of a deployment, latest first. Returns an empty list if there is no such deployment. */

@@ -24,8 +24,7 @@ interface DeployFlags extends CommonFlags {
   readonly buildId?: string;
 }
 
-export function deployCommand(program: Command, execute: Execute): void {
-  const deploy = program.command('deploy').description('let Temporal start workers when there is work');
+export function deployLambdaCommand(deploy: Command, execute: Execute): void {
   withCommonOptions(
     deploy
       .command('lambda')

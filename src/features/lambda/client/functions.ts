@@ -9,6 +9,7 @@ import { defaultPayloadConverter } from '@temporalio/common';
 import { CadreError, inputInvalid } from '../../../core/failures';
 import { SWEEP_WORKFLOW, taskQueue } from '../../../core/names';
 import { GRPC_STATUS, hasStatus } from '../../../client/connection/grpc-status';
+import { type Version, readVersionQueues } from '../../../client/deployment/versions';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { type RemovedVersions, removeUnusedVersions } from './remove-versions';
 import { versionLimitError } from './version-limit';
@@ -121,8 +122,6 @@ export function functionVersion(arn: string): string {
   throw inputInvalid('`arn`', expected, arn);
 }
 
-type Version = Pick<DeployedFunction, 'deployment' | 'buildId'>;
-
 /** Creates the version, or sets the function of an existing version. Temporal then invokes the function. */
 async function createVersion(
   client: Client,
@@ -182,13 +181,6 @@ async function registeredQueues(client: Client, version: Version, timeout: numbe
   );
 }
 
-async function queuesOf(
-  { workflowService, options: { namespace } }: Client,
-  { deployment, buildId }: Version,
-): Promise<string[]> {
-  const { versionTaskQueues } = await workflowService.describeWorkerDeploymentVersion({
-    namespace,
-    deploymentVersion: { deploymentName: deployment, buildId },
-  });
-  return [...new Set((versionTaskQueues ?? []).flatMap(({ name }) => name || []))].sort();
+async function queuesOf(client: Client, version: Version): Promise<string[]> {
+  return [...new Set((await readVersionQueues(client, version)).map(({ name }) => name))].sort();
 }

@@ -7,9 +7,9 @@ import { temporal } from '@temporalio/proto';
 import { tsToMs } from '../../../core/sdk-time';
 import { GRPC_STATUS, hasStatus } from '../../../client/connection/grpc-status';
 import {
-  PINNED_TASKS,
-  VERSION_ATTRIBUTE,
+  type Version,
   type VersionSummary,
+  countPinned,
   versionSummaries,
 } from '../../../client/deployment/versions';
 
@@ -19,8 +19,6 @@ export interface RemovedVersions {
   /** The server's error, if it has ended the removal. */
   readonly problem?: string;
 }
-
-type Version = temporal.api.deployment.v1.IWorkerDeploymentVersion;
 
 const STATUS = temporal.api.enums.v1.WorkerDeploymentVersionStatus;
 
@@ -40,7 +38,7 @@ export async function removeUnusedVersions(
     for (const summary of summaries.toReversed()) {
       const buildId = summary.deploymentVersion?.buildId ?? '';
       if (buildId === keep || !isReplaced(summary, current)) continue;
-      if (await removeIfUnused(client, { deploymentName: deployment, buildId })) removed.push(buildId);
+      if (await removeIfUnused(client, { deployment, buildId })) removed.push(buildId);
     }
     return { removed };
   } catch (error) {
@@ -62,21 +60,20 @@ function isReplaced({ status, createTime }: VersionSummary, current: VersionSumm
  * Returns true if it has deleted the version. The status alone is not enough: a workflow can be pinned to a version
  * after it has drained, for example by a reset, and the server would still delete it.
  */
-async function removeIfUnused(
-  { workflowService, options: { namespace, identity } }: Client,
-  deploymentVersion: Version,
-): Promise<boolean> {
-  const request = { namespace, deploymentVersion };
+async function removeIfUnused(client: Client, version: Version): Promise<boolean> {
+  const { workflowService } = client;
+  const { namespace, identity } = client.options;
+  const request = {
+    namespace,
+    deploymentVersion: { deploymentName: version.deployment, buildId: version.buildId },
+  };
   try {
     const { workerDeploymentVersionInfo: info, versionTaskQueues: queues } =
       await workflowService.describeWorkerDeploymentVersion({ ...request, reportTaskQueueStats: true });
     if (Object.keys(info?.computeConfig?.scalingGroups ?? {}).length === 0) return false;
     // A workflow that waits for its first task may be missing in the count below.
     if (queues.some(({ stats }) => Number(stats?.approximateBacklogCount ?? 0) > 0)) return false;
-    const name = JSON.stringify(`${deploymentVersion.deploymentName}:${deploymentVersion.buildId}`);
-    const query = `${PINNED_TASKS} AND ${VERSION_ATTRIBUTE} = ${name}`;
-    const { count } = await workflowService.countWorkflowExecutions({ namespace, query });
-    if (Number(count) > 0) return false;
+    if ((await countPinned(client, version)) > 0) return false;
     await workflowService.deleteWorkerDeploymentVersion({ ...request, identity });
     return true;
   } catch (error) {

@@ -86,7 +86,7 @@ test('the requests of `cadre run` and doctor do not grow with versions, tasks or
   for (let version = 1; version <= 8; version += 1) (await register('cadre', 'shop', `v${version}`))();
   (await register('other', 'other', 'v1'))();
   await until(async () => (await readVersions(client.temporal, 'cadre')).length > 0);
-  expect(await linesBeforeWork()).toContain('--deployment-name shop --build-id v8');
+  expect(await linesBeforeWork()).toContain('cadre deploy workers --deployment shop --build-id v8');
 
   await startPinned('v1', 2);
   // These are listed first, and fill more than two pages.

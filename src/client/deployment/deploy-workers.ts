@@ -1,0 +1,155 @@
+/** Makes a version of long-running workers current, as soon as they poll all queues of the team. */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Client } from '@temporalio/client';
+import { CadreError } from '../../core/failures';
+import { breakersQueue, leaderQueue, poolQueue, taskQueue } from '../../core/names';
+import { currentVersion, describeQueue, isGone } from './queue';
+import { type Queue, type Version, readRouting, readVersionQueues } from './versions';
+
+/** The parts of a team's configuration that decide which queues it uses. */
+export interface TeamLayout {
+  readonly cadre: string;
+  /** Undefined if the configuration is unknown. The pools of the current version then apply. */
+  readonly pools: readonly string[] | undefined;
+  /** True if the leader is elected. It then polls without a version. */
+  readonly elected: boolean;
+}
+
+export interface DeployedWorkers extends Version {
+  /** False if the version was already current. */
+  readonly changed: boolean;
+  /** Build id of the version that it has replaced. */
+  readonly previous?: string;
+  readonly queues: readonly string[];
+}
+
+const POLL_INTERVAL = 500;
+
+/**
+ * Resolves when new tasks start on `version`. Throws DeploymentFailed if its workers do not poll within `timeout` ms, or if
+ * another version becomes current during the wait.
+ */
+export async function deployWorkers(
+  client: Client,
+  team: TeamLayout,
+  version: Version,
+  timeout: number,
+): Promise<DeployedWorkers> {
+  const { deployment, buildId } = version;
+  const end = Date.now() + timeout;
+  const { current: previous } = await readRouting(client, deployment);
+  const served =
+    previous === undefined ? [] : await readVersionQueues(client, { deployment, buildId: previous });
+  const queues = listRequiredQueues(team, served);
+
+  const unpolled = await waitForNone(() => findUnpolled(client, version, queues), end);
+  if (unpolled.length > 0) {
+    throw new CadreError(
+      'DeploymentFailed',
+      `Expected workers of ${deployment} ${buildId} on all queues within ${timeout / 1000} s, got none on ${formatQueues(unpolled)}. The current version is unchanged`,
+    );
+  }
+  const changed = await makeCurrent(client, version, previous);
+  const unrouted = await waitForNone(
+    () => findUnrouted(client, version, queues),
+    Date.now() + ROUTING_TIME_LIMIT,
+  );
+  if (unrouted.length > 0) {
+    throw new CadreError(
+      'DeploymentFailed',
+      `${deployment} ${buildId} was made current, but Temporal does not yet send it the work of ${formatQueues(unrouted)}`,
+    );
+  }
+  const names = [...new Set(queues.map(({ name }) => name))].sort();
+  return { ...version, changed, ...(changed && previous !== undefined ? { previous } : {}), queues: names };
+}
+
+/** Time limit in ms for a new current version to reach the queues. */
+const ROUTING_TIME_LIMIT = 30_000;
+
+/** `served`: the queues of the current version. They include those of other teams in the same deployment. */
+function listRequiredQueues({ cadre, pools, elected }: TeamLayout, served: readonly Queue[]): Queue[] {
+  const activityQueues = [
+    taskQueue(cadre),
+    ...(elected ? [] : [leaderQueue(cadre)]),
+    ...(pools ?? []).map((pool) => poolQueue(cadre, pool)),
+  ];
+  const isConfigured = ({ name }: Queue): boolean =>
+    name === leaderQueue(cadre) || (pools !== undefined && name.startsWith(poolQueue(cadre, '')));
+  return [
+    ...[taskQueue(cadre), breakersQueue(cadre)].map((name): Queue => ({ name, kind: 'workflow' })),
+    ...activityQueues.map((name): Queue => ({ name, kind: 'activity' })),
+    ...served.filter((queue) => !isConfigured(queue)),
+  ].filter((queue, index, all) => all.findIndex((other) => isSameQueue(queue, other)) === index);
+}
+
+/** A version keeps its queues after its workers have stopped, so this also checks the pollers. */
+async function findUnpolled(client: Client, version: Version, queues: readonly Queue[]): Promise<Queue[]> {
+  const registered = await readVersionQueues(client, version);
+  const polled = await Promise.all(
+    queues.map(async (queue) => {
+      if (!registered.some((other) => isSameQueue(queue, other))) return false;
+      const { pollers } = await describeQueue(client, queue.name, queue.kind);
+      return pollers.some(
+        (one) =>
+          one.deployment === version.deployment && one.version === version.buildId && !isGone(one.identity),
+      );
+    }),
+  );
+  return queues.filter((_queue, index) => !polled[index]);
+}
+
+async function findUnrouted(
+  client: Client,
+  { deployment, buildId }: Version,
+  queues: readonly Queue[],
+): Promise<Queue[]> {
+  const routed = await Promise.all(queues.map(({ name, kind }) => currentVersion(client, name, kind)));
+  return queues.filter(
+    (_queue, index) => routed[index]?.deploymentName !== deployment || routed[index].buildId !== buildId,
+  );
+}
+
+/** Replaces the version `previous`. Returns false if the new one is already current. */
+async function makeCurrent(
+  client: Client,
+  { deployment, buildId }: Version,
+  previous: string | undefined,
+): Promise<boolean> {
+  const { current, conflictToken } = await readRouting(client, deployment);
+  if (current === buildId) return false;
+  if (current !== previous) {
+    throw new CadreError(
+      'DeploymentFailed',
+      `${deployment} ${buildId} was not made current, because the current version changed to ${current ?? 'none'} during the wait`,
+    );
+  }
+  const { namespace, identity } = client.options;
+  await client.workflowService.setWorkerDeploymentCurrentVersion({
+    namespace,
+    identity,
+    deploymentName: deployment,
+    buildId,
+    conflictToken,
+    // The only missing queues are those that the team no longer uses.
+    ignoreMissingTaskQueues: true,
+  });
+  return true;
+}
+
+/** Repeats `find` until it returns no queue or the time `end` has passed. Returns its last result. */
+async function waitForNone(find: () => Promise<Queue[]>, end: number): Promise<Queue[]> {
+  for (;;) {
+    const found = await find();
+    if (found.length === 0 || Date.now() >= end) return found;
+    await delay(POLL_INTERVAL);
+  }
+}
+
+function isSameQueue(one: Queue, other: Queue): boolean {
+  return one.name === other.name && one.kind === other.kind;
+}
+
+function formatQueues(queues: readonly Queue[]): string {
+  return queues.map(({ name, kind }) => `${name} (${kind} queue)`).join(', ');
+}
