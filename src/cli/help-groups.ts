@@ -25,7 +25,17 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
   'Explain a task:': ['files', 'why', 'state', 'diff', 'fork', 'export', 'verify'],
   'Watch the team:': ['status', 'budget', 'breakers', 'breaker', 'leader'],
   'Shared knowledge:': ['knowledge', 'agents', 'agent'],
-  'Deploy and operate:': ['worker', 'server', 'build', 'deploy', 'doctor', 'codec', 'delete', 'prune'],
+  'Deploy and operate:': [
+    'worker',
+    'server',
+    'build',
+    'deploy',
+    'doctor',
+    'codec',
+    'delete',
+    'prune',
+    'move-storage',
+  ],
 };
 
 const EXAMPLE = `

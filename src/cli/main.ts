@@ -43,6 +43,8 @@ const COMMANDS: Readonly<Record<string, () => Promise<AddCommand>>> = {
   verify: async () => (await import('./commands/verify.js')).verifyCommand,
   delete: async () => (await import('../features/deletion/cli/delete.js')).deleteCommand,
   prune: async () => (await import('../features/deletion/cli/delete.js')).pruneCommand,
+  'move-storage': async () =>
+    (await import('../features/storage-move/cli/move-storage.js')).moveStorageCommand,
   worker: async () => (await import('./commands/worker.js')).workerCommand,
   dev: async () => (await import('../features/dev-server/cli/dev.js')).devCommand,
   leader: async () => (await import('./commands/leader.js')).leaderCommand,

@@ -278,6 +278,11 @@ export const FAILURES = {
   ForkRefused: { retryable: false, fix: 'Fork at another event. `cadre log` lists them.' },
   DeletionRefused: { retryable: false, fix: 'End or delete what still needs the data, then try again.' },
   DeletionUnfinished: { retryable: true, fix: 'Run the same command again.' },
+  MoveRefused: {
+    retryable: false,
+    fix: 'The source is unchanged. A move needs a stopped team and an unused schema.',
+  },
+  MoveUnfinished: { retryable: true, fix: 'Stop all workers and clients, then run the same command again.' },
   TaskNotFound: { retryable: false, fix: 'Run `cadre list` to see the existing tasks.' },
   NoLeader: {
     retryable: true,

@@ -58,6 +58,11 @@ export class FileLedger implements EffectLedger {
     return this.perform((tables) => tables.recordOf(action));
   }
 
+  /** @internal Returns the actions that have an effect or a tombstone. */
+  listActions(): Promise<string[]> {
+    return this.perform((tables) => tables.listActions());
+  }
+
   /** Closes the file. The next operation opens it again. */
   async close(): Promise<void> {
     const { opening } = this;
@@ -223,6 +228,11 @@ class Tables {
       ...(outcome === null ? {} : { outcome: JSON.parse(outcome) as Stored }),
     }));
     return { effects, ...(undone === undefined ? {} : { undoneAt: undone.undone_at }) };
+  }
+
+  listActions(): string[] {
+    const select = this.database.prepare('SELECT action FROM effects UNION SELECT action FROM tombstones');
+    return (select.all([]) as Pick<Effect, 'action'>[]).map(({ action }) => action);
   }
 
   close(): void {

@@ -87,7 +87,7 @@ export class S3ArtifactStore implements ArtifactStore {
 
   async *listRecords(folder: string): AsyncIterable<ListedRecord> {
     for await (const page of this.bucket.list(recordPath(folder)))
-      yield* page.map((record) => ({ ...record, name: recordName(record.name) }));
+      yield* page.map(({ name, writtenAt }) => ({ name: recordName(name), writtenAt }));
   }
 
   async removeRecords(folder: string): Promise<number> {

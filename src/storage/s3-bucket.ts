@@ -11,9 +11,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { CadreError, type FailureType, inputInvalid } from '../core/failures';
 import { accessDenied } from '../core/store-outage';
-import type { ListedRecord } from './artifact-store';
 import { type AwsCredentials, lacksCredentials } from './aws-credentials';
-import { parseListing } from './s3-listing';
+import { type ListedObject, parseListing } from './s3-listing';
 import { type UnsignedRequest, signS3Request } from './s3-signature';
 import { sha256 } from '../util/digest';
 import { omitUndefined } from '../core/omit-undefined';
@@ -159,9 +158,9 @@ export class S3Bucket {
     await this.send({ method: 'DELETE', path });
   }
 
-  /** Returns pages of the objects below `folder`. Omits keys with characters that our paths never have. */
-  async *list(folder: string): AsyncIterable<ListedRecord[]> {
-    const prefix = `${this.keyPrefix}${folder}/`;
+  /** Returns pages of the objects below `folder`, or of all if it is empty. Omits keys with characters that our paths never have. */
+  async *list(folder: string): AsyncIterable<ListedObject[]> {
+    const prefix = folder === '' ? this.keyPrefix : `${this.keyPrefix}${folder}/`;
     let next: string | undefined;
     do {
       const from = next === undefined ? '' : `&continuation-token=${encodeURIComponent(next)}`;
@@ -172,7 +171,7 @@ export class S3Bucket {
         throw this.unavailable('list', `${folder}/`, `${status} without a valid listing`);
       yield page.objects
         .filter(({ name }) => name.startsWith(prefix) && PREFIX.test(name))
-        .map(({ name, writtenAt }) => ({ name: name.slice(this.keyPrefix.length), writtenAt }));
+        .map((object) => ({ ...object, name: object.name.slice(this.keyPrefix.length) }));
       ({ next } = page);
     } while (next !== undefined);
   }

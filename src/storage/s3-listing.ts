@@ -1,7 +1,11 @@
 import type { ListedRecord } from './artifact-store';
 
+export interface ListedObject extends ListedRecord {
+  readonly bytes: number;
+}
+
 export interface Listing {
-  readonly objects: readonly ListedRecord[];
+  readonly objects: readonly ListedObject[];
   /** Token of the next page. */
   readonly next: string | undefined;
 }
@@ -13,6 +17,7 @@ export function parseListing(xml: string): Listing | undefined {
   if (!xml.includes('</ListBucketResult>')) return undefined;
   const objects = Array.from(xml.matchAll(/<Contents>(.*?)<\/Contents>/gs), ([, object = '']) => ({
     name: textOf(object, 'Key') ?? '',
+    bytes: Number(textOf(object, 'Size') ?? 0),
     writtenAt: Date.parse(textOf(object, 'LastModified') ?? ''),
   }));
   if (objects.some(({ writtenAt }) => Number.isNaN(writtenAt))) return undefined;

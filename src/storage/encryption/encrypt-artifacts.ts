@@ -39,7 +39,7 @@ function methodsOf(layers: Layers<ArtifactStore>): ArtifactStore {
     get: (reference) => read(layers, reference, () => plain.get(reference)),
     ...('preview' in plain ? { preview } : {}),
     record: async (name, content) => {
-      const written = keyring === undefined ? content : await keyring.seal(content, contextOf(name));
+      const written = keyring === undefined ? content : await keyring.seal(content, recordContext(name));
       const stored = await plain.record(name, written);
       return stored === written ? content : decrypt(keyring, name, stored);
     },
@@ -53,9 +53,9 @@ function methodsOf(layers: Layers<ArtifactStore>): ArtifactStore {
 async function decrypt(keyring: Keyring | undefined, name: string, stored: Uint8Array): Promise<Uint8Array> {
   if (!isSealed(stored)) return stored;
   if (keyring === undefined) throw keyMissing(stored);
-  const content = await keyring.open(stored, contextOf(name));
+  const content = await keyring.open(stored, recordContext(name));
   // A record has two layers if a user's store wraps an encrypted one. Other content may only look encrypted.
-  return isSealed(content) ? keyring.open(content, contextOf(name)).catch(() => content) : content;
+  return isSealed(content) ? keyring.open(content, recordContext(name)).catch(() => content) : content;
 }
 
 async function putCopy(
@@ -66,7 +66,7 @@ async function putCopy(
   const reference = await referenceOf(content);
   for (let copy = 1; ; copy += 1) {
     const name = copyName(reference, copy);
-    const sealed = await keyring.seal(content, contextOf(name));
+    const sealed = await keyring.seal(content, recordContext(name));
     const stored = await plain.record(name, sealed);
     if (Buffer.compare(stored, sealed) === 0) return reference;
     if (isSealed(stored) && !haveSameKey(stored, sealed)) continue;
@@ -140,6 +140,6 @@ function copyName({ artifact }: ArtifactReference, copy: number): string {
   return `encrypted/${artifactPath(artifact)}.${copy}`;
 }
 
-function contextOf(name: string): string {
+export function recordContext(name: string): string {
   return `record:${name}`;
 }

@@ -11,7 +11,7 @@ import { codeOf } from '../../core/error-code';
 import { CadreError, isCadreError } from '../../core/failures';
 import { type STORES, accessDenied } from '../../core/store-outage';
 import { type PostgresAddress, parsePostgresAddress } from './address';
-import { SCHEMA_VERSION, createTables, formatGrants, formatSetup } from './schema';
+import { SCHEMA_VERSION, UNFINISHED_MOVE, createTables, formatGrants, formatSetup } from './schema';
 
 export type Query = <Row extends object>(sql: string, values?: unknown[]) => Promise<Row[]>;
 
@@ -56,9 +56,12 @@ export class Database {
   // Private fields keep the password out of logged objects.
   readonly #address: PostgresAddress;
   readonly #pool: Driver.Pool;
+  readonly #isMoving: boolean;
   #prepared: Promise<void> | undefined;
 
-  constructor(address: PostgresAddress) {
+  /** `isMoving`: true for `cadre move-storage`. Others must not use a partial copy, which lacks recorded effects. */
+  constructor(address: PostgresAddress, { isMoving = false } = {}) {
+    this.#isMoving = isMoving;
     this.location = address.location;
     this.schema = `"${address.schema}"`;
     this.#address = address;
@@ -152,13 +155,16 @@ export class Database {
         if (!now.hasTables) await query(createTables(schema));
         await query('COMMIT');
       }
-      const [found] = await query<{ version: number }>(
-        `SELECT max(version) AS version FROM ${this.schema}.version`,
+      const [found] = await query<{ version: number; isPartial: boolean }>(
+        `SELECT max(version) AS version,
+         EXISTS (SELECT FROM ${this.schema}.actions WHERE path = '${UNFINISHED_MOVE}') AS "isPartial" FROM ${this.schema}.version`,
       );
       if (found?.version !== SCHEMA_VERSION)
         throw needsPerson(
           `Expected version ${SCHEMA_VERSION} of Cadre's tables, got ${found?.version}. Upgrade Cadre`,
         );
+      if (found.isPartial && !this.#isMoving)
+        throw needsPerson('The move to this database is unfinished. Finish it with `cadre move-storage`');
     } catch (error) {
       if (codeOf(error) !== NO_PRIVILEGE) throw error;
       const [right, sql] = hasTables

@@ -18,7 +18,7 @@ export class Objects {
   }
 
   /** Returns false if the path exists. `writtenAt`: in ms since 1970. Default: the server's clock. */
-  add(path: string, content: Uint8Array, writtenAt?: number): Promise<boolean> {
+  add(path: string, content: Uint8Array, writtenAt?: number, transaction?: Query): Promise<boolean> {
     const bytes = Buffer.from(content.buffer, content.byteOffset, content.byteLength);
     const chunkAt = (start: number): Buffer => bytes.subarray(start, start + CHUNK_BYTES);
     const write = async (query: Query): Promise<boolean> => {
@@ -32,6 +32,7 @@ export class Objects {
         await query(`INSERT INTO ${this.chunks} VALUES ($1, $2, $3)`, [path, start, chunkAt(start)]);
       return true;
     };
+    if (transaction !== undefined) return write(transaction);
     return bytes.length <= CHUNK_BYTES
       ? write(this.query)
       : this.database.transaction(OUTAGE, 'write', write);

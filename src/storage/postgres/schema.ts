@@ -2,6 +2,9 @@
 
 export const SCHEMA_VERSION = 1;
 
+/** Path of the row in `actions` that exists until `cadre move-storage` has verified its copy. */
+export const UNFINISHED_MOVE = 'move/unfinished';
+
 /**
  * Returns the statements that make the tables in an existing schema.
  *

@@ -364,8 +364,13 @@ class RecordParts implements Parts {
   }
 
   private nameOf(number: number): string {
-    return `${this.name}/${String(number).padStart(6, '0')}`;
+    return journalRecord(this.name, number);
   }
+}
+
+/** Returns the name of a journal's record in a store that is not a folder. The first number is 1. */
+export function journalRecord(journal: string, number: number): string {
+  return `${journal}/${String(number).padStart(6, '0')}`;
 }
 
 const LOOK_AHEAD = 3;
