@@ -117,7 +117,7 @@ test.each<[string[], string[]]>([
   expect(stderr.match(/--.* has no effect [^.]*/g) ?? []).toEqual(warnings);
 });
 
-const commandsIn = (help: string) => help.match(/(?<=^ {2})(?!cadre)[a-z]+(?= )/gm);
+const commandsIn = (help: string) => help.match(/(?<=^ {2})(?!cadre)[a-z][a-z-]*(?= )/gm);
 
 test.each(['--help', '-h', 'help'])(
   '%s shows the everyday commands, and how to see the others',
