@@ -5,7 +5,7 @@ import type { Entries, Entry, Table } from './entry';
 import type { Source } from './source';
 import type { Target } from './target';
 
-/** Limits of a page, which is the unit of work and of a transaction. A larger entry is a page by itself. */
+/** Limits of a page, which is the unit of work and of a transaction. A larger entry gets its own page. */
 const PAGE = { length: 100, bytes: 8 * 1024 * 1024 };
 const PAGES_AT_ONCE = 4;
 const READS_AT_ONCE = 8;
