@@ -11,12 +11,16 @@ const s3 = require('../examples/fleet/s3-server');
 const { startRedis } = require('../scripts/redis-server');
 const { printTable, summary } = require('./measure');
 const { Workers } = require('./peers/children');
+const { startPostgres } = require('./peers/dbos/postgres');
 const { withServer } = require('./stack');
 
 const AT_ONCE = 30;
 const CONFIG = join(__dirname, 'streams', 'cadre.config.js');
 
-async function run({ quick }) {
+async function run({ quick, stores }) {
+  const unknown = stores?.find((name) => !Object.hasOwn(STORES, name));
+  if (unknown !== undefined)
+    throw new Error(`Expected a store of ${Object.keys(STORES).join(', ')}, got "${unknown}"`);
   const model = fork(join(__dirname, 'streams', 'model.js'));
   const [{ url, pieces }] = await once(model, 'message');
   const rounds = quick ? 2 : 7;
@@ -37,13 +41,18 @@ async function run({ quick }) {
   try {
     const provider = createOpenAICompatible({ name: 'local', baseURL: url });
     const alone = () => streamText({ model: provider('writer'), prompt: 'tides' }).textStream;
-    await measure('AI SDK alone', () => readStream(alone, pieces));
-    await withPlainWorkflow(url, (read) => measure('Temporal by hand, no reader', read));
-    await withStores(async (address, name, variables) =>
-      withWorker(address, name, { ...variables, CADRE_MODEL_URL: url }, (client) =>
-        measure(name, () => readStream(() => textOfTask(client), pieces)),
-      ),
-    );
+    if (stores === undefined) {
+      await measure('AI SDK alone', () => readStream(alone, pieces));
+      await withPlainWorkflow(url, (read) => measure('Temporal by hand, no reader', read));
+    }
+    await withServer({}, async ({ address, folder }) => {
+      for (const name of stores ?? Object.keys(STORES))
+        await STORES[name](folder, (variables) =>
+          withWorker(address, name, { ...variables, CADRE_MODEL_URL: url }, (client) =>
+            measure(name, () => readStream(() => textOfTask(client), pieces)),
+          ),
+        );
+    });
   } finally {
     model.kill();
   }
@@ -101,18 +110,26 @@ function withPlainWorkflow(url, work) {
   });
 }
 
-/** Calls `work(address, name, variables)` for each store. */
-function withStores(work) {
-  return withServer({}, async ({ address, folder }) => {
-    const local = { CADRE_ARTIFACTS: join(folder, 'artifacts'), CADRE_LEDGER: join(folder, 'ledger.db') };
-    await work(address, 'folder', local);
+/** Each function starts its store in `folder`, and runs `work(variables)`. */
+const STORES = {
+  folder: (folder, work) =>
+    work({ CADRE_ARTIFACTS: join(folder, 'artifacts'), CADRE_LEDGER: join(folder, 'ledger.db') }),
+  async redis(folder, work) {
     const redis = await startRedis();
-    await work(address, 'redis', { ...local, CADRE_STREAMS: redis.url }).finally(() => redis.kill());
+    await STORES.folder(folder, (local) => work({ ...local, CADRE_STREAMS: redis.url })).finally(() =>
+      redis.kill(),
+    );
+  },
+  async postgres(folder, work) {
+    const postgres = await startPostgres(folder);
+    await work({ CADRE_ARTIFACTS: postgres.url('postgres') }).finally(() => postgres.stop());
+  },
+  async bucket(folder, work) {
     const port = await s3.freePort();
     const server = s3.spawnS3({ program: s3.installS3(console.error), port, folder: join(folder, 's3') });
     try {
       await s3.isServing(server, port);
-      await work(address, 'bucket', {
+      await work({
         CADRE_ARTIFACTS: `s3://${s3.BUCKET}/bench?endpoint=http://127.0.0.1:${port}`,
         AWS_ACCESS_KEY_ID: s3.CREDENTIALS.accessKeyId,
         AWS_SECRET_ACCESS_KEY: s3.CREDENTIALS.secretAccessKey,
@@ -121,8 +138,8 @@ function withStores(work) {
     } finally {
       server.kill('SIGKILL');
     }
-  });
-}
+  },
+};
 
 /** Runs `work(client)` with a worker. Both get `variables`. */
 async function withWorker(address, cadre, variables, work, config = CONFIG) {

@@ -2,6 +2,7 @@
  * `npm run bench` runs all benchmarks, `npm run bench -- NAME` runs one. `--quick` runs fewer rounds, and
  * `--json` also prints JSON. Full runs write `NAME.json` and `NAME.md` to bench/results, with a description
  * of the machine. Quick runs write to bench/results/latest, unless `--save` is set.
+ * `streams --stores redis,postgres` measures only these stores, and also writes to bench/results/latest.
  */
 const os = require('node:os');
 const { parseArgs } = require('node:util');
@@ -12,7 +13,7 @@ const BENCHMARKS = {
   'real-work': ['15 minutes', '90 seconds'],
   'batch-growth': ['ten minutes', 'one minute'],
   run: ['five minutes', 'half a minute'],
-  streams: ['four minutes', 'two minutes'],
+  streams: ['five minutes', 'two minutes'],
   election: ['15 minutes', 'two minutes'],
   'start-up': ['two minutes', 'half a minute'],
   lambda: ['eight minutes', 'two minutes'],
@@ -33,6 +34,7 @@ const BENCHMARKS = {
 const OPTIONS = {
   quick: { type: 'boolean', default: false },
   json: { type: 'boolean', default: false },
+  stores: { type: 'string' },
   save: { type: 'boolean', default: false },
 };
 
@@ -41,6 +43,9 @@ async function main() {
   const unknown = names.find((name) => !Object.hasOwn(BENCHMARKS, name));
   if (unknown !== undefined)
     throw new Error(`There is no benchmark "${unknown}"; there are ${Object.keys(BENCHMARKS).join(', ')}.`);
+  const stores = options.stores?.split(',');
+  if (stores && names.join() !== 'streams')
+    throw new Error('--stores applies only to the benchmark "streams".');
   await prepare();
   require('../dist/workers/runtime').installRuntime('ERROR');
   const { aboutMachine, machine, writeResults } = require('../bench/machine');
@@ -54,10 +59,10 @@ async function main() {
     console.error(`\n${name}: up to ${BENCHMARKS[name][quick ? 1 : 0]}`);
     const before = machine();
     const benchmark = require(`../bench/${name}`);
-    const result = await benchmark.run({ quick });
+    const result = await benchmark.run({ quick, stores });
     results[name] = result;
     const markdown = `${[aboutMachine(before), ...takeTables().map(markdownTable)].join('\n\n')}\n`;
-    const full = options.save || !quick;
+    const full = options.save || (!quick && !stores);
     writeResults(name, { full, markdown, machine: before, quick, results: result });
     if (full) benchmark.publish?.();
   }
