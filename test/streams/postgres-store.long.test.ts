@@ -56,7 +56,8 @@ describe.each(['direct', 'pooled'] as const)('a stream over %s connections', (wa
     const following = follow(600);
     await Promise.all(
       ['a', 'b', 'c'].map(async (writer) => {
-        for (let index = 0; index < 200; index += 1) await store.append('ab', [`${writer}\0${index}`]);
+        const own = open(addresses[way]);
+        for (let index = 0; index < 200; index += 1) await own.append('ab', [`${writer}\0${index}`]);
       }),
     );
     expect(await following).toEqual(await allLines(store));
@@ -104,12 +105,19 @@ test('a reader skips no line that commits late', async () => {
   await holder.query('SELECT pg_advisory_lock(1)');
   const appends: Promise<void>[] = [];
   for (const line of ['held', 'next']) {
-    appends.push(store.append('ab', [line]));
+    appends.push(open().append('ab', [line]));
     await until(async () => (await countSessions("wait_event_type = 'Lock'")) === appends.length);
   }
   const { lines, position } = await store.read('ab', START);
   await Promise.all([holder.end(), ...appends]);
   expect([lines, await allLines(store, position)]).toEqual([['first'], ['held', 'next']]);
+});
+
+test('concurrent appends share one transaction', async () => {
+  const store = open();
+  await Promise.all(['cd', 'ab', 'ef', 'ab'].map((stream, index) => store.append(stream, [`ä${index}`])));
+  expect(await allLines(store)).toEqual(['ä1', 'ä3']);
+  expect(await sql('SELECT DISTINCT xmin::text FROM cadre.stream_pieces')).toHaveLength(1);
 });
 
 test('a notification wakes a reader without the timer', async () => {

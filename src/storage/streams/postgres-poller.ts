@@ -5,6 +5,7 @@
  * 2. Every reader is polled. A notification only makes its next poll earlier.
  * 3. The timer and the listener stop when no reader waits.
  */
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Database } from '../postgres/database';
 import { PostgresListener, channelOf } from './postgres-listener';
 import { type StreamPlace, readPage, readSmallPages } from './postgres-pages';
@@ -103,6 +104,8 @@ export class PostgresPoller {
     if (this.isPolling) return;
     this.isPolling = true;
     while (this.due.size > 0) {
+      // The notifications of one commit arrive one by one, and share one query.
+      await nextTurn();
       const waits = [...this.due];
       this.due.clear();
       try {
