@@ -40,8 +40,7 @@ export async function deleteById(client: BatchClient, id: string, options: Delet
     );
   // A terminated turn counts as unfinished until a worker has added it to the transcript.
   const queued = isThread ? await new ThreadQueue(client, key).readAndRepair() : undefined;
-  // The survey refuses a thread with an unfinished turn, which must then keep its jobs.
-  if (queued?.turns.length === 0 && !queued.isHeld) await stopJobs(client, key);
+  if (queued && !queued.isHeld) await stopJobs(client, key, queued.turns);
   const inventory = await surveyor.survey(isThread ? { id, threadKey: key } : { id });
   if (inventory === undefined) {
     const place = `the team "${cadre}" in namespace "${temporal.options.namespace}"`;

@@ -217,6 +217,15 @@ test('a delivery that fails after its claim adds no second notice', async () => 
   expect(await settle()).toHaveLength(1);
 });
 
+longTest("a deletion stops a notice's turn that waits for an approval", async () => {
+  onNotice = call('pay');
+  await startJob();
+  ends.set(id, 'result');
+  await untilAsked();
+  await cadre.client.delete(id);
+  expect([await outline(), write.mock.calls]).toEqual([[], []]);
+});
+
 longTest('a delivery that a deletion overtakes leaves no record', async () => {
   const { store } = cadre.client.task(await startJob());
   const deliver = jest.spyOn(NoticeDelivery.prototype, 'deliver');
