@@ -116,7 +116,7 @@ export class PostgresPoller {
         }
       } catch (error) {
         for (const wait of waits)
-          if (wait.readers.size > 0) this.answer(wait, Promise.reject(error as Error));
+          if (wait.readers.size > 0) this.answer(wait, Promise.reject(error));
       }
     }
     this.isPolling = false;

@@ -176,7 +176,9 @@ test.each<[string, (after: Stage['after']) => unknown]>([
   await openLedger(stage.before).settle(effect('paid'), { value: 1 });
   await holdMove(stage, kill);
   await use(stage.after);
-  expectFailure(await stage.cli.run(MOVE), 'MoveRefused', 'was changed by another program');
+  const ended = await stage.cli.run(MOVE);
+  expect(ended.code).not.toBe(0);
+  expectFailure(ended, 'MoveRefused', 'was changed by another program');
 });
 
 test.each<[string, string, (stage: Stage) => unknown]>([

@@ -33,7 +33,7 @@ export class JobChat {
   async start(steps: readonly JobStep[]): Promise<TaskHandle<unknown>> {
     await (await this.send(steps, { id: 'first' })).result();
     const jobs = await this.thread.jobs();
-    expect(jobs).toHaveLength(1);
+    if (jobs.length !== 1) throw new Error(`Expected one job, got ${jobs.length}`);
     return this.context.client.task(jobs[0]?.id ?? '');
   }
 

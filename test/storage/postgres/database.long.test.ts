@@ -104,7 +104,7 @@ test('a write counts once if its connection is lost after the commit', async () 
     client.pipe(upstream).on('data', (bytes: Buffer) => {
       if (lose === undefined || !bytes.includes(lose)) return void client.write(bytes);
       lose = undefined;
-      client.destroy();
+      return void client.destroy();
     });
   }).listen(0, '127.0.0.1');
   await once(proxy, 'listening');

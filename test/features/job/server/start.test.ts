@@ -79,7 +79,7 @@ let id: string;
 let onOtherMessage: string;
 let threads = 0;
 beforeAll(async () => {
-  const { agents, tasks = [] } = defineTeam({ agents: [desk], tasks: [trip, tour] });
+  const { agents, tasks } = defineTeam({ agents: [desk], tasks: [trip, tour] });
   cadre = await startServerCadre([...agents], { tasks });
 });
 afterAll(() => cadre.close());
