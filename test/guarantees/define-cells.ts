@@ -9,24 +9,25 @@ import { HAS_CONTROLLER, type Stage } from './stage/stage';
 /** In ms. It includes the wait for other cells. The stage ends a cell that hangs much earlier. */
 const TIME_LIMIT = 8 * PATIENCE;
 
-function testOf(guarantee: Guarantee, path: PathId): jest.It {
+function testOf(guarantee: Guarantee, path: PathId, isLongOnly: boolean): jest.It {
   const { host, inCi }: Path = PATHS[path];
   const isInCi = inCi === 'all' || inCi.map(guaranteeNamed).includes(guarantee);
-  const isSelected = isInCi ? !SKIPS_CI_TESTS : LONG;
+  const isSelected = isInCi && !isLongOnly ? !SKIPS_CI_TESTS : LONG;
   if (!isSelected || (host === 'lambda' && !HAS_CONTROLLER)) return test.concurrent.skip;
   return guarantee.broken?.[path] === undefined ? test.concurrent : test.concurrent.failing;
 }
 
-/** Defines a test for each of the rows on each of the paths. */
+/** Defines a test for each of the rows on each of the paths. `isLongOnly`: CI runs no cell on this stage. */
 export function defineCells(
   stage: () => Stage,
   rows: readonly Guarantee[],
   paths: readonly PathId[] = PATH_IDS,
+  { isLongOnly = false } = {},
 ): void {
   for (const guarantee of rows) {
     for (const path of paths.filter((id) => guarantee.except?.[id] === undefined)) {
       const title = `${guarantee.name}, ${PATHS[path].title}: ${guarantee.claim}`;
-      testOf(guarantee, path)(title, () => stage().check(guarantee, path), TIME_LIMIT);
+      testOf(guarantee, path, isLongOnly)(title, () => stage().check(guarantee, path), TIME_LIMIT);
     }
   }
 }

@@ -4,13 +4,14 @@
  * @jest-environment-options {"maxConcurrency": 32}
  */
 import { HAS_REAL_S3 } from '../support/real-s3';
+import { startBucket } from '../support/shared-stores';
 import { defineCells } from './define-cells';
 import { STALLS } from './rows/stalls';
-import { startBucketBackend } from './stage/stalls';
+import { startSharedBackend } from './stage/stalls';
 import { useStage } from './stage/use-stage';
 
 (HAS_REAL_S3 ? describe : describe.skip)('with a bucket,', () => {
-  const stage = useStage(startBucketBackend);
+  const stage = useStage((options) => startSharedBackend(options, startBucket));
 
   describe.each([...new Set(STALLS.map(({ stall }) => stall))])('%s:', (kind) => {
     defineCells(

@@ -33,7 +33,7 @@ export const STALLS: readonly Guarantee[] = [
   {
     name: 'Store outage',
     claim:
-      'An answer that arrives while the bucket is down for 25 s is kept and paid once. Nothing is undone.',
+      'An answer that arrives while the store is down for 25 s is kept and paid once. Nothing is undone.',
     stall: 'store outage',
     except,
     scenario: paysOnce,

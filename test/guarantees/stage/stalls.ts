@@ -1,11 +1,11 @@
-/** The faults that close no connection, and a backend with a real bucket on which they happen. */
+/** The faults that close no connection, and a backend with a real bucket or database on which they happen. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { CadreClient } from '../../../src/assembly/cadre-client';
 import { connect } from '../../../src/client/connection/connection';
-import { S3ArtifactStore } from '../../../src/storage/s3-artifact-store';
+import { openArtifacts } from '../../../src/storage/open-artifacts';
 import { startDevServer } from '../../support/dev-server';
-import { RealS3 } from '../../support/real-s3';
-import type { StartBackend } from './backend';
+import type { StoreServer } from '../../support/shared-stores';
+import type { Backend, StartBackend } from './backend';
 import { TcpProxy } from '../../support/tcp-proxy';
 
 export type Stall = 'frozen worker' | 'paused server' | 'store outage';
@@ -18,16 +18,19 @@ const AFTER_PAUSE = 5000;
 /** Longer than the 20 s for which the client of a bucket repeats a request. */
 const OUTAGE = 25_000;
 
-export const startBucketBackend: StartBackend = async (options) => {
-  const [{ address, namespace, pid, stop }, s3] = await Promise.all([
+export async function startSharedBackend(
+  options: Parameters<StartBackend>[0],
+  startStore: () => Promise<StoreServer>,
+): Promise<Backend> {
+  const [{ address, namespace, pid, stop }, store] = await Promise.all([
     startDevServer(options),
-    RealS3.start(),
+    startStore(),
   ]);
   const temporal = await connect({ address, namespace, configured: true });
   const proxy = await TcpProxy.listen(address);
-  const artifacts = new S3ArtifactStore(s3.bucket('stalls'));
+  const artifacts = openArtifacts(store.environment);
   return {
-    environment: { TEMPORAL_ADDRESS: proxy.address, ...s3.environment('stalls') },
+    environment: { TEMPORAL_ADDRESS: proxy.address, ...store.environment },
     workers: 1,
     client: async (cadre) => new CadreClient(temporal, { cadre, artifacts }),
     startWorkers: async (cli, config) => [await cli.worker('--config', config)],
@@ -43,15 +46,15 @@ export const startBucketBackend: StartBackend = async (options) => {
         await delay(AFTER_PAUSE);
         release();
       } else {
-        await s3.kill();
+        await store.kill();
         release();
         await delay(OUTAGE);
-        await s3.restart();
+        await store.restart();
       }
     },
     async close() {
       await temporal.connection.close();
-      await Promise.all([proxy.close(), stop(), s3.close()]);
+      await Promise.all([proxy.close(), stop(), store.close()]);
     },
   };
-};
+}

@@ -17,13 +17,12 @@ import { openLedger } from '../../../src/storage/open-ledger';
 import type { ScriptedModel } from '../../../src/testing/scripted-model';
 import { CadreWorker } from '../../../src/assembly/cadre-worker';
 import { installRuntime } from '../../../src/workers/runtime';
-import { BUCKET, CREDENTIALS } from '../../../examples/fleet/s3-server';
 import { startModel } from '../../models/scripted';
 import { until } from '../../support/cli';
 import { type DevServer, startDevServer } from '../../support/dev-server';
 import { NEW_KEY, OLD_KEY, WRONG_KEY, storedText } from '../../support/encryption';
 import { LONG, longTest } from '../../support/long';
-import { HAS_REAL_S3, RealS3 } from '../../support/real-s3';
+import { type StoreServer, describeSharedStores } from '../../support/shared-stores';
 import { TemporaryFolder } from '../../support/temporary-folder';
 
 const folder = TemporaryFolder.ofEachTest();
@@ -146,12 +145,12 @@ async function outputsOf(id: string): Promise<unknown[]> {
   return outputs;
 }
 
-function secretsIn(path: string): string[] {
-  return [...new Set(storedText(path).match(/secret-[a-z]+-\d/g))].sort();
+function secretsIn(text: string): string[] {
+  return [...new Set(text.match(/secret-[a-z]+-\d/g))].sort();
 }
 
-/** `journaled`: clear secrets that stay in the journal. A bucket keeps it after the batch, and a folder does not. */
-function batchTests(stored: () => string, journaled: readonly string[] = []): void {
+/** `journaled`: clear secrets that stay in the journal. Only a folder removes it after the batch. */
+function batchTests(stored: () => Promise<string>, journaled: readonly string[] = []): void {
   longTest(
     'a half-done batch repeats no call and no effect when keys are enabled, lost and rotated',
     async () => {
@@ -176,7 +175,7 @@ function batchTests(stored: () => string, journaled: readonly string[] = []): vo
       const clear = [...journaled, 'name-1', 'name-2', 'receipt-1', 'receipt-2'].map(
         (one) => `secret-${one}`,
       );
-      expect(secretsIn(stored())).toEqual([...clear, ...rowsUpTo(5)]);
+      expect(secretsIn(await stored())).toEqual([...clear, ...rowsUpTo(5)]);
     },
     300_000,
   );
@@ -189,30 +188,27 @@ function batchTests(stored: () => string, journaled: readonly string[] = []): vo
       atOnce: 1,
     });
     await runUntilEffect(OLD_KEY, 2);
-    expect(secretsIn(stored())).toEqual([]);
+    expect(secretsIn(await stored())).toEqual([]);
     expect(await withWorker(OLD_KEY, () => outputsOf(id))).toHaveLength(3);
     expect(effects).toEqual([1, 2, 3]);
-    expect(secretsIn(stored())).toEqual([]);
+    expect(secretsIn(await stored())).toEqual([]);
   }, 300_000);
 }
 
 describe('in a folder', () => {
-  batchTests(() => folder.path);
+  batchTests(async () => storedText(folder.path));
 });
 
-(LONG && HAS_REAL_S3 ? describe : describe.skip)('in a real S3 server', () => {
-  let s3: RealS3;
-  beforeEach(async () => {
-    s3 = await RealS3.start();
-    environment = {
-      CADRE_DATA: folder.path,
-      CADRE_ARTIFACTS: `s3://${BUCKET}/keys?endpoint=http://127.0.0.1:${s3.port}`,
-      AWS_ACCESS_KEY_ID: CREDENTIALS.accessKeyId,
-      AWS_SECRET_ACCESS_KEY: CREDENTIALS.secretAccessKey,
-    };
-  }, 600_000);
-  afterEach(() => s3.close());
-  batchTests(() => s3['folder'].path, ['answer-1']);
+(LONG ? describe : describe.skip)('on a real server', () => {
+  describeSharedStores((start) => {
+    let store: StoreServer;
+    beforeEach(async () => {
+      store = await start();
+      environment = { CADRE_DATA: folder.path, ...store.environment };
+    }, 600_000);
+    afterEach(() => store.close());
+    batchTests(() => store.readText(), ['answer-1']);
+  });
 });
 
 longTest(
@@ -234,7 +230,7 @@ longTest(
       },
     );
     expect([keys, effects, model.calls.length]).toEqual([BOTH_KEYS, [1], 2]);
-    expect(secretsIn(folder.path)).toEqual([]);
+    expect(secretsIn(storedText(folder.path))).toEqual([]);
   },
   300_000,
 );

@@ -1,5 +1,4 @@
 // Plants a marker in every kind of data, and searches the store, Redis and all histories before and after a deletion.
-import { join } from 'node:path';
 import { NativeConnection } from '@temporalio/worker';
 import { z } from 'zod';
 import { hasRedis, startRedis } from '../../../../scripts/redis-server';
@@ -8,17 +7,19 @@ import { person } from '../../../../src/activities/person';
 import { CadreClient } from '../../../../src/assembly/cadre-client';
 import { CadreWorker } from '../../../../src/assembly/cadre-worker';
 import { connect } from '../../../../src/client/connection/connection';
-import { FileArtifactStore } from '../../../../src/storage/artifact-store';
 import { FileLedger } from '../../../../src/storage/file-ledger';
-import { S3ArtifactStore } from '../../../../src/storage/s3-artifact-store';
-import { S3Ledger } from '../../../../src/storage/s3-ledger';
+import { openArtifacts } from '../../../../src/storage/open-artifacts';
+import { openLedger } from '../../../../src/storage/open-ledger';
 import { storeFile } from '../../../../src/storage/store-file';
 import { installRuntime } from '../../../../src/workers/runtime';
 import { modelOfFile } from '../../../models/scripted';
 import { until } from '../../../support/cli';
 import { startDevServer } from '../../../support/dev-server';
 import { storedText, withBase64 } from '../../../support/encryption';
+import { LONG, SKIPS_CI_TESTS } from '../../../support/long';
+import { CAN_INSTALL } from '../../../support/stack/install';
 import { HAS_REAL_S3, RealS3 } from '../../../support/real-s3';
+import { startDatabase } from '../../../support/shared-stores';
 import { bucketContents, redisContents } from '../../../support/stack/store-contents';
 import { TemporaryFolder } from '../../../support/temporary-folder';
 
@@ -119,17 +120,24 @@ function setScript(): void {
   });
 }
 
-async function startTeam(hasBucket: boolean) {
+const STORES = [
+  { name: 'a folder', runs: !SKIPS_CI_TESTS || !CAN_INSTALL },
+  { name: 'a bucket and Redis', runs: !SKIPS_CI_TESTS && HAS_REAL_S3 && hasRedis() },
+  { name: 'PostgreSQL', runs: LONG && CAN_INSTALL },
+] as const;
+
+async function startTeam(store: (typeof STORES)[number]['name']) {
   installRuntime('ERROR');
   const folder = new TemporaryFolder();
-  const [s3, redis] = hasBucket
-    ? await Promise.all([RealS3.start(), startRedis({ password: 'secret' })])
-    : [];
+  const [s3, redis] =
+    store === 'a bucket and Redis'
+      ? await Promise.all([RealS3.start(), startRedis({ password: 'secret' })])
+      : [];
   if (redis) process.env['CADRE_STREAMS'] = redis.url;
-  const artifacts = s3
-    ? new S3ArtifactStore(s3.bucket('a'))
-    : new FileArtifactStore(join(folder.path, 'store'));
-  const ledger = s3 ? new S3Ledger(s3.bucket('a')) : new FileLedger(join(folder.path, 'ledger.db'));
+  const database = store === 'PostgreSQL' ? await startDatabase() : undefined;
+  const environment = { CADRE_DATA: folder.path, ...s3?.environment('a'), ...database?.environment };
+  const artifacts = openArtifacts(environment);
+  const ledger = openLedger(environment);
   const settings = [{ key: 'history.transferProcessorEnsureCloseBeforeDelete', value: false, why: 'speed' }];
   const server = await startDevServer({ settings });
   const temporal = await connect({ address: server.address, namespace: server.namespace, configured: true });
@@ -146,7 +154,7 @@ async function startTeam(hasBucket: boolean) {
   const running = worker.run();
 
   async function readEverything(): Promise<string> {
-    const texts = [storedText(folder.path)];
+    const texts = [storedText(folder.path), (await database?.readText()) ?? ''];
     for (const contents of s3 && redis ? [bucketContents(s3.port), redisContents(redis.url)] : [])
       for await (const { name, content } of contents)
         texts.push(name, withBase64(content.toString('latin1')));
@@ -183,22 +191,19 @@ async function startTeam(hasBucket: boolean) {
       await running;
       await connection.close();
       await client.close();
-      await Promise.all([server.stop(), s3?.close(), redis?.kill()]);
+      await Promise.all([server.stop(), s3?.close(), redis?.kill(), database?.close()]);
       if (ledger instanceof FileLedger) await ledger.close();
       folder.remove();
     },
   };
 }
 
-describe.each([['a folder', false], ...(HAS_REAL_S3 && hasRedis() ? [['a bucket and Redis', true]] : [])] as [
-  string,
-  boolean,
-][])('with %s', (_name, hasBucket) => {
+describe.each(STORES.filter(({ runs }) => runs))('with $name', ({ name: store }) => {
   let team: Awaited<ReturnType<typeof startTeam>>;
 
   beforeAll(async () => {
     setScript();
-    team = await startTeam(hasBucket);
+    team = await startTeam(store);
   }, 600_000);
   afterAll(() => team.close());
 

@@ -11,6 +11,7 @@ import { CadreClient } from '../../../../src/assembly/cadre-client';
 import { connect } from '../../../../src/client/connection/connection';
 import { describeRun, listRuns } from '../../../../src/features/deletion/client/catalog';
 import type { EffectLedger } from '../../../../src/storage/effect-ledger';
+import { PostgresArtifactStore } from '../../../../src/storage/postgres/postgres-artifact-store';
 import type { TemporalExtensions } from '../../../../src/storage/temporal-extensions';
 import { CadreWorker } from '../../../../src/assembly/cadre-worker';
 import { installRuntime } from '../../../../src/workers/runtime';
@@ -145,6 +146,12 @@ export async function startStage(
       const names: string[] = [];
       for (const folder of FOLDERS)
         for await (const { name } of artifacts.listRecords(folder)) names.push(name);
+      if (artifacts instanceof PostgresArtifactStore) {
+        const { database } = artifacts;
+        const sql = `SELECT name FROM ${database.schema}.streams`;
+        for (const { name } of await database.query<{ name: string }>('ArtifactsUnavailable', sql))
+          names.push(`streams/${name}`);
+      }
       return names.sort();
     },
     async close(): Promise<void> {

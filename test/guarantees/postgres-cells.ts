@@ -1,0 +1,19 @@
+import { CAN_INSTALL } from '../support/stack/install';
+import { startDatabase } from '../support/shared-stores';
+import { defineCells } from './define-cells';
+import type { Guarantee } from './rows/guarantee';
+import { startSharedBackend } from './stage/stalls';
+import { useStage } from './stage/use-stage';
+
+/** Defines the cells of `run` and threads, with all stores in a real PostgreSQL. The kinds of stalls run one after another. */
+export function definePostgresCells(rows: readonly Guarantee[]): void {
+  (CAN_INSTALL ? describe : describe.skip)('with PostgreSQL,', () => {
+    const stage = useStage((options) => startSharedBackend(options, startDatabase));
+    const kindOf = ({ stall }: Guarantee): string => stall ?? 'no stall';
+
+    describe.each([...new Set(rows.map(kindOf))])('%s:', (kind) => {
+      const ofKind = rows.filter((row) => kindOf(row) === kind);
+      defineCells(stage, ofKind, ['run', 'thread'], { isLongOnly: true });
+    });
+  });
+}
