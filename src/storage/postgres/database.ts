@@ -6,7 +6,9 @@
  * 2. Idle connections close soon, and do not keep the process alive.
  * 3. All work must be safe to repeat. A connection may break after its commit, and the work then runs again.
  */
+import { setTimeout as delay } from 'node:timers/promises';
 import type * as Driver from 'pg';
+import { backoff } from '../../core/backoff';
 import { codeOf } from '../../core/error-code';
 import { CadreError, isCadreError } from '../../core/failures';
 import { type STORES, accessDenied } from '../../core/store-outage';
@@ -34,6 +36,10 @@ const NO_PRIVILEGE = '42501';
 const DENIED = /^(28...|3D000|42501|SETUP)$/;
 /** A broken connection, a shutdown, a conflict of transactions, and a primary that has become a replica. */
 const PASSING = /^(ECONNRESET|EPIPE|57P0[125]|40001|40P01|25006|25P03)$/;
+/** A server that starts, or that has no connection left. */
+const BUSY = /^(57P03|53300)$/;
+/** Time in ms for which work is repeated, as for a bucket. Clients have no other retry. */
+const PATIENCE = 20_000;
 
 /** A registered symbol, because a web app's routes and a configuration may each load a copy of this module. */
 const DATABASES = Symbol.for(`cadre.postgres.${SCHEMA_VERSION}`);
@@ -107,8 +113,9 @@ export class Database {
   }
 
   async #run<Result>(outage: Outage, work: (query: Query) => Promise<Result>): Promise<Result> {
-    // After a restart of the server, each connection in the pool fails once.
-    for (let tries = this.#pool.totalCount + 2; ; tries -= 1) {
+    let deadline: number | undefined;
+    // After a restart of the server, each connection in the pool fails once. Those tries need no pause.
+    for (let failures = -this.#pool.totalCount; ; failures += 1) {
       try {
         await (this.#prepared ??= this.#use((query) => this.#prepare(query)).catch((error: unknown) => {
           this.#prepared = undefined;
@@ -118,8 +125,13 @@ export class Database {
       } catch (error) {
         const passes =
           PASSING.test(codeOf(error)) ||
+          BUSY.test(codeOf(error)) ||
+          // An address that has never worked is probably wrong.
+          (codeOf(error) === 'ECONNREFUSED' && this.#prepared !== undefined) ||
           /terminated unexpectedly|not queryable|server conn crashed/.test(String(error));
-        if (tries === 1 || !passes) throw this.#describe(outage, error);
+        deadline ??= performance.now() + PATIENCE;
+        if (!passes || performance.now() > deadline) throw this.#describe(outage, error);
+        await delay(Math.random() * backoff(failures, 100, 2000));
       }
     }
   }
@@ -140,12 +152,22 @@ export class Database {
   /** Makes the tables if they are missing, and checks their version. */
   async #prepare(query: Query): Promise<void> {
     const { schema } = this.#address;
-    const inspect = async (): Promise<{ role: string; hasSchema: boolean; hasTables: boolean }> => {
+    const inspect = async (): Promise<{
+      role: string;
+      encoding: string;
+      hasSchema: boolean;
+      hasTables: boolean;
+    }> => {
       const sql = `SELECT quote_ident(current_user) AS role, EXISTS (SELECT FROM pg_namespace WHERE nspname = $1) AS "hasSchema",
-        EXISTS (SELECT FROM pg_tables WHERE schemaname = $1 AND tablename = 'version') AS "hasTables"`;
+        EXISTS (SELECT FROM pg_tables WHERE schemaname = $1 AND tablename = 'version') AS "hasTables", getdatabaseencoding() AS encoding`;
       return (await query(sql, [schema]))[0] as never;
     };
-    const { role, hasTables } = await inspect();
+    const { role, encoding, hasTables } = await inspect();
+    // Another encoding would refuse the outcome of an effect that has already happened.
+    if (encoding !== 'UTF8' && encoding !== 'SQL_ASCII')
+      throw needsPerson(
+        `Expected the encoding UTF8, got ${encoding}. Create a database with ENCODING 'UTF8'`,
+      );
     try {
       if (!hasTables) {
         await query(`${BEGIN.write}; SELECT pg_advisory_xact_lock(hashtext('cadre.${schema}'))`);

@@ -7,8 +7,16 @@ import { looksEncrypted } from '../encryption/keyring';
 import type { Database } from './database';
 import { Objects } from './objects';
 
+/** A registered symbol, because a configuration may load another copy of this module. */
+const MARK = Symbol.for('cadre.postgres.artifacts');
+
+export function isPostgresStore(store: ArtifactStore): store is PostgresArtifactStore {
+  return MARK in store;
+}
+
 /** An {@link ArtifactStore} in PostgreSQL. Operations reject with `ArtifactsUnavailable` during an outage. */
 export class PostgresArtifactStore implements ArtifactStore {
+  readonly [MARK] = true;
   private readonly objects: Objects;
 
   constructor(readonly database: Database) {

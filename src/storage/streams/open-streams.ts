@@ -8,7 +8,7 @@ import { layersOf } from '../encryption/overlay';
 import type { Environment } from '../folders';
 import { isPostgresAddress } from '../postgres/address';
 import { openDatabase } from '../postgres/database';
-import { PostgresArtifactStore } from '../postgres/postgres-artifact-store';
+import { isPostgresStore } from '../postgres/postgres-artifact-store';
 import { FileStreamStore } from './file-stream-store';
 import { PostgresStreamStore } from './postgres-stream-store';
 import { RecordStreamStore } from './record-stream-store';
@@ -37,8 +37,7 @@ export function openStreams(
       'Expected CADRE_STREAMS to be redis://HOST:PORT, rediss://HOST:PORT, postgres://HOST/DATABASE or not set',
     );
   }
-  if (artifacts instanceof PostgresArtifactStore)
-    return encryptStreams(new PostgresStreamStore(artifacts.database), keyring);
+  if (isPostgresStore(artifacts)) return encryptStreams(new PostgresStreamStore(artifacts.database), keyring);
   return artifacts instanceof FileArtifactStore
     ? encryptStreams(new FileStreamStore(join(artifacts.folder, STREAMS_FOLDER)), keyring)
     : new RecordStreamStore(encryptArtifacts(artifacts, keyring));
