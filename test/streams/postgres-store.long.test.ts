@@ -40,7 +40,7 @@ beforeAll(async () => {
 afterEach(async () => {
   jest.restoreAllMocks();
   await Promise.all(opened.splice(0).map((store) => store.close()));
-  await sql('DELETE FROM cadre.streams');
+  await sql('DELETE FROM cadre_store.streams');
 });
 afterAll(() => server.close());
 
@@ -99,7 +99,7 @@ test('a reader skips no line that commits late', async () => {
   const store = open();
   await store.append('ab', ['first']);
   await sql(`CREATE FUNCTION hold() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_advisory_xact_lock(1); RETURN NULL; END';
-    CREATE TRIGGER hold AFTER INSERT ON cadre.stream_pieces FOR EACH ROW WHEN (NEW.content = 'held') EXECUTE FUNCTION hold()`);
+    CREATE TRIGGER hold AFTER INSERT ON cadre_store.stream_pieces FOR EACH ROW WHEN (NEW.content = 'held') EXECUTE FUNCTION hold()`);
   const holder = openDatabase('CADRE_STREAMS', addresses.direct).makeClient();
   await holder.connect();
   await holder.query('SELECT pg_advisory_lock(1)');
@@ -117,7 +117,7 @@ test('concurrent appends share one transaction', async () => {
   const store = open();
   await Promise.all(['cd', 'ab', 'ef', 'ab'].map((stream, index) => store.append(stream, [`ä${index}`])));
   expect(await allLines(store)).toEqual(['ä1', 'ä3']);
-  expect(await sql('SELECT DISTINCT xmin::text FROM cadre.stream_pieces')).toHaveLength(1);
+  expect(await sql('SELECT DISTINCT xmin::text FROM cadre_store.stream_pieces')).toHaveLength(1);
 });
 
 test('a notification wakes a reader without the timer', async () => {
@@ -141,7 +141,7 @@ test('a removal leaves no piece, and a reader continues with later lines', async
   for (const stream of ['ab', 'ab', 'cd']) await store.append(stream, ['old']);
   const { position } = await store.read('ab', START);
   await store.remove?.('ab');
-  expect(await sql('SELECT stream FROM cadre.stream_pieces')).toEqual([{ stream: 'cd' }]);
+  expect(await sql('SELECT stream FROM cadre_store.stream_pieces')).toEqual([{ stream: 'cd' }]);
   await store.append('ab', ['new']);
   expect(await allLines(store, position)).toEqual(['new']);
 });
@@ -150,12 +150,12 @@ test('a writer removes expired streams, and an append renews a stream for a day'
   const earlier = open();
   for (let index = 0; index < 50; index += 1) await earlier.append(`a${index}`, ['old']);
   await earlier.close();
-  await sql("UPDATE cadre.streams SET expires_at = expires_at - interval '25 hours'");
+  await sql("UPDATE cadre_store.streams SET expires_at = expires_at - interval '25 hours'");
   await open().append('a0', ['new']);
-  await until(async () => (await sql('SELECT FROM cadre.stream_pieces')).length === 2);
-  expect(await sql("SELECT name FROM cadre.streams WHERE expires_at > now() + interval '23:55'")).toEqual([
-    { name: 'a0' },
-  ]);
+  await until(async () => (await sql('SELECT FROM cadre_store.stream_pieces')).length === 2);
+  expect(
+    await sql("SELECT name FROM cadre_store.streams WHERE expires_at > now() + interval '23:55'"),
+  ).toEqual([{ name: 'a0' }]);
 });
 
 test('lines are encrypted, also in the database of CADRE_STREAMS', async () => {
@@ -167,7 +167,7 @@ test('lines are encrypted, also in the database of CADRE_STREAMS', async () => {
   await store.append('ab', ['secret one']);
   await open(addresses.direct, NEW_KEY).append('ab', ['secret two']);
   expect((await waitForLines(store, 'ab')).lines).toEqual(['secret one', 'secret two']);
-  const rows = await sql('SELECT content FROM cadre.stream_pieces');
+  const rows = await sql('SELECT content FROM cadre_store.stream_pieces');
   expect(withBase64(rows.map(({ content }) => String(content)).join('\n'))).not.toContain('secret');
   await expect(open().read('ab', START)).rejects.toMatchObject({ type: 'EncryptionKeyMissing' });
 });

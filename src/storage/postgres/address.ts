@@ -13,6 +13,8 @@ export interface PostgresAddress {
 }
 
 const CONNECTIONS = 5;
+/** Not `cadre`, a likely name of the role. A role's own schema hides the app's tables in `public`, and gets its new ones. */
+const SCHEMA = 'cadre_store';
 
 export function isPostgresAddress(address: string | undefined): address is `postgres${string}` {
   return /^postgres(ql)?:/i.test(address ?? '');
@@ -33,7 +35,7 @@ export function parsePostgresAddress(variable: string, address: string): Postgre
     throw invalid(
       'to be postgres://USER:PASSWORD@HOST:PORT/DATABASE. Percent-encode special characters in the password',
     );
-  const schema = url.searchParams.get('cadre_schema') ?? 'cadre';
+  const schema = url.searchParams.get('cadre_schema') ?? SCHEMA;
   if (!/^(?!pg_|public$)[a-z_][a-z0-9_]{0,39}$/.test(schema))
     throw invalid('to have a `cadre_schema` of up to 40 characters of a-z, 0-9 and _, other than `public`');
   const connections = Number(url.searchParams.get('connection_limit') ?? CONNECTIONS);

@@ -139,7 +139,7 @@ async function holdMove(
   await openArtifacts(after).recall('notes/100');
   const lock = new Client(database);
   await lock.connect();
-  await lock.query("BEGIN; INSERT INTO cadre.objects VALUES ('notes/249', 0, now(), '')");
+  await lock.query("BEGIN; INSERT INTO cadre_store.objects VALUES ('notes/249', 0, now(), '')");
   const move = cli.start(MOVE);
   try {
     await until(async () => Object.keys(await listTimes(after, 'notes')).length === 100);
@@ -186,7 +186,10 @@ test.each<[string, string, (stage: Stage) => unknown]>([
     'a damaged copy',
     'notes/100',
     ({ database }) =>
-      runSql(database, "UPDATE cadre.objects SET content = set_byte(content, 0, 7) WHERE path = 'notes/100'"),
+      runSql(
+        database,
+        "UPDATE cadre_store.objects SET content = set_byte(content, 0, 7) WHERE path = 'notes/100'",
+      ),
   ],
   [
     'a late write to the source',

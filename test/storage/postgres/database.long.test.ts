@@ -67,7 +67,7 @@ test('a role without the right gets SQL that works, and its tasks wait for a per
 
 test('tables of a later version are refused', async () => {
   await open().recall('a');
-  await runSql(address, 'UPDATE cadre.version SET version = 2');
+  await runSql(address, 'UPDATE cadre_store.version SET version = 2');
   await expect(open().recall('a')).rejects.toThrow('got 2. Upgrade Cadre');
 });
 
@@ -124,7 +124,7 @@ test('a write counts once if its connection is lost after the commit', async () 
     outcome: { value: 1 },
     undone: false,
   });
-  expect(await runSql(address, 'SELECT revision FROM cadre.actions')).toEqual([{ revision: '2' }]);
+  expect(await runSql(address, 'SELECT revision FROM cadre_store.actions')).toEqual([{ revision: '2' }]);
   proxy.close();
 });
 
@@ -133,7 +133,7 @@ test('a value of the largest size comes back whole, and its removal leaves no ch
   await store.record('large/value', content);
   expect(content.equals((await store.recall('large/value')) ?? Buffer.alloc(0))).toBe(true);
   await store.removeRecords('large');
-  expect(await runSql(address, 'SELECT path FROM cadre.chunks')).toEqual([]);
+  expect(await runSql(address, 'SELECT path FROM cadre_store.chunks')).toEqual([]);
 }, 300_000);
 
 test('doctor names the database, a wrong password and a missing right, and prints no password', async () => {
@@ -147,11 +147,11 @@ test('doctor names the database, a wrong password and a missing right, and print
     expect(doctor.stdout + doctor.stderr).not.toContain(new URL(CADRE_ARTIFACTS).password);
     return doctor.stdout;
   };
-  expect(await check(address)).toMatch(/✓ artifacts .*\(schema cadre\), PostgreSQL \d.*\n✓ ledger/);
+  expect(await check(address)).toMatch(/✓ artifacts .*\(schema cadre_store\), PostgreSQL \d.*\n✓ ledger/);
   expect(await check(changed({ password: 'hunter' }))).toContain('authentication failed');
   await runSql(address, "CREATE ROLE reader LOGIN PASSWORD 'hunter' IN ROLE pg_read_all_data");
   expect(await check(changed({ username: 'reader', password: 'hunter' }))).toMatch(
-    /GRANT .*cadre.objects.* TO reader/s,
+    /GRANT .*cadre_store.objects.* TO reader/s,
   );
   folder.remove();
 });

@@ -54,3 +54,10 @@ test('a store from another copy of Cadre has the same live output', async () => 
   expect((await reader.read('ab', { after: undefined })).lines).toEqual(['{}']);
   await Promise.all([writer.close(), reader.close()]);
 });
+
+test('an app whose role is named cadre still finds its own tables', async () => {
+  const own = await createOwner('cadre');
+  await runSql(own, "CREATE TABLE chunks AS SELECT 'mine' AS text");
+  await open(own).record('a', CONTENT);
+  expect(await runSql(own, 'SELECT * FROM chunks')).toEqual([{ text: 'mine' }]);
+});
