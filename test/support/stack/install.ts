@@ -8,7 +8,8 @@ import { cacheFolder } from '../../../src/storage/folders';
 /** The version in Debian 12. conda-forge's package has no `promtool`. */
 const PROMETHEUS = '2.42';
 const POSTGRESQL = '18.6';
-const TEMPORAL = '1.31.0';
+export const TEMPORAL = '1.31.0';
+const COMPOSE = '5.5.1';
 
 /** Time limit for a hook that may install programs, in ms. Temporal's server is built from its source. */
 export const INSTALL_TIMEOUT = 30 * 60_000;
@@ -92,4 +93,14 @@ export async function installPgBouncer(folder: string): Promise<{ program: strin
     await run('dpkg-deb', ['--extract', join(packages, file), folder]);
   const platform = readdirSync(join(folder, 'usr/lib')).find((name) => name.endsWith('-linux-gnu')) ?? '';
   return { program: join(folder, 'usr/sbin/pgbouncer'), libraries: join(folder, 'usr/lib', platform) };
+}
+
+/** Returns the path of `docker-compose`. Its command `config` needs no Docker engine. */
+export async function installCompose(): Promise<string> {
+  const folder = await cached(`docker-compose-${COMPOSE}`, async (draft) => {
+    need('micromamba', 'docker-compose');
+    const source = ['--override-channels', '-c', 'conda-forge', `docker-compose=${COMPOSE}`];
+    await run('micromamba', ['create', '-y', '-q', '-p', draft, ...source]);
+  });
+  return join(folder, 'bin', 'docker-compose');
 }
