@@ -1,4 +1,4 @@
-# The web app, two workers, Temporal and one PostgreSQL. README.md has the commands.
+# The web app, two workers, Temporal and one PostgreSQL. docs/guides/production.md has the commands.
 name: shop
 
 x-app: &app

@@ -27,7 +27,6 @@ async function send(page: Page, text: string): Promise<void> {
 }
 
 (CAN_INSTALL ? describe : describe.skip)('the Compose file of the chat:', () => {
-  const openPage = useBrowser();
   let project: InstalledProject;
   let example: string;
   let model: ScriptedModel;
@@ -101,44 +100,48 @@ async function send(page: Page, text: string): Promise<void> {
     expect(stdout).toBe('function\n');
   });
 
-  browserTest('an answer survives a killed worker, and an approval a crash of all services', async () => {
-    await startServers();
-    const first = await startWorker();
-    const page = await openPage(compose.url, { expected: /net::ERR_/ });
-    page.setDefaultTimeout(PATIENCE);
-    const resumed = page.waitForResponse(/\/stream$/);
-    await page.getByRole('button', { name: 'ada', exact: true }).click();
-    await resumed;
+  describe('in a browser,', () => {
+    const openPage = useBrowser();
 
-    const paused = gate.pauseAfter('on Monday');
-    await send(page, 'Where is my order?');
-    await page.getByText('on Monday').waitFor();
-    await startWorker();
-    await first.stop();
-    (await paused).cut();
-    await page.locator('[data-status=completed]').waitFor();
+    browserTest('an answer survives a killed worker, and an approval a crash of all services', async () => {
+      await startServers();
+      const first = await startWorker();
+      const page = await openPage(compose.url, { expected: /net::ERR_/ });
+      page.setDefaultTimeout(PATIENCE);
+      const resumed = page.waitForResponse(/\/stream$/);
+      await page.getByRole('button', { name: 'ada', exact: true }).click();
+      await resumed;
 
-    await send(page, 'Please refund it.');
-    const approve = page.getByRole('button', { name: 'Approve', exact: true });
-    await approve.waitFor();
-    const chat = page.url();
-    await page.goto('about:blank');
-    await compose.crash();
-    await startServers();
-    const workers = await Promise.all([startWorker(), startWorker()]);
-    await Promise.all([page.waitForResponse(/\/stream$/), page.goto(chat)]);
-    await approve.click();
-    await page.locator('[data-status=completed]').nth(1).waitFor();
+      const paused = gate.pauseAfter('on Monday');
+      await send(page, 'Where is my order?');
+      await page.getByText('on Monday').waitFor();
+      await startWorker();
+      await first.stop();
+      (await paused).cut();
+      await page.locator('[data-status=completed]').waitFor();
 
-    expect(await page.locator('article .text').allTextContents()).toEqual([
-      'Where is my order?',
-      expect.stringMatching(/^Thank you for your patience\. Your order A-17 .* ask me for a refund\.$/),
-      'Please refund it.',
-      'I can refund it now.',
-      'Done. The money is on its way back to you.',
-    ]);
-    expect(readFileSync(join(example, 'logs', 'refunds.log'), 'utf8')).toBe('A-17 120\n');
-    await Promise.all(workers.map((worker) => worker.stop('SIGTERM')));
-    expect(workers.map(({ child }) => child.exitCode)).toEqual([0, 0]);
+      await send(page, 'Please refund it.');
+      const approve = page.getByRole('button', { name: 'Approve', exact: true });
+      await approve.waitFor();
+      const chat = page.url();
+      await page.goto('about:blank');
+      await compose.crash();
+      await startServers();
+      const workers = await Promise.all([startWorker(), startWorker()]);
+      await Promise.all([page.waitForResponse(/\/stream$/), page.goto(chat)]);
+      await approve.click();
+      await page.locator('[data-status=completed]').nth(1).waitFor();
+
+      expect(await page.locator('article .text').allTextContents()).toEqual([
+        'Where is my order?',
+        expect.stringMatching(/^Thank you for your patience\. Your order A-17 .* ask me for a refund\.$/),
+        'Please refund it.',
+        'I can refund it now.',
+        'Done. The money is on its way back to you.',
+      ]);
+      expect(readFileSync(join(example, 'logs', 'refunds.log'), 'utf8')).toBe('A-17 120\n');
+      await Promise.all(workers.map((worker) => worker.stop('SIGTERM')));
+      expect(workers.map(({ child }) => child.exitCode)).toEqual([0, 0]);
+    });
   });
 });
