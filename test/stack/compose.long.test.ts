@@ -93,7 +93,7 @@ async function send(page: Page, text: string): Promise<void> {
     };
     const paths = files.map((name) => join(route, name)).filter((path) => statSync(path).isFile());
     expect(paths.reduce((sum, path) => sum + statSync(path).size, 0)).toBeLessThan(VERCEL_FUNCTION_BYTES);
-    expect(paths.filter((path) => path.includes('core-bridge'))).toEqual([]);
+    expect(paths.filter((path) => path.endsWith('.node'))).toEqual([]);
     const cwd = join(project.folder.path, 'function');
     for (const path of paths) cpSync(path, join(cwd, relative(example, path)));
     const { stdout } = await run(findNode24(), ['-p', "typeof require('pg').Pool"], { cwd, env: {} });
