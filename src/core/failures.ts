@@ -104,11 +104,11 @@ export const FAILURES = {
   },
   LedgerUnavailable: {
     retryable: true,
-    fix: 'Make sure that the workers can write to the ledger in CADRE_LEDGER: a file on a local disk, or a bucket.',
+    fix: 'Make sure that the workers can write to the ledger in CADRE_LEDGER: a file on a local disk, PostgreSQL or a bucket.',
   },
   LedgerNotShared: {
     retryable: false,
-    fix: 'Set CADRE_ARTIFACTS=s3://BUCKET/PREFIX for all workers, and unset CADRE_LEDGER. If no agent has external effects, start the workers with `cadre worker --local-ledger` (in code: `localLedger: true`).',
+    fix: 'Set CADRE_ARTIFACTS=s3://BUCKET/PREFIX or a PostgreSQL address for all workers, and unset CADRE_LEDGER. If no agent has external effects, start the workers with `cadre worker --local-ledger` (in code: `localLedger: true`).',
   },
   DocumentsUnreadable: {
     retryable: false,
