@@ -115,8 +115,7 @@ export class PostgresPoller {
           if (page) this.answer(wait, page === 'large' ? this.readLarge(wait) : Promise.resolve(page));
         }
       } catch (error) {
-        for (const wait of waits)
-          if (wait.readers.size > 0) this.answer(wait, Promise.reject(error));
+        for (const wait of waits) if (wait.readers.size > 0) this.answer(wait, Promise.reject(error));
       }
     }
     this.isPolling = false;
