@@ -112,7 +112,10 @@ export function chatTransport(options: ChatTransportOptions = {}): ChatTransport
         const { done, value } = next;
         if (done) return controller.close();
         if (value.type === 'start') followed.get(chatId)?.noteStream(String(value['messageId']));
-        if (readStatus(value) !== 'outdated' || !followed.has(chatId)) return controller.enqueue(value);
+        // A question that was on its way when the user stopped the turn must not reach the page.
+        const asks = value['providerExecuted'] === false || readStatus(value) === 'waiting';
+        const isOutdated = readStatus(value) === 'outdated' || (asks && (await connection.cancelled));
+        if (!isOutdated || !followed.has(chatId)) return controller.enqueue(value);
         await chunks.return();
         setTimeout(() => reload(chatId));
         // After an abort, `useChat` neither shows an error nor sends the message again.
@@ -176,11 +179,19 @@ export function chatTransport(options: ChatTransportOptions = {}): ChatTransport
       await new Connection(options, { chatId }).post({ trigger: 'job-approval', approval });
     },
     async cancel(chatId) {
+      const current = connections.get(chatId);
       // The turn exists only when the handler has accepted its message.
-      await connections.get(chatId)?.answered;
-      // The open stream could still bring a call of a browser tool. A new one reports the end of the turn.
-      if (followed.has(chatId)) connections.get(chatId)?.close();
-      await new Connection(options, { chatId }).request('DELETE', 'stream').finally(() => reload(chatId));
+      const cancelling = Promise.resolve(current?.answered).then(() =>
+        new Connection(options, { chatId }).request('DELETE', 'stream'),
+      );
+      if (current)
+        current.cancelled = cancelling.then(
+          () => true,
+          () => false,
+        );
+      await cancelling;
+      // A turn that waits for the page has no open stream that would report its end.
+      if (!connections.has(chatId)) reload(chatId);
     },
   };
 }

@@ -34,6 +34,8 @@ export class Connection {
   readonly signal: AbortSignal;
   /** Resolves when the first POST has a response, or has failed. */
   answered: Promise<unknown> | undefined;
+  /** Present once the user has stopped the turn. Resolves to false if that request fails. */
+  cancelled: Promise<boolean> | undefined;
   private readonly closed = new AbortController();
   /** Number of requests since the last one that has worked. */
   private failures = 0;
