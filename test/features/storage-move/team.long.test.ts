@@ -87,9 +87,9 @@ test.each<[string, ChooseSource]>([
     const moved = await cli.run(['move-storage', '--to', 'DATABASE_URL']);
     expect(moved).toMatchObject({ code: 0, stdout: expect.stringContaining('Copied and verified') });
     for (const table of ['objects', 'actions'])
-      expect(await runSql(database, `SELECT path FROM cadre.${table} WHERE content LIKE '%secret%'`)).toEqual(
-        [],
-      );
+      expect(
+        await runSql(database, `SELECT path FROM cadre_store.${table} WHERE content LIKE '%secret%'`),
+      ).toEqual([]);
 
     await cli.start(['worker'], after).says(/worker ready/);
     const client = await openClient(cadre, after);

@@ -138,7 +138,7 @@ test('a value of the largest size comes back whole, and its removal leaves no ch
 
 test('doctor names the database, a wrong password and a missing right, and prints no password', async () => {
   const folder = new TemporaryFolder();
-  // PostgreSQL's port stands in for a Temporal server that does not answer.
+  // PostgreSQL's port serves as a Temporal server that does not answer.
   const cli = Cli.at({ address: new URL(address).host }, folder);
   const check = async (CADRE_ARTIFACTS: string) => {
     const doctor = cli.start(['doctor'], { CADRE_ARTIFACTS });
