@@ -27,9 +27,12 @@ function withLinks(message: ThreadMessage, link: FileLinker): PagePart[] {
   });
 }
 
+/** Returns the form that released pages read. Their texts have a `state`. */
 function withFileNames(message: ThreadMessage): PagePart[] {
   return [
-    ...listPageParts(message).filter((part) => part.type !== 'file' || isLinkedFile(part)),
+    ...listPageParts(message)
+      .filter((part) => part.type !== 'file' || isLinkedFile(part))
+      .map((part) => (part.type === 'text' && !message.imported ? { ...part, state: 'done' } : part)),
     ...filesIn(message.parts).map(({ name, mediaType }) => ({
       type: 'data-file',
       data: { name, mediaType },

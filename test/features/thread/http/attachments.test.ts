@@ -112,7 +112,7 @@ test('without `files`, files are `data-file` parts at the end, and a regeneratio
   await send([inline('one'), inline('two'), cart, text]);
   await reloadAndRegenerate();
   const named = { type: 'data-file', data: { name: 'ä.txt', mediaType: 'text/plain' } };
-  expect((await history())[0]?.parts).toEqual([cart, text, named, named]);
+  expect((await history())[0]?.parts).toEqual([cart, { ...text, state: 'done' }, named, named]);
   expect(lastPrompt()).toMatch(/one.*two/);
 });
 
