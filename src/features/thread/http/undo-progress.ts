@@ -1,10 +1,11 @@
 import type { ChatEvent } from '../../../core/streams/entry';
+import { ANSWER_STEP } from '../../../core/thread/turn';
 import type { Thread } from '../client/thread';
 import type { ChatChunk } from './chat-message';
 
 /** Reports the calls that a turn has undone while it is unfinished. */
 export class UndoProgress {
-  /** True if the parts may have ended before the undo. */
+  /** True if the turn was stopped. Its parts may then end before the undo. */
   isCancelled = false;
   private undoneSteps = 0;
   private checkedSteps = 0;
@@ -23,7 +24,7 @@ export class UndoProgress {
   add(part: ChatEvent): void {
     if (part.type !== 'step') return;
     if (part.state === 'undone') this.undoneSteps += 1;
-    this.isCancelled ||= part.state === 'cancelled';
+    this.isCancelled ||= part.state === 'cancelled' && part.step === ANSWER_STEP;
   }
 
   /** Returns new metadata if further calls were undone. */
