@@ -135,7 +135,7 @@ export class VersionedLedger implements EffectLedger {
 
   /**
    * Applies `decide` to the current record and writes the result. Starts over if another worker has changed
-   * the record in the meantime.
+   * the record since the read.
    */
   private async decideAndWrite<Result>(
     action: string,

@@ -153,7 +153,7 @@ test('a job with `approval` waits for a person after its turn has ended', async 
   expect(await job.result()).toBe('paid');
 });
 
-test('the model cancels a job of its own thread, and none of another', async () => {
+test('the model cancels a job in its thread, and none in another', async () => {
   await say('do trip:oslo');
   const job = await onlyJob('running');
   await booked();
