@@ -1,0 +1,86 @@
+/** The values that the rehearsal of one model call takes and returns. All of them are JSON. */
+import type { Amount, ModelUsage } from '../../../core/usage';
+
+/** Identifies a recorded call of a model. */
+export interface CallRef {
+  /** Id of a task, a turn or a batch row. */
+  readonly task: string;
+  readonly step: string;
+  /** Default: the last agent of the step. */
+  readonly agent?: string;
+  /** Position among the agent's answered model calls in this step, from 1. */
+  readonly call: number;
+}
+
+/** Replaces parts of the local configuration for one call. */
+export interface CallChange {
+  /** `provider/model`. */
+  readonly model?: string;
+  /** Replaces the agent's own instructions. Cadre adds its usual paragraphs. */
+  readonly instructions?: string;
+  /** Repeats the recorded request. It cannot be combined with the other fields. */
+  readonly baseline?: boolean;
+}
+
+export interface RecordedCall {
+  readonly ref: CallRef;
+  /** Equal for a call that a fork or a resumed task shares with its source. */
+  readonly key: string;
+  readonly agent: string;
+  /** The `provider/model` that answered. */
+  readonly model: string;
+  readonly usage?: ModelUsage;
+}
+
+export interface ProposedCall {
+  readonly name: string;
+  readonly input: unknown;
+  /** False only if the tool is known to only read. */
+  readonly writes: boolean;
+}
+
+/** An answer in the same form for all providers. */
+export interface CallAnswer {
+  readonly model: string;
+  readonly text: string;
+  readonly toolCalls: readonly ProposedCall[];
+  readonly usage?: ModelUsage;
+}
+
+export type NotRehearsedReason =
+  | 'prepareStep'
+  | 'prepareCall'
+  | 'providerTool'
+  | 'mcpLogin'
+  | 'agentMissing'
+  | 'calledByCode'
+  | 'summary'
+  | 'promptNotRecorded'
+  | 'requestNotRecorded'
+  | 'dataMissing'
+  | 'setupFailed';
+
+export interface NotRehearsed {
+  readonly kind: 'notRehearsed';
+  readonly reason: NotRehearsedReason;
+  /** One sentence. For `setupFailed`, it quotes an error, which may contain data of the task. */
+  readonly message: string;
+}
+
+export interface CallEstimate {
+  readonly kind: 'estimated';
+  /** The `provider/model` that would get the conversation. */
+  readonly model: string;
+  readonly provider: string;
+  /** Absent for a model object, whose address Cadre does not know. */
+  readonly host?: string;
+  /** The recorded tokens at the price of `model`. */
+  readonly expected: Amount;
+  readonly unpriced?: true;
+}
+
+export interface RehearsedCall {
+  readonly kind: 'rehearsed';
+  readonly recorded: CallAnswer;
+  readonly answer: CallAnswer;
+}
