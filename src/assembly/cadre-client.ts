@@ -43,6 +43,10 @@ import { type SweepReport, resumeExecution, sweepExecutions } from '../client/ta
 import { listBlockingTasks } from '../features/queue/client/holders';
 import { type InboxItem, readInbox } from '../client/task/inbox';
 import { type ListOptions, type TaskSummary, listTasks } from '../client/task/list-tasks';
+import { type SelectionSource, listSelected } from '../client/listing/select-tasks';
+import { SELECTION_FIELDS, fixSelection, isEmptySelection } from '../core/selection';
+import type { TaskLabels } from '../core/task/labels';
+import { readRowLabels } from '../features/batch/client/row-labels';
 import { type TaskLineage, readLineage } from '../client/task/task-lineage';
 import { type ForkOptions, type Forked, forkTask } from '../client/task/fork';
 import { type Exported, exportLines, serverSource } from '../client/history/history-export';
@@ -498,11 +502,18 @@ export class CadreClient extends DeprecatedMethods {
   /**
    * Lists the tasks and sagas of the cadre. Running ones come first, then those that ended last, up to
    * `limit` (default 20). About a second behind. With `needsAttention`, lists only those that wait for a
-   * person, including your own workflows.
+   * person, including your own workflows. Throws InputInvalid for an invalid selection.
    */
   list(options: ListOptions = {}): AsyncGenerator<TaskSummary> {
-    warnOfUnknown('client.list', options, { limit: true, needsAttention: true });
-    return listTasks(this.temporal, this.cadre, options);
+    warnOfUnknown('client.list', options, { limit: true, needsAttention: true, ...SELECTION_FIELDS });
+    return isEmptySelection(options)
+      ? listTasks(this.temporal, this.cadre, options)
+      : listSelected(this, this.cadre, fixSelection(options, Date.now()), options);
+  }
+
+  /** @internal */
+  readRowLabels(...[batch]: Parameters<SelectionSource['readRowLabels']>): Promise<TaskLabels> {
+    return readRowLabels(this, batch);
   }
 }
 

@@ -12,7 +12,7 @@ import { EXIT } from '../exit';
 import { webUiLink } from '../links';
 import { type Output, count, size, stamp, table } from '../output';
 import { type Session, openSession } from '../session';
-import { parseWhen } from '../log/when';
+import { parseWhen } from '../../core/when';
 import { omitUndefined } from '../../core/omit-undefined';
 import { pollUntil } from '../../util/waiting';
 

@@ -13,7 +13,7 @@ import { type Output, count, stamp } from '../output';
 import { openSession } from '../session';
 import { formatUnreadable } from '../../format/unreadable';
 import { dollars } from '../../format/usage';
-import { parseWhen } from '../log/when';
+import { parseWhen } from '../../core/when';
 import { omitUndefined } from '../../core/omit-undefined';
 
 interface CostFlags extends CommonFlags {

@@ -9,7 +9,7 @@ import type { CommonFlags } from '../options/connection-options';
 import { EXIT } from '../exit';
 import { type Output, count, stamp } from '../output';
 import { openSession } from '../session';
-import { parseWhen } from '../log/when';
+import { parseWhen } from '../../core/when';
 import { progressOf } from '../../core/task/progress';
 
 export interface FleetFlags extends CommonFlags {

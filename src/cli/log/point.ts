@@ -1,6 +1,6 @@
 import { inputInvalid } from '../../core/failures';
 import type { Point } from '../../core/log/point';
-import { parseWhen } from './when';
+import { parseWhen } from '../../core/when';
 
 /**
  * Parses a point of a log: the number of an event, `last`, or a time (see `when.ts`). Throws InputInvalid.

@@ -23,6 +23,9 @@ import { type BatchTotals, NO_ROWS, parseRowId } from '../../core/rows';
 import { omitUndefined } from '../../core/omit-undefined';
 import { undoStatusOf } from './undo-status';
 import type { UndoStatus } from '../../core/task/take-back';
+import type { TaskSelection } from '../../core/selection';
+import type { TaskLabels } from '../../core/task/labels';
+import { labelsOfMemo } from '../listing/read-labels';
 
 /** A task or saga in a list. */
 export interface TaskSummary {
@@ -31,6 +34,17 @@ export interface TaskSummary {
   readonly kind: 'task' | 'saga' | 'batch' | 'workflow';
   /** Empty if the task was started without Cadre's client. */
   readonly goal: string;
+  /** Name of the task in the configuration. Absent for a turn, a saga or a goal. */
+  readonly task?: string;
+  /** The agents that have run a step. Without a selection, only those that the memo names. */
+  readonly agents?: readonly string[];
+  readonly tenant?: string;
+  /** Id of the thread of a turn or a job. Present only with a selection. */
+  readonly thread?: string;
+  /** The owner of that thread. Present only with a selection. */
+  readonly owner?: string;
+  /** Why the task has failed. The message has at most 200 characters. */
+  readonly error?: { readonly type: string; readonly message: string };
   /** Id of a step that waits for a person. Absent if there is none. */
   readonly needsAttention?: string;
   readonly status: ExecutionStatus;
@@ -53,8 +67,13 @@ export interface TaskSummary {
   readonly unreadable?: { readonly type: string; readonly message: string };
 }
 
-export interface ListOptions {
-  /** Maximum number of tasks. Default 20. */
+export interface ListedTask {
+  readonly execution: ListedExecution;
+  readonly summary: TaskSummary;
+}
+
+export interface ListOptions extends TaskSelection {
+  /** Maximum number of tasks that match. Default 20. */
   readonly limit?: number;
   /** True: only tasks, sagas and other workflows that wait for a person. */
   readonly needsAttention?: boolean;
@@ -67,13 +86,27 @@ export interface ListOptions {
 export async function* listTasks(
   client: Client,
   cadre: string,
-  { limit = 20, needsAttention = false }: ListOptions,
+  options: Omit<ListOptions, keyof TaskSelection>,
 ): AsyncGenerator<TaskSummary> {
+  for await (const page of listPages(client, cadre, options)) yield* page.map(({ summary }) => summary);
+}
+
+/** Yields the tasks of {@link listTasks} in pages. `since`: the earliest start of their last run, in ms since 1970. */
+export async function* listPages(
+  client: Client,
+  cadre: string,
+  {
+    limit = 20,
+    needsAttention = false,
+    since,
+  }: Omit<ListOptions, keyof TaskSelection> & { readonly since?: number },
+): AsyncGenerator<ListedTask[]> {
   let left = limit;
   const which = needsAttention
     ? `ExecutionStatus = "Running" AND WorkflowType != "${BUDGET_WORKFLOW}"${(await hasAttentionAttribute(client)) ? MAY_NEED_ATTENTION : ''}`
     : `(${NOT_A_SERVICE} OR WorkflowType = "${UNDO_BATCH_WORKFLOW}") AND ExecutionStatus != "ContinuedAsNew"`;
-  const query = `TaskQueue = "${taskQueue(cadre)}" AND ${which}`;
+  const from = since === undefined ? '' : ` AND StartTime >= "${new Date(since).toISOString()}"`;
+  const query = `TaskQueue = "${taskQueue(cadre)}" AND ${which}${from}`;
   const pageSize = Math.min(Math.max(left, 1), 200);
   let page: ListedExecution[] = [];
   const batches = new Set<string>();
@@ -92,10 +125,10 @@ export async function* listTasks(
     if (left-- <= 0) break;
     page.push(execution);
     if (page.length < pageSize) continue;
-    yield* await summaries(client, page, undos);
+    yield await summaries(client, page, undos);
     page = [];
   }
-  yield* await summaries(client, page, undos);
+  yield await summaries(client, page, undos);
 }
 
 /** Your own workflow is a task if Cadre's client has started it, which gives it a goal. */
@@ -107,17 +140,25 @@ async function summaries(
   client: Client,
   executions: readonly ListedExecution[],
   undos: ReadonlyMap<string, UndoStatus>,
-): Promise<TaskSummary[]> {
+): Promise<ListedTask[]> {
   const starts = await firstStarts(client, executions);
   return executions.map((execution) => {
     const summary = toSummary(execution);
     const undo = undoStatusOf(execution) ? undefined : undos.get(originalId(summary.id));
-    return {
-      ...summary,
-      ...omitUndefined({ undo }),
-      startedAt: starts.get(execution.runId) ?? summary.startedAt,
-    };
+    const startedAt = starts.get(execution.runId) ?? summary.startedAt;
+    const listed = { ...summary, ...omitUndefined({ undo }), startedAt };
+    return { execution, summary: withLabels(listed, labelsOfMemo(execution)) };
   });
+}
+
+export function withLabels({ agents: _agents, ...summary }: TaskSummary, labels: TaskLabels): TaskSummary {
+  const { task, tenant, agents = [], error, startedAt = Infinity } = labels;
+  return {
+    ...summary,
+    ...omitUndefined({ task, tenant, error: summary.status === 'failed' ? error : undefined }),
+    ...(agents.length > 0 && { agents }),
+    startedAt: Math.min(summary.startedAt, startedAt),
+  };
 }
 
 function toSummary(execution: ListedExecution): TaskSummary {

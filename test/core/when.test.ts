@@ -1,5 +1,5 @@
 // Unit tests of times that people type.
-import { parseWhen } from '../../../src/cli/log/when';
+import { parseWhen } from '../../src/core/when';
 
 const NOW = Date.UTC(2026, 10, 21, 12);
 const HOUR = 3_600_000;

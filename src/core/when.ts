@@ -1,5 +1,5 @@
-import { inputInvalid } from '../../core/failures';
-import { msToNumber } from '../../core/sdk-time';
+import { inputInvalid } from './failures';
+import { msToNumber } from './sdk-time';
 
 const EXPECTED =
   'a time in UTC such as 2026-11-21 or 2026-11-21T15:00, or how long ago, such as 30m, 2h or 7d';

@@ -1,0 +1,74 @@
+/** Reads the labels of a task from its memo, or else from its history. */
+import type { Client, WorkflowExecutionInfo } from '@temporalio/client';
+import { readUsageMemo } from '../../core/cost';
+import { isRecord } from '../../core/json';
+import {
+  BATCH_MEMO,
+  BATCH_WORKFLOW,
+  BUILT_IN_WORKFLOWS,
+  TASK_WORKFLOW,
+  TENANT_MEMO,
+  USAGE_MEMO,
+} from '../../core/names';
+import { omitUndefined } from '../../core/omit-undefined';
+import {
+  END_LABELS_MEMO,
+  START_LABELS_MEMO,
+  type TaskLabels,
+  labelsOfStart,
+  labelsOfState,
+} from '../../core/task/labels';
+import { TaskProjection } from '../../core/task/projection';
+import { readFacts } from '../history/history-reader';
+
+type Run = Pick<WorkflowExecutionInfo, 'workflowId' | 'runId' | 'type' | 'memo'>;
+
+/** Returns the labels that need no further call. They may be incomplete. */
+export function labelsOfMemo({ type, memo = {} }: Run): TaskLabels {
+  const usage = readUsageMemo(memo[USAGE_MEMO]);
+  const tenant = memo[TENANT_MEMO];
+  return {
+    ...(type === BATCH_WORKFLOW
+      ? labelsOfStart([memo[BATCH_MEMO]], false)
+      : labelsIn(memo[START_LABELS_MEMO])),
+    ...(usage && { agents: [...usage.keys()] }),
+    ...(usage && typeof tenant === 'string' && { tenant }),
+    ...labelsIn(memo[END_LABELS_MEMO]),
+  };
+}
+
+/** Returns all labels of a task, a saga or a user's workflow. */
+export async function readLabels(client: Client, run: Run): Promise<TaskLabels> {
+  // A user's workflow may go on after the end of its saga.
+  const isComplete = BUILT_IN_WORKFLOWS.includes(run.type) && labelsIn(run.memo?.[END_LABELS_MEMO]).agents;
+  return { ...labelsOfMemo(run), ...(isComplete ? {} : await readFromHistory(client, run)) };
+}
+
+function labelsIn(field: unknown): TaskLabels {
+  return isRecord(field) ? field : {};
+}
+
+async function readFromHistory(client: Client, { workflowId, runId, type }: Run): Promise<TaskLabels> {
+  const projection = new TaskProjection();
+  // The last run of a task has its whole state. A user's workflow may have a new saga in each run.
+  const runs = { lastRunId: runId, ...(BUILT_IN_WORKFLOWS.includes(type) && { firstRunId: runId }) };
+  const earlierAgents: string[] = [];
+  let task: string | undefined;
+  let startedAt: number | undefined;
+  for await (const fact of readFacts(client, workflowId, runs)) {
+    if (fact.kind === 'workflowStarted') {
+      earlierAgents.push(...(labelsOfState(projection.state).agents ?? []));
+      if (fact.workflowType === TASK_WORKFLOW) task ??= labelsOfStart([fact.input], false).task;
+      startedAt ??= fact.settings?.firstRun?.at;
+    }
+    for (const event of projection.next(fact))
+      if (event.type === 'taskResumed' && event.origin.kind === 'continuedAsNew')
+        startedAt ??= event.origin.startedAt;
+  }
+  const { agents = [], ...labels } = labelsOfState(projection.state);
+  return {
+    ...labels,
+    ...omitUndefined({ task, startedAt }),
+    agents: [...new Set([...earlierAgents, ...agents])],
+  };
+}
