@@ -464,6 +464,7 @@ async function main() {
       await recordTurn(client, temporal);
       await recordDirectTurns(client, temporal);
       await recordTurnUndo(client, temporal);
+      await recordSelectionUndo(client, temporal);
       await recordSaves(client, temporal);
       await recordBatch(client, temporal);
       await recordBatchEnds(client, temporal);
@@ -1117,6 +1118,19 @@ async function recordTurnUndo(client, temporal) {
   const undo = await turn.undo();
   await undo.result();
   write('turn-undone', await temporal.workflow.getHandle(undo.id).fetchHistory());
+}
+
+/** Records the workflow of an undo by selection. */
+async function recordSelectionUndo(client, temporal) {
+  if (isRecorded('undo-selection')) return;
+  const selection = { tenant: 'recalled' };
+  const saga = { name: 'recalled', steps: [{ id: 'a', agent: 'undoable', input: 1 }] };
+  await (await client.startSaga(saga, selection)).result();
+  let preview;
+  do preview = await client.previewUndo(selection);
+  while (preview.runs.length === 0);
+  await (await client.undo(selection, { token: preview.token })).result();
+  write('undo-selection', await temporal.workflow.getHandle(preview.id).fetchHistory());
 }
 
 /** Records a save under a lock, its undo, and the replica that applies both. */

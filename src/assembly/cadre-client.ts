@@ -32,6 +32,10 @@ import {
 } from '../client/connection/connection';
 import { type CadreCost, type CostOptions, readCost } from '../client/budget/cadre-cost';
 import type * as deleting from '../features/deletion/client/delete';
+import type * as previewing from '../features/undo/client/selection/preview-selection';
+import type * as undoing from '../features/undo/client/selection/undo-selection';
+import type { SelectionUndoPreview } from '../features/undo/core/selection-undo';
+import type { TaskSelection } from '../core/selection';
 import type * as pruning from '../features/deletion/client/prune';
 import type { DeleteOptions, Deletion, PruneOptions, PruneReport } from '../features/deletion/client/report';
 import type * as evaluating from '../features/evaluation/client/evaluate';
@@ -410,6 +414,31 @@ export class CadreClient extends DeprecatedMethods {
   /** Lists old tasks, batches and threads. With `remove`, deletes them like {@link delete}. Throws InputInvalid. */
   async prune(options: PruneOptions): Promise<PruneReport> {
     return (require('../features/deletion/client/prune') as typeof pruning).prune(this, options);
+  }
+
+  /**
+   * Lists the completed tasks, turns and batches of a selection with their effects, and stores that list under a token.
+   * Undoes nothing, and needs no worker. Throws InputInvalid if the selection is empty, and InputTooLarge.
+   */
+  async previewUndo(selection: TaskSelection): Promise<SelectionUndoPreview> {
+    return (
+      require('../features/undo/client/selection/preview-selection') as typeof previewing
+    ).previewSelection(this, selection);
+  }
+
+  /**
+   * Undoes the runs that `previewUndo` has listed, newest first. A repeated call returns the same undo, and continues it
+   * after a failure or a cancellation. Throws InputInvalid if the token is not from this selection and team.
+   */
+  async undo(
+    selection: TaskSelection,
+    options: undoing.SelectionUndoOptions,
+  ): Promise<undoing.SelectionUndo> {
+    return (require('../features/undo/client/selection/undo-selection') as typeof undoing).undoSelection(
+      this,
+      selection,
+      options,
+    );
   }
 
   /** Returns a task with its forks and the tasks that resumed it, starting at the oldest. Needs no worker. */

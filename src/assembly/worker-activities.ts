@@ -19,6 +19,7 @@ import {
   RESOLVE_TASK_ACTIVITY,
   SWEEP_WORKFLOW,
   UNDO_RANGE_ACTIVITY,
+  UNDO_ROUND_ACTIVITY,
   UNDO_SAVES_ACTIVITY,
 } from '../core/names';
 import { ownActivities } from '../workers/own-activities';
@@ -36,6 +37,7 @@ import type { PassRequest } from '../core/delegation/pass';
 import { retryOnlyOutages } from '../activities/retry-only-outages';
 import { RecordCache } from '../storage/record-cache';
 import { undoSavesActivity } from '../features/undo/worker/undo-saves';
+import { undoRoundActivity } from '../features/undo/worker/undo-round';
 import { undoRangeActivity } from '../features/undo/worker/undo-range';
 import { mapActivities } from '../features/map/worker/map-activities';
 import { accountActivities } from '../activities/budget/account-activities';
@@ -82,6 +84,7 @@ export function assembleActivities(options: Settled, serve: readonly string[]): 
     ...hookActivities(options, artifacts),
     ...turnActivities({ temporal: options.client, cadre, artifacts, agents: team.agents }),
     [UNDO_RANGE_ACTIVITY]: undoRangeActivity({ temporal: options.client, artifacts }),
+    [UNDO_ROUND_ACTIVITY]: undoRoundActivity({ temporal: options.client, cadre, artifacts }),
     [UNDO_SAVES_ACTIVITY]: undoSavesActivity({
       temporal: options.client,
       artifacts,

@@ -116,6 +116,8 @@ export type * from './deprecated-names';
 export { firstParting } from './deprecated-names';
 export type { ForkOptions, Forked } from './task/fork';
 export type { UndoResult } from '../core/task/take-back';
+export type { SelectionUndo } from '../features/undo/client/selection/undo-selection';
+export type { SelectionUndoPreview, SelectionUndoReport } from '../features/undo/core/selection-undo';
 export type { UndoPreview } from '../features/undo/core/preview';
 export type { ForkOverrides } from '../core/log/fork';
 export type { Point, TaskMoment } from '../core/log/point';

@@ -238,6 +238,10 @@ export const FAILURES = {
     retryable: false,
     fix: 'Nothing to do: the steps of the terminated execution were undone, as requested.',
   },
+  UndoIncomplete: {
+    retryable: false,
+    fix: 'Run `cadre show ID` to see which runs are not undone, and the command that continues the undo.',
+  },
   UndoRefused: {
     retryable: false,
     fix: 'Nothing was undone. Run `cadre show ID` to see the state of the task.',

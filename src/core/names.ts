@@ -92,6 +92,9 @@ export const UNDO_BATCH_WORKFLOW = 'cadreUndoBatch';
 export const UNDO_RANGE_ACTIVITY = 'cadreUndoRange';
 /** The activity that takes back the knowledge which the rows of a batch have saved. */
 export const UNDO_SAVES_ACTIVITY = 'cadreUndoSaves';
+/** The workflow type of an undo by selection, and its activity. */
+export const UNDO_SELECTION_WORKFLOW = 'cadreUndoSelection';
+export const UNDO_ROUND_ACTIVITY = 'cadreUndoRound';
 /** The workflow type that runs or undoes a step of `map`. It is also the agent of that step. */
 export const MAP_WORKFLOW = 'cadreMap';
 /** Local activity that notifies a thread that one of its turns was undone. */
@@ -116,6 +119,7 @@ export const SERVICE_WORKFLOWS: readonly string[] = [
   THREAD_WORKFLOW,
   THROTTLE_WORKFLOW,
   UNDO_BATCH_WORKFLOW,
+  UNDO_SELECTION_WORKFLOW,
 ];
 
 /** The workflow type of a batch, and the activity that runs a range of its rows. */

@@ -14,6 +14,7 @@ export { cadreQueue } from '../features/queue/workflow/queue';
 export { cadreMap } from '../features/map/workflow/map';
 export { cadreThrottle } from '../features/throttle/workflow/throttle';
 export { cadreUndoBatch } from '../features/undo/workflow/undo-batch';
+export { cadreUndoSelection } from '../features/undo/workflow/undo-selection';
 export { cadreHook } from './hooks/hook';
 export { saga } from './saga/saga';
 export { task } from './task/task';

@@ -140,6 +140,7 @@ test('there is a recording for every kind of workflow', () => {
       'turn-direct',
       'turn-undone',
       'typed-undone',
+      'undo-selection',
       'vote-default-limit',
       'vote-quorum',
       'vote-tie',

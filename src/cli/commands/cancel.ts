@@ -2,6 +2,8 @@ import type { Command } from 'commander';
 import { formatPhase } from '../../core/task/details';
 import { isOpen } from '../../core/task/state';
 import { cancelBatch } from '../../features/batch/cli/batch-cancel';
+import { cancelSelectionUndo } from '../../features/undo/cli/undo-selection';
+import { findSelectionUndo } from '../../features/undo/client/selection/read-report';
 import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
@@ -28,6 +30,11 @@ export function cancelCommand(program: Command, execute: Execute): void {
 async function cancel(id: string, flags: CancelFlags, output: Output): Promise<number> {
   const session = await openSession(flags);
   try {
+    const undo = await findSelectionUndo(session.client, id);
+    if (undo !== undefined) {
+      if (flags.undo) warnOfFlag('--undo', 'on an undo');
+      return await cancelSelectionUndo(session, undo, output);
+    }
     const batch = await session.client.openBatch(id);
     if (batch !== undefined) return await cancelBatch(session, batch, flags.undo ?? false, output);
     const task = session.client.task(id);

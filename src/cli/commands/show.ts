@@ -13,6 +13,8 @@ import type { QueueHolder } from '../../core/task/queue';
 import { usageOf } from '../../core/task/usage';
 import { showRow, showRowResult } from '../../features/batch/cli/batch-row';
 import { showBatch } from '../../features/batch/cli/batch-format';
+import { showSelectionUndo } from '../../features/undo/cli/undo-selection';
+import { findSelectionUndo } from '../../features/undo/client/selection/read-report';
 import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
@@ -40,6 +42,7 @@ const CELL_MAXIMUM_LENGTH = 60;
 /** Part of a result that is shown below the steps. */
 const RESULT_LINES = 14;
 const RESULT_LINE_LENGTH = 200;
+const TASK_FLAGS = ['result', 'step', 'calls', 'messages', 'timeline', 'events'] as const;
 
 interface ShowFlags extends CommonFlags {
   readonly step?: string;
@@ -80,8 +83,13 @@ async function show(id: string, flags: ShowFlags, output: Output): Promise<numbe
     const batch = await client.openBatch(id);
     const found = await readRow(client, id);
     const row = found?.hasTask ? undefined : found;
-    if (batch !== undefined) {
-      for (const flag of ['result', 'step', 'calls', 'messages', 'timeline', 'events'] as const)
+    const undo = await findSelectionUndo(client, id);
+    if (undo !== undefined) {
+      for (const flag of TASK_FLAGS)
+        if (flags[flag] !== undefined) warnOfFlag(`--${flag}`, 'on an undo by selection');
+      showSelectionUndo(undo, flags, output);
+    } else if (batch !== undefined) {
+      for (const flag of TASK_FLAGS)
         if (flags[flag] !== undefined) warnOfFlag(`--${flag}`, `on a batch: name a row, such as ${id}.row-1`);
       await showBatch(session, batch, output);
     } else if (flags.timeline) await showTimeline(task, output);

@@ -68,16 +68,17 @@ async function prune(
   const session = await openSession(flags);
   try {
     const report = await session.client.prune({ olderThan, remove: yes, expired });
-    const { before, deletions, refused, failed, uploads } = report;
+    const { before, deletions, refused, failed, uploads, undos = [] } = report;
     const verb = yes ? 'Deleted' : 'Would delete';
     output.line(`${verb} ${count(deletions.length, 'item')} last active before ${stamp(before)}.`);
     if (deletions.length > 0) output.table(deletions.map((one) => [one.kind, one.id, amounts(one)]));
     if (uploads > 0) output.line(`${verb} ${count(uploads, 'uploaded file')} that no task has used.`);
+    if (undos.length > 0) output.line(`${verb} ${count(undos.length, 'list')} of \`cadre undo\`.`);
     for (const { id, reason } of refused) output.line(`Kept ${id}: ${reason}.`);
     for (const { id, reason } of failed) output.line(`${output.paint('red', '✗')} ${id}: ${reason}`);
     showKept([...deletions.flatMap(({ kept }) => kept), ...report.kept], output);
     if (deletions.length > 0) output.line(KNOWLEDGE_STAYS);
-    if (!yes && deletions.length + uploads > 0) output.line('Add --yes to delete them.');
+    if (!yes && deletions.length + uploads + undos.length > 0) output.line('Add --yes to delete them.');
     output.value(report);
     return failed.length === 0 ? EXIT.done : EXIT.failed;
   } finally {

@@ -12,6 +12,7 @@ import type { BatchClient } from '../../batch/client/batch-index';
 import { orLostServer } from '../../../client/connection/lost-server';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { ThreadQueue } from '../../thread/client/thread-queue';
+import { pruneUndos } from '../../undo/client/selection/prune-undos';
 import { type Run, listRuns } from './catalog';
 import { holdsQueue, isHold } from './hold';
 import { reasonOfRefusal } from './refusal';
@@ -106,7 +107,16 @@ class Pruning {
     if (removes && canDelete(artifacts))
       for (const upload of this.uploads) await removeOwnedCopies(artifacts, upload);
     const uploads = this.uploads.reduce((sum, upload) => sum + upload.artifacts.size, 0);
-    return { before: this.before, deletions, refused, failed, uploads, kept: this.kept };
+    const undos = await pruneUndos(this.client, this.before, removes);
+    return {
+      before: this.before,
+      deletions,
+      refused,
+      failed,
+      uploads,
+      kept: this.kept,
+      ...(undos.length > 0 && { undos }),
+    };
   }
 
   /** Returns the workflow ids of everything old that has no owner, and of interrupted deletions. */

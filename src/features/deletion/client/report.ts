@@ -52,6 +52,8 @@ export interface PruneReport {
   readonly failed: readonly { readonly id: string; readonly reason: string }[];
   /** Number of old uploaded files that no task has taken over. They are removed with the deletions. */
   readonly uploads: number;
+  /** Ids of old undos by selection, whose previews and reports are removed. Absent if there are none. */
+  readonly undos?: readonly string[];
   /** Data that belongs to none of the above. */
   readonly kept: readonly KeptData[];
 }

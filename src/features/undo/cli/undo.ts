@@ -2,39 +2,55 @@ import type { Command } from 'commander';
 import type { Execute } from '../../../cli/execute';
 import { EXIT } from '../../../cli/exit';
 import { webUiLink } from '../../../cli/links';
-import { type CommonFlags, withCommonOptions } from '../../../cli/options/connection-options';
+import { withCommonOptions } from '../../../cli/options/connection-options';
 import { warnOfFlag } from '../../../cli/options/ignored-flags';
 import { type Output, count } from '../../../cli/output';
 import { type Session, openSessionWithServer } from '../../../cli/session';
 import { follow, withTeam, writeTask } from '../../../cli/task/follow';
+import { selectionOfFlags, withSelectionOptions } from '../../../cli/options/selection-flags';
+import { wholeNumber } from '../../../cli/options/whole-number';
+import { CadreError } from '../../../core/failures';
+import { isEmptySelection } from '../../../core/selection';
+import { UNDOS_AT_ONCE } from '../core/selection-undo';
 import type { UndoPreview } from '../core/preview';
 import { formatForks, formatItem, formatStaying } from '../format/preview';
-
-interface UndoFlags extends CommonFlags {
-  readonly yes?: boolean;
-  readonly detach?: boolean;
-  readonly worker: boolean;
-}
+import { type UndoFlags, undoBySelection } from './undo-selection';
 
 export function undoCommand(program: Command, execute: Execute): void {
   withCommonOptions(
-    program
-      .command('undo')
-      .description('undo a completed task, turn or batch')
-      .argument('<id>', 'id of the task, turn or batch')
+    withSelectionOptions(
+      program
+        .command('undo')
+        .description('undo a completed task, turn or batch, or a selection of them')
+        .argument('[id]', 'id of the task, turn or batch'),
+    )
       .option('--yes', 'undo it (default: only list what would be undone and what would stay)')
+      .option('--token <token>', 'with a selection and --yes: the token that the preview has printed')
+      .option(
+        '--at-once <number>',
+        `with a selection: undos that run at the same time (default: ${UNDOS_AT_ONCE.default})`,
+        wholeNumber(1, UNDOS_AT_ONCE.maximum),
+      )
       .option('--detach', 'start the undo, print its id, and do not wait')
       .option('--no-worker', 'start no worker here, and use those that run elsewhere'),
-  ).action((id: string, flags: UndoFlags) =>
+  ).action((id: string | undefined, flags: UndoFlags) =>
     execute(flags, (output) =>
-      flags.yes
-        ? withTeam(flags, output, (session, signal) => undo(id, flags, session, output, signal), {
-            leader: false,
-            keepsLinks: false,
-          })
-        : preview(id, flags, output),
+      id === undefined ? undoBySelection(flags, output) : undoById(id, flags, output),
     ),
   );
+}
+
+async function undoById(id: string, flags: UndoFlags, output: Output): Promise<number> {
+  if (!isEmptySelection(selectionOfFlags(flags)) || (flags.token ?? flags.atOnce) !== undefined)
+    throw new CadreError(
+      'InputInvalid',
+      `The id "${id}" cannot be combined with a selection, --token or --at-once. Leave out the id or those flags`,
+    );
+  if (!flags.yes) return preview(id, flags, output);
+  return withTeam(flags, output, (session, signal) => undo(id, flags, session, output, signal), {
+    leader: false,
+    keepsLinks: false,
+  });
 }
 
 async function preview(id: string, flags: UndoFlags, output: Output): Promise<number> {

@@ -16,6 +16,7 @@ import { type BatchInput, batchRoot, undoneRecord } from '../../batch/core/batch
 import { RowState } from '../../batch/core/row-state';
 import { type StayReason, Tally, type UndoItem, type UndoPreview, type UndoEffects } from '../core/preview';
 import type { UndoBatchInput, UndoRangeRequest } from '../core/undo-range';
+import type { PreviewSource } from './preview-source';
 import { undoRefused } from './refusal';
 import { fitsTask, hasStepsToUndo, previewState } from './task-undo';
 import { refuseMapped } from '../../batch/client/refuse-mapped';
@@ -30,7 +31,7 @@ const READS_AT_ONCE = 8;
 
 /** Throws UndoRefused. */
 export async function previewBatch(
-  source: TaskSource,
+  source: PreviewSource,
   found: WorkflowExecutionDescription,
 ): Promise<UndoPreview> {
   const input = await readStopped(source, found);
@@ -50,7 +51,7 @@ export async function previewBatch(
 }
 
 /** Counts the effects of the completed rows. */
-export async function previewRows(source: TaskSource, input: UndoBatchInput): Promise<UndoEffects> {
+export async function previewRows(source: PreviewSource, input: UndoBatchInput): Promise<UndoEffects> {
   const { batch } = input;
   const undoes = new Tally<UndoItem>();
   const stays = new Tally<UndoPreview['stays'][number]>();
@@ -64,6 +65,7 @@ export async function previewRows(source: TaskSource, input: UndoBatchInput): Pr
           stays.add([{ name: batch.task, count: 1, reason: row.stays }]);
           return;
         }
+        source.onRow?.(row.state);
         const preview = await previewState(row.state, source.artifacts, row.calls);
         undoes.add(preview.undoes.map(ofAllRows));
         stays.add(preview.stays.map(ofAllRows));
@@ -74,11 +76,18 @@ export async function previewRows(source: TaskSource, input: UndoBatchInput): Pr
 }
 
 /** Starts the undo, unless it runs or has completed. Returns its id. Throws UndoRefused. */
-export async function undoBatch(source: TaskSource, found: WorkflowExecutionDescription): Promise<string> {
+export async function undoBatch(
+  source: TaskSource,
+  found: WorkflowExecutionDescription,
+  shownRun?: string,
+): Promise<string> {
   const { temporal } = source;
   const { workflowId: id, taskQueue, memo } = found;
   const input: UndoBatchInput = { id, batch: memo?.[BATCH_MEMO] as BatchInput };
   if (input.batch.mapped || (await findUndo(temporal, id)) === undefined) await previewBatch(source, found);
+  // Reading the rows takes time, in which a retry may have started.
+  if (shownRun !== undefined && (await temporal.workflow.getHandle(id).describe()).runId !== shownRun)
+    throw undoRefused(id, 'it has run again since the preview. Make a new preview');
   await source.artifacts.record(undoneRecord(batchRoot(id, input.batch)), new Uint8Array());
   try {
     await temporal.workflow.start(UNDO_BATCH_WORKFLOW, {

@@ -24,6 +24,7 @@ import { Tally, type UndoItem, type UndoPreview, type UndoEffects } from '../cor
 import { hasSaves } from '../../../core/task/saves';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { previewSaves } from './preview-saves';
+import type { PreviewSource } from './preview-source';
 import { undoRefused } from './refusal';
 import { previewFiles } from './turn-files';
 import { mapBatchId } from '../../../core/delegation/map';
@@ -35,15 +36,16 @@ type Execution = Parameters<typeof startResume>[1];
  * the batch of a map, or undefined if there is no such batch.
  */
 export async function previewTask(
-  { temporal, artifacts }: TaskSource,
+  source: PreviewSource,
   first: WorkflowExecutionDescription,
   previewMap: (batch: string) => Promise<UndoEffects | undefined>,
 ): Promise<UndoPreview> {
+  const { temporal, artifacts } = source;
   const id = first.workflowId;
   const last = await findLast(temporal, first);
   const state = await (undoStatusOf(last)
     ? lastState(temporal, last.workflowId)
-    : readUndoable({ temporal, artifacts }, id, last));
+    : readUndoable(source, id, last));
   const { undoes, stays } = await previewState(state, artifacts);
   const undone = new Set(undoes.flatMap(({ step }) => step ?? []));
   const forks: string[] = [];
@@ -54,7 +56,7 @@ export async function previewTask(
     shared.has(item.step ?? '') ? { ...item, reason: 'shared' as const } : item,
   );
   const steps = await withRows(state, { undoes, stays: explained }, previewMap);
-  const files = await previewFiles({ temporal, artifacts }, state);
+  const files = await previewFiles(source, state);
   return { id, undoes: [...steps.undoes, ...files.undoes], stays: [...steps.stays, ...files.stays], forks };
 }
 
@@ -169,7 +171,7 @@ function resumeOf(
 
 /** Returns the last state of the task `id`, whose chain ends with `last`. Throws UndoRefused. */
 async function readUndoable(
-  source: TaskSource,
+  source: PreviewSource,
   id: string,
   last: WorkflowExecutionDescription,
   { countsFiles = true } = {},

@@ -7,12 +7,13 @@ import { isTurn } from '../../../core/thread/turn-of-task';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import { hasChangedFiles, readEndedTurn, readTurnWorkspace } from '../../workspace/client/turn-workspace';
 import type { UndoEffects } from '../core/preview';
+import type { PreviewSource } from './preview-source';
 
 const FILES = { name: 'workspace', count: 1, subject: 'files' } as const;
 const NO_CHANGES: UndoEffects = { undoes: [], stays: [] };
 
 /** Returns no items unless `state` is that of a turn whose changes are still in the workspace. */
-export async function previewFiles(source: TaskSource, state: TaskState): Promise<UndoEffects> {
+export async function previewFiles(source: PreviewSource, state: TaskState): Promise<UndoEffects> {
   const { artifacts } = source;
   const [turn = ''] = state.root.split('/');
   if (!isTurn(turn)) return NO_CHANGES;
@@ -24,6 +25,7 @@ export async function previewFiles(source: TaskSource, state: TaskState): Promis
   const later = await listLaterWriters(source, turn, start);
   if (later === undefined) return NO_CHANGES;
   for (const other of later) {
+    if (source.undoneFirst?.has(other)) continue;
     const isUndone =
       (await new TurnRecords(artifacts, other).undone.read()) ?? (await findUndo(source.temporal, other));
     if (!isUndone) return { undoes: [], stays: [{ ...FILES, reason: 'tool' }] };

@@ -9,12 +9,13 @@ import { idFolder } from '../../../storage/owner-folder';
 import { inputOfRun } from '../../batch/client/batch-workflow';
 import type { UndoPreview } from '../core/preview';
 import { previewBatch, undoBatch, previewRows } from './batch-undo';
+import type { PreviewSource } from './preview-source';
 import { undoRefused } from './refusal';
 import { checkEffects, previewTask, undoTask } from './task-undo';
 import { BatchIndex } from '../../batch/client/batch-index';
 
 /** Throws TaskNotFound, UndoRefused. */
-export async function previewUndo(source: TaskSource, id: string): Promise<UndoPreview> {
+export async function previewUndo(source: PreviewSource, id: string): Promise<UndoPreview> {
   const found = await describeTarget(source, id);
   if (found.type === BATCH_WORKFLOW) return previewBatch(source, found);
   return previewTask(source, found, async (batch) => {
@@ -23,10 +24,10 @@ export async function previewUndo(source: TaskSource, id: string): Promise<UndoP
   });
 }
 
-/** Returns the id of the workflow that undoes `id`. Throws TaskNotFound, UndoRefused. */
-export async function undo(source: TaskSource, id: string): Promise<string> {
+/** Returns the id of the workflow that undoes `id`. `shownRun` must be the last run of a batch. Throws TaskNotFound, UndoRefused. */
+export async function undo(source: TaskSource, id: string, shownRun?: string): Promise<string> {
   const found = await describeTarget(source, id);
-  return found.type === BATCH_WORKFLOW ? undoBatch(source, found) : undoTask(source, found);
+  return found.type === BATCH_WORKFLOW ? undoBatch(source, found, shownRun) : undoTask(source, found);
 }
 
 /** Checks that the task `id` has more to undo than files, which an edit restores anyway. Throws TaskNotFound, UndoRefused. */

@@ -32,6 +32,10 @@ export interface UndoItem {
  */
 export type StayReason = 'step' | 'tool' | 'shared' | 'knowledge' | 'pivot' | 'tooLarge' | 'expired';
 
+export function countEffects(items: readonly UndoItem[]): number {
+  return items.reduce((sum, { count }) => sum + count, 0);
+}
+
 /** Counts equal items, in the order in which they first appear. */
 export class Tally<Item extends UndoItem & { readonly reason?: StayReason }> {
   private readonly items = new Map<string, Item>();

@@ -1,0 +1,142 @@
+/** Previews the undo of one run in a selection, and finds what decides its place in the order. */
+import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
+import { PRESENT_RUN, readFacts } from '../../../../client/history/history-reader';
+import { executionStatus } from '../../../../client/listing/execution-status';
+import { failureInfo } from '../../../../core/failure-info';
+import { BATCH_WORKFLOW, lockId } from '../../../../core/names';
+import { TaskProjection } from '../../../../core/task/projection';
+import { queueId } from '../../../../core/task/queue';
+import { hasSaves } from '../../../../core/task/saves';
+import { type TaskState, pivotPassed } from '../../../../core/task/state';
+import { isTurn } from '../../../../core/thread/turn-of-task';
+import { type UndoEffects, countEffects } from '../../core/preview';
+import type { LeftRun, RunToUndo, SelectedRun } from '../../core/selection-undo';
+import type { PreviewSource } from '../preview-source';
+import { hasStepsToUndo, previewState } from '../task-undo';
+import { previewFiles } from '../turn-files';
+import { previewUndo } from '../undo';
+import { describeChain, isOutage } from './run-undo';
+import type { UndoClient } from './undo-records';
+
+export interface Undoable extends UndoEffects {
+  readonly kind: 'undoable';
+  readonly run: Omit<RunToUndo, 'after'>;
+  readonly forks: readonly string[];
+  /** Runs that share a key are undone one after the other. */
+  readonly keys: readonly string[];
+  /** The time at which the run got its queue's key or its lock, or otherwise started, in ms since 1970. */
+  readonly at: number;
+}
+
+export type RunPreview =
+  | Undoable
+  | { readonly kind: 'left'; readonly run: LeftRun; readonly stays: UndoEffects['stays'] };
+
+/** `jobs`: the ids of the jobs that a turn has started. */
+export async function previewRun(
+  client: UndoClient & PreviewSource,
+  selected: SelectedRun,
+  jobs: readonly string[] = [],
+): Promise<RunPreview> {
+  try {
+    const own = await previewAlone(client, selected);
+    return own.kind === 'left' ? own : await addJobs(client, selected, own, jobs);
+  } catch (error) {
+    if (isOutage(error)) throw error;
+    const { type, message } = failureInfo(error);
+    const reason = type === 'UndoRefused' || type === 'TaskNotFound' ? 'refused' : 'unreadable';
+    return leave(selected, reason, message.replace(`${selected.id} cannot be undone: `, ''));
+  }
+}
+
+async function previewAlone(client: UndoClient & PreviewSource, selected: SelectedRun): Promise<RunPreview> {
+  const { temporal, artifacts, cadre } = client;
+  const { id } = selected;
+  const { work, undoing } = await describeChain(temporal, id);
+  if (undoing?.status.name === 'COMPLETED') return leave(selected, 'undone', 'it is already undone');
+  if (work === undefined) return leave(selected, 'refused', 'it was deleted, or its history has expired');
+  if (executionStatus(work) === 'running') return leave(selected, 'running', 'it still runs');
+  // A fork is undone before its original.
+  const keys = new Set([id.replace(/(?:\.resume|\.fork-\d+)+$/, '')]);
+  const addKeys = ({ queue, tenant, options }: TaskState): void => {
+    if (queue) keys.add(queueId(cadre, queue.key, tenant));
+    if (options?.lock) keys.add(lockId(cadre, options.lock));
+  };
+  const kind = work.type === BATCH_WORKFLOW ? 'batch' : isTurn(id) ? 'turn' : 'task';
+  const task =
+    kind !== 'batch' && work.status.name === 'COMPLETED' ? await readTask(temporal, work) : undefined;
+  if (task !== undefined) {
+    const { state } = task;
+    addKeys(state);
+    if (pivotPassed(state))
+      return leave(selected, 'refused', 'it has passed its pivot, so all its effects stay');
+    const files = hasStepsToUndo(state) || hasSaves(state) ? undefined : await previewFiles(client, state);
+    if (files?.undoes.length === 0) {
+      const { stays } = await previewState(state, artifacts);
+      return leave(selected, 'nothingToUndo', 'it has nothing that can be undone', [
+        ...stays,
+        ...files.stays,
+      ]);
+    }
+  }
+  const { undoes, stays, forks } = await previewUndo({ ...client, onRow: addKeys }, id);
+  const run = { ...selected, kind, runId: work.runId, effects: countEffects(undoes) } as const;
+  return {
+    kind: 'undoable',
+    run,
+    undoes,
+    stays,
+    forks,
+    keys: [...keys],
+    at: task?.at ?? work.startTime.getTime(),
+  };
+}
+
+/** The undo of a turn cancels or undoes its jobs. So the turn stays if a job has effects that no preview can list. */
+async function addJobs(
+  client: UndoClient,
+  selected: SelectedRun,
+  turn: Undoable,
+  jobs: readonly string[],
+): Promise<RunPreview> {
+  let all = turn;
+  for (const id of jobs) {
+    const { work } = await describeChain(client.temporal, id);
+    if (work === undefined) continue;
+    const status = executionStatus(work);
+    if (status === 'running') return leave(selected, 'running', `its job ${id} still runs`);
+    const job = await previewRun(client, { id });
+    if (job.kind === 'left' && status === 'completed' && ['refused', 'unreadable'].includes(job.run.reason))
+      return leave(selected, job.run.reason, `its job ${id} cannot be undone: ${job.run.message}`);
+    const added = job.kind === 'undoable' ? job : { undoes: [], keys: [] };
+    const undoes = [...all.undoes, ...added.undoes];
+    const run = {
+      ...all.run,
+      effects: countEffects(undoes),
+      jobs: [...(all.run.jobs ?? []), { id, runId: work.runId }],
+    };
+    all = { ...all, run, undoes, stays: [...all.stays, ...job.stays], keys: [...all.keys, ...added.keys] };
+  }
+  return all;
+}
+
+async function readTask(
+  temporal: Client,
+  { workflowId, startTime }: WorkflowExecutionDescription,
+): Promise<{ state: TaskState; at: number }> {
+  const projection = new TaskProjection();
+  let at = startTime.getTime();
+  for await (const fact of readFacts(temporal, workflowId, { firstRunId: PRESENT_RUN }))
+    for (const { type } of projection.next(fact))
+      if (type === 'dequeued' || type === 'lockAcquired') at = fact.time;
+  return { state: projection.state, at };
+}
+
+function leave(
+  selected: SelectedRun,
+  reason: LeftRun['reason'],
+  message: string,
+  stays: UndoEffects['stays'] = [],
+): RunPreview {
+  return { kind: 'left', run: { ...selected, reason, message }, stays };
+}

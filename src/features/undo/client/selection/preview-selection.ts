@@ -1,0 +1,144 @@
+/** Makes and stores the list of an undo by selection. */
+import type { SelectionSource } from '../../../../client/listing/select-tasks';
+import { CadreError, inputInvalid } from '../../../../core/failures';
+import { originalId } from '../../../../core/names';
+import {
+  type FixedSelection,
+  type TaskSelection,
+  SELECTION_FIELDS,
+  SELECTION_KEYS,
+  fixSelection,
+  isEmptySelection,
+} from '../../../../core/selection';
+import { isTurn } from '../../../../core/thread/turn-of-task';
+import { JobList } from '../../../../storage/thread/job-list';
+import { Transcript, TurnRecords } from '../../../../storage/thread/thread-store';
+import { digest } from '../../../../util/digest';
+import { mapConcurrently } from '../../../../util/map-concurrently';
+import { Tally, type UndoItem } from '../../core/preview';
+import {
+  type RunToUndo,
+  type SelectedRun,
+  type SelectionUndoPreview,
+  selectionUndoId,
+} from '../../core/selection-undo';
+import { findCallers } from './find-callers';
+import { type RunPreview, type Undoable, previewRun } from './preview-run';
+import { READS_AT_ONCE } from './run-undo';
+import { type UndoClient, UndoRecords, undosFolder } from './undo-records';
+
+/** `before`: the number of earlier turns in its thread. */
+type SelectedTurn = { readonly run: SelectedRun; readonly before: number };
+
+/** Throws InputInvalid, also for an empty selection. */
+export function fixUndoSelection(given: TaskSelection = {}): FixedSelection {
+  // A misspelled field would select more than the caller wants.
+  if (
+    typeof given !== 'object' ||
+    given === null ||
+    Object.keys(given).some((field) => !Object.hasOwn(SELECTION_FIELDS, field))
+  )
+    throw inputInvalid('the selection', `an object with some of ${SELECTION_KEYS.join(', ')}`, given);
+  const selection = fixSelection(given, Date.now());
+  if (!isEmptySelection(selection)) return selection;
+  throw new CadreError(
+    'InputInvalid',
+    'Expected an id or a selection to undo, got neither. Select with --task, --agent, --tenant, --deployment and --build-id, --since or --until',
+  );
+}
+
+/** Throws InputInvalid, InputTooLarge. */
+export async function previewSelection(
+  source: UndoClient & SelectionSource,
+  given: TaskSelection,
+): Promise<SelectionUndoPreview> {
+  const client = { temporal: source.temporal, artifacts: source.artifacts, cadre: source.cadre };
+  const selection = fixUndoSelection(given);
+  const { selected, unreadable } = await findCallers(source, selection);
+  const { previews, laterTurns } = await previewAll(client, selected);
+  const undoable = previews.filter((one) => one.kind === 'undoable').sort((a, b) => b.at - a.at);
+  const ids = new Set(undoable.map(({ run }) => run.id));
+  const list = {
+    selection,
+    runs: linkRuns(undoable),
+    undoes: sumByName(undoable.flatMap(({ undoes }) => undoes)),
+    stays: sumByName(previews.flatMap(({ stays }) => stays)),
+    left: [...previews.flatMap((one) => (one.kind === 'left' ? one.run : [])), ...unreadable],
+    laterTurns,
+    forks: [...new Set(undoable.flatMap(({ forks }) => forks))].filter((fork) => !ids.has(fork)),
+  };
+  const token = digest(JSON.stringify([undosFolder(client), list]), 20);
+  const preview = { id: selectionUndoId(token), token, ...list };
+  await new UndoRecords(client, token).writePreview({
+    preview,
+    given: { since: given.since, until: given.until },
+  });
+  return preview;
+}
+
+interface Previews {
+  readonly previews: RunPreview[];
+  readonly laterTurns: string[];
+}
+
+async function previewAll(client: UndoClient, selected: readonly SelectedRun[]): Promise<Previews> {
+  const starts = await mapConcurrently(selected, READS_AT_ONCE, async (run) => {
+    const start = isTurn(run.id) ? await new TurnRecords(client.artifacts, run.id).start.read() : undefined;
+    return start?.kind === 'started' ? { run, key: start.key, before: start.state.ended } : { run };
+  });
+  const threads = new Map<string, SelectedTurn[]>();
+  for (const turn of starts)
+    if (turn.key !== undefined) threads.set(turn.key, [...(threads.get(turn.key) ?? []), turn]);
+  const others = starts.filter(({ key }) => key === undefined);
+  const ofOthers = await mapConcurrently(others, READS_AT_ONCE, ({ run }) => previewRun(client, run));
+  const ofThreads = await mapConcurrently([...threads], READS_AT_ONCE, ([key, turns]) =>
+    previewThread(client, key, turns),
+  );
+  return {
+    previews: [...ofOthers, ...ofThreads.flatMap(({ previews }) => previews)],
+    laterTurns: ofThreads.flatMap(({ laterTurns }) => laterTurns),
+  };
+}
+
+/** Goes from the newest turn to the oldest, because the files of a turn are restored only after those of later ones. */
+async function previewThread(
+  client: UndoClient,
+  key: string,
+  turns: readonly SelectedTurn[],
+): Promise<Previews> {
+  const jobs = await new JobList(client.artifacts, key).read();
+  const undoneFirst = new Set<string>();
+  const previews: RunPreview[] = [];
+  let oldest: { before: number; at: number } | undefined;
+  for (const { run, before } of turns.toSorted((a, b) => b.before - a.before)) {
+    const own = jobs.filter(({ turn }) => originalId(turn) === run.id).map(({ id }) => id);
+    const preview = await previewRun({ ...client, undoneFirst }, run, own);
+    if (preview.kind === 'left') {
+      previews.push(preview);
+      continue;
+    }
+    // The order of the transcript counts, even if an older turn was resumed later.
+    oldest = { before, at: Math.min(preview.at, oldest?.at ?? Infinity) };
+    undoneFirst.add(run.id);
+    previews.push({ ...preview, at: oldest.at, keys: [...preview.keys, key] });
+  }
+  if (oldest === undefined) return { previews, laterTurns: [] };
+  const transcript = new Transcript(client.artifacts, key);
+  const entries = await transcript.readEntries(oldest.before, (await transcript.state(oldest.before)).ended);
+  const gone = new Set([...undoneFirst, ...(await transcript.readUndone(0))]);
+  return { previews, laterTurns: entries.map(({ turn }) => turn).filter((turn) => !gone.has(turn)) };
+}
+
+/** Makes each run wait for the next newer one of each of its keys. */
+function linkRuns(newestFirst: readonly Undoable[]): RunToUndo[] {
+  const lastWith = new Map<string, number>();
+  return newestFirst.map(({ run, keys }, index) => {
+    const after = [...new Set(keys.flatMap((key) => lastWith.get(key) ?? []))];
+    for (const key of keys) lastWith.set(key, index);
+    return { ...run, after };
+  });
+}
+
+function sumByName<Item extends UndoItem>(items: readonly Item[]): Item[] {
+  return new Tally<Item>().add(items.map(({ step: _step, ...item }) => item as Item)).list();
+}

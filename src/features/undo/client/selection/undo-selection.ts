@@ -1,0 +1,144 @@
+/** Starts and follows an undo by selection. */
+import { setTimeout as delay } from 'node:timers/promises';
+import { unlessNotFound } from '../../../../client/connection/grpc-status';
+import { backoff } from '../../../../core/backoff';
+import { CadreError, inputInvalid } from '../../../../core/failures';
+import { UNDO_SELECTION_WORKFLOW, taskQueue } from '../../../../core/names';
+import type { FixedSelection, TaskSelection } from '../../../../core/selection';
+import { warnOfUnknown } from '../../../../util/warn-of-options';
+import {
+  type SelectionUndoPreview,
+  type SelectionUndoReport,
+  UNDOS_AT_ONCE,
+  type UndoSelectionInput,
+  selectionUndoId,
+  tokenOfId,
+} from '../../core/selection-undo';
+import { fixUndoSelection } from './preview-selection';
+import { readReport } from './read-report';
+import { describeWorkflow } from './run-undo';
+import { type UndoClient, UndoRecords } from './undo-records';
+
+export interface SelectionUndoOptions {
+  /** The token of the preview. */
+  readonly token: string;
+  /** Maximum number of runs that are undone at the same time, up to 100. Default: that of the last start, or 10. */
+  readonly atOnce?: number | undefined;
+}
+
+/** An undo by selection that has started. */
+export interface SelectionUndo {
+  readonly id: string;
+  /** Returns the current state. Needs no worker. */
+  report(): Promise<SelectionUndoReport>;
+  /** Waits for the end. Throws UndoIncomplete unless every run is undone. */
+  result(): Promise<SelectionUndoReport>;
+  /** Stops further starts. Undos that have started continue. */
+  cancel(): Promise<void>;
+}
+
+/** First and longest time in ms between two reads of the progress. */
+const READ_INTERVALS = [200, 2000] as const;
+
+/** Returns `token`, or throws InputInvalid. */
+export function validToken(token: unknown): string {
+  if (typeof token === 'string' && tokenOfId(selectionUndoId(token))) return token;
+  throw inputInvalid(
+    '--token (`token` in code)',
+    'the token that the command prints without --yes (`previewUndo` in code)',
+    token,
+  );
+}
+
+/** Throws InputInvalid. */
+export async function undoSelection(
+  client: UndoClient,
+  selection: TaskSelection,
+  options: Partial<SelectionUndoOptions> = {},
+): Promise<SelectionUndo> {
+  warnOfUnknown('client.undo', options, { token: true, atOnce: true });
+  const { atOnce } = options;
+  if (atOnce !== undefined && !(Number.isInteger(atOnce) && atOnce >= 1 && atOnce <= UNDOS_AT_ONCE.maximum))
+    throw inputInvalid('`atOnce`', `a whole number from 1 to ${UNDOS_AT_ONCE.maximum}`, atOnce);
+  const preview = await readShown(client, selection, validToken(options.token));
+  const { id } = preview;
+  if ((await readReport(client, preview, { isPolled: true })).status !== 'undone')
+    await start(client, preview, atOnce);
+  return {
+    id,
+    report: () => readReport(client, preview),
+    async result() {
+      const report = await followUndo(client, preview);
+      if (report.status === 'undone') return report;
+      const cause =
+        report.message ??
+        report.runs.find(({ status }) => status === 'failed')?.message ??
+        'It was cancelled';
+      throw new CadreError(
+        'UndoIncomplete',
+        `${id} has undone ${report.counts.undone} of ${report.runs.length} runs. ${cause}`,
+        { details: { task: id } },
+      );
+    },
+    cancel: async () => void (await client.temporal.workflow.getHandle(id).cancel().catch(unlessNotFound)),
+  };
+}
+
+/** Returns the report when the workflow has ended and no undo is at work, or after `signal` has aborted. */
+export async function followUndo(
+  client: UndoClient,
+  preview: SelectionUndoPreview,
+  { signal, onReport }: { signal?: AbortSignal; onReport?: (report: SelectionUndoReport) => void } = {},
+): Promise<SelectionUndoReport> {
+  for (let reads = 1; ; reads += 1) {
+    const report = await readReport(client, preview, { isPolled: true });
+    if (signal?.aborted || (report.status !== 'running' && report.counts.running === 0)) return report;
+    onReport?.(report);
+    await delay(backoff(reads, ...READ_INTERVALS), undefined, { signal }).catch(() => undefined);
+  }
+}
+
+async function readShown(
+  client: UndoClient,
+  given: TaskSelection,
+  token: string,
+): Promise<SelectionUndoPreview> {
+  const selection = fixUndoSelection(given);
+  const stored = await new UndoRecords(client, token).readPreview();
+  if (stored === undefined)
+    throw new CadreError(
+      'InputInvalid',
+      `The team "${client.cadre}" in namespace "${client.temporal.options.namespace}" has no preview with the token ${token} in this artifact store. Make a new preview`,
+    );
+  const shown = stored.preview.selection;
+  for (const field of Object.keys({ ...shown, ...selection }) as (keyof FixedSelection)[]) {
+    // A duration keeps the meaning that it had in the preview.
+    const isSameText = (field === 'since' || field === 'until') && given[field] === stored.given[field];
+    if (selection[field] !== shown[field] && !isSameText)
+      throw new CadreError(
+        'InputInvalid',
+        `The token ${token} belongs to a selection with another \`${field}\`: ${JSON.stringify(shown)}. Repeat that selection, or make a new preview`,
+      );
+  }
+  return stored.preview;
+}
+
+async function start(
+  { temporal, cadre }: UndoClient,
+  { id, token }: SelectionUndoPreview,
+  given: number | undefined,
+): Promise<void> {
+  const last = await describeWorkflow(temporal, id);
+  const before = last?.memo?.['atOnce'] as number | undefined;
+  const atOnce = given ?? before ?? UNDOS_AT_ONCE.default;
+  // The workflow has no state, so a new one can replace one that is stopping or has another limit.
+  const replaces =
+    last !== undefined && (last.raw.workflowExtendedInfo?.cancelRequested === true || before !== atOnce);
+  await temporal.workflow.start(UNDO_SELECTION_WORKFLOW, {
+    workflowId: id,
+    taskQueue: taskQueue(cadre),
+    args: [{ token, atOnce } satisfies UndoSelectionInput],
+    memo: { atOnce },
+    workflowIdConflictPolicy: replaces ? 'TERMINATE_EXISTING' : 'USE_EXISTING',
+  });
+}

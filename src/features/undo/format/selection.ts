@@ -1,0 +1,117 @@
+/** The lines of the preview and the report of an undo by selection. */
+import { countOf } from '../../../core/count-of';
+import type {
+  RunUndoStatus,
+  SelectedRun,
+  SelectionUndoPreview,
+  SelectionUndoReport,
+} from '../core/selection-undo';
+import { formatForks, formatItem, formatStaying } from './preview';
+
+const RUN_STATUS: Readonly<Record<RunUndoStatus, string>> = {
+  undone: 'undone',
+  running: 'being undone',
+  waiting: 'waiting for a person',
+  failed: 'failed',
+  held: 'held up',
+  pending: 'not started',
+};
+
+const STATUS: Readonly<Record<SelectionUndoReport['status'], string>> = {
+  notStarted: 'has not started',
+  running: 'is running',
+  undone: 'has completed',
+  failed: 'has failed',
+  cancelled: 'was cancelled',
+};
+
+/** Lists every run that will be undone. The totals come last, next to the command. */
+export function formatSelectionPreview(preview: SelectionUndoPreview): string[] {
+  const { runs, undoes, left } = preview;
+  if (runs.length + left.length === 0) return ['No task, turn or batch matches the selection.'];
+  const kinds = (['task', 'turn', 'batch'] as const).flatMap((kind) => {
+    const { length } = runs.filter((run) => run.kind === kind);
+    return length === 0 ? [] : countOf(length, kind, kind === 'batch' ? 'batches' : undefined);
+  });
+  return [
+    ...section(
+      `The undo takes back ${kinds.join(', ')}, newest first:`,
+      runs.map((run) => `${formatRun(run)}: ${countOf(run.effects, 'effect')}`),
+    ),
+    ...section('It compensates:', undoes.map(formatItem)),
+    ...formatRemains(preview),
+    runs.length === 0
+      ? 'There is nothing to undo.'
+      : 'Each one is undone as a whole, including its correct effects.',
+  ];
+}
+
+export function formatSelectionReport(report: SelectionUndoReport): string[] {
+  const { id, status, runs, counts, undone, skipped, message, preview } = report;
+  const open = runs.filter(
+    (run) => run.status !== 'undone' && (run.status !== 'pending' || status !== 'running'),
+  );
+  return [
+    ...(status === 'notStarted'
+      ? formatSelectionPreview(preview)
+      : [
+          ...formatRemains(preview),
+          ...section(
+            'A person has skipped compensations, so their effects stay:',
+            runs.flatMap((run) => (run.skipped ? `${run.id}: ${countOf(run.skipped, 'step')}` : [])),
+          ),
+          ...section(
+            'Not undone:',
+            open.map((run) => `${run.id}: ${RUN_STATUS[run.status]}${run.message ? `. ${run.message}` : ''}`),
+          ),
+        ]),
+    ...(counts.waiting > 0 ? ['`cadre inbox` lists the undos that wait for a person.'] : []),
+    ...(message === undefined ? [] : [message]),
+    `${id} ${STATUS[status]}: ${formatCounts(report)} (${countOf(undone, 'step')}${skipped > 0 ? `, ${skipped} skipped` : ''}).`,
+  ];
+}
+
+export function formatCounts({ counts, runs }: SelectionUndoReport): string {
+  const others = (['running', 'waiting', 'failed', 'held'] as const).filter((status) => counts[status] > 0);
+  return [
+    `${counts.undone} of ${runs.length} undone`,
+    ...others.map((status) => `${counts[status]} ${RUN_STATUS[status]}`),
+  ].join(', ');
+}
+
+function formatRemains(preview: SelectionUndoPreview): string[] {
+  const { stays, left, laterTurns } = preview;
+  const forks = formatForks(preview);
+  const summarise = (wanted: string, text: string): string[] => {
+    const ids = left.filter(({ reason }) => reason === wanted).map(({ id }) => id);
+    return ids.length === 0 ? [] : [`${ids.length} ${text}: ${formatIds(ids)}`];
+  };
+  return [
+    ...section('These effects stay:', stays.map(formatStaying)),
+    ...section('Left alone:', [
+      ...left
+        .filter(({ reason }) => reason !== 'undone' && reason !== 'nothingToUndo')
+        .map((run) => `${formatRun(run)}: ${run.message}`),
+      ...summarise('undone', 'already undone'),
+      ...summarise('nothingToUndo', 'with nothing to undo'),
+    ]),
+    ...(laterTurns.length > 0
+      ? [`! These later turns stay, and may rely on undone effects: ${formatIds(laterTurns)}`]
+      : []),
+    ...(forks === undefined ? [] : [`! ${forks}`]),
+  ];
+}
+
+function formatRun({ id, called, onlyAsCaller }: SelectedRun): string {
+  return called
+    ? `${id} (${onlyAsCaller ? 'not selected itself, but ' : ''}the caller of ${formatIds(called)})`
+    : id;
+}
+
+function formatIds(ids: readonly string[]): string {
+  return ids.slice(0, 3).join(', ') + (ids.length > 3 ? ` and ${ids.length - 3} more` : '');
+}
+
+function section(title: string, lines: readonly string[]): string[] {
+  return lines.length === 0 ? [] : [title, ...lines.map((line) => `  ${line}`)];
+}
