@@ -1,0 +1,301 @@
+// Undoes selections with a real server and a worker. Each test has its own tenant.
+import { join } from 'node:path';
+import { ApplicationFailure } from '@temporalio/common';
+import { NativeConnection } from '@temporalio/worker';
+import { z } from 'zod';
+import { defineAgent, defineTask, defineTeam, modelAgent } from '../../../../src';
+import type { CadreClient } from '../../../../src/assembly/cadre-client';
+import { CadreWorker } from '../../../../src/assembly/cadre-worker';
+import type { TaskSelection } from '../../../../src/core/selection';
+import {
+  findSelectionUndo,
+  listSelectionUndos,
+} from '../../../../src/features/undo/client/selection/read-report';
+import { FileLedger } from '../../../../src/storage/file-ledger';
+import { ScriptedModel } from '../../../../src/testing/scripted-model';
+import { installRuntime } from '../../../../src/workers/runtime';
+import { until } from '../../../support/cli';
+import { CliStage } from '../../../support/cli-stage';
+import { Gates } from '../../../support/gates';
+import { longTest } from '../../../support/long';
+
+const gates = new Gates();
+const undone: string[] = [];
+const broken = new Set<string>();
+const input = z.object({ order: z.string() });
+const common = { description: 'Refunds an order', input };
+const refund = defineAgent({
+  ...common,
+  name: 'refund',
+  output: z.string(),
+  act({ order }) {
+    if (broken.has(`act ${order}`)) throw ApplicationFailure.nonRetryable('closed');
+    return order;
+  },
+  async compensate({ input: { order }, output }) {
+    if (broken.has(order)) throw ApplicationFailure.nonRetryable('closed');
+    gates.open(`begun ${order}`);
+    if (order.startsWith('slow')) await gates.pass(order);
+    if (output !== undefined) undone.push(order);
+  },
+});
+const plain = defineTask({
+  ...common,
+  name: 'plain',
+  async run(given, { call, receive }) {
+    await call(refund, given);
+    if (given.order === 'open') await receive('go');
+    return 'done';
+  },
+});
+const queued = defineTask({
+  ...common,
+  name: 'queued',
+  queue: ({ order }) => order.slice(0, 1),
+  run: (given, { call }) => call(refund, given),
+});
+const caller = defineTask({
+  ...common,
+  name: 'caller',
+  async run(given, { call, receive }) {
+    await receive('go');
+    return call(queued, given);
+  },
+});
+const mapper = defineTask({
+  ...common,
+  name: 'mapper',
+  run: async (given, { map }) => (await map(plain, [given])).completed,
+});
+const support = modelAgent({
+  name: 'support',
+  description: 'Helps',
+  instructions: 'Help.',
+  agents: [refund, { agent: plain, background: true }],
+  model: ScriptedModel.imitate('openai/gpt-6-luna', ({ messages }) => {
+    const { role, text = '' } = messages.at(-1) ?? {};
+    const [, name, order = ''] = /do (refund|plain) (\w+)/.exec(text) ?? [];
+    return role === 'user' && name ? { kind: 'answer', toolCalls: [{ name, input: { order } }] } : 'Done.';
+  }),
+});
+
+let cli: CliStage;
+let client: CadreClient;
+let stopWorker: () => Promise<void>;
+
+beforeAll(async () => {
+  installRuntime('ERROR');
+  cli = await CliStage.start();
+  client = await cli.client();
+  const connection = await NativeConnection.connect({ address: cli.server.address });
+  const ledger = new FileLedger(join(cli.folder.path, 'ledger.db'));
+  const team = defineTeam({
+    cadre: 'cadre',
+    agents: [refund, support],
+    tasks: [plain, queued, caller, mapper],
+  });
+  const worker = await CadreWorker.create({
+    ...team,
+    ledger,
+    connection,
+    artifacts: client.artifacts,
+    shutdownGrace: 1000,
+  });
+  const running = worker.run();
+  stopWorker = async () => {
+    worker.shutdown();
+    await running;
+    await Promise.all([connection.close(), ledger.close()]);
+  };
+});
+afterAll(async () => {
+  gates.openAll();
+  await stopWorker();
+  await cli.close();
+});
+beforeEach(() => void (undone.length = 0));
+
+async function complete(task: string, tenant: string, ...orders: string[]): Promise<void> {
+  for (const order of orders) await (await client.start(task, { order }, { id: order, tenant })).result();
+}
+
+/** Waits until the server's list has caught up. */
+async function preview(selection: TaskSelection, runs: number, left = 0) {
+  await until(async () => {
+    const found = await client.previewUndo(selection);
+    return found.runs.length === runs && found.left.length === left;
+  }, 20_000);
+  return client.previewUndo(selection);
+}
+
+async function startUndo(selection: TaskSelection, runs: number, atOnce?: number) {
+  const { token } = await preview(selection, runs);
+  return { ...(await client.undo(selection, { token, atOnce })), token };
+}
+
+async function resolve(order: string): Promise<void> {
+  broken.delete(order);
+  await until(async () => (await client.inbox()).length === 1);
+  for (const { task, step } of await client.inbox()) await client.task(task).resolve(step, 'retry');
+}
+
+test('the printed command undoes only the runs that were shown, newest first and once', async () => {
+  await complete('plain', 'shown', 's1', 's2');
+  await complete('plain', 'other', 'o1');
+  const open = await client.start('plain', { order: 'open' }, { id: 'open', tenant: 'shown' });
+  await preview({ tenant: 'shown' }, 2, 1);
+  const flags = ['undo', '--tenant', 'shown', '--since', '1h', '--at-once', '1', '--no-worker'];
+  const { stdout } = await cli.run(flags);
+  expect(stdout).toMatch(
+    /s2: 1 effect\n {2}s1: 1 effect\n.*\n {2}2 steps of refund\n.*\n {2}open: it still runs/,
+  );
+  await open.send('go');
+  await open.result();
+  const command = /cadre (undo .*)/.exec(stdout)?.[1]?.split(' ') ?? [];
+  const token = command.at(-1) ?? '';
+  const confirm = ['--yes', '--token', token, '--no-worker'];
+  const refused = [
+    ['undo'],
+    ['undo', ...confirm],
+    [...flags, '--yes'],
+    ['undo', '--tenant', 'shown', ...confirm],
+    [...command, '--task', 'plain'],
+    [...command, '--cadre', 'other'],
+    [...command, 's1'],
+  ];
+  for (const wrong of refused) expect([wrong, (await cli.run(wrong)).code]).toEqual([wrong, 2]);
+  await expect(client.previewUndo({ since: '1h', tennant: 'shown' } as TaskSelection)).rejects.toMatchObject({
+    type: 'InputInvalid',
+  });
+  expect(undone).toEqual([]);
+  for (const args of [command, [...flags, ...confirm], ['show', `undo-${token}`]])
+    expect(await cli.json(args)).toMatchObject({ status: 'undone', undone: 2, counts: { undone: 2 } });
+  expect(undone).toEqual(['s2', 's1']);
+  expect((await preview({ tenant: 'shown' }, 1, 2)).left).toMatchObject([
+    { reason: 'undone' },
+    { reason: 'undone' },
+  ]);
+  await until(async () => (await listSelectionUndos(client).next()).done === false);
+});
+
+test('an undo that waits for a person frees its slot, and holds the tasks that had its key before', async () => {
+  const late = await client.start('caller', { order: 'a2' }, { id: 'a2', tenant: 'waits' });
+  await complete('queued', 'waits', 'b1', 'a1');
+  await late.send('go');
+  await late.result();
+  broken.add('a2');
+  const undo = await startUndo({ tenant: 'waits' }, 3, 1);
+  await until(async () => (await undo.report()).counts.undone === 1);
+  expect((await undo.report()).runs.map(({ id, status }) => `${id} ${status}`)).toEqual([
+    'a2 waiting',
+    'a1 held',
+    'b1 undone',
+  ]);
+  await resolve('a2');
+  await undo.result();
+  expect(undone).toEqual(['b1', 'a2', 'a1']);
+});
+
+test('a cancellation stops only further starts, and a repetition continues', async () => {
+  await complete('plain', 'stops', 'c1', 'slow1');
+  const undo = await startUndo({ tenant: 'stops' }, 2, 1);
+  await gates.pass('begun slow1');
+  expect(await cli.json(['cancel', undo.id])).toMatchObject({ cancelRequested: true });
+  gates.open('slow1');
+  await expect(undo.result()).rejects.toMatchObject({ type: 'UndoIncomplete' });
+  expect(await undo.report()).toMatchObject({ status: 'cancelled', counts: { undone: 1, pending: 1 } });
+  await (await client.undo({ tenant: 'stops' }, { token: undo.token })).result();
+  expect(undone).toEqual(['slow1', 'c1']);
+});
+
+longTest('a deleted task fails the undo, and holds the older tasks of its key', async () => {
+  await complete('queued', 'gone', 'e1', 'd1', 'd2');
+  const { token } = await preview({ tenant: 'gone' }, 3);
+  await client.delete('d2');
+  await until(() =>
+    client
+      .task('d2')
+      .describe()
+      .then(
+        () => false,
+        () => true,
+      ),
+  );
+  const { code, stdout } = await cli.run([
+    'undo',
+    '--tenant',
+    'gone',
+    '--yes',
+    '--token',
+    token,
+    '--no-worker',
+  ]);
+  expect([code, undone]).toEqual([1, ['e1']]);
+  expect(stdout).toMatch(/d2: failed.*deleted.*\n {2}d1: held up/);
+});
+
+test('a batch whose rows were retried after the preview needs a new one', async () => {
+  const options = { id: 'rows', task: 'plain', tenant: 'rows', rows: [{ order: 'r1' }, { order: 'r2' }] };
+  broken.add('act r2');
+  for await (const _ of await client.batch(options));
+  const { token } = await preview({ tenant: 'rows' }, 1);
+  broken.clear();
+  for await (const _ of await client.batch({ ...options, retryFailed: true }));
+  await expect((await client.undo({ tenant: 'rows' }, { token })).result()).rejects.toThrow(/has run again/);
+  expect(undone).toEqual([]);
+  expect(await (await startUndo({ tenant: 'rows' }, 1)).result()).toMatchObject({ undone: 2 });
+});
+
+longTest('a map is undone through its caller, which waits if a row does', async () => {
+  await complete('mapper', 'maps', 'm1');
+  const selection = { tenant: 'maps', task: 'plain' };
+  await until(async () => (await preview(selection, 1)).runs[0]?.called?.length === 1);
+  broken.add('m1');
+  const undo = await startUndo(selection, 1);
+  await until(async () => (await undo.report()).counts.waiting === 1);
+  await resolve('m1');
+  expect([(await undo.result()).runs[0]?.id, undone]).toEqual(['m1', ['m1']]);
+});
+
+test('turns are undone in order, and the preview names the later ones that stay', async () => {
+  const ids: string[] = [];
+  for (const text of ['do refund t1', 'do refund t2', 'Thanks']) {
+    const turn = await client.thread('ada', { agent: 'support', tenant: 'chat' }).send(text);
+    await turn.result();
+    ids.push(turn.id);
+  }
+  expect(await preview({ tenant: 'chat' }, 2, 1)).toMatchObject({
+    runs: [
+      { id: ids[1], after: [] },
+      { id: ids[0], after: [0] },
+    ],
+    left: [{ id: ids[2], reason: 'nothingToUndo' }],
+    laterTurns: [ids[2]],
+  });
+  await (
+    await client.undo({ tenant: 'chat' }, { token: (await preview({ tenant: 'chat' }, 2, 1)).token })
+  ).result();
+  expect(undone).toEqual(['t2', 't1']);
+});
+
+longTest('a job is undone through its turn, which is left alone while the job runs', async () => {
+  const turn = await client.thread('bob', { agent: 'support', tenant: 'jobs' }).send('do plain open');
+  await turn.result();
+  const selection = { tenant: 'jobs', agent: 'refund' };
+  await until(async () =>
+    /its job .* still runs/.test((await preview(selection, 0, 1)).left[0]?.message ?? ''),
+  );
+  await client.task((await preview(selection, 0, 1)).left[0]?.called?.[0] ?? '').send('go');
+  const { preview: shown } = await (await startUndo(selection, 1)).result();
+  expect(shown.runs).toMatchObject([{ id: turn.id, onlyAsCaller: true }]);
+  expect(shown.undoes).toContainEqual({ name: 'refund', count: 1 });
+  expect(undone).toEqual(['open']);
+});
+
+test('prune removes old previews', async () => {
+  const other = await cli.client('pruned');
+  const { id } = await other.previewUndo({ since: '1h' });
+  expect((await other.prune({ olderThan: '1h', remove: true })).undos).toBeUndefined();
+  expect((await other.prune({ olderThan: 0, remove: true })).undos).toEqual([id]);
+  expect(await findSelectionUndo(other, id)).toBeUndefined();
+});
