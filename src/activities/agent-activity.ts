@@ -209,7 +209,7 @@ async function parseRecordedInput(agent: AnyAgent, input: unknown): Promise<unkn
   }
 }
 
-async function loadInput(request: StepInputs, artifacts: ArtifactStore): Promise<unknown> {
+export async function loadInput(request: StepInputs, artifacts: ArtifactStore): Promise<unknown> {
   if (request.input === undefined && request.storedInput !== undefined)
     return load(artifacts, request.storedInput);
   return actInput(request, await loadAll(artifacts, request.outputs));

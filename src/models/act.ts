@@ -28,7 +28,7 @@ import { Workspace } from './workspace/workspace';
 import type { JobTools } from './delegation/job-tools';
 
 /** A model agent after the checks of its options. */
-interface CheckedAgent<Input, Output> {
+export interface CheckedAgent<Input, Output> {
   readonly definition: ModelAgentDefinition<Input, Output, unknown> | WrappedAgentDefinition<Input, Output>;
   readonly factory: LoopFactory;
   readonly delegates: Delegates;
@@ -41,11 +41,35 @@ interface CheckedAgent<Input, Output> {
   readonly maxSteps: number;
 }
 
-export async function act<Input, Output>(
-  { definition, factory, delegates, jobs, per, space, returned, maxSteps }: CheckedAgent<Input, Output>,
+export interface OpenedAgent<Input, Output> {
+  readonly conversation: Omit<Conversing<Output>, 'prompt'>;
+  readonly delegation: Delegation;
+  readonly turn: Turn<Input> | undefined;
+  readonly workspace: Workspace | undefined;
+}
+
+/** A registered symbol, because the command line and the project may use different copies of Cadre. */
+const CHECKED = Symbol.for('cadre.checked-agent');
+
+/** The mark is a function, so that a logged agent shows no secrets. */
+export function markChecked<Agent extends object, Input, Output>(
+  agent: Agent,
+  checked: CheckedAgent<Input, Output>,
+): Agent {
+  return { ...agent, [CHECKED]: () => checked };
+}
+
+/** Returns undefined unless `modelAgent` has made `agent`. */
+export function readChecked(agent: object): CheckedAgent<unknown, unknown> | undefined {
+  return (agent as { [CHECKED]?: () => CheckedAgent<unknown, unknown> })[CHECKED]?.();
+}
+
+/** Makes the instructions and the tools of a conversation. Rehearsals call it too, so it must write only through `context`. */
+export async function openAgent<Input, Output>(
+  { definition, factory, delegates, jobs, per, space, maxSteps }: CheckedAgent<Input, Output>,
   input: Input,
   context: AgentContext,
-): Promise<Output> {
+): Promise<OpenedAgent<Input, Output>> {
   const { name, output, stream } = definition;
   const asked = output === undefined ? undefined : structured(context, output);
   const facts = per === undefined ? [] : [await describeMemory(name, per, context)];
@@ -86,7 +110,16 @@ export async function act<Input, Output>(
     ...omitUndefined({ stream }),
     read: asked === undefined ? makeAnswerReader<Output>(settings) : (_answer, text) => asked.read(text),
   };
+  return { conversation, delegation, turn, workspace };
+}
 
+export async function act<Input, Output>(
+  agent: CheckedAgent<Input, Output>,
+  input: Input,
+  context: AgentContext,
+): Promise<Output> {
+  const { definition, returned } = agent;
+  const { conversation, delegation, turn, workspace } = await openAgent(agent, input, context);
   let answer: Output;
   try {
     answer = await (turn?.converse(conversation) ??
@@ -105,7 +138,8 @@ export async function act<Input, Output>(
     turn !== undefined && context.step === ANSWER_STEP && (workspace !== undefined || handsOver);
   const value = (isAnswer && isWithWorkspace(whole) ? whole.result : whole) as Output;
   // The conversation, or the schema of the other agent, has checked the answer.
-  if (workspace !== undefined || (output !== undefined && handsOver)) markParsed(context, returned, value);
+  if (workspace !== undefined || (definition.output !== undefined && handsOver))
+    markParsed(context, returned, value);
   return value;
 }
 

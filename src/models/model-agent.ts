@@ -7,7 +7,7 @@ import { type JsonSchema, jsonSchemaOf } from '../activities/json-schema';
 import { CadreError } from '../core/failures';
 import { canonicalJson, isRecord } from '../core/json';
 import { warnOfIgnored } from '../util/warn-of-options';
-import { act } from './act';
+import { act, markChecked } from './act';
 import type { AnyTools } from './tools/model-tools';
 import { modelName } from './providers/model-object';
 import { modelPolicy, perCallLimits } from './policy';
@@ -162,6 +162,7 @@ export function modelAgent<Input, Output, Name extends string>(
     ...factory.toolSteps.values(),
     ...jobs.steps.values(),
   ];
+  const checked = { definition, factory, delegates, jobs, per, space, returned, maxSteps };
   const agent = defineAgent<Input, Output, Name>({
     ...without(rest, OWN_FIELDS),
     name: definition.name,
@@ -184,14 +185,13 @@ export function modelAgent<Input, Output, Name extends string>(
       ...(per === undefined ? [] : [`memory: ${per}`]),
       ...(space ? [readWorkspaceSetting(space)] : []),
     ],
-    act: (given, context) =>
-      act({ definition, factory, delegates, jobs, per, space, returned, maxSteps }, given, context),
+    act: (given, context) => act(checked, given, context),
   });
   const resolvedPolicy = { ...agent.resolvedPolicy, perCall: perCallLimits(policy) };
   // The model can come from CADRE_MODEL.
   const options = { ...definition, model: factory.option ?? factory.model };
   const builtIn = markBuiltIn({ ...agent, resolvedPolicy }, 'modelAgent', options);
-  const marked = withModel(markModelAgent(builtIn), factory.option);
+  const marked = withModel(markModelAgent(markChecked(builtIn, checked)), factory.option);
   if (space === undefined) return marked;
   return markWorkspace(space.sandbox ? marked : markDefaultSandbox(marked));
 }

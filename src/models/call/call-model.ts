@@ -177,7 +177,10 @@ export class ModelCalls {
       tools.trust.holds('text of others in its prompt');
     showToolResults(context, request.prompt);
     const run: Call<Answer>['run'] = async (reserved) => this.send(model, priced.limitTo(reserved));
-    const answer = receiveAnswer(await this.guardAndRecord(model, { ...priced.call, run }, system), context);
+    const answer = receiveAnswer(
+      await this.guardAndRecord(model, { ...priced.call, run }, request, system),
+      context,
+    );
     this.noteAnswer(answer);
     model.shortener.checkRead(model.name, request.prompt, answer.usage);
     return answer;
@@ -187,13 +190,14 @@ export class ModelCalls {
   private async guardAndRecord(
     model: Try,
     call: Call<Answer>,
+    request: Request,
     system: string[] | undefined,
   ): Promise<Answer> {
     const { context, transcript } = this.conversation;
     const fallback = model.choice.index === 0 ? undefined : model.name;
     const guard = (run: () => Promise<Answer>): Promise<Answer> =>
       this.attempt?.guard.run({ fallback, abort: model.abort, run }) ?? run();
-    const placed = transcript.place(call, system);
+    const placed = transcript.place(call, request, system);
     if (placed === undefined) {
       // Without a transcript, only `calls` can tell whether the call has a record. So the guard runs inside it.
       const unpaid = (error: unknown): boolean => isUnsent(error) || isUnpaid(error);
@@ -282,13 +286,24 @@ async function openForConversation(
   model: LanguageModel,
   { context, stream }: Conversing<unknown>,
 ): Promise<ConversationModel> {
+  return {
+    ...(await openForTask(model, stream, context.task)),
+    shortener: new PromptShortener((rationale) => context.decide({ type: 'promptShortened', rationale })),
+  };
+}
+
+/** `stream`: the agent's option. */
+export async function openForTask(
+  model: LanguageModel,
+  stream: boolean | undefined,
+  task: string,
+): Promise<OpenModel> {
   const name = modelName(model);
   return {
     name,
     model: await openLanguageModel(model),
     listed: priceOf(name),
-    stream: stream ?? streamByDefault(model, context.task),
-    shortener: new PromptShortener((rationale) => context.decide({ type: 'promptShortened', rationale })),
+    stream: stream ?? streamByDefault(model, task),
   };
 }
 

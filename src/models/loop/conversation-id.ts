@@ -15,11 +15,24 @@ export function identifyConversation(
 ): { readonly id: string; readonly isOwn: boolean } {
   const ids = (attempt.conversations ??= new Set());
   const isOwn = ids.size === 0 && attempt.step?.agent === name && attempt.input?.parsed === input;
-  // The retry of a row keeps its journal, although its input may have been corrected.
-  const subject = isOwn ? [attempt.input?.recorded, context.goal, context.instruction] : [input, opening];
-  const hash = digest(JSON.stringify([name, subject], asJson), 10);
+  const hash = isOwn
+    ? identifyOwn(name, attempt.input?.recorded, context)
+    : hashSubject(name, [input, opening]);
   let id = hash;
   for (let number = 2; ids.has(id); number += 1) id = `${hash}-${number}`;
   ids.add(id);
   return { id, isOwn };
+}
+
+/** The id contains the input, because the retry of a row keeps its journal, although its input may have been corrected. */
+export function identifyOwn(
+  agent: string,
+  recordedInput: unknown,
+  { goal, instruction }: Pick<AgentContext, 'goal' | 'instruction'>,
+): string {
+  return hashSubject(agent, [recordedInput, goal, instruction]);
+}
+
+function hashSubject(agent: string, subject: readonly unknown[]): string {
+  return digest(JSON.stringify([agent, subject], asJson), 10);
 }

@@ -8,7 +8,6 @@
  */
 import type { ModelMessage, OutputInterface as Output, StepResult, StopCondition, ToolSet } from 'ai';
 import { omitUndefined } from '../../core/omit-undefined';
-import { UNTRUSTED_RULE, holdsUntrusted } from '../../util/untrusted';
 import type { ModelCalls } from '../call/call-model';
 import { isOverflow } from '../context-overflow';
 import { toMessages } from '../prompt';
@@ -20,6 +19,7 @@ import { SdkApprovals } from '../tools/sdk-approvals';
 import { describeTool } from '../tools/tool-traits';
 import type { Compaction } from './compaction';
 import { readEarlierSteps } from './earlier-steps';
+import { type Instructions, completeInstructions, withLastCallRule } from './instructions';
 import { countSame, lastCallReason } from './last-call';
 import type { OpenStep } from './open-step';
 import { type ResumedTools, resumeTools } from './resumed-tools';
@@ -30,7 +30,6 @@ import { checkToolSteps } from '../tools/tool-step';
 import type { RefusedContent } from '../thread/refused-content';
 
 type Step = StepResult<ToolSet>;
-type Instructions = LoopSettings['instructions'];
 type PrepareCall = NonNullable<LoopSettings['prepareCall']>;
 type PrepareStep = NonNullable<LoopSettings['prepareStep']>;
 /** The result of `prepareStep` in both versions. */
@@ -166,7 +165,7 @@ export class SdkLoop {
     run: Run,
     options: Parameters<PrepareCall>[0],
   ): Promise<Awaited<ReturnType<PrepareCall>>> {
-    const { settings, rights, tools, delegation, system, toolSteps } = this.conversation;
+    const { settings, rights, tools, delegation, toolSteps } = this.conversation;
     const given = options.messages === undefined ? undefined : [...options.messages];
     const prepared = (await settings.prepareCall?.(options)) ?? options;
     const head = prepared.messages ?? toMessages(prepared.prompt ?? []);
@@ -191,12 +190,7 @@ export class SdkLoop {
     run.resumed =
       run.recorded && resumeTools(run.recorded, { own, run: tools, delegation }, () => run.steps === 0);
     run.activeTools = prepared.activeTools;
-    const hasMarks =
-      hasTools || this.conversation.hasMarkedInstructions || holdsUntrusted(JSON.stringify(messages));
-    run.instructions = withParagraphs(prepared.instructions, [
-      ...system,
-      ...(hasMarks ? [UNTRUSTED_RULE] : []),
-    ]);
+    run.instructions = completeInstructions(prepared.instructions, this.conversation, hasTools, messages);
     const { prepareStep } = prepared as LoopSettings;
     const stops = [prepared.stopWhen ?? []].flat();
     const call = {
@@ -260,9 +254,8 @@ export class SdkLoop {
         context.decide({ type: 'toolsEnded', rationale: `The model had to answer without tools: ${reason}` });
     }
     if (reason === undefined) return {};
-    const rule = `You cannot call tools any more, since ${reason}. Answer now with what you know, and say what is missing.`;
     const current = said.instructions ?? said.system ?? (step as Prepared).instructions ?? run.instructions;
-    return { activeTools, [run.isVersion7 ? 'instructions' : 'system']: withParagraphs(current, [rule]) };
+    return { activeTools, [run.isVersion7 ? 'instructions' : 'system']: withLastCallRule(current, reason) };
   }
 
   private async mustStop(
@@ -322,14 +315,6 @@ function addCounts<Counts>(some: Counts, others: Counts): Counts {
 
 function isSameList(some: readonly ModelMessage[], others: readonly ModelMessage[]): boolean {
   return some.length === others.length && some.every((message, index) => message === others[index]);
-}
-
-function withParagraphs(instructions: Instructions, paragraphs: readonly string[]): Instructions {
-  if (paragraphs.length === 0) return instructions;
-  const more = paragraphs.join('\n\n');
-  if (instructions === undefined) return more;
-  if (typeof instructions === 'string') return `${instructions}\n\n${more}`;
-  return [instructions, { role: 'system' as const, content: more }].flat();
 }
 
 /**

@@ -6,7 +6,7 @@
  * 3. A conversation that is not a model agent's step, such as that of `generate`, is not stored. Its calls are found
  *    by their requests.
  */
-import type { LanguageModelV3GenerateResult } from '@ai-sdk/provider';
+import type { LanguageModelV3CallOptions, LanguageModelV3GenerateResult } from '@ai-sdk/provider';
 import type { ModelMessage } from 'ai';
 import type { AgentContext } from '../../activities/agent-context';
 import type { Call } from '../../activities/calls/call';
@@ -39,6 +39,7 @@ import { type ConversationImport, findImport, skipImported } from './earlier-rel
 import { storeFixedInstructions } from './fixed-instructions';
 import { CALLS_TO_FINISH } from './last-call';
 import { OpenStep } from './open-step';
+import { packSettings } from './request-settings';
 import { canonicalJson } from '../../core/json';
 import { type Conversation, readsSteps } from './conversation-options';
 import type { StoredFolder } from '../../core/stored-folder';
@@ -251,6 +252,7 @@ export class StepTranscript {
    */
   place(
     call: Call<LanguageModelV3GenerateResult>,
+    request: LanguageModelV3CallOptions,
     system: readonly string[] | undefined,
   ): Placed | undefined {
     const { stored } = this;
@@ -267,6 +269,7 @@ export class StepTranscript {
     const fields = async (): Promise<TranscriptFields> =>
       omitUndefined({
         system: system && (await this.packSystem(stored, system)),
+        settings: system && packSettings(request, stored.journal.begun, this.context.task),
         transcript: stored.journal.entryAt(place)
           ? undefined
           : await this.makeChange(stored, position.number),

@@ -193,6 +193,12 @@ export function modelConfigError(name: string): CadreError | undefined {
   }
 }
 
+/** Returns the host that gets the calls of `name` (`provider/model`). Needs no key. Throws ModelUnknown. */
+export function readModelHost(name: string): string {
+  const { provider } = parse(name);
+  return new URL(readAddress(provider, PROVIDERS[provider], process.env)).host;
+}
+
 function parse(name: string): { readonly provider: keyof typeof PROVIDERS; readonly model: string } {
   const [, provider = '', model = ''] = NAME.exec(name) ?? [];
   if (Object.hasOwn(PROVIDERS, provider)) return { provider: provider as keyof typeof PROVIDERS, model };

@@ -6,6 +6,7 @@
  * 2. The first entry at a position has all that has changed since the call before. The last such entry is therefore
  *    the point from which an attempt continues.
  */
+import type { LanguageModelV3CallOptions } from '@ai-sdk/provider';
 import type { ModelMessage } from 'ai';
 import type { Decision } from '../../core/decision';
 import type { FailedSummary, History } from '../../core/thread/records';
@@ -18,8 +19,13 @@ export interface TranscriptFields {
   readonly transcript?: TranscriptChange;
   /** The instructions of the call. `texts` is absent if an earlier entry has the same hash. */
   readonly system?: { readonly hash: string; readonly texts?: Packed };
+  /** Absent in entries of earlier releases. `models/loop/request-settings.ts` decides which entry has the `value`. */
+  readonly settings?: { readonly hash: string; readonly value?: RequestSettings };
   readonly use?: BegunTool;
 }
+
+/** The tools and options of a model call. */
+export type RequestSettings = Omit<LanguageModelV3CallOptions, 'prompt' | 'headers' | 'abortSignal'>;
 
 /** Returns the id of the conversation to which a place belongs. */
 export function conversationAt(place: string): string {

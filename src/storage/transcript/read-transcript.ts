@@ -95,13 +95,13 @@ export class TranscriptReader {
     return prompts;
   }
 
-  private async readEarlier({ earlier }: View): Promise<ModelMessage[]> {
+  async readEarlier({ earlier }: View): Promise<ModelMessage[]> {
     return earlier === undefined
       ? []
       : earlierMessages(earlier, await readExchanges(this.artifacts, earlier.history));
   }
 
-  private unpack(packed: Packed): Promise<unknown> {
+  unpack(packed: Packed): Promise<unknown> {
     return unpack(packed, async (source, index) => {
       const text = (await this.readTexts(source))[index];
       if (text !== undefined) return text;

@@ -24,8 +24,10 @@ export interface CallChange {
 
 export interface RecordedCall {
   readonly ref: CallRef;
-  /** Equal for a call that a fork or a resumed task shares with its source. */
+  /** Equal for a call that a resumed task shares with its source. */
   readonly key: string;
+  /** The root of the step's idempotency keys, which names the owner of its records. */
+  readonly root: string;
   readonly agent: string;
   /** The `provider/model` that answered. */
   readonly model: string;
@@ -81,6 +83,10 @@ export interface CallEstimate {
 
 export interface RehearsedCall {
   readonly kind: 'rehearsed';
+  /** The text of the conversation's last user message. */
+  readonly input: string;
   readonly recorded: CallAnswer;
   readonly answer: CallAnswer;
+  /** Present in the baseline of a call whose release recorded no tools and options. It has used the local ones. */
+  readonly usesLocalSettings?: true;
 }

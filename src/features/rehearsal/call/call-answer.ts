@@ -1,0 +1,33 @@
+import { isRecord, parseJson, valueAt } from '../../../core/json';
+import { omitUndefined } from '../../../core/omit-undefined';
+import type { LanguageModelV3Content } from '@ai-sdk/provider';
+import type { ToolRights } from '../../../models/tools/tool-types';
+import type { CallRecord } from '../../../storage/call-journal';
+import type { CallAnswer } from './types';
+
+/** Returns no parts for a result of another form, such as an embedding. */
+export function readContent(result: unknown): LanguageModelV3Content[] {
+  const content = valueAt(result, ['content']);
+  return Array.isArray(content) ? (content.filter(isRecord) as LanguageModelV3Content[]) : [];
+}
+
+/** Tool inputs stay as the model sent them, because a schema may run code of the team. */
+export function toCallAnswer(
+  model: string,
+  { result, usage }: Pick<CallRecord, 'result' | 'usage'>,
+  rights?: (tool: string) => ToolRights,
+): CallAnswer {
+  const content = readContent(result);
+  return {
+    model,
+    text: content.map((part) => (part.type === 'text' ? part.text : '')).join(''),
+    toolCalls: content
+      .filter((part) => part.type === 'tool-call')
+      .map(({ toolName, input }) => ({
+        name: toolName,
+        input: input.trim() === '' ? {} : parseJson(input, input),
+        writes: rights?.(toolName).effect !== 'read',
+      })),
+    ...omitUndefined({ usage }),
+  };
+}

@@ -1,0 +1,135 @@
+/** Decides whether a call can be rehearsed, and which model gets it. Runs no function of the team. */
+import type { LanguageModelV3CallOptions } from '@ai-sdk/provider';
+import { readUserFields } from '../../../activities/built-in-mark';
+import type { AnyAgent } from '../../../activities/define-agent';
+import { wholeTeam } from '../../../activities/delegation/whole-team';
+import { inputInvalid } from '../../../core/failures';
+import { valueAt } from '../../../core/json';
+import { type CheckedAgent, readChecked } from '../../../models/act';
+import { reservedSearches } from '../../../models/cost/searches';
+import { identifyOwn } from '../../../models/loop/conversation-id';
+import type { LoopSettings, Model } from '../../../models/loop/conversation-options';
+import { dependsOnScope } from '../../../models/mcp/mcp-scope';
+import { modelName } from '../../../models/providers/model-object';
+import { PROVIDERS, checkModelName, requireModel } from '../../../models/providers/providers';
+import { conversationAt } from '../../../storage/transcript/entries';
+import { readContent } from './call-answer';
+import type { FoundCall } from './call-records';
+import { Unrehearsable } from './not-rehearsed';
+import type { CallChange } from './types';
+
+type LocalAgent = CheckedAgent<unknown, unknown>;
+
+export interface CheckedCall extends FoundCall {
+  readonly agent: AnyAgent;
+  readonly local: LocalAgent;
+  readonly change: CallChange;
+  readonly model: Model;
+}
+
+/** Options with which a provider runs tools, or adds to a conversation that it stores. */
+const ACTING_OPTIONS = [
+  'mcpServers',
+  'mcp_servers',
+  'container',
+  'conversation',
+  'tools',
+  'plugins',
+  'web_search_options',
+  'searchParameters',
+];
+
+/** Throws Unrehearsable, ModelUnknown and InputInvalid. */
+export async function checkCall(
+  found: FoundCall,
+  agents: readonly AnyAgent[],
+  change: CallChange,
+): Promise<CheckedCall> {
+  checkChange(change);
+  const { step, call } = found;
+  const { place, format, system } = call.entry;
+  if (format === undefined) throw new Unrehearsable('promptNotRecorded');
+  if (place === undefined || step.work.kind !== 'act') throw new Unrehearsable('calledByCode');
+  if (place.includes('/summary-')) throw new Unrehearsable('summary');
+  const agent = wholeTeam(agents).find(({ name }) => name === step.work.actor);
+  if (agent === undefined) throw new Unrehearsable('agentMissing');
+  const local = readChecked(agent);
+  // A replaced `act` may change the input or the context, or run other agents.
+  if (local === undefined || 'act' in readUserFields(agent)) throw new Unrehearsable('calledByCode');
+  checkDefinition(local);
+  if (readContent(call.record.result).some((part) => part.type === 'tool-call' && part.providerExecuted))
+    throw new Unrehearsable('providerTool');
+  if (system === undefined) throw new Unrehearsable('promptNotRecorded');
+  if (runsInstructions(local, change)) {
+    // The input of a row may have been corrected since the call.
+    const own = identifyOwn(agent.name, await step.readInput(), step.inputs);
+    if (own !== conversationAt(place)) throw new Unrehearsable('promptNotRecorded');
+  }
+  return { ...found, agent, local, change, model: chooseModel(found, local, change) };
+}
+
+/** Returns true if the rehearsal calls the agent's function `instructions`. */
+export function runsInstructions(
+  { definition }: LocalAgent,
+  { instructions, baseline }: CallChange,
+): boolean {
+  return typeof definition.instructions === 'function' && instructions === undefined && !baseline;
+}
+
+/** Throws Unrehearsable if the provider could act on the request, and not just answer it. */
+export function checkRequest(model: string, request: LanguageModelV3CallOptions): void {
+  if (letsProviderAct(request) || reservedSearches(model, request) > 0)
+    throw new Unrehearsable('providerTool');
+}
+
+function letsProviderAct({
+  tools,
+  providerOptions,
+}: {
+  readonly tools?: unknown;
+  readonly providerOptions?: unknown;
+}): boolean {
+  return (
+    Object.values(tools ?? {}).some((tool) => valueAt(tool, ['type']) === 'provider') ||
+    Object.values(providerOptions ?? {}).some((options) =>
+      ACTING_OPTIONS.some((name) => valueAt(options, [name]) !== undefined),
+    )
+  );
+}
+
+function checkChange({ baseline, model, instructions }: CallChange): void {
+  if (baseline && (model ?? instructions) !== undefined)
+    throw inputInvalid('`baseline`', 'left out if `model` or `instructions` is set', baseline);
+  if (instructions?.trim() === '') throw inputInvalid('`instructions`', 'a non-empty string', instructions);
+}
+
+function checkDefinition({ definition }: LocalAgent): void {
+  if ('agent' in definition) {
+    const settings = Reflect.get(definition.agent, 'settings') as LoopSettings;
+    if (settings.prepareCall !== undefined) throw new Unrehearsable('prepareCall');
+    if (settings.prepareStep !== undefined) throw new Unrehearsable('prepareStep');
+    if (letsProviderAct(settings)) throw new Unrehearsable('providerTool');
+    return;
+  }
+  if (letsProviderAct(definition)) throw new Unrehearsable('providerTool');
+  for (const server of Object.values(definition.mcp ?? {}))
+    if (dependsOnScope(server) || ('url' in server && server.authProvider))
+      throw new Unrehearsable('mcpLogin');
+}
+
+/** A name stands for the agent's model object of that name, if it has one. */
+function chooseModel({ step, call }: FoundCall, { factory }: LocalAgent, change: CallChange): Model {
+  const models = [factory.option ?? []].flat() as Model[];
+  const find = (name: string): Model | undefined => models.find((one) => modelName(one) === name);
+  if (change.model !== undefined) return find(change.model) ?? checkModelName(change.model);
+  const { name } = call.entry;
+  if (!change.baseline)
+    return (step.isByFallback(call) ? find(name) : undefined) ?? models[0] ?? requireModel();
+  if (find(name) === undefined && !Object.hasOwn(PROVIDERS, readProvider(name)))
+    throw new Unrehearsable('requestNotRecorded');
+  return find(name) ?? name;
+}
+
+export function readProvider(model: string): string {
+  return model.slice(0, model.indexOf('/'));
+}

@@ -1,0 +1,51 @@
+/** Makes the instructions and tools of the local agent for a recorded step. Its calls share them, as they did in the step. */
+import { checkInput } from '../../../activities/agent-activity';
+import type { AgentContext } from '../../../activities/agent-context';
+import { deepCopy } from '../../../core/deep-copy';
+import type { StoredFolder } from '../../../core/stored-folder';
+import { type OpenedAgent, openAgent } from '../../../models/act';
+import { makeModelLoop } from '../../../models/loop/loop-factory';
+import { modelName } from '../../../models/providers/model-object';
+import { type CheckedCall, runsInstructions } from './check-call';
+import { Recent } from './recent';
+import type { StepRecord } from './step-record';
+
+export type LocalConversation = OpenedAgent<unknown, unknown>['conversation'];
+
+/** The definitions of tools do not depend on the files, so this version is never read. */
+const NO_FILES: StoredFolder = { type: 'folder', files: 0, artifact: `sha256:${'0'.repeat(64)}`, bytes: 0 };
+const CHANGES_KEPT = 8;
+
+const opened = new WeakMap<object, WeakMap<StepRecord, Recent<string, LocalConversation>>>();
+
+export function openLocalConversation(
+  call: CheckedCall,
+  makeContext: () => AgentContext,
+): Promise<LocalConversation> {
+  const { local, step, change, model } = call;
+  const ofAgent = opened.get(local) ?? new WeakMap<StepRecord, Recent<string, LocalConversation>>();
+  const ofStep = ofAgent.get(step) ?? new Recent<string, LocalConversation>(CHANGES_KEPT);
+  opened.set(local, ofAgent.set(step, ofStep));
+  return ofStep.read(JSON.stringify([change, modelName(model)]), () => open(call, makeContext()));
+}
+
+async function open(
+  { agent, local, step, change, model }: CheckedCall,
+  context: AgentContext,
+): Promise<LocalConversation> {
+  const { definition, factory, space } = local;
+  // The recorded instructions later replace the text of a baseline.
+  const text =
+    change.baseline && typeof definition.instructions === 'function' ? 'baseline' : change.instructions;
+  const changed = {
+    ...local,
+    definition: text === undefined ? definition : { ...definition, instructions: () => text },
+    // The options for `reasoningEffort` depend on the model.
+    factory: 'agent' in definition ? factory : makeModelLoop({ ...definition, model }),
+    space: space && { ...space, from: () => NO_FILES },
+  };
+  const input = runsInstructions(local, change)
+    ? await checkInput(agent, deepCopy(await step.readInput()))
+    : undefined;
+  return (await openAgent(changed, input, context)).conversation;
+}

@@ -1,0 +1,136 @@
+/** The recorded model calls of one agent in one step. Each record is read once, however many calls need it. */
+import type { ModelMessage } from 'ai';
+import { loadInput } from '../../../activities/agent-activity';
+import { valueAt } from '../../../core/json';
+import type { StepInputs } from '../../../core/task/activity-payloads';
+import { type TaskState, planStep } from '../../../core/task/state';
+import { stepInputs } from '../../../core/task/step-inputs';
+import { readKey, recordsOf } from '../../../core/task/usage';
+import { readBallotStep } from '../../../core/task/vote';
+import { FileContents } from '../../../models/file-parts';
+import type { ArtifactStore } from '../../../storage/artifact-store';
+import { type CallEntry, CallJournal, type CallRecord } from '../../../storage/call-journal';
+import type { CallStore } from '../../../storage/call-places';
+import {
+  type LoopState,
+  type RequestSettings,
+  type View,
+  conversationAt,
+} from '../../../storage/transcript/entries';
+import { TranscriptReader, listChanges } from '../../../storage/transcript/read-transcript';
+import { viewMessages } from '../../../storage/transcript/view';
+import { mapConcurrently } from '../../../util/map-concurrently';
+import { Unrehearsable } from './not-rehearsed';
+import { Recent } from './recent';
+
+export interface TaskRecord {
+  readonly id: string;
+  readonly state: TaskState;
+  readonly calls: CallStore;
+  readonly artifacts: ArtifactStore;
+}
+
+export interface AnsweredCall {
+  readonly entry: CallEntry;
+  readonly record: CallRecord;
+}
+
+/** A conversation just before one of its calls. */
+export interface RecordedConversation {
+  readonly messages: ModelMessage[];
+  readonly state: LoopState;
+}
+
+const READ_AT_ONCE = 8;
+const VIEWS_KEPT = 4;
+
+export class StepRecord {
+  private reader: TranscriptReader;
+  private files: FileContents;
+  private readonly earlier = new Recent<View, ModelMessage[]>(VIEWS_KEPT);
+  private readonly input = new Recent<'input', unknown>(1);
+
+  private constructor(
+    readonly task: TaskRecord,
+    readonly work: ReturnType<typeof readKey>,
+    readonly journal: CallJournal,
+    readonly calls: readonly AnsweredCall[],
+  ) {
+    this.reader = new TranscriptReader(journal, task.artifacts);
+    this.files = new FileContents(task.artifacts);
+  }
+
+  /** `key`: a `usageKey`. */
+  static async read(task: TaskRecord, key: string): Promise<StepRecord> {
+    const { action, agent } = recordsOf(task.state, key);
+    const journal = new CallJournal(task.calls, action, agent);
+    await journal.open();
+    const entries = journal.begun.filter(({ kind }) => kind === 'model');
+    const calls = await mapConcurrently(entries, READ_AT_ONCE, async (entry) => {
+      const record = await journal.recall(entry.call);
+      return record?.try === entry.try ? [{ entry, record }] : [];
+    });
+    return new StepRecord(task, readKey(key), journal, calls.flat());
+  }
+
+  get inputs(): StepInputs {
+    const { step } = this.work;
+    const { state } = this.task;
+    const planned = planStep(state, step) ?? planStep(state, readBallotStep(step)?.step ?? step);
+    if (planned === undefined) throw new Unrehearsable('promptNotRecorded');
+    return stepInputs(state, planned);
+  }
+
+  readInput(): Promise<unknown> {
+    return this.input.read('input', () => loadInput(this.inputs, this.task.artifacts));
+  }
+
+  /** Returns true if the model of `call` had taken over from another one. Only its first answer says so. */
+  isByFallback(call: AnsweredCall): boolean {
+    return this.calls
+      .slice(0, this.calls.indexOf(call) + 1)
+      .some(
+        ({ entry, record }) =>
+          entry.name === call.entry.name &&
+          valueAt(record.result, ['providerMetadata', 'cadre', 'fellBack']) !== undefined,
+      );
+  }
+
+  async readConversation({ place = '' }: CallEntry): Promise<RecordedConversation> {
+    const { begun } = this.journal;
+    const end = begun.findIndex((entry) => entry.place === place) + 1;
+    const changes = listChanges(begun.slice(0, end), conversationAt(place));
+    const view = changes.findLast((change) => change.view !== undefined)?.view;
+    const state = changes.at(-1)?.state;
+    if (view === undefined || state === undefined) throw new Unrehearsable('promptNotRecorded');
+    return this.forgettingFailure(async () => {
+      const earlier = await this.earlier.read(view, () => this.reader.readEarlier(view));
+      const messages = viewMessages(view, earlier, await this.reader.readMessages(changes, view));
+      return { messages: await this.files.withContents(messages), state };
+    });
+  }
+
+  async readInstructions(entry: CallEntry): Promise<string[]> {
+    const texts = this.journal.begun.find(({ system }) => system?.texts && system.hash === entry.system?.hash)
+      ?.system?.texts;
+    if (texts === undefined) throw new Unrehearsable('promptNotRecorded');
+    return (await this.forgettingFailure(() => this.reader.unpack(texts))) as string[];
+  }
+
+  findSettings(entry: CallEntry): RequestSettings | undefined {
+    return this.journal.begun.find(
+      ({ settings }) => settings?.value && settings.hash === entry.settings?.hash,
+    )?.settings?.value;
+  }
+
+  /** Both readers keep failed reads, which a retry after an outage must not get. */
+  private async forgettingFailure<Value>(read: () => Promise<Value>): Promise<Value> {
+    try {
+      return await read();
+    } catch (error) {
+      this.reader = new TranscriptReader(this.journal, this.task.artifacts);
+      this.files = new FileContents(this.task.artifacts);
+      throw error;
+    }
+  }
+}
