@@ -13,8 +13,8 @@ import type { LoopSettings } from '../../../models/loop/conversation-options';
 import { completeInstructions, withLastCallRule } from '../../../models/loop/instructions';
 import { lastCallReason } from '../../../models/loop/last-call';
 import { hashSettings } from '../../../models/loop/request-settings';
-import { languageModel } from '../../../models/providers/model-object';
-import { type CheckedCall, checkRequest } from './check-call';
+import { languageModel, modelName } from '../../../models/providers/model-object';
+import { type CheckedCall, checkRequest, readProvider } from './check-call';
 import type { LocalConversation } from './local-conversation';
 import { Unrehearsable, failSetup } from './not-rehearsed';
 import type { RecordedConversation } from './step-record';
@@ -44,9 +44,11 @@ export async function buildRequest(
   const adapted = adaptRequest({ model: languageModel(checked.model), name, index: 0, isOnly }, given);
   const today = await withNativeDocuments(adapted, provider, step.task.artifacts);
   const request = change.baseline ? await restoreRecorded(today, checked) : today;
-  checkRequest(name, request);
+  checkRequest(request);
   const maxOutputTokens = request.maxOutputTokens ?? outputTokensAfter(name, recorded.state.doublings);
-  return { ...request, maxOutputTokens, abortSignal: signal };
+  // Headers may hold the credentials of the agent's own provider.
+  const isForeign = readProvider(name) !== readProvider(modelName(conversation.settings.model));
+  return { ...request, ...(isForeign && { headers: {} }), maxOutputTokens, abortSignal: signal };
 }
 
 /** Returns the agent's settings for one call, without its hooks. */

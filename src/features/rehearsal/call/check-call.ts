@@ -6,7 +6,6 @@ import { wholeTeam } from '../../../activities/delegation/whole-team';
 import { inputInvalid } from '../../../core/failures';
 import { valueAt } from '../../../core/json';
 import { type CheckedAgent, readChecked } from '../../../models/act';
-import { reservedSearches } from '../../../models/cost/searches';
 import { identifyOwn } from '../../../models/loop/conversation-id';
 import type { LoopSettings, Model } from '../../../models/loop/conversation-options';
 import { dependsOnScope } from '../../../models/mcp/mcp-scope';
@@ -39,6 +38,9 @@ const ACTING_OPTIONS = [
   'searchParameters',
 ];
 
+/** Models that search the web without a tool in the request. */
+const SEARCHING_MODEL = /:online\b|-search-(?:preview|api)|\bperplexity\//;
+
 /** Throws Unrehearsable, ModelUnknown and InputInvalid. */
 export async function checkCall(
   found: FoundCall,
@@ -65,7 +67,9 @@ export async function checkCall(
     const own = identifyOwn(agent.name, await step.readInput(), step.inputs);
     if (own !== conversationAt(place)) throw new Unrehearsable('promptNotRecorded');
   }
-  return { ...found, agent, local, change, model: chooseModel(found, local, change) };
+  const model = chooseModel(found, local, change);
+  if (SEARCHING_MODEL.test(modelName(model))) throw new Unrehearsable('providerTool');
+  return { ...found, agent, local, change, model };
 }
 
 /** Returns true if the rehearsal calls the agent's function `instructions`. */
@@ -77,9 +81,8 @@ export function runsInstructions(
 }
 
 /** Throws Unrehearsable if the provider could act on the request, and not just answer it. */
-export function checkRequest(model: string, request: LanguageModelV3CallOptions): void {
-  if (letsProviderAct(request) || reservedSearches(model, request) > 0)
-    throw new Unrehearsable('providerTool');
+export function checkRequest(request: LanguageModelV3CallOptions): void {
+  if (letsProviderAct(request)) throw new Unrehearsable('providerTool');
 }
 
 function letsProviderAct({
@@ -109,6 +112,13 @@ function checkDefinition({ definition }: LocalAgent): void {
     if (settings.prepareCall !== undefined) throw new Unrehearsable('prepareCall');
     if (settings.prepareStep !== undefined) throw new Unrehearsable('prepareStep');
     if (letsProviderAct(settings)) throw new Unrehearsable('providerTool');
+    // AI SDK 7 decides in its loop which of these tools a call gets.
+    const defersTools = Object.values(settings.tools ?? {}).some((tool) => Reflect.get(tool, 'deferLoading'));
+    if (defersTools || Reflect.get(settings, 'experimental_toolCallers') !== undefined)
+      throw new Unrehearsable(
+        'setupFailed',
+        new Error('A rehearsal cannot rebuild tools with `deferLoading` or `experimental_toolCallers`'),
+      );
     return;
   }
   if (letsProviderAct(definition)) throw new Unrehearsable('providerTool');
@@ -117,7 +127,7 @@ function checkDefinition({ definition }: LocalAgent): void {
       throw new Unrehearsable('mcpLogin');
 }
 
-/** A name stands for the agent's model object of that name, if it has one. */
+/** If the agent has a model object with the wanted name, returns that object. */
 function chooseModel({ step, call }: FoundCall, { factory }: LocalAgent, change: CallChange): Model {
   const models = [factory.option ?? []].flat() as Model[];
   const find = (name: string): Model | undefined => models.find((one) => modelName(one) === name);

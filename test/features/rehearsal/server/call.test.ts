@@ -1,0 +1,454 @@
+// Records calls with a real server and worker, rehearses them, and compares what the provider has got.
+import { readdirSync } from 'node:fs';
+import { createAnthropic } from '@ai-sdk/anthropic';
+import { Output, ToolLoopAgent, tool } from 'ai';
+import { z } from 'zod';
+import { closeMcpServers, defineAgent, defineTask, defineTeam, modelAgent } from '../../../../src';
+import type { AgentContext } from '../../../../src/activities/agent-context';
+import type { AnyAgent } from '../../../../src/activities/define-agent';
+import { rowTaskId } from '../../../../src/core/rows';
+import { CallRecords } from '../../../../src/features/rehearsal/call/call-records';
+import { estimateCall } from '../../../../src/features/rehearsal/call/rehearse-call';
+import type { CallChange } from '../../../../src/features/rehearsal/call/types';
+import type { FileArtifactStore } from '../../../../src/storage/artifact-store';
+import { MemoryArtifacts } from '../../../../src/testing/memory-artifacts';
+import type { ScriptedReply, ScriptedRequest } from '../../../../src/testing/scripted-model';
+import { modelOfFile } from '../../../models/scripted';
+import { until } from '../../../support/cli';
+import { longTest } from '../../../support/long';
+import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
+import { TemporaryFolder } from '../../../support/temporary-folder';
+import { rehearseAll } from '../rehearse-all';
+
+const GPT = 'openai/gpt-6-luna';
+const CLAUDE = 'anthropic/claude-haiku-5-5';
+const SCOPE = { context: { user: { id: 'ada' } }, tenant: 'acme' };
+const model = modelOfFile();
+let ran: string[] = [];
+let pages = 0;
+
+const noting =
+  <Value>(name: string, value?: Value) =>
+  (): Value => (ran.push(name), value as Value);
+const input = z.object({ fact: z.string() });
+const described = { description: 'For tests', input, trusted: true };
+const tools = {
+  look: { ...described, effect: 'read', run: () => `page ${(pages += 1)}`.padEnd(2000, '.') },
+  refund: {
+    ...described,
+    approval: noting('approval', false),
+    allowWritesAfterUntrusted: true,
+    run: noting('run', 'ok'),
+    compensate: noting('compensate'),
+  },
+};
+const agent = (name: string, more: object = {}): AnyAgent =>
+  modelAgent({ name, description: 'For tests', model: CLAUDE, instructions: 'Help.', ...more });
+const wrapped = (more: object = {}): AnyAgent =>
+  modelAgent({
+    name: 'wrapped',
+    description: 'For tests',
+    maxSteps: 2,
+    rights: { refund: { trusted: true } },
+    agent: new ToolLoopAgent({
+      model: CLAUDE,
+      instructions: {
+        role: 'system',
+        content: 'Help.',
+        providerOptions: { anthropic: { cacheControl: { type: 'ephemeral' } } },
+      },
+      output: Output.object({ schema: input }),
+      tools: {
+        refund: tool({
+          inputSchema: input.refine(noting('refine', true)),
+          execute: noting('execute', 'ok'),
+          needsApproval: noting('needsApproval', false),
+          onInputStart: noting<void>('onInputStart'),
+          onInputAvailable: noting<void>('onInputAvailable'),
+          toModelOutput: noting('toModelOutput', { type: 'text' as const, value: 'ok' }),
+        }),
+      },
+      stopWhen: noting('stopWhen', false),
+      onStepFinish: noting<void>('onStepFinish'),
+      onFinish: noting<void>('onFinish'),
+      experimental_repairToolCall: noting('repair', Promise.resolve(null)),
+      ...more,
+    }),
+  });
+const folder = new TemporaryFolder();
+const files = {
+  command: process.execPath,
+  args: [require.resolve('../../../models/mcp/server.js'), folder.path, 'Reads'],
+  tools: { read_file: { effect: 'read' } },
+};
+const helper = agent('helper', { input });
+const team = defineTeam({
+  agents: [
+    agent('plain', { model: GPT, reasoningEffort: 'low' }),
+    agent('clerk', { tools, maxSteps: 40 }),
+    agent('typed', { tools, output: input, model: GPT }),
+    agent('boss', {
+      agents: [helper],
+      handoffs: [agent('next', { instructions: (given: unknown) => `Continue ${JSON.stringify(given)}` })],
+    }),
+    agent('chat', {
+      tools: { ...tools, locate: described },
+      agents: [{ agent: helper, background: true }],
+      instructions: (text: string) => `Answer ${text}`,
+    }),
+    agent('coder', { workspace: { sandbox: noting('sandbox'), from: noting('from') } }),
+    agent('backed', { tools, model: ['openai/gpt-6-sol', CLAUDE], reasoningEffort: 'low' }),
+    agent('short', { tools, maxSteps: 2, instructions: 'Help. '.repeat(500) }),
+    agent('secret', { model: GPT, providerOptions: { openai: { user: 'key-123' } } }),
+    agent('personal', {
+      memory: { per: 'user.id' },
+      prompt: (text: string) => noting('prompt', text)(),
+      async instructions(text: string, { context, tenant, knowledge }: AgentContext) {
+        ran.push('instructions');
+        return JSON.stringify([text, context, tenant, await knowledge.per('user.id').set('facts').values()]);
+      },
+    }),
+    wrapped(),
+    agent('reader', { mcp: { files } }),
+    defineAgent({
+      name: 'code',
+      description: 'For tests',
+      input: z.string(),
+      output: z.string(),
+      act: async (prompt, context) =>
+        (await new ToolLoopAgent({ model: context.model(GPT) }).generate({ prompt })).text,
+    }),
+  ],
+});
+const { tasks } = defineTeam({
+  tasks: team.agents.map((one) =>
+    defineTask({
+      name: `ask-${one.name}`,
+      description: 'For tests',
+      input: z.string(),
+      run: (text, { call }) => call(one, text),
+    }),
+  ),
+});
+
+const calling = (name: string): ScriptedReply => ({
+  kind: 'answer',
+  reasoning: 'Next.',
+  toolCalls: [{ name, input: { fact: 'tea' } }],
+});
+
+/** Calls the tools that the last user message lists after `use:`, one per answer. */
+function reply({
+  messages,
+  tools: offered,
+  model: name,
+  outputSchema,
+  mustCall,
+}: ScriptedRequest): ScriptedReply {
+  if (name === 'gpt-6-sol') return { kind: 'error', status: 503 };
+  const asked = messages.findLastIndex(({ role }) => role === 'user');
+  const answers = messages.slice(asked).filter(({ role }) => role === 'assistant').length;
+  const next = /use:([\w,]+)/.exec(messages[asked]?.text ?? '')?.[1]?.split(',')[answers] ?? '';
+  if (offered.some((one) => one.name === next)) return calling(next);
+  return outputSchema || mustCall ? { kind: 'answer', output: { fact: 'tea' } } : 'Done.';
+}
+
+let cadre: ServerCadre;
+beforeAll(async () => {
+  cadre = await startServerCadre(team.agents, { tasks });
+});
+afterAll(async () => {
+  await cadre.close();
+  folder.remove();
+});
+beforeEach(() => {
+  model.becomes(reply);
+  model.calls.length = 0;
+});
+afterEach(() => jest.restoreAllMocks());
+
+async function record(name: string, text: string): Promise<string> {
+  const task = await cadre.client.start(`ask-${name}`, text, SCOPE);
+  await task.result();
+  return task.id;
+}
+
+/** Returns the bodies of the answered requests since the last call. */
+function takeBodies(): string[] {
+  const answered = model.calls
+    .splice(0)
+    .filter((call) => typeof call.reply === 'string' || call.reply?.kind === 'answer');
+  return answered.map(({ request }) => JSON.stringify(request.body, null, 1)).sort();
+}
+
+function rehearse(id: string, change: CallChange = {}, agents: readonly AnyAgent[] = team.agents) {
+  ran = [];
+  return rehearseAll({ records: new CallRecords(cadre.client), config: { agents } }, id, change);
+}
+
+/** Returns the bodies that a rehearsal and its baseline send. */
+async function repeat(id: string): Promise<string[][]> {
+  await rehearse(id, { baseline: true });
+  const baseline = takeBodies();
+  await rehearse(id);
+  return [takeBodies(), baseline];
+}
+
+describe('with an unchanged configuration, the provider gets the original requests', () => {
+  test.each([
+    ['plain', 'Hello', 1],
+    ['clerk', 'use:look,refund', 3],
+    ['typed', 'use:look', 2],
+    ['boss', 'use:helper,transfer_to_next', 4],
+    ['coder', 'use:read_file', 2],
+    ['backed', 'use:look,look', 3],
+    ['short', 'use:look,look', 2],
+    ['secret', 'Hello', 1],
+    ['wrapped', 'use:refund', 2],
+  ])('of the agent %s, and none of its functions runs', async (name, text, count) => {
+    const id = await record(name, text);
+    const sent = takeBodies();
+    expect(sent).toHaveLength(count);
+    expect(await repeat(id)).toEqual([sent, sent]);
+    expect(ran).toEqual([]);
+  });
+
+  test('of a turn with earlier turns, a file, job tools and a browser tool', async () => {
+    const thread = cadre.client.thread('chat', { agent: 'chat' });
+    await (await thread.send('use:look', { files: [new File(['%PDF-1.4'], 'a.pdf')] })).result();
+    takeBodies();
+    const turn = await thread.send('use:list_jobs');
+    await turn.result();
+    const sent = takeBodies();
+    await (await thread.send('Later')).result();
+    takeBodies();
+    expect(sent[1]).toContain(btoa('%PDF-1.4'));
+    expect(await repeat(turn.id)).toEqual([sent, sent]);
+  });
+
+  test('of a step whose memory and knowledge have changed since, and only `instructions` runs', async () => {
+    const id = await record('personal', 'use:remember');
+    const sent = takeBodies();
+    await record('personal', 'Hello');
+    expect(takeBodies()[0]).toContain('tea');
+    expect(await repeat(id)).toEqual([sent, sent]);
+    expect(ran).toEqual(['instructions']);
+  });
+
+  test('of an agent with an MCP server, which is not started', async () => {
+    const id = await record('reader', 'Hello');
+    await closeMcpServers();
+    const sent = takeBodies();
+    await rehearse(id, {}, [agent('reader', { mcp: { files: { ...files, args: ['missing.js'] } } })]);
+    expect(takeBodies()).toEqual(sent);
+  });
+
+  test('of a batch row', async () => {
+    const batch = await cadre.client.batch({ task: 'ask-personal', rows: ['use:recall'], ...SCOPE });
+    for await (const row of batch.results()) expect(row).toMatchObject({ row: 1 });
+    const sent = takeBodies();
+    expect(sent).toHaveLength(2);
+    expect(await repeat(rowTaskId(batch.id, 1))).toEqual([sent, sent]);
+  });
+
+  test('of the ballots of a vote', async () => {
+    const steps = [
+      {
+        id: 'poll',
+        instruction: 'Choose',
+        input: 'Hello',
+        vote: { agents: ['personal', 'plain'], quorum: 'unanimous' as const },
+      },
+    ];
+    const task = await cadre.client.start({
+      goal: 'Vote',
+      plan: { steps },
+      context: { user: { id: 'bob' } },
+    });
+    await task.result();
+    const sent = takeBodies();
+    expect(sent).toHaveLength(2);
+    expect(await repeat(task.id)).toEqual([sent, sent]);
+  });
+
+  test('of a step that was steered', async () => {
+    const writes = jest.spyOn(cadre.client.artifacts, 'record');
+    let saying: Promise<unknown> | undefined;
+    model.becomes(async (request) => {
+      saying ??= cadre.client.task('steered').say('In French');
+      const find = (): number =>
+        writes.mock.calls.findIndex(([, content]) => Buffer.from(content).includes('In French'));
+      await until(() => find() >= 0);
+      await writes.mock.results[find()]?.value;
+      return reply(request);
+    });
+    await (await cadre.client.start('ask-clerk', 'use:look', { id: 'steered' })).result();
+    await saying;
+    const sent = takeBodies();
+    expect(sent.join()).toContain('In French');
+    expect(await repeat('steered')).toEqual([sent, sent]);
+  });
+
+  test('before and after summaries, which are not rehearsed', async () => {
+    pages = 0;
+    model.becomes(({ bytes, system }) => {
+      if (bytes > 12_000) return { kind: 'error', status: 400, message: 'prompt is too long' };
+      return system.startsWith('Summarise') || pages >= 8 ? 'Done.' : calling('look');
+    });
+    const id = await record('clerk', 'Read');
+    const sent = takeBodies().filter((body) => !body.includes('Summarise the work'));
+    expect(await repeat(id)).toEqual([sent, sent]);
+    expect(await rehearse(id)).toContainEqual(expect.objectContaining({ reason: 'summary' }));
+  });
+});
+
+describe('after a change', () => {
+  let id: string;
+  let sent: string[];
+  beforeAll(async () => {
+    model.becomes(reply);
+    takeBodies();
+    id = await record('clerk', 'use:look,refund');
+    sent = takeBodies();
+  });
+  const changed = [agent('clerk', { model: GPT, instructions: 'Refuse.', tools: { look: tools.look } })];
+
+  test('the local model, instructions and tools get the recorded conversation', async () => {
+    const look = { toolCalls: [{ name: 'look', input: { fact: 'tea' }, writes: false }] };
+    expect(await rehearse(id, {}, changed)).toMatchObject([
+      { recorded: { model: CLAUDE, ...look }, answer: { model: GPT, ...look } },
+      { recorded: { toolCalls: [{ name: 'refund', writes: true }] }, answer: { toolCalls: [] } },
+      { answer: { text: 'Done.' } },
+    ]);
+    expect(model.calls[2]?.request.system).toMatch(/^Refuse/);
+  });
+
+  test('the baseline still sends the original requests', async () => {
+    await rehearse(id, { baseline: true }, changed);
+    expect(takeBodies()).toEqual(sent);
+  });
+
+  test('a given model and given instructions replace the local ones', async () => {
+    const change = { model: GPT, instructions: 'Rhyme.' };
+    await rehearse(id, change);
+    expect(model.calls[2]?.request).toMatchObject({
+      model: 'gpt-6-luna',
+      system: expect.stringMatching(/^Rhyme/),
+    });
+    const records = new CallRecords(cadre.client);
+    const calls = await records.list(id);
+    const { host } = new URL(process.env['OPENAI_BASE_URL'] ?? '');
+    expect(
+      await Promise.all(calls.map(({ ref }) => estimateCall({ records, config: team }, ref, change))),
+    ).toMatchObject(
+      calls.map(({ usage }) => ({ provider: 'openai', host, expected: { tokens: usage?.tokens } })),
+    );
+  });
+
+  test('instructions can read knowledge, but each write throws, and the store stays as it is', async () => {
+    const list = () => readdirSync((cadre.client.artifacts as FileArtifactStore).folder, { recursive: true });
+    const before = list();
+    async function instructions(_input: unknown, context: AgentContext): Promise<string> {
+      const { knowledge, artifacts } = context;
+      const writes = [
+        () => context.once('mail', noting('once', Promise.resolve(1))),
+        () =>
+          context.calls.run({
+            kind: 'tool',
+            name: 'mail',
+            request: 1,
+            run: noting('call', Promise.resolve(1)),
+          }),
+        () => context.checkpoint(1),
+        () => context.model(GPT),
+        () => artifacts.put(Buffer.from('new')),
+        () => artifacts.record('new', Buffer.from('new')),
+        () => knowledge.set('notes').add('new'),
+        () => knowledge.per('user.id').set('notes').add('new'),
+      ];
+      await Promise.all([knowledge.set('notes').values(), knowledge.per('user.id').set('notes').values()]);
+      const ends = await Promise.allSettled(writes.map(async (write) => write()));
+      return `${ends.filter(({ status }) => status === 'fulfilled').length} writes`;
+    }
+    await rehearse(id, {}, [agent('clerk', { instructions, memory: { per: 'user.id' } })]);
+    expect(model.calls[0]?.request.system).toMatch(/^0 writes/);
+    expect([ran, list()]).toEqual([[], before]);
+  });
+
+  const login = { url: 'http://127.0.0.1:7362/mcp', tools: 'all', authProvider: noting('login') };
+  test.each<[string, AnyAgent]>([
+    ['agentMissing', helper],
+    ['prepareStep', { ...wrapped({ prepareStep: noting('hook') }), name: 'clerk' }],
+    ['prepareCall', { ...wrapped({ prepareCall: noting('hook') }), name: 'clerk' }],
+    ['providerTool', agent('clerk', { tools: { search: createAnthropic().tools.webSearch_20250305() } })],
+    ['providerTool', agent('clerk', { providerOptions: { anthropic: { mcpServers: [] } } })],
+    ['providerTool', agent('clerk', { model: 'openrouter/openai/gpt-6-luna:online' })],
+    ['mcpLogin', agent('clerk', { mcp: { crm: login } })],
+    ['calledByCode', { ...agent('clerk'), act: noting('act') }],
+    ['setupFailed', agent('clerk', { instructions: () => '' })],
+  ])('nothing is sent for the reason %s', async (reason, local) => {
+    expect(await rehearse(id, {}, [local])).toMatchObject([{ reason }, { reason }, { reason }]);
+    expect([ran, model.calls]).toEqual([[], []]);
+  });
+
+  test('calls whose records are missing still count, as not rehearsed', async () => {
+    const records = new CallRecords({ temporal: cadre.client.temporal, artifacts: new MemoryArtifacts() });
+    expect(await rehearseAll({ records, config: team }, id)).toMatchObject(
+      sent.map(() => ({ reason: 'dataMissing' })),
+    );
+  });
+});
+
+test('the call of a framework is not rehearsed', async () => {
+  expect(await rehearse(await record('code', 'Hello'))).toMatchObject([{ reason: 'calledByCode' }]);
+});
+
+test('options with free text are not stored, so the baseline needs them unchanged', async () => {
+  const id = await record('secret', 'Hello');
+  expect(await rehearse(id, { baseline: true }, [agent('secret', { model: GPT })])).toMatchObject([
+    { reason: 'requestNotRecorded' },
+  ]);
+});
+
+test("another provider does not get the headers of the agent's own", async () => {
+  const id = await record('wrapped', 'Hello');
+  const local = [wrapped({ headers: { 'idempotency-key': 'private' } })];
+  takeBodies();
+  await rehearse(id, {}, local);
+  await rehearse(id, { model: GPT }, local);
+  expect(model.calls.map(({ idempotencyKey }) => idempotencyKey)).toEqual(['private', undefined]);
+});
+
+test('a fork does not list the calls of its source', async () => {
+  const steps = [
+    { id: 'one', agent: 'plain', instruction: 'One' },
+    { id: 'two', agent: 'plain', instruction: 'Two', needs: ['one'] },
+  ];
+  const task = await cadre.client.start({ goal: 'Count', plan: { steps } });
+  await task.result();
+  let number = 0;
+  for await (const event of task.events()) if (event.type === 'stepCompleted') number ||= event.number;
+  const fork = await cadre.client.fork(task.id, { at: { number } });
+  await cadre.client.task(fork.id).result();
+  expect(await new CallRecords(cadre.client).list(fork.id)).toMatchObject([{ ref: { step: 'two' } }]);
+});
+
+test('a resumed task lists its earlier calls once', async () => {
+  const task = await cadre.client.start('ask-clerk', 'use:look', { budget: { calls: 1 } });
+  await expect(task.result()).rejects.toThrow(/budget/i);
+  const resumed = await task.resume({ budget: { calls: 5 } });
+  await resumed.result();
+  const records = new CallRecords(cadre.client);
+  const calls = [...(await records.list(task.id)), ...(await records.list(resumed.id))];
+  expect(new Set(calls.map(({ key }) => key)).size).toBe(takeBodies().length);
+});
+
+longTest('the calls of a long step read each record once', async () => {
+  const id = await record('clerk', `use:${'look,'.repeat(30)}`);
+  const recall = jest.spyOn(cadre.client.artifacts, 'recall');
+  const sent = takeBodies();
+  expect(await rehearse(id)).toHaveLength(31);
+  expect(takeBodies()).toEqual(sent);
+  const names = recall.mock.calls.map(([name]) => name);
+  expect(names).toEqual([...new Set(names)]);
+});
