@@ -110,6 +110,8 @@ export interface StartOptions extends TaskScope {
 export interface StartWorkflowOptions extends StartOptions {
   /** False: the workflow gets the input unchanged. Default: the schema of the workflow's task parses it. */
   readonly parse?: boolean;
+  /** @internal Name of the workflow's task, for selections. */
+  readonly task?: string;
 }
 
 const MEMO_GOAL_MAXIMUM_LENGTH = 200;
@@ -276,7 +278,7 @@ export class CadreClient extends DeprecatedMethods {
   async startWorkflow<Task extends TypedTask>(
     workflow: string,
     given: InputOfTask<Task>,
-    { parse = true, ...options }: StartWorkflowOptions = {},
+    { parse = true, task, ...options }: StartWorkflowOptions = {},
   ): Promise<TaskHandle<ResultOfTask<Task>>> {
     const upload = new Upload(this.artifacts);
     const input = await storeFiles(upload, given);
@@ -289,7 +291,15 @@ export class CadreClient extends DeprecatedMethods {
           ...(parse ? { unparsed: true } : {}),
           ...(dates.length === 0 ? {} : { dates }),
         });
-    return this.begin(workflow, makeGoal(workflow, input), args, options, settings, upload);
+    return this.begin(
+      workflow,
+      makeGoal(workflow, input),
+      args,
+      options,
+      settings,
+      upload,
+      task === undefined ? {} : { task },
+    );
   }
 
   private async begin<Result>(
@@ -299,6 +309,7 @@ export class CadreClient extends DeprecatedMethods {
     options: StartOptions,
     settings: StartSettings,
     upload: Upload,
+    labels?: TaskLabels,
   ): Promise<TaskHandle<Result>> {
     warnOfUnknown("a task's start", options, {
       id: true,
@@ -313,15 +324,20 @@ export class CadreClient extends DeprecatedMethods {
     const goal = oneLine(title, MEMO_GOAL_MAXIMUM_LENGTH);
     await upload.commit({ namespace: this.temporal.options.namespace, cadre: this.cadre, id });
     try {
-      const handle = await startTaskWorkflow(this.temporal, type, {
-        workflowId: id,
-        taskQueue: taskQueue(this.cadre),
-        args,
-        memo: { goal },
-        staticSummary: goal,
-        ...fairnessOf(scopeOf(settings, settings.parent)),
-        ...(upgrade ? { versioningOverride: 'AUTO_UPGRADE' } : {}),
-      });
+      const handle = await startTaskWorkflow(
+        this.temporal,
+        type,
+        {
+          workflowId: id,
+          taskQueue: taskQueue(this.cadre),
+          args,
+          memo: { goal },
+          staticSummary: goal,
+          ...fairnessOf(scopeOf(settings, settings.parent)),
+          ...(upgrade ? { versioningOverride: 'AUTO_UPGRADE' } : {}),
+        },
+        labels,
+      );
       await upload.markStarted();
       return new TaskHandle(this.temporal, this.artifacts, id, handle.firstExecutionRunId);
     } catch (error) {

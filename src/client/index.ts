@@ -7,6 +7,7 @@ export {
   type StartWorkflowOptions,
 } from '../assembly/cadre-client';
 export type { TaskSummary } from './task/list-tasks';
+export type { TaskSelection } from '../core/selection';
 export {
   BatchHandle,
   type BatchOptions,

@@ -19,6 +19,7 @@ import {
   scheduleWarning,
 } from '../core/schedule';
 import { type TaskInput, makeGoal, parseTaskInput } from '../core/task/input';
+import { labelsOfStart, startLabelsMemo } from '../core/task/labels';
 import { hasAttentionAttribute } from './task/attention-attribute';
 import { GRPC_STATUS, hasStatus } from './connection/grpc-status';
 import { reportLostServer } from './connection/lost-server';
@@ -164,7 +165,12 @@ export class Schedules {
         taskQueue: taskQueue(this.cadre),
         args: [parseTaskInput({ goal, generatedGoal: true, task, input, budget, ...scope })],
         ...(priority ? { priority: keyringOf(this.client) ? opaquePriority(priority) : priority } : {}),
-        memo: { goal, [CRON_MEMO]: cron, ...(hasAttribute ? { [HAS_ATTRIBUTE]: true } : {}) },
+        memo: {
+          goal,
+          ...startLabelsMemo(labelsOfStart([{ task, ...scope }], false)),
+          [CRON_MEMO]: cron,
+          ...(hasAttribute ? { [HAS_ATTRIBUTE]: true } : {}),
+        },
         staticSummary: goal,
         ...(hasAttribute ? { typedSearchAttributes: [{ key: NEEDS_ATTENTION_ATTRIBUTE, value: 'no' }] } : {}),
       },

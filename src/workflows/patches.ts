@@ -51,6 +51,8 @@ const PATCHES = {
   'announce-undo': 'unreleased',
   /** The task is not a background job. Only jobs record this patch. */
   'job-wakes-thread': 'unreleased',
+  /** A task that fails without a model call does not write its error to the memo. */
+  'memo-has-error': 'unreleased',
   /** A queue keeps the order of the joins, and does not check its holder. */
   'queue-timers': 'unreleased',
   /** A task releases its lock before it saves its knowledge. */

@@ -11,8 +11,17 @@ import { openSession } from '../session';
 import { wholeNumber } from '../options/whole-number';
 import { formatUndo } from '../../format/undo';
 import { writeThreads } from '../../features/thread/cli/thread-list';
+import { oneLine } from '../../core/one-line';
+import { SELECTION_KEYS, isEmptySelection } from '../../core/selection';
+import {
+  type SelectionFlags,
+  flagsOfSelection,
+  formatUnknownNames,
+  selectionOfFlags,
+  withSelectionOptions,
+} from '../options/selection-flags';
 
-interface ListFlags extends CommonFlags {
+interface ListFlags extends CommonFlags, SelectionFlags {
   readonly limit: number;
   readonly needsAttention?: boolean;
   readonly owner?: string;
@@ -20,48 +29,48 @@ interface ListFlags extends CommonFlags {
 
 export function listCommand(program: Command, execute: Execute): void {
   withCommonOptions(
-    program
-      .command('list')
+    withSelectionOptions(program.command('list'))
       .description('list the tasks of the cadre: running ones first, then the latest')
       .option('--needs-attention', 'only tasks that wait for a person (see cadre inbox)')
       .addOption(
-        new Option('--owner <user>', 'list the threads of this owner instead').conflicts('needsAttention'),
+        new Option('--owner <user>', 'list the threads of this owner instead').conflicts([
+          'needsAttention',
+          ...SELECTION_KEYS,
+        ]),
       )
       .option('--limit <n>', 'maximum number of tasks, from 1 to 10,000', wholeNumber(1, 10_000), 20),
   ).action((flags: ListFlags) => execute(flags, (output) => list(flags, output)));
 }
 
 async function list(flags: ListFlags, output: Output): Promise<number> {
+  const selection = selectionOfFlags(flags);
   const session = await openSession(flags);
   try {
     if (flags.owner !== undefined)
       return await writeThreads(session.client, flags.owner, flags.limit, output);
-    const rows: string[][] = [];
     const tasks: TaskSummary[] = [];
     for await (const task of session.client.list({
+      ...selection,
       limit: flags.limit,
       needsAttention: flags.needsAttention ?? false,
     })) {
       output.value(task);
       tasks.push(task);
-      const took = duration((task.endedAt ?? Date.now()) - task.startedAt);
-      const status =
-        task.needsAttention === undefined
-          ? (formatUndo(task.undo) ?? task.status)
-          : `waits: ${task.needsAttention}`;
-      rows.push([task.id, status, stamp(task.startedAt), took, formatGoal(task)]);
     }
-    if (rows.length === 0) {
+    if (tasks.length === 0) {
       const which = flags.needsAttention ? 'No task waits for a person' : 'No tasks';
       output.line(`${which} in the cadre "${session.config.cadre}" (namespace "${session.at.namespace}").`);
+      if (!isEmptySelection(selection))
+        output.line(`The selection was ${flagsOfSelection(selection).join(' ')}`);
+      for (const line of formatUnknownNames(selection, session.config)) output.line(line);
     } else {
-      for (const line of table([['TASK', 'STATUS', 'STARTED (UTC)', 'TOOK', 'GOAL'], ...rows]))
-        output.line(line);
+      for (const line of formatTasks(tasks)) output.line(line);
       const warning = formatUnreadable(
         tasks.flatMap(({ id, unreadable }) => (unreadable ? [{ id, ...unreadable }] : [])),
       );
       if (warning !== undefined) output.line(`\n${output.paint('yellow', '!')} ${warning}`);
-      if (tasks.some((task) => isLeftOver(task, tasks))) {
+      // A selection may hide the resume of a task.
+      if (isEmptySelection(selection) && tasks.some((task) => isLeftOver(task, tasks))) {
         output.line();
         output.line('  → Terminated tasks may have steps to undo: cadre saga sweep finds and undoes them.');
       }
@@ -70,6 +79,28 @@ async function list(flags: ListFlags, output: Output): Promise<number> {
   } finally {
     await session.close();
   }
+}
+
+const CELL_MAXIMUM_LENGTH = 30;
+
+const COLUMNS: Readonly<Record<string, (task: TaskSummary) => string>> = {
+  TASK: ({ id }) => id,
+  STATUS: ({ needsAttention, undo, status }) =>
+    needsAttention === undefined ? (formatUndo(undo) ?? status) : `waits: ${needsAttention}`,
+  'STARTED (UTC)': ({ startedAt }) => stamp(startedAt),
+  TOOK: ({ startedAt, endedAt = Date.now() }) => duration(endedAt - startedAt),
+  AGENTS: ({ agents = [] }) => oneLine(agents.join(', '), CELL_MAXIMUM_LENGTH),
+  OWNER: ({ owner, tenant }) => oneLine(owner ?? tenant ?? '', CELL_MAXIMUM_LENGTH),
+  GOAL: (task) => formatGoal(task) + (task.error ? `  ✗ ${task.error.message}` : ''),
+};
+
+/** Returns the table without its empty columns. */
+function formatTasks(tasks: readonly TaskSummary[]): string[] {
+  const columns = Object.entries(COLUMNS).filter(([, cell]) => tasks.some((task) => cell(task) !== ''));
+  return table([
+    columns.map(([title]) => title),
+    ...tasks.map((task) => columns.map(([, cell]) => cell(task))),
+  ]);
 }
 
 /** Returns the goal, and for a batch the rows that have ended. */

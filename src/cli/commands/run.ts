@@ -178,7 +178,8 @@ async function namedStart(
     findDates(name, checked, Boolean(config.dataConverter?.payloadConverterPath ?? config.plugins?.length));
     return {
       input: { goal },
-      start: (client, options) => client.startWorkflow(workflow, checked, { ...options, parse: false }),
+      start: (client, options) =>
+        client.startWorkflow(workflow, checked, { ...options, parse: false, task: name }),
       led: false,
     };
   }

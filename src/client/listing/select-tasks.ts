@@ -111,7 +111,9 @@ async function readMatch(
     );
     if (!ran.includes(true)) return undefined;
   }
-  return task.unreadable ? task : { ...task, ...(await readThreadOfTask(source, cadre, task.id)) };
+  return task.unreadable || task.owner
+    ? task
+    : { ...task, ...(await readThreadOfTask(source, cadre, task.id)) };
 }
 
 function hasNames(

@@ -39,9 +39,9 @@ export interface TaskSummary {
   /** The agents that have run a step. Without a selection, only those that the memo names. */
   readonly agents?: readonly string[];
   readonly tenant?: string;
-  /** Id of the thread of a turn or a job. Present only with a selection. */
+  /** Id of the thread of a turn. With a selection, also of a job. */
   readonly thread?: string;
-  /** The owner of that thread. Present only with a selection. */
+  /** The owner of that thread. Without a selection, only if the turn's message has named it. */
   readonly owner?: string;
   /** Why the task has failed. The message has at most 200 characters. */
   readonly error?: { readonly type: string; readonly message: string };
@@ -152,10 +152,10 @@ async function summaries(
 }
 
 export function withLabels({ agents: _agents, ...summary }: TaskSummary, labels: TaskLabels): TaskSummary {
-  const { task, tenant, agents = [], error, startedAt = Infinity } = labels;
+  const { task, tenant, thread, owner, agents = [], error, startedAt = Infinity } = labels;
   return {
     ...summary,
-    ...omitUndefined({ task, tenant, error: summary.status === 'failed' ? error : undefined }),
+    ...omitUndefined({ task, tenant, thread, owner, error: summary.status === 'failed' ? error : undefined }),
     ...(agents.length > 0 && { agents }),
     startedAt: Math.min(summary.startedAt, startedAt),
   };

@@ -6,9 +6,15 @@ import {
   type WorkflowStartOptions,
 } from '@temporalio/client';
 import { isRecord } from '../../core/json';
-import { HAS_ATTRIBUTE, LONG_WORKFLOW_TASK_TIMEOUT, NEEDS_ATTENTION_ATTRIBUTE } from '../../core/names';
+import {
+  BUILT_IN_WORKFLOWS,
+  HAS_ATTRIBUTE,
+  LONG_WORKFLOW_TASK_TIMEOUT,
+  NEEDS_ATTENTION_ATTRIBUTE,
+} from '../../core/names';
 import { GRPC_STATUS } from '../connection/grpc-status';
 import { traceMemo } from '../../core/task-trace';
+import { type TaskLabels, labelsOfStart, startLabelsMemo } from '../../core/task/labels';
 import { callerSpan } from '../caller-span';
 import { forgetAttentionAttribute, hasAttentionAttribute } from './attention-attribute';
 
@@ -49,17 +55,19 @@ function startsEagerly({ connection }: Client): boolean {
 /**
  * Starts a task or saga. Sets the search attribute to `no` if the namespace has it. If the server rejects the
  * attribute, starts without it: the attribute may be new or just removed. Throws what the start throws.
+ * `labels`: those that the arguments do not contain.
  */
 export async function startTaskWorkflow(
   client: Client,
   type: string,
   given: Omit<WorkflowStartOptions, 'workflowIdConflictPolicy' | 'workflowTaskTimeout'>,
+  labels: TaskLabels = {},
 ): Promise<WorkflowHandleWithFirstExecutionRunId> {
-  const caller = callerSpan();
+  const known = { ...labelsOfStart(given.args ?? [], !BUILT_IN_WORKFLOWS.includes(type)), ...labels };
   const options: WorkflowStartOptions = {
     ...TASK_OPTIONS,
     ...given,
-    ...(caller === undefined ? {} : { memo: { ...traceMemo(caller), ...given.memo } }),
+    memo: { ...traceMemo(callerSpan()), ...startLabelsMemo(known), ...given.memo },
     workflowTaskTimeout: chooseWorkflowTaskTimeout(given.args),
     ...(startsEagerly(client) ? { requestEagerStart: true } : {}),
   };

@@ -15,6 +15,9 @@ export const END_LABELS_MEMO = 'cadreEnd';
 export interface TaskLabels {
   readonly task?: string;
   readonly tenant?: string;
+  /** The thread of a turn, and the owner that its message has named. */
+  readonly thread?: string;
+  readonly owner?: string;
   /** Absent in a memo if the names do not fit. */
   readonly agents?: readonly string[];
   /** Names of the tasks that it has called or mapped. */
@@ -57,7 +60,7 @@ export function labelsOfState(state: TaskState): TaskLabels {
   ];
   const called = steps
     .filter((step) => step.call && (step.run ?? step.map) && hasStarted(state, step))
-    .flatMap(({ agent }) => agent ?? []);
+    .flatMap(({ agent, map }) => map?.task ?? agent ?? []);
   return omitUndefined({
     task: taskNameOf(state),
     tenant,

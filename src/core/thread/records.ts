@@ -26,6 +26,8 @@ export interface SentText {
   readonly notice?: Notice;
   /** Id of the thread, for hooks. */
   readonly thread?: string;
+  /** The owner that the sender has named, for lists. */
+  readonly owner?: string;
   /** The sender's clock, in ms since 1970. Absent in records of earlier releases. */
   readonly at?: number;
   /** Id of the user's message from which on the conversation is replaced. */

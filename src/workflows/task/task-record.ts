@@ -12,6 +12,8 @@ import { showDetails } from '../show-details';
 import { omitUndefined } from '../../core/omit-undefined';
 import { telemetrySink } from '../trace-sinks';
 import { withoutMappedUsage } from '../../core/task/usage';
+import { endLabelsMemo } from '../../core/task/labels';
+import { patched } from '../patches';
 import { WaitRules } from './earlier-wait-rules';
 
 /** The state of a task in one run, computed from the events that the run records. */
@@ -46,7 +48,7 @@ export class TaskRecord {
     if (this.clocks.update(this.state, event, Date.now()))
       for (const listener of this.clockListeners) listener();
     if (event.type === 'compensationFailed') telemetrySink()?.compensationFailed(event.agent);
-    if (this.state.usage !== undefined && !isOpen(this.state.phase)) this.publishUsage();
+    if (!isOpen(this.state.phase)) this.publishEnd(event);
   }
 
   /** Returns the state with only the step `step`, as an argument for {@link restore}. */
@@ -68,13 +70,16 @@ export class TaskRecord {
   }
 
   /**
-   * Writes the usage to the memo, so that costs of ended tasks can be added up without reading their
-   * histories.
+   * Writes the usage and the labels to the memo, so that costs, lists and selections need no history. A task with
+   * neither usage nor an error saves that event.
    */
-  private publishUsage(): void {
+  private publishEnd({ type }: TaskEvent): void {
+    const { usage, tenant } = this.state;
+    if (usage === undefined && !(type === 'taskFailed' && patched('memo-has-error'))) return;
     upsertMemo({
-      [USAGE_MEMO]: usageMemo(withoutMappedUsage(this.state)),
-      ...omitUndefined({ [TENANT_MEMO]: this.state.tenant }),
+      ...(usage &&
+        omitUndefined({ [USAGE_MEMO]: usageMemo(withoutMappedUsage(this.state)), [TENANT_MEMO]: tenant })),
+      ...endLabelsMemo(this.state, workflowInfo().continuedFromExecutionRunId ? this.startedAt : undefined),
     });
   }
 }

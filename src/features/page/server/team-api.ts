@@ -221,7 +221,7 @@ export class TeamApi implements PageApi {
     const checked = await checkedTaskInput(task, input);
     const { id } = await (task.workflow === undefined
       ? this.client.start(name, input, options)
-      : this.client.startWorkflow(task.workflow, checked, { ...options, parse: false }));
+      : this.client.startWorkflow(task.workflow, checked, { ...options, parse: false, task: task.name }));
     return { id };
   }
 

@@ -2,6 +2,7 @@
 import { WorkflowExecutionAlreadyStartedError } from '@temporalio/client';
 import { startTaskWorkflow } from '../../../client/task/start-workflow';
 import { TASK_WORKFLOW, TURN_MEMO, taskQueue } from '../../../core/names';
+import { omitUndefined } from '../../../core/omit-undefined';
 import { fairnessOf } from '../../../core/task-scope';
 import { traceMemo } from '../../../core/task-trace';
 import type { SentText, ThreadState } from '../../../core/thread/records';
@@ -27,14 +28,19 @@ export async function startTurn(
   const input = await makeTurnInput(client, { ...request, key }, sent, state);
   const place: TurnPlace = { key, turn: request.turn, epoch: claim.epoch, number: claim.number };
   try {
-    const { firstExecutionRunId } = await startTaskWorkflow(client.temporal, TASK_WORKFLOW, {
-      workflowId: request.turn,
-      taskQueue: taskQueue(client.cadre),
-      args: [input],
-      memo: { goal: input.goal, [TURN_MEMO]: place, ...traceMemo(request.caller) },
-      staticSummary: input.goal,
-      ...fairnessOf(input),
-    });
+    const { firstExecutionRunId } = await startTaskWorkflow(
+      client.temporal,
+      TASK_WORKFLOW,
+      {
+        workflowId: request.turn,
+        taskQueue: taskQueue(client.cadre),
+        args: [input],
+        memo: { goal: input.goal, [TURN_MEMO]: place, ...traceMemo(request.caller) },
+        staticSummary: input.goal,
+        ...fairnessOf(input),
+      },
+      omitUndefined({ thread: sent.thread, owner: sent.owner }),
+    );
     return firstExecutionRunId;
   } catch (error) {
     if (error instanceof WorkflowExecutionAlreadyStartedError) return undefined;

@@ -357,7 +357,7 @@ export class Thread<Answer = string> {
       thread: this.id,
       at: Date.now(),
       ...replacing,
-      ...omitUndefined({ ui, answers }),
+      ...omitUndefined({ ui, answers, owner: this.options.owner }),
     };
   }
 
