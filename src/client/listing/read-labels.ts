@@ -19,6 +19,8 @@ import {
   labelsOfState,
 } from '../../core/task/labels';
 import { TaskProjection } from '../../core/task/projection';
+import { parseRowId } from '../../core/rows';
+import { unlessNotFound } from '../connection/grpc-status';
 import { readFacts } from '../history/history-reader';
 
 type Run = Pick<WorkflowExecutionInfo, 'workflowId' | 'runId' | 'type' | 'memo'>;
@@ -41,7 +43,13 @@ export function labelsOfMemo({ type, memo = {} }: Run): TaskLabels {
 export async function readLabels(client: Client, run: Run): Promise<TaskLabels> {
   // A user's workflow may go on after the end of its saga.
   const isComplete = BUILT_IN_WORKFLOWS.includes(run.type) && labelsIn(run.memo?.[END_LABELS_MEMO]).agents;
-  return { ...labelsOfMemo(run), ...(isComplete ? {} : await readFromHistory(client, run)) };
+  const labels = { ...labelsOfMemo(run), ...(isComplete ? {} : await readFromHistory(client, run)) };
+  // In earlier releases, only the batch of a row has the name of the task.
+  const row = labels.task === undefined ? parseRowId(run.workflowId) : undefined;
+  const batch = row && (await client.workflow.getHandle(row.batch).describe().catch(unlessNotFound));
+  return batch?.type === BATCH_WORKFLOW
+    ? { ...labels, ...omitUndefined({ task: labelsOfMemo(batch).task }) }
+    : labels;
 }
 
 function labelsIn(field: unknown): TaskLabels {

@@ -153,10 +153,12 @@ async function summaries(
 
 export function withLabels({ agents: _agents, ...summary }: TaskSummary, labels: TaskLabels): TaskSummary {
   const { task, tenant, thread, owner, agents = [], error, startedAt = Infinity } = labels;
+  // A tool that runs as a step has the name `AGENT--TOOL`.
+  const shown = agents.filter((name) => !agents.some((other) => name.startsWith(`${other}--`)));
   return {
     ...summary,
     ...omitUndefined({ task, tenant, thread, owner, error: summary.status === 'failed' ? error : undefined }),
-    ...(agents.length > 0 && { agents }),
+    ...(shown.length > 0 && { agents: shown }),
     startedAt: Math.min(summary.startedAt, startedAt),
   };
 }

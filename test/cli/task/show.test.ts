@@ -34,6 +34,13 @@ describe('cadre list, show and cancel', () => {
     sane(lines);
     expect(lines.stdout).toMatch(/^TASK +STATUS +STARTED \(UTC\) +TOOK +GOAL\nlist-2 .* the newer one\n$/);
     expect((await cli.run(['list', '--cadre', 'empty'])).stdout).toMatch(/No tasks in the cadre "empty"/);
+    const select = (...flags: string[]) => cli.run(['list', '--cadre', 'lists', ...flags]);
+    expect((await select('--agent', 'echo', '--since', '1h')).stdout).toMatch(
+      /AGENTS +GOAL\nlist-2 .* echo .*\nlist-1 /,
+    );
+    expect((await select('--agent', 'eco')).stdout).toMatch(/no agent "eco"\. Its agents: .*echo/);
+    expect((await select('--tenant', '')).stderr).toMatch(/--tenant.*variable/);
+    expect((await select('--task', 'a', '--task', 'b')).stderr).toMatch(/already "a"/);
   });
 
   test('show explains what a running task waits for, and cancel stops it', async () => {

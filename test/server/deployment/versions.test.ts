@@ -14,6 +14,7 @@ import { agent } from '../../support/agents';
 import { until } from '../../support/cli';
 import { type DevServer, startDevServer } from '../../support/dev-server';
 import { longTest } from '../../support/long';
+import { selectedIds } from '../../support/selected';
 import { TemporaryFolder } from '../../support/temporary-folder';
 
 const folder = new TemporaryFolder();
@@ -113,9 +114,14 @@ test('tasks complete on their version, new ones start on the current one, and a 
   await until(async () => (await readVersions(client.temporal, 'cadre'))[0]?.current === false);
   await makeCurrent('one');
   const old = await started('old');
+  const plan = { steps: [{ id: 'desk', agent: 'desk', instruction: '', input: 'wait' }] };
+  const moved = await client.start({ goal: 'Moves', plan }, { id: 'moved', upgrade: true });
+  await until(async () => (await moved.describe()).state.phase.kind === 'awaitingAnswer');
   const stopSecond = await startWorker('two');
   await makeCurrent('two');
   const young = await started('young');
+  await moved.answer('desk', 'yes', { hash: (await moved.question('desk')).hash });
+  await moved.result();
   expect(await ended(old)).toBe('a chair by one by one');
   await makeCurrent('one');
   const back = await started('back');
@@ -135,6 +141,11 @@ test('tasks complete on their version, new ones start on the current one, and a 
   expect(versions.filter(({ current }) => current).map(({ buildId }) => buildId)).toEqual(['one']);
   expect(await ended(young)).toBe('a chair by two by two');
   expect(await ended(back)).toBe('a chair by one by one');
+  await until(async () => (await selectedIds(client, {})).includes('back'));
+  const on = (buildId: string, deployment = DEPLOYMENT) => selectedIds(client, { deployment, buildId });
+  expect(await on('one')).toEqual(['back', 'moved', 'old']);
+  expect(await on('two')).toEqual(['moved', 'young']);
+  expect(await on('two', 'other')).toEqual([]);
   // The knowledge of an agent is kept when its version is removed.
   const replica = client.temporal.workflow.getHandle('cadre.agent.clerk-one');
   await until(async () => (await replica.describe().catch(() => undefined)) !== undefined);

@@ -27,6 +27,15 @@ const tasks = [
   }),
   defineTask({ ...common, name: 'many', run: async (_, { map }) => (await map(refund, [{}])).completed }),
   defineTask({ ...common, name: 'fails', run: (_, { call }) => call(broken, 1) }),
+  defineTask({
+    ...common,
+    name: 'long',
+    async run(_, { call }) {
+      await call(support, 'Hi');
+      for (let index = 0; index < 20; index += 1) await call(bank, index);
+      return null;
+    },
+  }),
 ];
 let cadre: ServerCadre;
 let client: CadreClient;
@@ -34,15 +43,24 @@ let turn: string;
 let mapped: string;
 
 const ids = (options: ListOptions): Promise<string[]> => selectedIds(client, options);
-const spyOnHistories = () => jest.spyOn(client.temporal.workflowService, 'getWorkflowExecutionHistory');
+const spyOnHistories = () =>
+  jest.spyOn(client.temporal.workflowService, 'getWorkflowExecutionHistory').mockClear();
+
+async function runBatch(options: Parameters<CadreClient['batch']>[0]): Promise<void> {
+  const { id } = await client.batch(options);
+  await client.temporal.workflow.getHandle(id).result();
+}
 
 beforeAll(async () => {
   const team = defineTeam({ agents: [support, bank, broken], tasks });
-  cadre = await startServerCadre(team.agents ?? [], { tasks: team.tasks ?? [] });
+  cadre = await startServerCadre(team.agents ?? [], {
+    tasks: team.tasks ?? [],
+    settings: [{ key: 'limit.historyCount.suggestContinueAsNew', value: 60 }],
+  });
   ({ client } = cadre);
   for (const name of ['refund', 'ticket', 'many'])
     await (await client.start(name, {}, { id: name, tenant: `${name}-inc` })).result();
-  await (await client.batch({ id: 'rows', task: 'refund', rows: [{}] })).result();
+  await runBatch({ id: 'rows', task: 'refund', rows: [{}] });
   const steps = [
     { id: 'a', agent: 'broken', instruction: '' },
     { id: 'b', agent: 'bank', instruction: '', needs: ['a'] },
@@ -106,12 +124,21 @@ test('a range includes its ends, and no history outside it is read', async () =>
 
 test('a retried batch keeps its first start', async () => {
   const options = { id: 'again', task: 'fails', rows: [{}] };
-  await (await client.batch(options)).result();
+  await runBatch(options);
   const between = Date.now();
-  await (await client.batch({ ...options, retryFailed: true })).result();
+  await runBatch({ ...options, retryFailed: true });
   await until(async () => (await selected(client, {})).some(({ startedAt }) => startedAt >= between));
   expect(await ids({ since: between })).toEqual([]);
   expect(await ids({ task: 'fails', until: between })).toEqual(['again']);
+});
+
+test('a task that has continued as new keeps its start and its first agent', async () => {
+  await (await client.start('long', {}, { id: 'long' })).result();
+  const { startTime, runId, raw } = await client.temporal.workflow.getHandle('long').describe();
+  expect(raw.workflowExecutionInfo?.firstRunId).not.toBe(runId);
+  await until(async () => (await selected(client, { task: 'long' }))[0]?.status === 'completed');
+  expect(await ids({ since: startTime })).toEqual([]);
+  expect(await ids({ task: 'long', agent: 'support', until: startTime.getTime() - 1 })).toEqual(['long']);
 });
 
 test('the labels are encrypted, and a client without the key reports the task', async () => {
