@@ -39,7 +39,7 @@ describe('cadre list, show and cancel', () => {
       /AGENTS +GOAL\nlist-2 .* echo .*\nlist-1 /,
     );
     expect((await select('--agent', 'eco')).stdout).toMatch(/no agent "eco"\. Its agents: .*echo/);
-    expect((await select('--tenant', '')).stderr).toMatch(/--tenant.*variable/);
+    expect((await select('--tenant', '')).stdout).toMatch(/--tenant.*variable/);
     expect((await select('--task', 'a', '--task', 'b')).stderr).toMatch(/already "a"/);
   });
 
