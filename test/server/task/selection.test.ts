@@ -116,7 +116,7 @@ test('all fields must match exactly, and the limit counts matches', async () => 
 });
 
 test('a range includes its ends, and no history outside it is read', async () => {
-  const [{ startedAt = 0 } = {}] = await selected(client, { task: 'ticket' });
+  const startedAt = (await selected(client, { task: 'ticket' }))[0]?.startedAt ?? 0;
   const reads = spyOnHistories();
   expect(await ids({ agent: 'bank', since: startedAt, until: startedAt })).toEqual(['ticket']);
   expect(reads).not.toHaveBeenCalled();
