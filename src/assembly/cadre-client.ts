@@ -41,6 +41,8 @@ import type { DeleteOptions, Deletion, PruneOptions, PruneReport } from '../feat
 import type * as evaluating from '../features/evaluation/client/evaluate';
 import type { EvaluationOptions } from '../features/evaluation/client/evaluation-options';
 import type * as evaluations from '../features/evaluation/client/read-evaluation';
+import type { Rehearsal, RehearsalOptions } from '../features/rehearsal/client/rehearsal';
+import type * as rehearsing from '../features/rehearsal/worker/rehearse';
 import { reportLostServer } from '../client/connection/lost-server';
 import { TemporalLocks } from '../client/saga/locks';
 import { type SweepReport, resumeExecution, sweepExecutions } from '../client/task/resume';
@@ -365,6 +367,20 @@ export class CadreClient extends DeprecatedMethods {
    */
   async evaluate(options: EvaluationOptions): Promise<evaluating.EvaluationResult> {
     return (require('../features/evaluation/client/evaluate') as typeof evaluating).evaluate(this, options);
+  }
+
+  /**
+   * Sends recorded model calls again with the agents of `team`, and reports the differences. Runs no tool. Starts a
+   * private worker in this process, so Cadre must not be bundled. Check `passed` of the result. Throws InputInvalid,
+   * InputTooLarge, PriceUnknown, TaskNotFound, and TaskExists if the same rehearsal is running.
+   */
+  async rehearse(options: RehearsalOptions): Promise<Rehearsal> {
+    // A computed path keeps the worker library out of the bundles of clients.
+    const path = ['..', 'features', 'rehearsal', 'worker', 'rehearse.js'].join('/');
+    return ((await import(/* webpackIgnore: true */ /* @vite-ignore */ path)) as typeof rehearsing).rehearse(
+      this,
+      options,
+    );
   }
 
   /** Returns the stored scores of the evaluation `id`, or undefined if there are none. Needs no worker. */

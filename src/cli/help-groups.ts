@@ -20,7 +20,7 @@ const EVERYDAY = [
 /** Commands by heading, in the order of the help. */
 const GROUPS: Readonly<Record<string, readonly string[]>> = {
   'Everyday commands:': EVERYDAY,
-  'Start work:': ['tasks', 'batch', 'eval', 'schedules', 'saga', 'thread'],
+  'Start work:': ['tasks', 'batch', 'eval', 'rehearse', 'schedules', 'saga', 'thread'],
   'Steer a task:': ['send', 'undo', 'resume'],
   'Explain a task:': ['files', 'why', 'state', 'diff', 'fork', 'export', 'verify'],
   'Watch the team:': ['status', 'budget', 'breakers', 'breaker', 'leader'],

@@ -19,6 +19,7 @@ const COMMANDS: Readonly<Record<string, () => Promise<AddCommand>>> = {
   thread: async () => (await import('../features/thread/cli/thread.js')).threadCommand,
   batch: async () => (await import('../features/batch/cli/batch.js')).batchCommand,
   eval: async () => (await import('../features/evaluation/cli/eval.js')).evalCommand,
+  rehearse: async () => (await import('../features/rehearsal/cli/rehearse.js')).rehearseCommand,
   tasks: async () => (await import('./commands/tasks.js')).tasksCommand,
   schedules: async () => (await import('./commands/schedules.js')).schedulesCommand,
   ui: async () => (await import('../features/page/cli/ui.js')).uiCommand,

@@ -27,6 +27,7 @@ export type {
 } from '../features/evaluation/client/evaluation-options';
 export type { Evaluation, ScoredRow } from '../features/evaluation/client/read-evaluation';
 export type { ScorerInput } from '../features/evaluation/core/judge-task';
+export type { Rehearsal, RehearsalOptions } from '../features/rehearsal/client/rehearsal';
 export type { BatchTotals } from '../core/rows';
 export {
   type ConnectionFlags,

@@ -6,6 +6,8 @@ import type { ArtifactStore } from './artifact-store';
 import { digest } from '../util/digest';
 
 export const OWNERS_FOLDER = 'tasks';
+/** The subfolder of an owner with the answers of rehearsals. */
+export const REHEARSALS_FOLDER = 'rehearsals';
 
 /** Returns true while workers of earlier versions, which find no data under its owner, may continue our work. */
 export function usesEarlierLayout(): boolean {

@@ -10,6 +10,9 @@ export interface Deployment {
   readonly buildId: string;
 }
 
+/** Makes a worker run without a version, whatever the environment says. */
+export const NO_DEPLOYMENT: Deployment = { name: '', buildId: '' };
+
 /** Temporal uses `.` and `:` as separators, so a name must not contain them. */
 const NAME = /^[^.:\s]{1,200}$/;
 const BUILD_ID = /^\S{1,200}$/;
@@ -20,6 +23,7 @@ const BUILD_ID = /^\S{1,200}$/;
  * or if Temporal does not accept it.
  */
 export function deploymentOf(given: Partial<Deployment> = {}): Deployment | undefined {
+  if (given === NO_DEPLOYMENT) return undefined;
   const name = given.name ?? (process.env['TEMPORAL_DEPLOYMENT_NAME'] || undefined);
   const buildId = given.buildId ?? (process.env['TEMPORAL_WORKER_BUILD_ID'] || undefined);
   if (name === undefined && buildId === undefined) return undefined;

@@ -88,6 +88,15 @@ function readConfig(profile: string | undefined): TemporalConfig {
   }
 }
 
+/** By the options of a connection, which its views share. The SDK does not keep the TLS settings. */
+const connectionSettings = new WeakMap<object, ResolvedConnection>();
+
+/** Returns the settings for another connection to the server of `client`. Default: its address and the environment. */
+export function findConnectionSettings(client: Client): ResolvedConnection {
+  const { options } = client.connection as Connection;
+  return connectionSettings.get(options) ?? resolveConnection({ address: options.address });
+}
+
 /**
  * Connects to Temporal. Waits up to `timeout` ms (default 5,000) for the server. Throws ServerUnreachable, or
  * AccessDenied if the server rejects the credentials.
@@ -108,6 +117,7 @@ export async function connect(to: ResolvedConnection, timeout = 5000): Promise<C
       },
     });
     await connection.ensureConnected();
+    connectionSettings.set(connection.options, to);
     return new Client({ connection, namespace });
   } catch (cause) {
     // Without this, the channel would keep trying to connect.

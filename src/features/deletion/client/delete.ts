@@ -12,6 +12,8 @@ import type { DeleteOptions, Deletion } from './report';
 import { type Inventory, Surveyor } from './survey';
 import { withStores } from './with-stores';
 import { stopJobs } from '../../job/client/stop-jobs';
+import { deleteRehearsal } from '../../rehearsal/client/delete-rehearsal';
+import { RehearsalRecords } from '../../rehearsal/client/rehearsal-records';
 
 const ID_MAXIMUM_LENGTH = 1000;
 
@@ -23,6 +25,8 @@ export async function deleteById(client: BatchClient, id: string, options: Delet
   if (typeof id !== 'string' || id === '' || id.length > ID_MAXIMUM_LENGTH)
     throw inputInvalid('the id', `a text of 1 to ${ID_MAXIMUM_LENGTH} characters`, id);
   if (![undefined, 'task', 'thread'].includes(kind)) throw inputInvalid('`kind`', '"task" or "thread"', kind);
+  if (kind !== 'thread' && (await new RehearsalRecords(client).readPlan(id)))
+    return withStores(artifacts, options.ledger, (stores) => deleteRehearsal(client, id, stores));
   const surveyor = new Surveyor(client, options.expired === true);
   const key = threadKey(temporal.options.namespace, cadre, id);
   const isThread =

@@ -23,6 +23,8 @@ import { Surveyor, type Target, isOfThread, isStartedTask } from './survey';
 import { withStores } from './with-stores';
 import { isUploadKey, owningId } from '../../../storage/copies/copies';
 import { type StoredCopies, listOwnedCopies, readCopyOwner, removeOwnedCopies } from './stored-copies';
+import { deleteRehearsal, previewRehearsalDeletion } from '../../rehearsal/client/delete-rehearsal';
+import { RehearsalRecords } from '../../rehearsal/client/rehearsal-records';
 
 const AT_ONCE = 16;
 
@@ -68,6 +70,28 @@ class Pruning {
     const deletions: Deletion[] = [];
     const refused: { id: string; reason: string }[] = [];
     const failed: { id: string; reason: string }[] = [];
+    const noteError = (id: string, error: unknown): void => {
+      const reason = reasonOfRefusal(error);
+      const { type, message } = failureInfo(orLostServer(error));
+      if (type === 'ServerUnreachable') throw error;
+      (reason === undefined ? failed : refused).push({ id, reason: reason ?? message });
+    };
+    await mapConcurrently(
+      await new RehearsalRecords(this.client).list(),
+      AT_ONCE,
+      async ({ id, writtenAt }) => {
+        if (writtenAt >= this.before) return;
+        try {
+          deletions.push(
+            await (removes
+              ? deleteRehearsal(this.client, id, stores)
+              : previewRehearsalDeletion(this.client, id)),
+          );
+        } catch (error) {
+          noteError(id, error);
+        }
+      },
+    );
     const ids = await this.findOld();
     // Forks go before their originals.
     const depthOf = (id: string): number => id.split('.fork-').length;
@@ -94,10 +118,7 @@ class Pruning {
             for (const family of inventory.families)
               for (const run of family.generations.flat()) this.surveyor.gone.add(run.id);
           } catch (error) {
-            const reason = reasonOfRefusal(error);
-            const { type, message } = failureInfo(orLostServer(error));
-            if (type === 'ServerUnreachable') throw error;
-            (reason === undefined ? failed : refused).push({ id, reason: reason ?? message });
+            noteError(id, error);
           }
         },
       );

@@ -1,6 +1,11 @@
 /** Reads which tasks and batches have a folder in the artifact store. */
 import type { ArtifactStore } from '../../../storage/artifact-store';
-import { type DeletingStore, type OwnerNote, linkTarget } from '../../../storage/owner-folder';
+import {
+  type DeletingStore,
+  type OwnerNote,
+  REHEARSALS_FOLDER,
+  linkTarget,
+} from '../../../storage/owner-folder';
 import { fromRecord } from '../../../storage/record-list';
 
 export interface StoredOwner {
@@ -22,8 +27,10 @@ export async function listOwners(store: DeletingStore, folder: string): Promise<
   for await (const { name, writtenAt } of store.listRecords(folder)) {
     const [, own, run, rest] = /^(tasks\/[0-9a-f]{32}\/([0-9a-f-]+))\/(.+)$/.exec(name) ?? [];
     if (own === undefined || run === undefined || rest === undefined) continue;
-    const owner = owners.get(own) ?? { folder: own, run, writtenAt, links: [], teams: [] };
+    const owner = owners.get(own) ?? { folder: own, run, writtenAt: 0, links: [], teams: [] };
     owners.set(own, owner);
+    // A rehearsal must not extend the time for which a task is kept.
+    if (rest.startsWith(`${REHEARSALS_FOLDER}/`)) continue;
     owner.writtenAt = Math.max(owner.writtenAt, writtenAt);
     const link = linkTarget(name);
     if (link !== undefined) owner.links.push(link);

@@ -21,6 +21,9 @@ import { failSetup, toNotRehearsed } from './not-rehearsed';
 import { makeReadOnlyContext } from './read-only-context';
 import type { CallChange, CallEstimate, CallRef, NotRehearsed, RehearsedCall } from './types';
 
+/** A time with seconds. Instructions that only tell another time count as the same request. */
+const TIMESTAMP = /(?:\d{4}-\d\d-\d\dT)?\d?\d:\d\d:\d\d(?:\.\d+)?/g;
+
 export interface CallSource {
   readonly records: CallRecords;
   /** The local agents, and the name of the team that has made the calls. */
@@ -99,7 +102,11 @@ async function send(
   const unseen = { signal, log, stream: () => undefined, decide: () => undefined };
   const result = await calls.run({
     ...call,
-    request: { ref, change, sent: hashJson([system, hashSettings(request)]) },
+    request: {
+      ref,
+      change,
+      sent: hashJson([JSON.stringify(system).replace(TIMESTAMP, ''), hashSettings(request)]),
+    },
     unordered: true,
     run: (reserved) => sendCall(model, priced.limitTo(reserved), unseen),
   });

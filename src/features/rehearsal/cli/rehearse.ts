@@ -1,0 +1,133 @@
+import { readFile } from 'node:fs/promises';
+import type { Command } from 'commander';
+import type { Execute } from '../../../cli/execute';
+import { EXIT } from '../../../cli/exit';
+import { onInterrupt } from '../../../cli/interrupt';
+import { BUDGET_FLAG, budgetOf } from '../../../cli/options/budget-flag';
+import { type CommonFlags, withCommonOptions } from '../../../cli/options/connection-options';
+import { logLevel } from '../../../cli/options/log-level';
+import {
+  type SelectionFlags,
+  formatUnknownNames,
+  selectionOfFlags,
+  withSelectionOptions,
+} from '../../../cli/options/selection-flags';
+import { wholeNumber } from '../../../cli/options/whole-number';
+import type { Output } from '../../../cli/output';
+import { configOf, openSessionWithServer } from '../../../cli/session';
+import { CadreError, inputInvalid } from '../../../core/failures';
+import { omitUndefined } from '../../../core/omit-undefined';
+import { AT_ONCE_MAXIMUM } from '../../../core/rows';
+import { scorerOf } from '../../evaluation/cli/scorer-flags';
+import { type GivenOptions, checkOptions, pickSelection } from '../worker/check-options';
+import { writeEstimate, writeRehearsal } from './write-rehearsal';
+
+interface RehearseFlags
+  extends CommonFlags,
+    SelectionFlags,
+    Pick<GivenOptions, 'model' | 'instructions' | 'baseline' | 'maxChanged' | 'atOnce'> {
+  readonly budget?: string;
+  readonly step?: string;
+  readonly call?: number;
+  readonly judge?: string;
+  readonly scorer?: string;
+}
+
+export function rehearseCommand(program: Command, execute: Execute): void {
+  const command = program
+    .command('rehearse')
+    .description('try the local agents on recorded model calls, without effects')
+    .argument('[id]', 'one task, turn, batch or row instead of a selection');
+  withCommonOptions(
+    withSelectionOptions(command)
+      .option(
+        BUDGET_FLAG,
+        'such as money=5, tokens=200000 or calls=100; without it, only the estimate is printed',
+      )
+      .option('--model <model>', "a provider/model to try instead of the agents' models")
+      .option('--instructions <file>', "a text file that replaces the agent's instructions")
+      .option('--baseline', 'also repeat the unchanged requests, to show how much the model varies')
+      .option('--judge <agent>', 'an agent without tools that scores each new text against the recorded one')
+      .option('--scorer <scorer>', 'exact, or a module that exports such a function')
+      .option(
+        '--max-changed <steps>',
+        'exit with 1 if more steps change, or if any call was not compared',
+        wholeNumber(0, 1_000_000),
+      )
+      .option('--step <id>', 'only this step of the task')
+      .option(
+        '--call <number>',
+        'only this model call of the step, from 1; prints both answers',
+        wholeNumber(1, 1_000_000),
+      )
+      .option(
+        '--at-once <calls>',
+        'calls that run at the same time (default: 10)',
+        wholeNumber(1, AT_ONCE_MAXIMUM),
+      ),
+  ).action((id: string | undefined, flags: RehearseFlags) =>
+    execute(flags, async (output) => run(await readOptions(id, flags), flags, output)),
+  );
+}
+
+async function readOptions(id: string | undefined, flags: RehearseFlags): Promise<GivenOptions> {
+  const { step, call, model, baseline, maxChanged, atOnce, instructions: file } = flags;
+  if (id === undefined && (step ?? call) !== undefined)
+    throw new CadreError('InputInvalid', '--step and --call need the id of a task');
+  if (flags.judge !== undefined && flags.scorer !== undefined)
+    throw new CadreError('InputInvalid', 'A rehearsal has one scorer: choose --scorer or --judge');
+  selectionOfFlags(flags);
+  const options = {
+    team: await configOf(flags),
+    // The times stay as they were typed, so that the same command finds its rehearsal again.
+    ...pickSelection(flags),
+    ...omitUndefined({ model, baseline, maxChanged, atOnce }),
+    ...omitUndefined({ scorer: (await scorerOf(flags)) as GivenOptions['scorer'] }),
+    ...(id !== undefined && { only: { id, ...omitUndefined({ step, call }) } }),
+    ...(flags.budget !== undefined && { budget: budgetOf(flags.budget) }),
+    ...(file !== undefined && { instructions: await readInstructions(file) }),
+  };
+  checkOptions(options);
+  return options;
+}
+
+function readInstructions(file: string): Promise<string> {
+  return readFile(file, 'utf8').catch(() => {
+    throw inputInvalid('--instructions', 'the path of a readable text file', file);
+  });
+}
+
+async function run(options: GivenOptions, flags: RehearseFlags, output: Output): Promise<number> {
+  // The help loads every command, and must not load the worker library.
+  const { rehearse } = await import('../worker/rehearse.js');
+  (await import('../../../workers/runtime.js')).installRuntime(logLevel('ERROR'));
+  let session: Awaited<ReturnType<typeof openSessionWithServer>> | undefined;
+  const interrupt = onInterrupt(
+    () => output.line('Stopping: running calls may finish. Press Ctrl-C again to stop at once.'),
+    () => session?.server.kill(),
+  );
+  const { signal } = interrupt;
+  try {
+    session = await openSessionWithServer(flags, output, signal);
+    const report = await rehearse(session.client, {
+      ...options,
+      signal,
+      onEstimate: (estimate) => writeEstimate(estimate, output),
+    });
+    writeRehearsal(report, output);
+    if (report.calls === 0)
+      for (const line of formatUnknownNames(options, session.config)) output.line(`  → ${line}`);
+    output.value(report);
+    if (signal.aborted) return EXIT.interrupted;
+    return report.passed ? EXIT.done : EXIT.failed;
+  } catch (error) {
+    if (!signal.aborted) throw error;
+    output.line('Stopped.');
+    output.value({ passed: false, stopped: { type: 'Cancelled', message: 'The rehearsal was interrupted' } });
+    return EXIT.interrupted;
+  } finally {
+    await session?.close();
+    await session?.server.stop();
+    interrupt.release();
+  }
+}

@@ -1,0 +1,115 @@
+/** Prints the estimate and the report of a rehearsal. */
+import { type Output, table } from '../../../cli/output';
+import { oneLine } from '../../../core/one-line';
+import { type ModelUsage, totalOf } from '../../../core/usage';
+import { dollars } from '../../../format/usage';
+import type { CallAnswer } from '../call/types';
+import type { CallGroup, Rehearsal, RehearsalComparison, RehearsalEstimate } from '../client/rehearsal';
+
+const GROUPS_SHOWN = 10;
+const ANSWER_LENGTH = 2000;
+const VERBS = [
+  ['writes', 'write'],
+  ['reads', 'read'],
+  ['texts', 'answer'],
+] as const;
+
+export function writeEstimate({ answered, models }: RehearsalEstimate, output: Output): void {
+  if (answered !== undefined)
+    output.line(`Continuing an unfinished rehearsal with ${formatCount(answered, 'answered call')}.`);
+  for (const { model, provider, host, calls, microUsd } of models) {
+    const cost = microUsd === undefined ? 'unknown, because the model has no price' : dollars(microUsd);
+    output.line(
+      `${provider}${host ? ` (${host})` : ''} will get the conversations of ${formatCount(calls, 'call')} for ${model}. Expected cost: ${cost}`,
+    );
+  }
+}
+
+export function writeRehearsal(report: Rehearsal, output: Output): void {
+  const { id, steps, calls, usage, recordedUsage, baseline, answers, stopped, problems } = report;
+  output.line(
+    `${formatCount(steps, 'step')}, ${formatCount(calls, 'model call')}, ${formatCost(usage)} (recorded: ${formatCost(recordedUsage)})`,
+  );
+  writeComparison(report, output);
+  if (baseline !== undefined) {
+    output.line('Baseline, with the unchanged requests:');
+    writeComparison(baseline, output);
+    if (baseline.withLocalSettings > 0)
+      output.line(
+        `  ${formatCount(baseline.withLocalSettings, 'call')} used the local tools and options, because the record has none`,
+      );
+  }
+  if (answers !== undefined) {
+    writeAnswer('Recorded', answers.recorded, output);
+    writeAnswer('Rehearsed', answers.rehearsed, output);
+  }
+  if (stopped !== undefined) output.line(`${output.paint('red', '✗')} ${stopped.type}: ${stopped.message}`);
+  for (const problem of problems) output.line(`${output.paint('red', '✗')} ${problem}.`);
+  if (report.passed)
+    output.line(
+      `${output.paint('green', '✓')} Compared ${report.compared.toLocaleString('en-US')} of ${formatCount(calls, 'call')} (${id}).`,
+    );
+  if (stopped === undefined && report.failed.length + (baseline?.failed.length ?? 0) === 0) return;
+  const larger = stopped?.type === 'BudgetReached' ? ' with a larger --budget' : '';
+  output.line(
+    `  → To continue ${id}, run the same command again${larger}. Answered calls are not paid again.`,
+  );
+}
+
+function writeComparison(comparison: RehearsalComparison, output: Output): void {
+  const { compared, changed, unscored, notRehearsed, failed, pending } = comparison;
+  for (const [kind, verb] of VERBS) {
+    const { steps, groups } = comparison[kind];
+    if (steps > 0) output.line(`  ${formatCount(steps, 'step')} would ${verb} differently`);
+    writeGroups(groups, (group) => group.steps, output);
+  }
+  if (compared > 0 && changed === 0)
+    output.line(`  Same tool calls in ${formatCount(compared, 'compared answer')}`);
+  if (unscored > 0)
+    output.line(
+      `  ${formatCount(unscored, 'answer')} with another text, which counts only with --judge or --scorer`,
+    );
+  for (const [label, groups] of [
+    ['not rehearsed', notRehearsed],
+    ['failed', failed],
+  ] as const) {
+    const { length } = groups.flatMap(({ calls }) => calls);
+    if (length > 0) output.line(`  ${formatCount(length, 'call')} ${label}`);
+    writeGroups(groups, ({ calls }) => calls.length, output);
+  }
+  if (pending > 0) output.line(`  ${formatCount(pending, 'call')} left`);
+}
+
+function writeGroups(
+  groups: readonly CallGroup[],
+  count: (group: CallGroup) => number,
+  output: Output,
+): void {
+  const rows = groups
+    .slice(0, GROUPS_SHOWN)
+    .map((group) => [
+      String(count(group)).padStart(6),
+      group.summary,
+      ...group.calls.slice(0, 1).map(({ task, step, call }) => `${task}, call ${call} of ${step}`),
+    ]);
+  for (const line of table(rows)) output.text(`${line}\n`);
+  if (groups.length > rows.length) output.line(`        and ${groups.length - rows.length} more: see --json`);
+}
+
+function writeAnswer(title: string, { model, text, toolCalls }: CallAnswer, output: Output): void {
+  output.line(`${title} (${model}):`);
+  for (const line of [text, ...toolCalls.map(({ name, input }) => `${name} ${JSON.stringify(input)}`)])
+    if (line !== '') output.line(`  ${oneLine(line, ANSWER_LENGTH)}`);
+}
+
+function formatCount(count: number, noun: string): string {
+  return `${count.toLocaleString('en-US')} ${noun}${count === 1 ? '' : 's'}`;
+}
+
+function formatCost(usage: readonly ModelUsage[]): string {
+  const { microUsd, tokens } = totalOf(usage);
+  if (!usage.some(({ unpriced }) => unpriced)) return dollars(microUsd);
+  return microUsd > 0
+    ? `at least ${dollars(microUsd)}`
+    : `${formatCount(tokens, 'token')} at an unknown price`;
+}

@@ -1,0 +1,100 @@
+/** The options and the report of a rehearsal. */
+import type { CadreConfig } from '../../../activities/define-config';
+import type { Budget } from '../../../core/budget/budget';
+import type { TaskSelection } from '../../../core/selection';
+import type { ModelUsage } from '../../../core/usage';
+import type { ScoreFunction } from '../../evaluation/client/evaluation-options';
+import type { CallAnswer, CallRef } from '../call/types';
+
+export interface RehearsalOptions extends TaskSelection {
+  /** The team with the change. Only its agents and tasks are used. */
+  readonly team: Pick<CadreConfig, 'agents' | 'tasks'>;
+  /** Limits for all calls, including those of earlier runs of the same rehearsal. Needs `money`, `tokens` or `calls`. */
+  readonly budget: Budget;
+  /** One task, turn, batch or row instead of a selection. `call` counts the model calls of `step` from 1. */
+  readonly only?: { readonly id: string; readonly step?: string; readonly call?: number };
+  /** `provider/model`. Default: the model of each agent. */
+  readonly model?: string;
+  /** Replaces the instructions of the rehearsed agent. */
+  readonly instructions?: string;
+  /** Also repeats each unchanged request, to show how much the model varies by itself. Default false. */
+  readonly baseline?: boolean;
+  /** Scores a new text (`output`) against the recorded one (`expected`). Below 0.5, it has changed. Default: texts do not count. */
+  readonly scorer?: 'exact' | { readonly judge: string } | ScoreFunction;
+  /** Largest number of changed steps that passes. Every call must then have been compared. */
+  readonly maxChanged?: number;
+  /** Largest number of calls at the same time. Default 10; 1 to 1,000. */
+  readonly atOnce?: number;
+  /** Called before anything is sent. If it throws, the rehearsal does not start. */
+  readonly onEstimate?: (estimate: RehearsalEstimate) => void | Promise<void>;
+  /** Stops the rehearsal, which then returns a partial report. */
+  readonly signal?: AbortSignal;
+}
+
+export interface RehearsalEstimate {
+  /** Number of calls that an earlier run has answered. Absent for a new rehearsal. */
+  readonly answered?: number;
+  /** The remaining calls per model, without those of a judge. */
+  readonly models: readonly {
+    readonly model: string;
+    readonly provider: string;
+    /** Absent for a model object. */
+    readonly host?: string;
+    readonly calls: number;
+    /** The recorded tokens at this model's price, in millionths of a US dollar. Absent if it has no price. */
+    readonly microUsd?: number;
+  }[];
+}
+
+/** Calls with the same difference or problem. */
+export interface CallGroup {
+  readonly summary: string;
+  readonly steps: number;
+  readonly calls: readonly CallRef[];
+}
+
+export interface Differences {
+  readonly steps: number;
+  /** The largest group comes first. */
+  readonly groups: readonly CallGroup[];
+}
+
+export interface RehearsalComparison {
+  /** Number of calls whose answers were compared. */
+  readonly compared: number;
+  /** Number of steps with any difference. */
+  readonly changed: number;
+  readonly writes: Differences;
+  readonly reads: Differences;
+  readonly texts: Differences;
+  /** Number of calls with the same tool calls and another text, if there is no scorer. */
+  readonly unscored: number;
+  readonly notRehearsed: readonly (CallGroup & { readonly reason: string })[];
+  readonly failed: readonly CallGroup[];
+  /** Number of calls that have no answer yet. */
+  readonly pending: number;
+}
+
+export interface Rehearsal extends RehearsalComparison {
+  readonly id: string;
+  /** In ms since 1970. */
+  readonly startedAt: number;
+  /** Numbers of selected steps and model calls. */
+  readonly steps: number;
+  readonly calls: number;
+  /** Ids of selected tasks that could not be read. */
+  readonly unreadable: readonly string[];
+  /** Includes the baseline and the judge. */
+  readonly usage: readonly ModelUsage[];
+  /** The original usage of the compared calls. */
+  readonly recordedUsage: readonly ModelUsage[];
+  /** `withLocalSettings`: number of calls whose record lacks the tools and options, so that the local ones were sent. */
+  readonly baseline?: RehearsalComparison & { readonly withLocalSettings: number };
+  /** Present if exactly one call was selected and compared. */
+  readonly answers?: { readonly recorded: CallAnswer; readonly rehearsed: CallAnswer };
+  /** Present if the rehearsal has stopped early, for example with BudgetReached. */
+  readonly stopped?: { readonly type: string; readonly message: string };
+  readonly passed: boolean;
+  /** The reasons why `passed` is false. */
+  readonly problems: readonly string[];
+}

@@ -1,0 +1,52 @@
+import type { Call, RecordedCalls } from '../../../activities/calls/call';
+import { CallKeys } from '../../../activities/calls/call-keys';
+import { omitUndefined } from '../../../core/omit-undefined';
+import type { ModelUsage } from '../../../core/usage';
+import { hashJson } from '../../../util/hash-json';
+import { type AnswerStore, SourceDeleted } from '../client/answer-store';
+import type { PlannedCall } from '../client/rehearsal-records';
+
+/** Recorded calls whose results are stored under the source task. The row's journal gets only their usage. */
+export class SourceCalls implements RecordedCalls {
+  /** The hash of the latest request. */
+  request: string | undefined;
+  private readonly keys = new CallKeys();
+
+  constructor(
+    private readonly calls: RecordedCalls,
+    private readonly store: AnswerStore,
+    private readonly planned: PlannedCall,
+  ) {}
+
+  async run<Result>(call: Call<Result>): Promise<Result> {
+    const { store, planned } = this;
+    const { kind, name, reserves, reservesLess, unpaid, usageOf } = call;
+    const record = `result-${this.keys.next({ ...call, unordered: true })}` as const;
+    this.request = hashJson(call.request);
+    const known = await store.read(planned, record);
+    if (known !== undefined) return known.result as Result;
+    await this.calls.run<ModelUsage | undefined>({
+      kind,
+      name,
+      request: record,
+      unordered: true,
+      trace: false,
+      ...omitUndefined({ reserves, reservesLess, unpaid }),
+      ...(usageOf && { usageOf: (usage) => usage as ModelUsage }),
+      async run(reserved) {
+        // The call may have waited for its budget.
+        await store.checkSource(planned);
+        const result = await call.run(reserved);
+        await store.write(planned, record, { result }).catch(ignoreDeletion);
+        return usageOf?.(result);
+      },
+    });
+    const stored = await store.read(planned, record);
+    if (stored === undefined) throw new SourceDeleted();
+    return stored.result as Result;
+  }
+}
+
+export function ignoreDeletion(error: unknown): void {
+  if (!(error instanceof SourceDeleted)) throw error;
+}
