@@ -17,7 +17,7 @@ import { describeSharedStores } from '../../../support/shared-stores';
 import { TemporaryFolder } from '../../../support/temporary-folder';
 
 const CONFIG = `const { appendFileSync, readFileSync } = require('node:fs');
-  const { defineAgent, defineTask, defineTeam, modelAgent } = require(${JSON.stringify(ROOT)});
+  const { defineAgent, defineTask, defineTeam, modelAgent } = require(${JSON.stringify(join(ROOT, 'dist'))});
   const { z } = require('zod');
   const note = (name) => () => { appendFileSync('ran', name + ' '); return 'ok'; };
   const model = 'openai/gpt-6-luna';
@@ -83,7 +83,7 @@ afterAll(async () => {
 
 async function recordChats(team: CadreClient, names: readonly string[]): Promise<void> {
   folder.write('prompt', 'Careful.');
-  const worker = cli.start(['worker', '--cadre', team.cadre]);
+  const worker = await cli.worker('--cadre', team.cadre);
   for (const name of names)
     await (await team.thread(name, { agent: 'support' }).send(`order-${name}`)).result();
   await until(
@@ -234,7 +234,7 @@ longTest('the client rehearses one call, and refuses or fails what it cannot com
     { budget, since: '1d', scorer: { judge: 'support' } },
     { budget, since: '1d', model: 'openai/unheard-of' },
   ];
-  const program = `require(${JSON.stringify(ROOT)}).CadreClient.connect().then(async (client) => {
+  const program = `require(${JSON.stringify(join(ROOT, 'dist'))}).CadreClient.connect().then(async (client) => {
     const results = [], team = require('./cadre.config.cjs');
     for (const one of ${JSON.stringify(cases)}) results.push(await client.rehearse({ team, ...one }).catch(String));
     console.log(JSON.stringify(results));
