@@ -12,7 +12,7 @@ import type { BatchClient } from '../../batch/client/batch-index';
 import { orLostServer } from '../../../client/connection/lost-server';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { ThreadQueue } from '../../thread/client/thread-queue';
-import { pruneUndos } from '../../undo/client/selection/prune-undos';
+import { StoredUndos } from '../../undo/client/selection/stored-undos';
 import { type Run, listRuns } from './catalog';
 import { holdsQueue, isHold } from './hold';
 import { reasonOfRefusal } from './refusal';
@@ -92,6 +92,8 @@ class Pruning {
         }
       },
     );
+    const storedUndos = new StoredUndos(this.client);
+    const undos = await storedUndos.prune(this.before, removes);
     const ids = await this.findOld();
     // Forks go before their originals.
     const depthOf = (id: string): number => id.split('.fork-').length;
@@ -112,7 +114,7 @@ class Pruning {
             if (inventory === undefined || (inventory.lastActive >= this.before && !isResumed)) return;
             deletions.push(
               removes
-                ? await new Removal(this.client, inventory, stores).run()
+                ? await new Removal(this.client, inventory, stores, storedUndos).run()
                 : describeDeletion(this.client, inventory, stores),
             );
             for (const family of inventory.families)
@@ -128,7 +130,6 @@ class Pruning {
     if (removes && canDelete(artifacts))
       for (const upload of this.uploads) await removeOwnedCopies(artifacts, upload);
     const uploads = this.uploads.reduce((sum, upload) => sum + upload.artifacts.size, 0);
-    const undos = await pruneUndos(this.client, this.before, removes);
     return {
       before: this.before,
       deletions,

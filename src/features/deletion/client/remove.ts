@@ -17,6 +17,7 @@ import { StepInbox, nameSaidIdRecord } from '../../../storage/step-inbox';
 import { RecordStreamStore } from '../../../storage/streams/record-stream-store';
 import { streamName } from '../../../storage/streams/stream-name';
 import { STREAMS_FOLDER, type StreamStore } from '../../../storage/streams/stream-store';
+import { StoredUndos } from '../../undo/client/selection/stored-undos';
 import type { BatchClient } from '../../batch/client/batch-index';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { mapConcurrently } from '../../../util/map-concurrently';
@@ -113,6 +114,7 @@ export class Removal {
     private readonly client: BatchClient,
     private readonly inventory: Inventory,
     private readonly stores: Stores,
+    private readonly undos: StoredUndos = new StoredUndos(client),
   ) {
     this.temporal = client.temporal;
     this.tombstones = new Set(inventory.owners.flatMap(({ undone }) => [...undone]));
@@ -125,6 +127,7 @@ export class Removal {
     const hold = await this.begin(families[0] as Family);
     await this.each(accounts, (run) => this.requestRemoval(run));
     await this.eraseEffects();
+    await this.undos.erase(families.map(({ id }) => id));
     await this.removeStreams();
     if (canDelete(artifacts)) {
       await this.removeFolders(artifacts, accountFolders);

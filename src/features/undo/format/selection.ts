@@ -62,7 +62,7 @@ export function formatSelectionReport(report: SelectionUndoReport): string[] {
           ),
           ...section(
             'Not undone:',
-            open.map((run) => `${run.id}: ${RUN_STATUS[run.status]}${run.message ? `. ${run.message}` : ''}`),
+            open.map((run) => `${run.id}: ${RUN_STATUS[run.status]}${run.message ? `: ${run.message}` : ''}`),
           ),
         ]),
     ...(counts.waiting > 0 ? ['`cadre inbox` lists the undos that wait for a person.'] : []),

@@ -1,5 +1,6 @@
 // Undoes selections with a real server and a worker. Each test has its own tenant.
 import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
 import { ApplicationFailure } from '@temporalio/common';
 import { NativeConnection } from '@temporalio/worker';
 import { z } from 'zod';
@@ -95,7 +96,8 @@ beforeAll(async () => {
     tasks: [plain, queued, caller, mapper],
   });
   const worker = await CadreWorker.create({
-    ...team,
+    agents: team.agents ?? [],
+    tasks: team.tasks ?? [],
     ledger,
     connection,
     artifacts: client.artifacts,
@@ -208,7 +210,7 @@ test('a cancellation stops only further starts, and a repetition continues', asy
   expect(undone).toEqual(['slow1', 'c1']);
 });
 
-longTest('a deleted task fails the undo, and holds the older tasks of its key', async () => {
+longTest('a deleted task leaves no id, fails the undo, and holds the older tasks of its key', async () => {
   await complete('queued', 'gone', 'e1', 'd1', 'd2');
   const { token } = await preview({ tenant: 'gone' }, 3);
   await client.delete('d2');
@@ -231,7 +233,9 @@ longTest('a deleted task fails the undo, and holds the older tasks of its key', 
     '--no-worker',
   ]);
   expect([code, undone]).toEqual([1, ['e1']]);
-  expect(stdout).toMatch(/d2: failed.*deleted.*\n {2}d1: held up/);
+  expect(stdout).toMatch(/\(deleted\): failed.*deleted.*\n {2}d1: held up/);
+  for await (const { name } of client.artifacts.listRecords?.('undos') ?? [])
+    expect(gunzipSync((await client.artifacts.recall(name)) ?? '').toString()).not.toMatch(/\bd2\b/);
 });
 
 test('a batch whose rows were retried after the preview needs a new one', async () => {

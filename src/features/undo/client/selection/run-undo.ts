@@ -54,16 +54,16 @@ export async function startRunUndo(source: TaskSource, run: RunToUndo): Promise<
     await undo(source, run.id, run.runId);
     return { status: 'running' };
   } catch (error) {
-    return toFailed(error);
+    return toFailed(run, error);
   }
 }
 
 async function checkUnchanged(source: TaskSource, run: RunToUndo): Promise<void> {
   const refuse = (what: string): Error =>
-    undoRefused(run.id, `${what} since the preview. Make a new preview`);
+    undoRefused(run.id, `${what} since the preview. Preview the undo again`);
   for (const { id, runId } of [run, ...(run.jobs ?? [])]) {
     const { work, undoing } = await describeChain(source.temporal, id);
-    const subject = id === run.id ? 'it' : `its job ${id}`;
+    const subject = id === run.id ? 'it' : 'one of its jobs';
     if (work === undefined) throw refuse(`${subject} was deleted or has expired`);
     if (work.runId !== runId) throw refuse(`${subject} has run again`);
     // The task of a row can complete without a new run of its batch.
@@ -88,7 +88,7 @@ export async function refreshRuns(
     statuses.includes(runs[index]?.status ?? 'pending'),
   );
   await mapConcurrently(open, READS_AT_ONCE, async ([index, run]) => {
-    refreshed[index] = await readRunUndo(temporal, run).catch(toFailed);
+    refreshed[index] = await readRunUndo(temporal, run).catch((error: unknown) => toFailed(run, error));
   });
   return refreshed;
 }
@@ -106,7 +106,7 @@ async function readRunUndo(temporal: Client, { id, kind, jobs = [] }: RunToUndo)
     return { status: waits.includes(true) ? 'waiting' : 'running' };
   }
   if (status !== 'completed')
-    return { status: 'failed', message: `Its undo ${workflowId} has ended with the status ${status}` };
+    return { status: 'failed', message: `its undo has ended with the status ${status}` };
   const { undone, skipped } =
     kind === 'batch'
       ? ((await temporal.workflow.getHandle(workflowId).result()) as UndoResult)
@@ -132,7 +132,12 @@ async function waitsForPerson(
   return ahead !== undefined && waitsForPerson(temporal, await describeWorkflow(temporal, ahead), depth - 1);
 }
 
-function toFailed(error: unknown): RunProgress {
+/** The message has no id, because a deletion does not change the progress. */
+function toFailed({ id }: RunToUndo, error: unknown): RunProgress {
   if (isOutage(error)) throw error;
-  return { status: 'failed', message: failureInfo(error).message };
+  const reason = failureInfo(error).message.replace(`${id} cannot be undone: `, '');
+  const message = reason.replace(/[\p{L}\p{N}._-]+/gu, (word) =>
+    word === id || word.startsWith(`${id}.`) ? `ID${word.slice(id.length)}` : word,
+  );
+  return { status: 'failed', message };
 }

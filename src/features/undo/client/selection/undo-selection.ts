@@ -70,10 +70,8 @@ export async function undoSelection(
     async result() {
       const report = await followUndo(client, preview);
       if (report.status === 'undone') return report;
-      const cause =
-        report.message ??
-        report.runs.find(({ status }) => status === 'failed')?.message ??
-        'It was cancelled';
+      const failed = report.runs.find(({ status }) => status === 'failed');
+      const cause = report.message ?? (failed ? `${failed.id}: ${failed.message}` : 'It was cancelled');
       throw new CadreError(
         'UndoIncomplete',
         `${id} has undone ${report.counts.undone} of ${report.runs.length} runs. ${cause}`,
