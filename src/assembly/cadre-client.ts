@@ -377,10 +377,10 @@ export class CadreClient extends DeprecatedMethods {
   async rehearse(options: RehearsalOptions): Promise<Rehearsal> {
     // A computed path keeps the worker library out of the bundles of clients.
     const path = ['..', 'features', 'rehearsal', 'worker', 'rehearse.js'].join('/');
-    return ((await import(/* webpackIgnore: true */ /* @vite-ignore */ path)) as typeof rehearsing).rehearse(
-      this,
-      options,
-    );
+    const { rehearse } = (await import(
+      /* webpackIgnore: true */ /* @vite-ignore */ path
+    )) as typeof rehearsing;
+    return rehearse(this, options as Parameters<typeof rehearse>[1]);
   }
 
   /** Returns the stored scores of the evaluation `id`, or undefined if there are none. Needs no worker. */

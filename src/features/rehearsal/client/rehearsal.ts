@@ -1,5 +1,4 @@
 /** The options and the report of a rehearsal. */
-import type { CadreConfig } from '../../../activities/define-config';
 import type { Budget } from '../../../core/budget/budget';
 import type { TaskSelection } from '../../../core/selection';
 import type { ModelUsage } from '../../../core/usage';
@@ -7,8 +6,8 @@ import type { ScoreFunction } from '../../evaluation/client/evaluation-options';
 import type { CallAnswer, CallRef } from '../call/types';
 
 export interface RehearsalOptions extends TaskSelection {
-  /** The team with the change. Only its agents and tasks are used. */
-  readonly team: Pick<CadreConfig, 'agents' | 'tasks'>;
+  /** The result of `defineTeam`, with the change. Only its agents and tasks are used. */
+  readonly team: { readonly agents?: readonly object[]; readonly tasks?: readonly object[] };
   /** Limits for all calls, including those of earlier runs of the same rehearsal. Needs `money`, `tokens` or `calls`. */
   readonly budget: Budget;
   /** One task, turn, batch or row instead of a selection. `call` counts the model calls of `step` from 1. */

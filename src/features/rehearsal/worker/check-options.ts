@@ -1,4 +1,5 @@
-import { readBudget } from '../../../core/budget/budget';
+import type { CadreConfig } from '../../../activities/define-config';
+import { type Budget, readBudget } from '../../../core/budget/budget';
 import { CadreError, inputInvalid } from '../../../core/failures';
 import { isRecord } from '../../../core/json';
 import { omitUndefined } from '../../../core/omit-undefined';
@@ -7,7 +8,10 @@ import { type TaskSelection, fixSelection, isEmptySelection } from '../../../cor
 import type { RehearsalOptions } from '../client/rehearsal';
 
 /** Without a budget, a rehearsal is refused after its estimate. */
-export type GivenOptions = Omit<RehearsalOptions, 'budget'> & Partial<Pick<RehearsalOptions, 'budget'>>;
+export interface GivenOptions extends Omit<RehearsalOptions, 'budget' | 'team'> {
+  readonly budget?: Budget;
+  readonly team: Pick<CadreConfig, 'agents' | 'tasks'>;
+}
 
 const OPTIONS = {
   task: true,

@@ -38,7 +38,10 @@ export function chooseChange({ baseline }: PlannedCall, change: CallChange): Cal
   return baseline ? { baseline } : change;
 }
 
-export function makePrivateTeam(work: RehearsalWork): { agents: AnyAgent[]; tasks: Task[] } {
+export function makePrivateTeam(
+  work: RehearsalWork,
+  signal?: AbortSignal,
+): { agents: AnyAgent[]; tasks: Task[] } {
   const definition = {
     name: REHEARSE_TASK,
     description: 'Sends a recorded model call again',
@@ -49,6 +52,8 @@ export function makePrivateTeam(work: RehearsalWork): { agents: AnyAgent[]; task
     output: ANYTHING,
     policy: { startToClose: '15 minutes', retry: { maximumAttempts: 5 } },
     async act(row, context) {
+      // This type stops the batch once its running rows have ended.
+      if (signal?.aborted) throw new CadreError('ConfigInvalid', 'The rehearsal was interrupted');
       const call = work.plan.calls[(row as { index: number }).index] as PlannedCall;
       try {
         await answerAndScore(work, call, context);

@@ -63,7 +63,7 @@ export async function rehearse(
   }
   // The cache may have a task that was deleted before it got its marker.
   const fresh = { ...work, source: { ...source, records: new CallRecords(client) } };
-  const ran = await runBatch(client, fresh, { ...options, budget }).finally(() => store.removeOrphans());
+  const ran = await runBatch(client, fresh, { ...options, budget });
   const end = { ...ran, ...omitUndefined({ maxChanged }) };
   const report = await buildReport(client, plan, end);
   await records.addEnd(plan.id, end);

@@ -21,14 +21,23 @@ type RunOptions = Pick<GivenOptions, 'atOnce' | 'signal'> & { readonly budget: B
 
 /** Lower than in other batches, because production may share the provider's rate limit. */
 const AT_ONCE = 10;
+/** Time in ms that running calls get after an interruption. */
+const STOP_GRACE = 10_000;
 const INTERRUPTED = { type: 'Cancelled', message: 'The rehearsal was interrupted' };
 
 export async function runBatch(team: BatchClient, work: RehearsalWork, options: RunOptions): Promise<RunEnd> {
   const { id } = work.plan;
   const client = makePrivateClient(team, id);
-  const cause = await runWorker(client, work, options).finally(() => stopWorkflows(client, id));
+  let cause: Error | undefined;
+  try {
+    cause = await runWorker(client, work, options);
+  } finally {
+    await stopWorkflows(client, id);
+    await work.store.removeOrphans();
+  }
   const status = await (await openBatch(client, id))?.status();
   const usage = addUsage(...Object.values(status?.usage ?? {}));
+  if (options.signal?.aborted) return { usage, isFinished: false, stopped: INTERRUPTED };
   if (status?.status === 'completed') return { usage, isFinished: status.failed === 0 };
   const { type, message } = cause === undefined ? INTERRUPTED : failureInfo(cause);
   return { usage, isFinished: false, stopped: { type, message } };
@@ -64,7 +73,7 @@ async function runWorker(
   const connection = shared ?? (await NativeConnection.connect(findConnectionSettings(temporal)));
   try {
     const worker = await CadreWorker.create({
-      ...makePrivateTeam(work),
+      ...makePrivateTeam(work, signal),
       connection,
       client: temporal,
       cadre,
@@ -76,7 +85,14 @@ async function runWorker(
       deployment: NO_DEPLOYMENT,
       sweep: false,
     });
-    const stop = (): void => worker.shutdown();
+    let timer: NodeJS.Timeout | undefined;
+    // The worker runs until the batch has ended. Otherwise, its last costs would start the budget account again.
+    const cancel = (): void =>
+      void temporal.workflow
+        .getHandle(work.plan.id)
+        .cancel()
+        .catch(() => worker.shutdown());
+    const stop = (): void => void (timer = setTimeout(cancel, STOP_GRACE));
     const running = worker.run().then(() => undefined);
     // The error is thrown below.
     running.catch(() => undefined);
@@ -87,7 +103,8 @@ async function runWorker(
       return await Promise.race([errorOfRun(temporal, work.plan.id), running]);
     } finally {
       signal?.removeEventListener('abort', stop);
-      stop();
+      clearTimeout(timer);
+      worker.shutdown();
       await running;
     }
   } finally {

@@ -165,6 +165,8 @@ longTest('Ctrl-C gives a partial report, whose answers another prompt does not r
   const first = await readReport(stopped);
   expect(first).toMatchObject({ code: 130, passed: false, compared: 1, changed: 1 });
   expect(await readHistories(first.id)).not.toContain('order-');
+  expect(await rehearse(`${line},calls=2`)).toMatchObject({ id: first.id, compared: 2, failed: [] });
+  expect(await readHistories(first.id)).not.toContain('order-');
   folder.write('prompt', 'Careful.');
   expect(await rehearse(line)).toMatchObject({ code: 0, compared: 6, changed: 0 });
 });
@@ -234,7 +236,7 @@ longTest('the client rehearses one call, and refuses or fails what it cannot com
     { budget, since: '1d', scorer: { judge: 'support' } },
     { budget, since: '1d', model: 'openai/unheard-of' },
   ];
-  const program = `require(${JSON.stringify(join(ROOT, 'dist'))}).CadreClient.connect().then(async (client) => {
+  const program = `require(${JSON.stringify(join(ROOT, 'dist', 'client'))}).CadreClient.connect().then(async (client) => {
     const results = [], team = require('./cadre.config.cjs');
     for (const one of ${JSON.stringify(cases)}) results.push(await client.rehearse({ team, ...one }).catch(String));
     console.log(JSON.stringify(results));
