@@ -112,8 +112,11 @@ export class Stage {
   private wavesOf(stall: Stall | undefined, host: SharedHost): Waves {
     if (stall === undefined) return host.crashes;
     if (stall === 'frozen worker') return host.freezes;
-    const cause = (): Promise<void> =>
-      this.backend.stall?.(stall, () => this.services.release()) ?? refuse(stall);
+    const cause = async (): Promise<void> => {
+      // A worker that starts during the stall would find no server, and exit.
+      await Promise.allSettled(this.hosts.values());
+      await (this.backend.stall?.(stall, () => this.services.release()) ?? refuse(stall));
+    };
     const waves = this.stalls.get(stall) ?? new Waves(cause);
     this.stalls.set(stall, waves);
     return waves;
