@@ -8,6 +8,7 @@ const DEMOS = {
   code: 'code',
   researchers: 'researchers',
   assistant: 'assistant',
+  recall: 'recall',
   crash: 'crash',
   saga: 'publishing',
   offline: 'offline',
