@@ -1,4 +1,4 @@
-import { batchRoot } from '../core/batch';
+import { type BatchInput, batchRoot } from '../core/batch';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { BatchReader, type StoredRow } from './batch-reader';
 import { inputOfRun } from './batch-workflow';
@@ -15,11 +15,13 @@ export interface FoundRow extends StoredRow {
 export async function readRow(
   { temporal, artifacts }: TaskSource,
   id: string,
+  openReader = async (root: string, input: BatchInput): Promise<BatchReader> =>
+    new BatchReader(temporal, artifacts, root, input),
 ): Promise<FoundRow | undefined> {
   const of = parseRowId(id);
   const input = of && (await inputOfRun(temporal, of.batch));
   if (of === undefined || input === undefined) return undefined;
-  const found = await new BatchReader(temporal, artifacts, batchRoot(of.batch, input), input).row(of.row);
+  const found = await (await openReader(batchRoot(of.batch, input), input)).row(of.row);
   if (found === undefined) return undefined;
   const { record, run } = found;
   // Workers of f890a82 did not record a hand-over.

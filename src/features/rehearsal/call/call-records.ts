@@ -11,6 +11,7 @@ import { callStoreOfRow } from '../../../storage/call-places';
 import { digest } from '../../../util/digest';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { readRow } from '../../batch/client/read-row';
+import { CachedBatchReader } from './cached-batch-reader';
 import { toCallAnswer } from './call-answer';
 import { Unrehearsable, toNotRehearsed } from './not-rehearsed';
 import { Recent } from './recent';
@@ -23,10 +24,12 @@ export interface FoundCall {
 }
 
 const KEPT = 64;
+const BATCHES_KEPT = 2;
 const READ_AT_ONCE = 8;
 
 export class CallRecords {
   private readonly tasks = new Recent<string, TaskRecord>(KEPT);
+  private readonly batches = new Recent<string, CachedBatchReader>(BATCHES_KEPT);
   private readonly steps = new Recent<string, StepRecord>(KEPT);
 
   constructor(readonly source: TaskSource) {}
@@ -87,7 +90,9 @@ export class CallRecords {
   private readTask(id: string): Promise<TaskRecord> {
     const { temporal, artifacts } = this.source;
     return this.tasks.read(id, async () => {
-      const row = await readRow(this.source, id);
+      const row = await readRow(this.source, id, (root, input) =>
+        this.batches.read(root, async () => new CachedBatchReader(temporal, artifacts, root, input)),
+      );
       if (row !== undefined && !row.hasTask)
         return { id, state: row.run.state, calls: callStoreOfRow(row.run, artifacts), artifacts };
       const state = await lastState(temporal, id).catch((error: unknown) => {

@@ -16,7 +16,7 @@ export interface RehearsalOptions extends TaskSelection {
   readonly model?: string;
   /** Replaces the instructions of the rehearsed agent. */
   readonly instructions?: string;
-  /** Also repeats each unchanged request, to show how much the model varies by itself. Default false. */
+  /** Also repeats each unchanged request, to show how much the model varies. Default false. */
   readonly baseline?: boolean;
   /** Scores a new text (`output`) against the recorded one (`expected`). Below 0.5, it has changed. Default: texts do not count. */
   readonly scorer?: 'exact' | { readonly judge: string } | ScoreFunction;

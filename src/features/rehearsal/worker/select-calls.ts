@@ -105,7 +105,7 @@ async function listSources(client: BatchClient & SelectionSource, options: Given
     ? [await findSource(client, only.id)]
     : await select(fixSelection(pickSelection(options), Date.now()));
   const since = sources[0]?.startedAt;
-  // The batch of a map has another name and id. It matches all other fields by itself.
+  // The batch of a map has another name and id. All other fields select it directly.
   if (since === undefined || (only ?? task) === undefined || only?.step !== undefined) return sources;
   const byId = new Map(sources.map((one) => [one.id, one]));
   for (const one of await select({ since })) if (byId.has(one.caller ?? '')) byId.set(one.id, one);
