@@ -101,6 +101,7 @@ async function readMatch(
     if (isBatch && !hasNames(labels, selection))
       labels = { ...labels, ...(await source.readRowLabels(execution)) };
     task = { ...withLabels(task, labels), ...omitUndefined({ caller: labels.caller }) };
+    if (summary.kind === 'workflow') labels = { task: execution.type, ...labels };
     if (!hasNames(labels, selection) || task.startedAt < since) return undefined;
     if (tenant !== undefined && labels.tenant !== tenant) return undefined;
   }

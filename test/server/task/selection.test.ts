@@ -141,6 +141,16 @@ test('a task that has continued as new keeps its start and its first agent', asy
   expect(await ids({ task: 'long', agent: 'support', until: startTime.getTime() - 1 })).toEqual(['long']);
 });
 
+test('a workflow that was started without the name of a task is selected by its type', async () => {
+  const options = { cadre: 'own', artifacts: client.artifacts, address: cadre.server.address };
+  const own = await CadreClient.connect(options);
+  await own.startWorkflow('trip', {}, { id: 'trip-1' });
+  await until(async () => (await selected(own, {})).length === 1);
+  const found = [await selectedIds(own, { task: 'trip' }), await selectedIds(own, { task: 'refund' })];
+  await own.close();
+  expect(found).toEqual([['trip-1'], []]);
+});
+
 test('the labels are encrypted, and a client without the key reports the task', async () => {
   const options = { cadre: 'sealed', artifacts: client.artifacts, address: cadre.server.address };
   const sealed = await CadreClient.connect({ ...options, encryptionKeys: NEW_KEY });

@@ -49,7 +49,7 @@ export interface LeftRun extends SelectedRun {
   readonly message: string;
 }
 
-/** `waiting`: for a person. `held`: a newer run that must be undone first waits or has failed. */
+/** `waiting`: for a person, or behind a waiting task in a queue. `held`: a newer run that must be undone first waits or has failed. */
 export type RunUndoStatus = 'pending' | 'running' | 'waiting' | 'held' | 'undone' | 'failed';
 
 export interface RunProgress extends Partial<UndoResult> {

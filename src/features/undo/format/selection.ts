@@ -1,6 +1,7 @@
 /** The lines of the preview and the report of an undo by selection. */
 import { countOf } from '../../../core/count-of';
 import type {
+  LeftRun,
   RunUndoStatus,
   SelectedRun,
   SelectionUndoPreview,
@@ -11,7 +12,7 @@ import { formatForks, formatItem, formatStaying } from './preview';
 const RUN_STATUS: Readonly<Record<RunUndoStatus, string>> = {
   undone: 'undone',
   running: 'being undone',
-  waiting: 'waiting for a person',
+  waiting: 'waiting for a person or a queue',
   failed: 'failed',
   held: 'held up',
   pending: 'not started',
@@ -55,7 +56,7 @@ export function formatSelectionReport(report: SelectionUndoReport): string[] {
     ...(status === 'notStarted'
       ? formatSelectionPreview(preview)
       : [
-          ...formatRemains(preview),
+          ...formatRemains({ ...preview, left: preview.left.filter(mayHaveEffects) }),
           ...section(
             'A person has skipped compensations, so their effects stay:',
             runs.flatMap((run) => (run.skipped ? `${run.id}: ${countOf(run.skipped, 'step')}` : [])),
@@ -89,9 +90,7 @@ function formatRemains(preview: SelectionUndoPreview): string[] {
   return [
     ...section('These effects stay:', stays.map(formatStaying)),
     ...section('Left alone:', [
-      ...left
-        .filter(({ reason }) => reason !== 'undone' && reason !== 'nothingToUndo')
-        .map((run) => `${formatRun(run)}: ${run.message}`),
+      ...left.filter(mayHaveEffects).map((run) => `${formatRun(run)}: ${run.message}`),
       ...summarise('undone', 'already undone'),
       ...summarise('nothingToUndo', 'with nothing to undo'),
     ]),
@@ -100,6 +99,10 @@ function formatRemains(preview: SelectionUndoPreview): string[] {
       : []),
     ...(forks === undefined ? [] : [`! ${forks}`]),
   ];
+}
+
+function mayHaveEffects({ reason }: LeftRun): boolean {
+  return reason !== 'undone' && reason !== 'nothingToUndo';
 }
 
 function formatRun({ id, called, onlyAsCaller }: SelectedRun): string {

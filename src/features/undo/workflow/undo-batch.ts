@@ -24,7 +24,7 @@ interface Progress extends UndoTotals {
 }
 
 /** First and longest time in ms between two checks of the rows that wait for a person. */
-const CHECK_INTERVALS = [1000, 10 * 60_000] as const;
+const CHECK_INTERVALS = [1000, 30_000] as const;
 
 const { [UNDO_RANGE_ACTIVITY]: undoRange, [UNDO_SAVES_ACTIVITY]: undoSaves } = proxyActivities<{
   [UNDO_RANGE_ACTIVITY]: UndoRange;

@@ -2,7 +2,7 @@
  * Drives an undo by selection. The list and the progress are in the artifact store. The undos of the runs are not its
  * children, so a cancellation does not reach them.
  */
-import { continueAsNew, proxyActivities, sleep, workflowInfo } from '@temporalio/workflow';
+import { CancellationScope, continueAsNew, proxyActivities, sleep, workflowInfo } from '@temporalio/workflow';
 import { CadreError } from '../../../core/failures';
 import { toApplicationFailure } from '../../../core/failure-info';
 import { UNDO_ROUND_ACTIVITY } from '../../../core/names';
@@ -11,7 +11,7 @@ import { followCurrentVersion } from '../../../workflows/versions';
 import type { UndoRound, UndoSelectionInput } from '../core/selection-undo';
 
 /** While only people can make progress, the pause is this share of the time without a change, within limits in ms. */
-const PAUSE = { share: 0.1, minimum: 1000, maximum: 10 * 60_000 };
+const PAUSE = { share: 0.1, minimum: 1000, maximum: 30_000 };
 const ROUNDS_PER_RUN = 200;
 
 const { [UNDO_ROUND_ACTIVITY]: runRound } = proxyActivities<{ [UNDO_ROUND_ACTIVITY]: UndoRound }>({
@@ -30,9 +30,11 @@ export async function cadreUndoSelection(input: UndoSelectionInput, unchangedSin
       throw toApplicationFailure(new CadreError('UndoIncomplete', 'Some runs are not undone'));
     if (hasChanged) since = Date.now();
     const pause = Math.min(Math.max((Date.now() - since) * PAUSE.share, PAUSE.minimum), PAUSE.maximum);
-    // The timer also throws a cancellation that came during the round, which a new run would lose.
     await sleep(status === 'waiting' ? Math.round(pause) : 1, { summary: 'check the undos' });
   }
+  // A new run would lose a cancellation that has arrived together with the last timer.
+  const scope = CancellationScope.current();
+  if (scope.consideredCancelled) await scope.cancelRequested;
   await continueAsNew<typeof cadreUndoSelection>(input, since);
 }
 

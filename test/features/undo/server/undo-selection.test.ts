@@ -68,14 +68,23 @@ const mapper = defineTask({
   name: 'mapper',
   run: async (given, { map }) => (await map(plain, [given])).completed,
 });
+const holder = defineTask({
+  ...common,
+  name: 'holder',
+  async run(given, { call, receive }) {
+    await call(queued, given);
+    await receive('go');
+    return call(refund, { order: `${given.order} again` });
+  },
+});
 const support = modelAgent({
   name: 'support',
   description: 'Helps',
   instructions: 'Help.',
-  agents: [refund, { agent: plain, background: true }],
+  agents: [refund, { agent: plain, background: true }, { agent: caller, background: true }],
   model: ScriptedModel.imitate('openai/gpt-6-luna', ({ messages }) => {
     const { role, text = '' } = messages.at(-1) ?? {};
-    const [, name, order = ''] = /do (refund|plain) (\w+)/.exec(text) ?? [];
+    const [, name, order = ''] = /do (refund|plain|caller) (\w+)/.exec(text) ?? [];
     return role === 'user' && name ? { kind: 'answer', toolCalls: [{ name, input: { order } }] } : 'Done.';
   }),
 });
@@ -93,7 +102,7 @@ beforeAll(async () => {
   const team = defineTeam({
     cadre: 'cadre',
     agents: [refund, support],
-    tasks: [plain, queued, caller, mapper],
+    tasks: [plain, queued, caller, mapper, holder],
   });
   const worker = await CadreWorker.create({
     agents: team.agents ?? [],
@@ -294,6 +303,59 @@ longTest('a job is undone through its turn, which is left alone while the job ru
   expect(shown.runs).toMatchObject([{ id: turn.id, onlyAsCaller: true }]);
   expect(shown.undoes).toContainEqual({ name: 'refund', count: 1 });
   expect(undone).toEqual(['open']);
+});
+
+longTest(
+  'a turn has the place of its job in the order of a key, and later turns still go first',
+  async () => {
+    const thread = client.thread('kim', { agent: 'support', tenant: 'late' });
+    for (const text of ['do caller k2', 'do refund later']) await (await thread.send(text)).result();
+    await complete('queued', 'late', 'k1');
+    const job = client.task(
+      (await preview({ tenant: 'late', task: 'caller' }, 0, 1)).left[0]?.called?.[0] ?? '',
+    );
+    await job.send('go');
+    await job.result();
+    await (await startUndo({ tenant: 'late', agent: 'refund' }, 3)).result();
+    expect(undone).toEqual(['later', 'k2', 'k1']);
+  },
+);
+
+longTest('an undo behind a task that waits for a message frees its slot', async () => {
+  await complete('queued', 'behind', 'g1', 'h1');
+  const open = await client.start('holder', { order: 'h2' }, { id: 'h2', tenant: 'behind' });
+  await until(async () => (await open.describe()).state.stack?.length === 1);
+  const { token } = await preview({ tenant: 'behind' }, 2, 1);
+  const undo = await client.undo({ tenant: 'behind' }, { token, atOnce: 1 });
+  await until(async () => (await undo.report()).counts.undone === 1, 20_000);
+  await open.send('go');
+  await undo.result();
+  expect(undone).toEqual(['g1', 'h1']);
+});
+
+longTest('a fork is undone before its original, and their shared step once', async () => {
+  const original = await client.start('holder', { order: 'f1' }, { id: 'f1', tenant: 'forks' });
+  await original.send('go');
+  await original.result();
+  let number = 0;
+  for await (const event of original.events()) if (event.type === 'stepCompleted') number ||= event.number;
+  const fork = client.task((await client.fork('f1', { at: { number } })).id);
+  await fork.send('go');
+  await fork.result();
+  const { runs } = await (await startUndo({ tenant: 'forks', task: 'holder' }, 2)).result();
+  expect(runs.map(({ id }) => id)).toEqual(['f1.fork-1', 'f1']);
+  expect(undone).toEqual(['f1 again', 'f1 again', 'f1']);
+});
+
+longTest('a replaced turn is undone after its replacement, and the report omits idle turns', async () => {
+  const thread = client.thread('eve', { agent: 'support', tenant: 'edits' });
+  await (await thread.send('Hello')).result();
+  await (await thread.send('do refund x1', { id: 'first' })).result();
+  await (await thread.send('do refund x2', { replaces: 'first' })).result();
+  const { token, id, laterTurns } = await preview({ tenant: 'edits' }, 2, 1);
+  await (await client.undo({ tenant: 'edits' }, { token })).result();
+  expect([undone, laterTurns]).toEqual([['x2', 'x1'], []]);
+  expect((await cli.run(['show', id])).stdout.trim()).toBe(`${id} has completed: 2 of 2 undone (2 steps).`);
 });
 
 test('prune removes old previews', async () => {

@@ -22,8 +22,8 @@ export interface Undoable extends UndoEffects {
   readonly kind: 'undoable';
   readonly run: Omit<RunToUndo, 'after'>;
   readonly forks: readonly string[];
-  /** Runs that share a key are undone one after the other. */
-  readonly keys: readonly string[];
+  /** Runs that share a key are undone one after the other, from the highest rank to the lowest. */
+  readonly keys: ReadonlyMap<string, number>;
   /** The time at which the run got its queue's key or its lock, or otherwise started, in ms since 1970. */
   readonly at: number;
 }
@@ -56,8 +56,7 @@ async function previewAlone(client: UndoClient & PreviewSource, selected: Select
   if (undoing?.status.name === 'COMPLETED') return leave(selected, 'undone', 'it is already undone');
   if (work === undefined) return leave(selected, 'refused', 'it was deleted, or its history has expired');
   if (executionStatus(work) === 'running') return leave(selected, 'running', 'it still runs');
-  // A fork is undone before its original.
-  const keys = new Set([id.replace(/(?:\.resume|\.fork-\d+)+$/, '')]);
+  const keys = new Set<string>();
   const addKeys = ({ queue, tenant, options }: TaskState): void => {
     if (queue) keys.add(queueId(cadre, queue.key, tenant));
     if (options?.lock) keys.add(lockId(cadre, options.lock));
@@ -81,15 +80,11 @@ async function previewAlone(client: UndoClient & PreviewSource, selected: Select
   }
   const { undoes, stays, forks } = await previewUndo({ ...client, onRow: addKeys }, id);
   const run = { ...selected, kind, runId: work.runId, effects: countEffects(undoes) } as const;
-  return {
-    kind: 'undoable',
-    run,
-    undoes,
-    stays,
-    forks,
-    keys: [...keys],
-    at: task?.at ?? work.startTime.getTime(),
-  };
+  const at = task?.at ?? work.startTime.getTime();
+  const ranks = new Map([...keys].map((key) => [key, at]));
+  // A fork is undone before its original.
+  ranks.set(id.replace(/(?:\.resume|\.fork-\d+)+$/, ''), id.split('.fork-').length);
+  return { kind: 'undoable', run, undoes, stays, forks, keys: ranks, at };
 }
 
 /** The undo of a turn cancels or undoes its jobs. So the turn stays if a job has effects that no preview can list. */
@@ -115,7 +110,8 @@ async function addJobs(
       effects: countEffects(undoes),
       jobs: [...(all.run.jobs ?? []), { id, runId: work.runId }],
     };
-    all = { ...all, run, undoes, stays: [...all.stays, ...job.stays], keys: [...all.keys, ...added.keys] };
+    const keys = new Map([...all.keys, ...added.keys].sort(([, a], [, b]) => a - b));
+    all = { ...all, run, undoes, stays: [...all.stays, ...job.stays], keys };
   }
   return all;
 }

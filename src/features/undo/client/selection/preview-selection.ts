@@ -16,14 +16,10 @@ import { Transcript, TurnRecords } from '../../../../storage/thread/thread-store
 import { digest } from '../../../../util/digest';
 import { mapConcurrently } from '../../../../util/map-concurrently';
 import { Tally, type UndoItem } from '../../core/preview';
-import {
-  type RunToUndo,
-  type SelectedRun,
-  type SelectionUndoPreview,
-  selectionUndoId,
-} from '../../core/selection-undo';
+import { type SelectedRun, type SelectionUndoPreview, selectionUndoId } from '../../core/selection-undo';
 import { findCallers } from './find-callers';
-import { type RunPreview, type Undoable, previewRun } from './preview-run';
+import { orderRuns } from './order-runs';
+import { type RunPreview, previewRun } from './preview-run';
 import { READS_AT_ONCE } from './run-undo';
 import { type UndoClient, UndoRecords, undosFolder } from './undo-records';
 
@@ -60,7 +56,7 @@ export async function previewSelection(
   const ids = new Set(undoable.map(({ run }) => run.id));
   const list = {
     selection,
-    runs: linkRuns(undoable),
+    runs: orderRuns(undoable),
     undoes: sumByName(undoable.flatMap(({ undoes }) => undoes)),
     stays: sumByName(previews.flatMap(({ stays }) => stays)),
     left: [...previews.flatMap((one) => (one.kind === 'left' ? one.run : [])), ...unreadable],
@@ -120,23 +116,13 @@ async function previewThread(
     // The order of the transcript counts, even if an older turn was resumed later.
     oldest = { before, at: Math.min(preview.at, oldest?.at ?? Infinity) };
     undoneFirst.add(run.id);
-    previews.push({ ...preview, at: oldest.at, keys: [...preview.keys, key] });
+    previews.push({ ...preview, at: oldest.at, keys: new Map(preview.keys).set(key, before) });
   }
   if (oldest === undefined) return { previews, laterTurns: [] };
   const transcript = new Transcript(client.artifacts, key);
   const entries = await transcript.readEntries(oldest.before, (await transcript.state(oldest.before)).ended);
   const gone = new Set([...undoneFirst, ...(await transcript.readUndone(0))]);
   return { previews, laterTurns: entries.map(({ turn }) => turn).filter((turn) => !gone.has(turn)) };
-}
-
-/** Makes each run wait for the next newer one of each of its keys. */
-function linkRuns(newestFirst: readonly Undoable[]): RunToUndo[] {
-  const lastWith = new Map<string, number>();
-  return newestFirst.map(({ run, keys }, index) => {
-    const after = [...new Set(keys.flatMap((key) => lastWith.get(key) ?? []))];
-    for (const key of keys) lastWith.set(key, index);
-    return { ...run, after };
-  });
 }
 
 function sumByName<Item extends UndoItem>(items: readonly Item[]): Item[] {

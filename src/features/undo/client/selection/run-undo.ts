@@ -114,7 +114,7 @@ async function readRunUndo(temporal: Client, { id, kind, jobs = [] }: RunToUndo)
   return { status: 'undone', undone, skipped };
 }
 
-/** Also follows the rows of a map, and the task that is ahead in a queue. */
+/** Also follows the rows of a map, and the task that is ahead in a queue. That task also counts if it waits for a message or a timer. */
 async function waitsForPerson(
   temporal: Client,
   found: WorkflowExecutionDescription | undefined,
@@ -129,7 +129,8 @@ async function waitsForPerson(
   const ahead =
     pendingChildren?.[0]?.workflowId ??
     (found.type === TASK_WORKFLOW ? (await lastState(temporal, found.workflowId)).queue?.behind : undefined);
-  return ahead !== undefined && waitsForPerson(temporal, await describeWorkflow(temporal, ahead), depth - 1);
+  if (ahead === undefined) return found.type === TASK_WORKFLOW && !undoStatusOf(found);
+  return waitsForPerson(temporal, await describeWorkflow(temporal, ahead), depth - 1);
 }
 
 /** The message has no id, because a deletion does not change the progress. */
