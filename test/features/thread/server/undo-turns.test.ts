@@ -188,6 +188,16 @@ test('a turn that has only changed files can be undone, after the later turns th
   expect(await (await say('list_files:all')).result()).not.toContain('a.txt');
 });
 
+longTest('a selection undoes several turns that have only changed files', async () => {
+  await say('write_file:kept.txt');
+  const selection = { since: Date.now() };
+  for (const name of ['a', 'b']) await say(`write_file:${name}.txt`);
+  await until(async () => (await cadre.client.previewUndo(selection)).runs.length === 2);
+  const { token } = await cadre.client.previewUndo(selection);
+  await (await cadre.client.undo(selection, { token })).result();
+  expect(await (await say('list_files:all')).result()).toMatch(/^(?!.*[ab]\.txt).*kept\.txt/s);
+});
+
 test.each(['last', 1, null])('`undo: %j` is refused', async (undo) => {
   await expect(thread().send('Hi', { replaces: 'any', undo: undo as never })).rejects.toThrow(
     "Expected `undo` to be false, or true or 'all' together with `replaces`",
