@@ -10,7 +10,7 @@ type Placed = Pick<Undoable, 'run' | 'at' | 'keys'>;
  */
 export function orderRuns(runs: readonly Placed[]): RunToUndo[] {
   // Reversed after the sort, so that of two runs with the same time, the first is taken first.
-  const open = runs.toSorted((a, b) => b.at - a.at).reverse();
+  const open = runs.toSorted((a, b) => b.at - a.at).toReversed();
   const ranks = new Map<string, number[]>();
   for (const [key, rank] of open.flatMap(({ keys }) => [...keys])) {
     if (!ranks.has(key)) ranks.set(key, []);
