@@ -133,8 +133,12 @@ function chooseModel({ step, call }: FoundCall, { factory }: LocalAgent, change:
   const find = (name: string): Model | undefined => models.find((one) => modelName(one) === name);
   if (change.model !== undefined) return find(change.model) ?? checkModelName(change.model);
   const { name } = call.entry;
-  if (!change.baseline)
-    return (step.isByFallback(call) ? find(name) : undefined) ?? models[0] ?? requireModel();
+  if (!change.baseline) {
+    const first = models[0] ?? requireModel();
+    // A first model that the step has never asked may be the change, so no fallback answers for it.
+    const wasAsked = step.journal.begun.some((entry) => entry.name === modelName(first));
+    return (wasAsked && step.isByFallback(call) ? find(name) : undefined) ?? first;
+  }
   if (find(name) === undefined && !Object.hasOwn(PROVIDERS, readProvider(name)))
     throw new Unrehearsable('requestNotRecorded');
   return find(name) ?? name;

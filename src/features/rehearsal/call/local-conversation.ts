@@ -10,7 +10,7 @@ import { type CheckedCall, runsInstructions } from './check-call';
 import { Recent } from './recent';
 import type { StepRecord } from './step-record';
 
-export type LocalConversation = OpenedAgent<unknown, unknown>['conversation'];
+export type LocalConversation = OpenedAgent<unknown, unknown>['conversation'] & { readonly madeAt: number };
 
 /** The definitions of tools do not depend on the files, so this version is never read. */
 const NO_FILES: StoredFolder = { type: 'folder', files: 0, artifact: `sha256:${'0'.repeat(64)}`, bytes: 0 };
@@ -47,5 +47,6 @@ async function open(
   const input = runsInstructions(local, change)
     ? await checkInput(agent, deepCopy(await step.readInput()))
     : undefined;
-  return (await openAgent(changed, input, context)).conversation;
+  const { conversation } = await openAgent(changed, input, context);
+  return { ...conversation, madeAt: Date.now() };
 }

@@ -15,10 +15,11 @@ export const NOT_REHEARSED_MESSAGES: Readonly<Record<NotRehearsedReason, string>
   requestNotRecorded:
     'The model, tools or options of the call are neither in the record nor in the local configuration',
   dataMissing: 'Data of the call was deleted, or is in another artifact store',
+  answerUnusable: 'The agent could not use the new answer',
   setupFailed: 'The local agent failed to make its request',
 };
 
-/** Ends the rehearsal of a call before anything is sent. */
+/** Ends the rehearsal of a call without a comparison. */
 export class Unrehearsable extends Error {
   constructor(
     readonly reason: NotRehearsedReason,

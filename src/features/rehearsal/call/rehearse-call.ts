@@ -1,33 +1,46 @@
 /** Sends one recorded model call again. Its only write is the new answer, through the `calls` that it is given. */
+import type { LanguageModelV3CallOptions } from '@ai-sdk/provider';
 import type { AgentContext } from '../../../activities/agent-context';
 import type { CadreConfig } from '../../../activities/define-config';
 import { DEFAULT_CADRE } from '../../../core/names';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { openForTask } from '../../../models/call/call-model';
 import { priceCall } from '../../../models/call/price-call';
-import { sendCall } from '../../../models/call/send-call';
+import { type OpenModel, sendCall } from '../../../models/call/send-call';
 import { outputTokensFor } from '../../../models/cost/output-tokens';
-import { hashSettings } from '../../../models/loop/request-settings';
 import { priceOf, usageOf } from '../../../models/prices';
 import { languageModel, modelName } from '../../../models/providers/model-object';
 import { readModelHost } from '../../../models/providers/providers';
-import { hashJson } from '../../../util/hash-json';
+import { compareToolCalls } from '../client/compare-answers';
 import { buildRequest } from './build-request';
 import { toCallAnswer } from './call-answer';
 import type { CallRecords } from './call-records';
+import { checkAnswer } from './check-answer';
 import { type CheckedCall, checkCall, readProvider } from './check-call';
-import { openLocalConversation } from './local-conversation';
+import { type LocalConversation, openLocalConversation } from './local-conversation';
 import { failSetup, toNotRehearsed } from './not-rehearsed';
 import { makeReadOnlyContext } from './read-only-context';
-import type { CallChange, CallEstimate, CallRef, NotRehearsed, RehearsedCall } from './types';
-
-/** A time with seconds. Instructions that only tell another time count as the same request. */
-const TIMESTAMP = /(?:\d{4}-\d\d-\d\dT)?\d?\d:\d\d:\d\d(?:\.\d+)?/g;
+import { identifyRequest } from './request-identity';
+import type {
+  CallChange,
+  CallEstimate,
+  CallRef,
+  NotRehearsed,
+  RehearsedCall,
+  RequestIdentity,
+} from './types';
 
 export interface CallSource {
   readonly records: CallRecords;
   /** The local agents, and the name of the team that has made the calls. */
   readonly config: Pick<CadreConfig, 'agents' | 'cadre'>;
+}
+
+interface PreparedCall {
+  readonly conversation: LocalConversation;
+  readonly model: OpenModel;
+  readonly request: LanguageModelV3CallOptions;
+  readonly identity: RequestIdentity;
 }
 
 type SendingContext = Pick<AgentContext, 'calls' | 'signal' | 'log'>;
@@ -56,6 +69,21 @@ export async function rehearseCall(
   }
 }
 
+/** Identifies the request that would be sent now. Returns undefined if the call cannot be rehearsed. */
+export function identifyCall(
+  source: CallSource,
+  ref: CallRef,
+  change: CallChange,
+  context: Omit<SendingContext, 'calls'>,
+): Promise<RequestIdentity | undefined> {
+  return findAndCheck(source, ref, change)
+    .then((checked) => prepare(source, checked, context))
+    .then(
+      ({ identity }) => identity,
+      (error: unknown) => void toNotRehearsed(error),
+    );
+}
+
 async function findAndCheck(
   { records, config }: CallSource,
   ref: CallRef,
@@ -79,46 +107,52 @@ function estimate({ call, model }: CheckedCall): CallEstimate {
   };
 }
 
-async function send(
+async function prepare(
   { records, config }: CallSource,
-  ref: CallRef,
   checked: CheckedCall,
-  { calls, signal, log }: SendingContext,
-): Promise<RehearsedCall> {
-  const { agent, step, change } = checked;
-  const { entry, record } = checked.call;
+  { signal, log }: Omit<SendingContext, 'calls'>,
+): Promise<PreparedCall> {
+  const { agent, step } = checked;
   const team = { temporal: records.source.temporal, cadre: config.cadre ?? DEFAULT_CADRE };
   const conversation = await openLocalConversation(checked, () =>
     makeReadOnlyContext({ ...team, agent, step, signal, log }),
   ).catch(failSetup);
-  const model = await openForTask(languageModel(checked.model), conversation.stream, ref.task);
-  const { name } = model;
+  const model = await openForTask(languageModel(checked.model), conversation.stream, step.task.id);
   const request = await buildRequest(checked, conversation, model, signal);
+  return { conversation, model, request, identity: identifyRequest(request, conversation.madeAt) };
+}
+
+async function send(
+  source: CallSource,
+  ref: CallRef,
+  checked: CheckedCall,
+  { calls, signal, log }: SendingContext,
+): Promise<RehearsedCall> {
+  const { change } = checked;
+  const { entry, record } = checked.call;
+  const { conversation, model, request, identity } = await prepare(source, checked, { signal, log });
+  const { name } = model;
   const priced = priceCall(model, request, outputTokensFor(name));
-  const system = request.prompt.filter(({ role }) => role === 'system');
   const asked = request.prompt.findLast((message) => message.role === 'user')?.content ?? [];
   // The record gets no copy of the prompt. A smaller reservation could cut the answer off, which would look like a change.
   const { messages: _messages, reservesLess: _less, ...call } = priced.call;
   const unseen = { signal, log, stream: () => undefined, decide: () => undefined };
   const result = await calls.run({
     ...call,
-    request: {
-      ref,
-      change,
-      sent: hashJson([JSON.stringify(system).replace(TIMESTAMP, ''), hashSettings(request)]),
-    },
+    request: { ref, change, sent: identity.hash },
     unordered: true,
     run: (reserved) => sendCall(model, priced.limitTo(reserved), unseen),
   });
+  const recorded = toCallAnswer(entry.name, record, conversation.rights);
+  const usage = call.usageOf?.(result);
+  const answer = toCallAnswer(name, { result, ...omitUndefined({ usage }) }, conversation.rights);
+  if (compareToolCalls(recorded, answer).length === 0) checkAnswer(checked, request, result);
   return {
     kind: 'rehearsed',
+    request: identity,
     input: asked.flatMap((part) => (part.type === 'text' ? [part.text] : [])).join('\n\n'),
-    recorded: toCallAnswer(entry.name, record, conversation.rights),
-    answer: toCallAnswer(
-      name,
-      { result, ...omitUndefined({ usage: call.usageOf?.(result) }) },
-      conversation.rights,
-    ),
+    recorded,
+    answer,
     ...(change.baseline && entry.settings === undefined && { usesLocalSettings: true }),
   };
 }

@@ -60,6 +60,7 @@ export type NotRehearsedReason =
   | 'promptNotRecorded'
   | 'requestNotRecorded'
   | 'dataMissing'
+  | 'answerUnusable'
   | 'setupFailed';
 
 export interface NotRehearsed {
@@ -81,8 +82,17 @@ export interface CallEstimate {
   readonly unpriced?: true;
 }
 
+export interface RequestIdentity {
+  /** Covers the tools, the options, and the instructions without `times`. */
+  readonly hash: string;
+  readonly times: readonly string[];
+  /** In ms since 1970. */
+  readonly madeAt: number;
+}
+
 export interface RehearsedCall {
   readonly kind: 'rehearsed';
+  readonly request: RequestIdentity;
   /** The text of the conversation's last user message. */
   readonly input: string;
   readonly recorded: CallAnswer;

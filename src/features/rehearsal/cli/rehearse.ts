@@ -1,5 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import type { Command } from 'commander';
+import { listModels, namedModelOf } from '../../../models/agent-model';
+import { wholeTeam } from '../../../activities/delegation/whole-team';
 import type { Execute } from '../../../cli/execute';
 import { EXIT } from '../../../cli/exit';
 import { onInterrupt } from '../../../cli/interrupt';
@@ -97,6 +99,17 @@ function readInstructions(file: string): Promise<string> {
   });
 }
 
+function writeJudge({ agents = [] }: GivenOptions['team'], name: string | undefined, output: Output): void {
+  const judge = wholeTeam(agents).find((agent) => agent.name === name);
+  if (judge === undefined) return;
+  const models = listModels(judge)
+    .flatMap((one) => namedModelOf(one) ?? [])
+    .join(', ');
+  output.line(
+    `The judge ${judge.name}${models && ` (${models})`} will get the texts that differ, with their questions. The estimate does not include it.`,
+  );
+}
+
 async function run(options: GivenOptions, flags: RehearseFlags, output: Output): Promise<number> {
   // The help loads every command, and must not load the worker library.
   const { rehearse } = await import('../worker/rehearse.js');
@@ -112,7 +125,10 @@ async function run(options: GivenOptions, flags: RehearseFlags, output: Output):
     const report = await rehearse(session.client, {
       ...options,
       signal,
-      onEstimate: (estimate) => writeEstimate(estimate, output),
+      onEstimate(estimate) {
+        writeEstimate(estimate, output);
+        writeJudge(options.team, flags.judge, output);
+      },
     });
     writeRehearsal(report, output);
     if (report.calls === 0)

@@ -21,8 +21,7 @@ import { type PlannedCall, type RehearsalPlan, requireDeletingStore } from './re
 
 /** The records of one call, by name. */
 interface CallContent {
-  /** `request`: the hash of the request that was answered. */
-  readonly outcome: (RehearsedCall & { readonly request: string | undefined }) | NotRehearsed;
+  readonly outcome: RehearsedCall | NotRehearsed;
   readonly score: Score;
   /** The error of the last failed attempt. */
   readonly failure: string;

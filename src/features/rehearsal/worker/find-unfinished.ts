@@ -1,13 +1,13 @@
 /** Finds the rehearsal that a repeated command continues. */
 import type { AgentLog } from '../../../activities/agent-log';
-import type { RecordedCalls } from '../../../activities/calls/call';
 import { CadreError } from '../../../core/failures';
 import { hashJson } from '../../../util/hash-json';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import type { BatchClient } from '../../batch/client/batch-index';
-import { rehearseCall } from '../call/rehearse-call';
+import { identifyCall } from '../call/rehearse-call';
+import { isSameRequest } from '../call/request-identity';
 import { AnswerStore, READS_AT_ONCE } from '../client/answer-store';
-import { type PlannedCall, type RehearsalPlan, RehearsalRecords } from '../client/rehearsal-records';
+import { type RehearsalPlan, RehearsalRecords } from '../client/rehearsal-records';
 import { isRunning, stopWorkflows } from '../client/stop-workflows';
 import type { RehearsalWork } from './private-team';
 
@@ -49,25 +49,11 @@ async function hasSamePrompts(store: AnswerStore, plan: RehearsalPlan, local: Lo
     const outcome = await store.read(call, 'outcome');
     if (outcome?.kind !== 'rehearsed' || checked.has(step)) return;
     checked.add(step);
-    if ((await hashRequest(call, local)) !== outcome.request) isSame = false;
+    const now = await identifyCall(local.source, call.ref, local.change, {
+      signal: local.signal,
+      log: NO_LOG,
+    });
+    if (now === undefined || !isSameRequest(outcome.request, now)) isSame = false;
   });
   return isSame;
-}
-
-/** Returns the hash of the request that would be sent now. Sends nothing. */
-async function hashRequest(
-  { ref }: PlannedCall,
-  { source, change, signal }: Local,
-): Promise<string | undefined> {
-  let hash: string | undefined;
-  const calls: RecordedCalls = {
-    run({ request }) {
-      hash = hashJson(request);
-      return Promise.reject(new Error('The request is only read'));
-    },
-  };
-  await rehearseCall(source, ref, change, { calls, signal, log: NO_LOG }).catch((error: unknown) => {
-    if (hash === undefined) throw error;
-  });
-  return hash;
 }

@@ -78,11 +78,7 @@ async function answerAndScore(
   let outcome = await store.read(call, 'outcome');
   if (outcome === undefined) {
     const made = await rehearseCall(source, call.ref, chooseChange(call, change), context);
-    outcome = await store.write(
-      call,
-      'outcome',
-      made.kind === 'rehearsed' ? { ...made, request: calls.request } : made,
-    );
+    outcome = await store.write(call, 'outcome', made);
   }
   if (outcome.kind !== 'rehearsed' || scoreText === undefined) return;
   const { input, answer, recorded } = outcome;

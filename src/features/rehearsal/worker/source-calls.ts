@@ -2,14 +2,11 @@ import type { Call, RecordedCalls } from '../../../activities/calls/call';
 import { CallKeys } from '../../../activities/calls/call-keys';
 import { omitUndefined } from '../../../core/omit-undefined';
 import type { ModelUsage } from '../../../core/usage';
-import { hashJson } from '../../../util/hash-json';
 import { type AnswerStore, SourceDeleted } from '../client/answer-store';
 import type { PlannedCall } from '../client/rehearsal-records';
 
 /** Recorded calls whose results are stored under the source task. The row's journal gets only their usage. */
 export class SourceCalls implements RecordedCalls {
-  /** The hash of the latest request. */
-  request: string | undefined;
   private readonly keys = new CallKeys();
 
   constructor(
@@ -22,7 +19,6 @@ export class SourceCalls implements RecordedCalls {
     const { store, planned } = this;
     const { kind, name, reserves, reservesLess, unpaid, usageOf } = call;
     const record = `result-${this.keys.next({ ...call, unordered: true })}` as const;
-    this.request = hashJson(call.request);
     const known = await store.read(planned, record);
     if (known !== undefined) return known.result as Result;
     await this.calls.run<ModelUsage | undefined>({

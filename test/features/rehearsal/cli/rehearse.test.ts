@@ -22,7 +22,7 @@ const CONFIG = `const { appendFileSync, readFileSync } = require('node:fs');
   const note = (name) => () => { appendFileSync('ran', name + ' '); return 'ok'; };
   const model = 'openai/gpt-6-luna';
   const support = modelAgent({ name: 'support', description: 'Helps', model,
-    instructions: () => readFileSync('prompt', 'utf8') + ' It is ' + new Date().toISOString(),
+    instructions: () => readFileSync('prompt', 'utf8') + ' It is ' + new Date().toISOString() + ' or ' + Date.now(),
     tools: { refund: { description: 'Refunds', input: z.object({ order: z.string(), dollars: z.number() }),
       effect: 'write', allowWritesAfterUntrusted: true, run: note('refund'), compensate: note('compensate') } } });
   const grader = modelAgent({ name: 'grader', description: 'Grades', model, instructions: 'Grade.',
@@ -207,6 +207,7 @@ longTest(
       texts: { steps: 1 },
       notRehearsed: [{ reason: 'dataMissing' }],
     });
+    expect(report.text).toContain('The judge grader (openai/gpt-6-luna) will get');
     expect(report.text).toContain('rude to order-after');
     expect(report.text).not.toContain('\u001b');
     await team.delete('after');

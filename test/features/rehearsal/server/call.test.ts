@@ -375,6 +375,26 @@ describe('after a change', () => {
     expect([ran, list()]).toEqual([[], before]);
   });
 
+  test.each<[string, ScriptedReply]>([
+    ['was refused', { kind: 'answer', refusal: 'No.' }],
+    ['was cut off', { kind: 'answer', text: 'I will now', finish: 'length' }],
+    ['is empty', { kind: 'answer', text: ' ' }],
+  ])('an answer that %s does not pass as another text', async (problem, answer) => {
+    model.becomes(() => answer);
+    expect((await rehearse(id))[2]).toMatchObject({
+      reason: 'answerUnusable',
+      message: expect.stringContaining(problem),
+    });
+  });
+
+  test('the call of a removed tool does not pass as equal', async () => {
+    model.becomes(() => calling('refund'));
+    expect((await rehearse(id, {}, changed))[1]).toMatchObject({
+      reason: 'answerUnusable',
+      message: expect.stringContaining('calls refund'),
+    });
+  });
+
   const login = { url: 'http://127.0.0.1:7362/mcp', tools: 'all', authProvider: noting('login') };
   test.each<[string, AnyAgent]>([
     ['agentMissing', helper],
@@ -397,6 +417,19 @@ describe('after a change', () => {
       sent.map(() => ({ reason: 'dataMissing' })),
     );
   });
+});
+
+test('a new first model also gets the calls that a fallback has answered', async () => {
+  const id = await record('backed', 'use:look');
+  const answered = { recorded: { model: CLAUDE }, answer: { model: GPT } };
+  const local = agent('backed', { tools, model: [GPT, CLAUDE] });
+  expect(await rehearse(id, {}, [local])).toMatchObject([answered, answered]);
+});
+
+test('a flaw that the recorded answer has too is compared', async () => {
+  model.becomes(({ messages }) => (messages.length === 1 ? calling('invented') : 'Done.'));
+  const id = await record('clerk', 'Hello');
+  expect(await rehearse(id)).toMatchObject([{ kind: 'rehearsed' }, { kind: 'rehearsed' }]);
 });
 
 test('the call of a framework is not rehearsed', async () => {

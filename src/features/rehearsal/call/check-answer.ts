@@ -1,0 +1,33 @@
+/** Keeps an answer that the agent could not use from passing as equal. */
+import type { LanguageModelV3CallOptions } from '@ai-sdk/provider';
+import { valueAt } from '../../../core/json';
+import { hashSettings } from '../../../models/loop/request-settings';
+import type { RequestSettings } from '../../../storage/transcript/entries';
+import { readContent } from './call-answer';
+import type { FoundCall } from './call-records';
+import { Unrehearsable } from './not-rehearsed';
+
+/** Throws Unrehearsable if `result` has a flaw that the recorded answer does not have. */
+export function checkAnswer(
+  { step, call: { entry, record } }: FoundCall,
+  request: LanguageModelV3CallOptions,
+  result: unknown,
+): void {
+  const flaw = findFlaw(result, request);
+  if (flaw === undefined) return;
+  const settings = entry.settings?.hash === hashSettings(request) ? request : step.findSettings(entry);
+  if (flaw !== findFlaw(record.result, settings)) throw new Unrehearsable('answerUnusable', new Error(flaw));
+}
+
+/** Without `settings`, every tool counts as offered. */
+function findFlaw(result: unknown, settings: RequestSettings | undefined): string | undefined {
+  const finish = valueAt(result, ['finishReason', 'unified']);
+  if (finish === 'content-filter') return 'it was refused by the model or a filter';
+  if (finish === 'length') return 'it was cut off';
+  const content = readContent(result);
+  const called = content.filter((part) => part.type === 'tool-call').map(({ toolName }) => toolName);
+  const missing = settings && called.find((name) => !settings.tools?.some((tool) => tool.name === name));
+  if (missing !== undefined) return `it calls ${missing}, which the agent does not offer`;
+  const hasText = content.some((part) => part.type === 'text' && part.text.trim() !== '');
+  return hasText || called.length > 0 ? undefined : 'it is empty';
+}
