@@ -1,6 +1,7 @@
 /** Keeps an answer that the agent could not use from passing as equal. */
 import type { LanguageModelV3CallOptions } from '@ai-sdk/provider';
-import { valueAt } from '../../../core/json';
+import { z } from 'zod';
+import { parseJson, valueAt } from '../../../core/json';
 import { hashSettings } from '../../../models/loop/request-settings';
 import type { RequestSettings } from '../../../storage/transcript/entries';
 import { readContent } from './call-answer';
@@ -25,9 +26,23 @@ function findFlaw(result: unknown, settings: RequestSettings | undefined): strin
   if (finish === 'content-filter') return 'it was refused by the model or a filter';
   if (finish === 'length') return 'it was cut off';
   const content = readContent(result);
-  const called = content.filter((part) => part.type === 'tool-call').map(({ toolName }) => toolName);
-  const missing = settings && called.find((name) => !settings.tools?.some((tool) => tool.name === name));
-  if (missing !== undefined) return `it calls ${missing}, which the agent does not offer`;
+  const calls = content.filter((part) => part.type === 'tool-call');
+  for (const { toolName, input } of settings ? calls : []) {
+    const tool = settings?.tools?.find(({ name }) => name === toolName);
+    if (tool === undefined) return `it calls ${toolName}, which the agent does not offer`;
+    if (tool.type === 'function' && isRefused(tool.inputSchema, input.trim() || '{}'))
+      return `its input for ${toolName} does not fit the tool's schema`;
+  }
   const hasText = content.some((part) => part.type === 'text' && part.text.trim() !== '');
-  return hasText || called.length > 0 ? undefined : 'it is empty';
+  return hasText || calls.length > 0 ? undefined : 'it is empty';
+}
+
+/** Uses the JSON schema that the model got, because the tool's own schema may run code of the team. */
+function isRefused(schema: object, json: string): boolean {
+  try {
+    return !z.fromJSONSchema(schema as z.core.JSONSchema.JSONSchema).safeParse(parseJson(json, json)).success;
+  } catch {
+    // Zod cannot read some keywords, such as `if`.
+    return false;
+  }
 }

@@ -395,6 +395,15 @@ describe('after a change', () => {
     });
   });
 
+  test('an input that the new schema refuses does not pass as equal', async () => {
+    model.becomes(() => calling('refund'));
+    const refund = { ...tools.refund, input: input.extend({ reason: z.string() }) };
+    expect((await rehearse(id, {}, [agent('clerk', { tools: { ...tools, refund } })]))[1]).toMatchObject({
+      reason: 'answerUnusable',
+      message: expect.stringContaining('its input for refund'),
+    });
+  });
+
   const login = { url: 'http://127.0.0.1:7362/mcp', tools: 'all', authProvider: noting('login') };
   test.each<[string, AnyAgent]>([
     ['agentMissing', helper],
