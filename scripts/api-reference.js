@@ -112,11 +112,15 @@ function formatDeclaration(declaration, link) {
   ].join('\n\n');
 }
 
-/** Returns the statements of a declaration, one per overload. The compiler starts each one in the first column. */
+/**
+ * Returns the statements of a declaration, one per overload. The compiler starts each one in the first column.
+ * It also starts the commented members of a union there, so only a keyword marks the next statement.
+ */
 function readStatements({ name, file }) {
-  const comment = String.raw`(\/\*\*(?:(?!\*\/)[^])*\*\/\n)?`;
+  const comment = String.raw`\/\*\*(?:(?!\*\/)[^])*\*\/\n`;
   const start = String.raw`(?:export )?(?:declare )?((?:abstract )?(?:function|class|interface|type|const) ${name}\b`;
-  const statement = new RegExp(String.raw`^${comment}${start}.*\n(?:[ }\])>].*\n)*)`, 'gm');
+  const next = String.raw`(?:${comment})*(?:export|import|declare|interface|type) |\/\/#`;
+  const statement = new RegExp(String.raw`^(${comment})?${start}.*\n(?:(?!${next}).*\n)*)`, 'gm');
   const found = [...readFileSync(file, 'utf8').matchAll(statement)];
   if (found.length === 0) throw new Error(`${file}: the reference cannot find the declaration of ${name}.`);
   return found.map(([, text = '', code]) => ({ comment: text, code: tidy(code) }));
@@ -128,6 +132,7 @@ function tidy(code) {
     .replace(/^(?: {4}\/\*\*(?:(?!\*\/)[^])*\*\/\n)? {4}(?:private |#private).*\n/gm, '')
     .replace(/import\("\.[^"]*"\)\./g, '')
     .replace(/^(?: {4})+/gm, (indent) => indent.slice(indent.length / 2))
+    .replace(/ +$/gm, '')
     .trimEnd();
 }
 

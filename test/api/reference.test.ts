@@ -27,3 +27,9 @@ test('the declarations mark `defineConfig` as deprecated, and list the start by 
   const client = readFileSync(join(ROOT, 'dist/assembly/cadre-client.d.ts'), 'utf8');
   expect(/^ +start\b.*/m.exec(client)?.[0]).toContain('start<Task extends TypedTask');
 });
+
+test('a union keeps the members that follow a comment', () => {
+  const aliases = [...pages.values()].join('').match(/(?<=^```typescript\n)type [^]*?(?=\n```$)/gm) ?? [];
+  expect(aliases.find((code) => code.startsWith('type ScriptedReply '))).toContain("readonly kind: 'error';");
+  expect(aliases.filter((code) => !code.endsWith(';')).map((code) => code.split(' ')[1])).toEqual([]);
+});
