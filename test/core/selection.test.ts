@@ -1,4 +1,5 @@
-import { flagsOfSelection, selectionOfFlags } from '../../src/cli/options/selection-flags';
+import { selectionOfFlags } from '../../src/cli/options/selection-flags';
+import { flagsOfSelection } from '../../src/format/selection-flags';
 import { type TaskSelection, fixSelection, isEmptySelection } from '../../src/core/selection';
 
 const NOW = Date.parse('2026-12-30T12:00Z');

@@ -15,11 +15,11 @@ import { oneLine } from '../../core/one-line';
 import { SELECTION_KEYS, isEmptySelection } from '../../core/selection';
 import {
   type SelectionFlags,
-  flagsOfSelection,
   formatUnknownNames,
   selectionOfFlags,
   withSelectionOptions,
 } from '../options/selection-flags';
+import { flagsOfSelection } from '../../format/selection-flags';
 
 interface ListFlags extends CommonFlags, SelectionFlags {
   readonly limit: number;

@@ -1,7 +1,8 @@
 /** The options that select tasks. They have no defaults, and never read the environment or the configuration. */
 import { type Command, InvalidArgumentError } from 'commander';
 import type { LoadedConfig } from '../../assembly/config';
-import { type FixedSelection, SELECTION_KEYS, type TaskSelection, fixSelection } from '../../core/selection';
+import { type FixedSelection, type TaskSelection, fixSelection } from '../../core/selection';
+import { flagOf } from '../../format/selection-flags';
 
 export type SelectionFlags = { readonly [Field in keyof TaskSelection]?: string };
 
@@ -26,15 +27,6 @@ export function selectionOfFlags(flags: SelectionFlags): FixedSelection {
   return fixSelection(flags, Date.now(), flagOf);
 }
 
-/** Returns the flags that repeat a selection, quoted for a shell. */
-export function flagsOfSelection(selection: FixedSelection): string[] {
-  return SELECTION_KEYS.flatMap((field) => {
-    const value = selection[field];
-    if (value === undefined) return [];
-    return [flagOf(field), typeof value === 'number' ? new Date(value).toISOString() : quote(value)];
-  });
-}
-
 /** Explains an empty result. An unknown name is no error, because an earlier deployment may have had it. */
 export function formatUnknownNames(selection: TaskSelection, config: LoadedConfig): string[] {
   return (['task', 'agent'] as const).flatMap((field) => {
@@ -44,12 +36,4 @@ export function formatUnknownNames(selection: TaskSelection, config: LoadedConfi
     if (names.includes(name)) return [];
     return [`The configuration has no ${field} "${name}". Its ${field}s: ${names.join(', ') || 'none'}.`];
   });
-}
-
-function flagOf(field: keyof TaskSelection): string {
-  return field === 'buildId' ? '--build-id' : `--${field}`;
-}
-
-function quote(word: string): string {
-  return /^[\w.:@/+-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 }

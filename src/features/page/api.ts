@@ -24,6 +24,8 @@ import type { BreakerCommandKind } from '../../core/breaker/report';
 import type { Budget } from '../../core/budget/budget';
 import type { CostKey } from '../../core/cost';
 import type { ScheduleStatus } from '../../core/schedule';
+import type { TaskSelection } from '../../core/selection';
+import type { ListApi } from './list-api';
 import type { Stored } from '../../core/stored';
 import type { LoggedTaskEvent } from '../../core/task/projection';
 import type { Resolution } from '../../core/task/compensation-stack';
@@ -40,7 +42,7 @@ import type { UndoStatus } from '../../core/task/take-back';
 import type { ThreadJob } from '../../core/thread/job';
 
 /** Each function is a POST to `/api/NAME` with its request as JSON. */
-export interface PageApi {
+export interface PageApi extends ListApi {
   team(): Promise<TeamInfo>;
   status(): Promise<CadreStatus>;
   tasks(request: TasksRequest): Promise<TaskPage>;
@@ -137,6 +139,7 @@ export interface TaskForm {
 export interface TasksRequest {
   /** Words that the goal or the id must contain. */
   readonly search?: string;
+  readonly selection?: TaskSelection;
   readonly limit: number;
 }
 

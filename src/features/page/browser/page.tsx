@@ -2,6 +2,8 @@
 import { type JSX, render } from 'preact';
 import { useContext } from 'preact/hooks';
 import { formatTeamsWithWorkers } from '../../../core/format-teams';
+import { tokenOfId } from '../../undo/core/selection-undo';
+import { ReportsView } from './changes/reports-view';
 import { call, keepToken } from './data/call';
 import { taskPath, useRoute } from './data/route';
 import { Team } from './data/team';
@@ -41,6 +43,9 @@ function Page(): JSX.Element {
         <Link to="/inbox" current={view === 'inbox'}>
           Waiting{waiting > 0 && <span class="count">{waiting}</span>}
         </Link>
+        <Link to="/reports" current={view === 'reports'}>
+          Reports
+        </Link>
         <Link to="/team" current={view === 'team'}>
           Team
         </Link>
@@ -78,6 +83,7 @@ interface ViewProps {
 function View({ view, id }: ViewProps): JSX.Element {
   if (view === 'inbox') return <InboxView />;
   if (view === 'team') return <TeamView />;
+  if (view === 'reports' || (view === 'tasks' && tokenOfId(id ?? ''))) return <ReportsView id={id} />;
   if (view === 'new') return <StartView chosen={id} />;
   if (view === 'threads') return id === undefined ? <ThreadsView /> : <ThreadView key={id} threadKey={id} />;
   return id === undefined ? <TasksView /> : <TaskOrBatch key={taskPath(id)} id={id} />;

@@ -49,6 +49,7 @@ import { storedValue } from './stored-value';
 import { taskFeed } from './task-feed';
 import { TaskSearch } from './task-search';
 import { TeamCost } from './team-cost';
+import { TeamReports } from './team-reports';
 import { TeamThreads } from './team-threads';
 import { findUndo } from '../../../client/task/undo-status';
 import { withoutOwnerYet } from '../../../storage/copies/upload';
@@ -68,6 +69,7 @@ export interface TeamOptions {
 }
 
 export class TeamApi implements PageApi {
+  private readonly reports: TeamReports;
   private readonly search: TaskSearch;
   private readonly costs: TeamCost;
 
@@ -75,6 +77,7 @@ export class TeamApi implements PageApi {
     private readonly client: CadreClient,
     private readonly options: TeamOptions,
   ) {
+    this.reports = new TeamReports(client);
     this.search = new TaskSearch(client);
     this.costs = new TeamCost(client.temporal, client.cadre);
   }
@@ -104,6 +107,11 @@ export class TeamApi implements PageApi {
     new TemporalBudgets(this.client.temporal, this.client.cadre, this.client.artifacts).latest(tasks);
   agents: PageApi['agents'] = () => this.client.agents.list();
   cost: PageApi['cost'] = ({ by }) => this.costs.read(by);
+  days: PageApi['days'] = () => this.costs.readDays();
+  rehearsals: PageApi['rehearsals'] = ({ single, limit }) => this.reports.listRehearsals(single, limit);
+  rehearsal: PageApi['rehearsal'] = ({ id }) => this.reports.readRehearsal(id);
+  selectionUndos: PageApi['selectionUndos'] = ({ limit }) => this.reports.listUndos(limit);
+  selectionUndo: PageApi['selectionUndo'] = ({ id }) => this.reports.readUndo(id);
   pauseSchedule: PageApi['pauseSchedule'] = ({ task, paused }) =>
     this.client.schedules[paused ? 'pause' : 'resume'](task);
 
@@ -141,8 +149,8 @@ export class TeamApi implements PageApi {
     return Math.min(count + blocking.length, WAITING_MAXIMUM);
   }
 
-  tasks({ search = '', limit }: TasksRequest): Promise<TaskPage> {
-    return this.search.find(search, limit);
+  tasks({ search = '', limit, selection = {} }: TasksRequest): Promise<TaskPage> {
+    return this.search.find(search, limit, selection);
   }
 
   async task({ id }: TaskRequest): Promise<TaskFacts> {

@@ -14,12 +14,13 @@ import {
   costQuery,
   readCadreUsage,
   sumUsage,
-  toCostRun,
 } from '../../../client/budget/cadre-cost';
 import { reportLostServer } from '../../../client/connection/lost-server';
 import { listExecutions } from '../../../client/listing/list-executions';
 import type { CostKey, TaskUsage } from '../../../core/cost';
 import { originalId } from '../../../core/names';
+import type { TeamDays } from '../list-api';
+import { type TeamRun, summarizeDays, toTeamRun } from './team-days';
 
 const LIMITS = {
   /** Time in ms for which an ended run is listed again. The server's list is usually about a second behind. */
@@ -34,13 +35,18 @@ const KEPT_FOR = 60 * 60 * 1000;
 
 interface Kept {
   /** The runs that ended before `until`, the latest first. */
-  ended: readonly CostRun[];
+  ended: readonly TeamRun[];
   until: number | undefined;
+}
+
+interface Reading {
+  readonly runs: readonly TeamRun[];
+  readonly usage: CadreUsage;
 }
 
 export class TeamCost {
   private kept: Kept | undefined;
-  private reading: Promise<CadreUsage> | undefined;
+  private reading: Promise<Reading> | undefined;
   /** Usage of ended runs. That of a resumed task depends on `chain`, the listed runs with the same original id. */
   private readonly usage = new WeakMap<CostRun, { readonly chain: string; readonly value: TaskUsage }>();
   private readonly limits: typeof LIMITS;
@@ -53,20 +59,28 @@ export class TeamCost {
     this.limits = { ...LIMITS, ...limits };
   }
 
-  /** Concurrent calls share one refresh. */
   async read<By extends CostKey>(by: By): Promise<CadreCost<By>> {
-    this.reading ??= this.refresh().finally(() => (this.reading = undefined));
-    return { ...sumUsage(await this.reading, { by }), by };
+    return { ...sumUsage((await this.readShared()).usage, { by }), by };
   }
 
-  private async refresh(): Promise<CadreUsage> {
+  async readDays(): Promise<TeamDays> {
+    const { runs, usage } = await this.readShared();
+    return summarizeDays(runs, usage, Date.now());
+  }
+
+  /** Concurrent calls share one refresh. */
+  private readShared(): Promise<Reading> {
+    return (this.reading ??= this.refresh().finally(() => (this.reading = undefined)));
+  }
+
+  private async refresh(): Promise<Reading> {
     const runs = await this.listRuns();
     const chains = new Map<string, string>();
     for (const { workflowId, runId, status } of runs) {
       const id = originalId(workflowId);
       chains.set(id, `${chains.get(id) ?? ''}${runId} ${status.name} `);
     }
-    return readCadreUsage(this.client, runs, async (run, read) => {
+    const usage = await readCadreUsage(this.client, runs, async (run, read) => {
       const id = originalId(run.workflowId);
       const chain = id === run.workflowId ? '' : (chains.get(id) ?? '');
       const known = this.usage.get(run);
@@ -75,10 +89,11 @@ export class TeamCost {
       this.usage.set(run, { chain, value });
       return value;
     });
+    return { runs, usage };
   }
 
   /** Returns all runs in the server's order. A run that is listed again is a new object. */
-  private async listRuns(): Promise<CostRun[]> {
+  private async listRuns(): Promise<TeamRun[]> {
     const kept = (this.kept ??= this.startKeeping());
     const until = Math.max(kept.until ?? 0, Date.now() - this.limits.lag);
     const recent = await this.list(costQuery(this.cadre, kept.until));
@@ -96,7 +111,7 @@ export class TeamCost {
   }
 
   /** Returns the runs that ended from `from` to before `to`. `known`: the result of an earlier refresh. */
-  private async verify(known: readonly CostRun[], from: number, to: number): Promise<readonly CostRun[]> {
+  private async verify(known: readonly TeamRun[], from: number, to: number): Promise<readonly TeamRun[]> {
     const [first, last] = [from, to].map((time) => new Date(time).toISOString());
     const query = `${costQuery(this.cadre)} AND CloseTime >= "${first}" AND CloseTime < "${last}"`;
     if ((await this.client.workflow.count(query)).count === known.length) return known;
@@ -108,9 +123,9 @@ export class TeamCost {
     return [...(await this.verify(later, middle, to)), ...(await this.verify(earlier, from, middle))];
   }
 
-  private async list(query: string): Promise<CostRun[]> {
-    const runs: CostRun[] = [];
-    for await (const run of listExecutions(this.client, { query })) runs.push(toCostRun(run));
+  private async list(query: string): Promise<TeamRun[]> {
+    const runs: TeamRun[] = [];
+    for await (const run of listExecutions(this.client, { query })) runs.push(toTeamRun(run));
     return runs;
   }
 }

@@ -1,10 +1,10 @@
 /** Prints the estimate and the report of a rehearsal. */
 import { type Output, table } from '../../../cli/output';
 import { oneLine } from '../../../core/one-line';
-import { type ModelUsage, totalOf } from '../../../core/usage';
 import { dollars } from '../../../format/usage';
 import type { CallAnswer } from '../call/types';
 import type { CallGroup, Rehearsal, RehearsalComparison, RehearsalEstimate } from '../client/rehearsal';
+import { formatCost, formatCount } from '../format/cost';
 
 const GROUPS_SHOWN = 10;
 const ANSWER_LENGTH = 2000;
@@ -100,16 +100,4 @@ function writeAnswer(title: string, { model, text, toolCalls }: CallAnswer, outp
   output.line(`${title} (${model}):`);
   for (const line of [text, ...toolCalls.map(({ name, input }) => `${name} ${JSON.stringify(input)}`)])
     if (line !== '') output.line(`  ${oneLine(line, ANSWER_LENGTH)}`);
-}
-
-function formatCount(count: number, noun: string): string {
-  return `${count.toLocaleString('en-US')} ${noun}${count === 1 ? '' : 's'}`;
-}
-
-function formatCost(usage: readonly ModelUsage[]): string {
-  const { microUsd, tokens } = totalOf(usage);
-  if (!usage.some(({ unpriced }) => unpriced)) return dollars(microUsd);
-  return microUsd > 0
-    ? `at least ${dollars(microUsd)}`
-    : `${formatCount(tokens, 'token')} at an unknown price`;
 }

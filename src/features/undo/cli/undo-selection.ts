@@ -3,10 +3,10 @@ import { EXIT } from '../../../cli/exit';
 import type { CommonFlags } from '../../../cli/options/connection-options';
 import {
   type SelectionFlags,
-  flagsOfSelection,
   formatUnknownNames,
   selectionOfFlags,
 } from '../../../cli/options/selection-flags';
+import { flagsOfSelection } from '../../../format/selection-flags';
 import type { Output } from '../../../cli/output';
 import { type Session, openSessionWithServer } from '../../../cli/session';
 import { withTeam } from '../../../cli/task/follow';

@@ -24,11 +24,11 @@ const TOKEN_KEY = 'cadre.token';
 
 /** Takes the token out of the address, so that it is not copied with a link or shown on a shared screen. */
 export function keepToken(): void {
-  const { hash, pathname } = location;
+  const { hash, pathname, search } = location;
   const token = new URLSearchParams(hash.slice(1)).get('token');
   if (token === null) return;
   localStorage.setItem(TOKEN_KEY, token);
-  history.replaceState(null, '', pathname);
+  history.replaceState(null, '', pathname + search);
 }
 
 export async function call<Name extends keyof Calls>(

@@ -24,6 +24,24 @@ export function go(path: string): void {
   scrollTo(0, 0);
 }
 
+/** Returns the fields of the address's query, and a function that replaces them. Empty fields are left out. */
+export function useQueryFields(): [Record<string, string>, (fields: Record<string, string>) => void] {
+  const [query, setQuery] = useState(location.search);
+  useEffect(() => {
+    const update = (): void => setQuery(location.search);
+    for (const type of ['popstate', CHANGED]) addEventListener(type, update);
+    return () => {
+      for (const type of ['popstate', CHANGED]) removeEventListener(type, update);
+    };
+  }, []);
+  const replace = (fields: Record<string, string>): void => {
+    const text = new URLSearchParams(Object.entries(fields).filter(([, value]) => value !== '')).toString();
+    history.replaceState(null, '', location.pathname + (text && `?${text}`));
+    setQuery(location.search);
+  };
+  return [Object.fromEntries(new URLSearchParams(query)), replace];
+}
+
 export function taskPath(id: string): string {
   return `/tasks/${encodeURIComponent(id)}`;
 }

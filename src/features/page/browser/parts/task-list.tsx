@@ -1,5 +1,6 @@
 import type { JSX } from 'preact';
 import type { TaskSummary } from '../../../../client/task/list-tasks';
+import { displayAgent, displayMessage } from '../../../../core/display-names';
 import { totalOf } from '../../../../core/usage';
 import { formatRows } from '../../../batch/format/rows';
 import { duration } from '../../../../format/units';
@@ -7,6 +8,7 @@ import { dollars } from '../../../../format/usage';
 import { taskPath } from '../data/route';
 import { GoalTitle } from './task-title';
 import { Link } from './link';
+import { ShortTime } from './short-time';
 import { Badge, summaryLook } from './tone';
 
 export function TaskList({ tasks }: { readonly tasks: readonly TaskSummary[] }): JSX.Element {
@@ -22,7 +24,14 @@ export function TaskList({ tasks }: { readonly tasks: readonly TaskSummary[] }):
 }
 
 function TaskRow({ task }: { readonly task: TaskSummary }): JSX.Element {
-  const { id, goal, kind, startedAt, endedAt, rows, usage = [], unreadable } = task;
+  const { id, goal, kind, startedAt, endedAt, rows, usage = [], unreadable, error } = task;
+  const { agents = [], owner, tenant, thread } = task;
+  const labels = {
+    [agents.length > 1 ? 'agents' : 'agent']: agents.map((name) => displayAgent(name)).join(', '),
+    owner,
+    tenant,
+    thread,
+  };
   const { microUsd } = totalOf(usage);
   return (
     <Link to={taskPath(id)} class="task-row">
@@ -31,16 +40,31 @@ function TaskRow({ task }: { readonly task: TaskSummary }): JSX.Element {
         <GoalTitle goal={goal || id} />
       </span>
       <span class="faint id">
-        {kind === 'task' ? '' : `${kind} · `}
-        {id}
-        {rows !== undefined && ` · ${formatRows(rows)}`}
-        {unreadable !== undefined && ` · ${unreadable.type}`}
+        {error && (
+          <span class="task-error">
+            <strong>{error.type}</strong> {displayMessage(error.message, id)}
+          </span>
+        )}
+        <span class="task-labels">
+          {Object.entries(labels).map(
+            ([name, value]) =>
+              value && (
+                <span key={name}>
+                  {name} <bdi>{value}</bdi>
+                </span>
+              ),
+          )}
+          <span>
+            {kind === 'task' ? '' : `${kind} · `}
+            {id}
+            {rows !== undefined && ` · ${formatRows(rows)}`}
+            {unreadable !== undefined && ` · ${unreadable.type}`}
+          </span>
+        </span>
       </span>
       <span class="faint cost">{microUsd === 0 ? '' : dollars(microUsd)}</span>
       <span class="faint took">{duration((endedAt ?? Date.now()) - startedAt)}</span>
-      <time class="faint" dateTime={new Date(startedAt).toISOString()}>
-        {new Date(startedAt).toLocaleString(undefined, { dateStyle: 'medium', timeStyle: 'short' })}
-      </time>
+      <ShortTime at={startedAt} />
     </Link>
   );
 }

@@ -4,6 +4,7 @@ import type { CrdtStatus, Written } from '../../../../client/knowledge/knowledge
 import { countOf } from '../../../../core/count-of';
 import { agreementLine, formatBy, conflictsOf, formatCrdt, isCollection } from '../../../../format/agent';
 import { call } from '../data/call';
+import { localTime } from '../data/local-time';
 import { usePolled } from '../data/use-polled';
 import { Failure } from '../parts/failure';
 import { Badge } from '../parts/tone';
@@ -80,7 +81,7 @@ function Author({
   return (
     <span class="faint">
       {!isOfUser && `${formatBy(written)} · `}
-      {new Date(written.at).toLocaleString()}
+      {localTime(written.at)}
     </span>
   );
 }

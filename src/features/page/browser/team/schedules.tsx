@@ -1,6 +1,7 @@
 import type { JSX } from 'preact';
 import { type ScheduleStatus, scheduleWarning } from '../../../../core/schedule';
 import { call } from '../data/call';
+import { localTime } from '../data/local-time';
 import { taskPath } from '../data/route';
 import { usePolled } from '../data/use-polled';
 import { Action } from '../parts/action';
@@ -37,7 +38,7 @@ export function Schedules(): JSX.Element {
             </h3>
             <p>
               <code>{cron}</code> {timeZone}
-              {nextAt !== undefined && ` · next: ${new Date(nextAt).toLocaleString()}`}
+              {nextAt !== undefined && ` · next: ${localTime(nextAt)}`}
               {skipped > 0 && ` · ${skipped} skipped while a task was running`}
             </p>
             {lastTask !== undefined && (

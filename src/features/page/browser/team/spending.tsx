@@ -2,6 +2,7 @@
 import type { JSX } from 'preact';
 import { isDaily } from '../../../../core/budget/account';
 import { formatAmount } from '../../../../core/budget/format';
+import { displayMessage } from '../../../../core/display-names';
 import { formatUnreadable } from '../../../../format/unreadable';
 import { dollars } from '../../../../format/usage';
 import { call } from '../data/call';
@@ -45,7 +46,7 @@ export function Budgets(): JSX.Element {
               </span>
             </div>
           ))}
-          {short !== undefined && <p class="warning">{short.message}</p>}
+          {short !== undefined && <p class="warning">{displayMessage(short.message, task?.id ?? account)}</p>}
         </div>
       ))}
       {budgets?.filter(({ account }) => !isDaily(account)).length === TASKS_SHOWN && (

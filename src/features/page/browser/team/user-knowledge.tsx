@@ -5,6 +5,7 @@ import { size } from '../../../../format/units';
 import { UNTRUSTED_NOTE, formatUser, formatUserCommand, splitFacts } from '../../../../format/user-knowledge';
 import type { UserKnowledgeReport, UserRequest } from '../../api';
 import { call } from '../data/call';
+import { localTime } from '../data/local-time';
 import { usePolled } from '../data/use-polled';
 import { Failure } from '../parts/failure';
 import { Badge } from '../parts/tone';
@@ -63,7 +64,7 @@ function Result({ request }: { readonly request: UserRequest }): JSX.Element {
 
 function summarize({ user, crdts, bytes, deletedAt }: UserKnowledgeReport): string {
   if (crdts.length > 0) return `Knowledge of ${formatUser(user)}: ${size(bytes)}`;
-  const deleted = deletedAt === undefined ? '' : ` Last deleted: ${new Date(deletedAt).toLocaleString()}.`;
+  const deleted = deletedAt === undefined ? '' : ` Last deleted: ${localTime(deletedAt)}.`;
   return `No knowledge is saved for ${formatUser(user)}.${deleted}`;
 }
 
@@ -76,7 +77,7 @@ function Saved({ report: { user, crdts } }: { readonly report: UserKnowledgeRepo
           {facts.map(({ key, value, at, isTrusted }) => (
             <li key={`${isTrusted} ${key}`}>
               <Value value={value} exact />
-              <span class="faint">{new Date(at).toLocaleString()}</span>{' '}
+              <span class="faint">{localTime(at)}</span>{' '}
               {!isTrusted && <Badge tone="asks" text="untrusted" />}
             </li>
           ))}

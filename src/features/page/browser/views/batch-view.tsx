@@ -1,5 +1,6 @@
 /** A batch: its progress, its cost, and its rows. */
 import type { JSX } from 'preact';
+import { displayMessage } from '../../../../core/display-names';
 import { totalOf } from '../../../../core/usage';
 import { PAUSE_ADVICE, formatChanges, formatRest } from '../../../batch/format/batch-start';
 import { continueAdvice } from '../../../batch/format/rows';
@@ -87,7 +88,15 @@ export function BatchView({ id, facts, onChange }: BatchViewProps): JSX.Element 
       {batch.lastFailure !== undefined && (
         <Failure failure={{ type: 'Tried again', message: batch.lastFailure }} />
       )}
-      {paused ? <p>{formatRest(paused)}</p> : batch.failure && <Failure failure={batch.failure} />}
+      {paused ? (
+        <p>{formatRest(paused)}</p>
+      ) : (
+        batch.failure && (
+          <Failure
+            failure={{ ...batch.failure, message: displayMessage(batch.failure.message, mappedBy ?? id) }}
+          />
+        )
+      )}
       {changes && <p>Last update: {formatChanges(changes)}.</p>}
       {stopped && (
         <p>

@@ -2,7 +2,12 @@
 import type { JSX } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import type { TaskSummary } from '../../../../client/task/list-tasks';
+import { isEmptySelection } from '../../../../core/selection';
+import { flagsOfSelection } from '../../../../format/selection-flags';
+import { CopyCommand } from '../changes/copy-command';
+import { SelectionForm, type TypedSelection, findProblem, pickSelection } from '../changes/selection-form';
 import { call } from '../data/call';
+import { useQueryFields } from '../data/route';
 import { usePolled } from '../data/use-polled';
 import { useSettled } from '../data/use-settled';
 import { Failure } from '../parts/failure';
@@ -22,21 +27,35 @@ const SHOWN = {
   ended: ['Finished', ({ status }) => status !== 'running'],
   batches: ['Batches', ({ kind }) => kind === 'batch'],
 } as const satisfies Record<string, readonly [string, (task: TaskSummary) => boolean]>;
+const FILTERS = Object.keys(SHOWN) as (keyof typeof SHOWN)[];
 
 export function TasksView(): JSX.Element {
-  const [typed, setTyped] = useState('');
+  const [fields, setFields] = useQueryFields();
+  const typed = fields['search'] ?? '';
   const search = useSettled(typed);
+  const shown = FILTERS.find((one) => one === fields['show']) ?? 'all';
+  const selection = pickSelection(fields);
+  const isSelected = !isEmptySelection(selection);
+  const problem = findProblem(selection);
+  const [isOpen, setOpen] = useState(isSelected);
   const [limit, setLimit] = useState(PAGE);
-  const [shown, setShown] = useState<keyof typeof SHOWN>('all');
+  const [round, setRound] = useState(0);
+  const selected = JSON.stringify([selection, round]);
+  // A search or a selection may read all tasks, so it is not polled.
   const { value: latest, error } = usePolled(
-    () => call('tasks', { search, limit }),
-    `${limit} ${search}`,
-    search === '' ? INTERVAL : undefined,
+    async () => (problem === undefined ? call('tasks', { search, selection, limit }) : undefined),
+    `${selected} ${limit} ${search}`,
+    search === '' && !isSelected ? INTERVAL : undefined,
   );
-  // While a search runs, the list stays as it is.
-  const kept = useRef(latest);
-  if (latest !== undefined) kept.current = latest;
-  const page = kept.current;
+  const select = (next: TypedSelection): void => {
+    setFields({ ...next, search: typed, show: fields['show'] ?? '' });
+    setRound(round + 1);
+  };
+  // While a search runs, the list stays as it is. The rows of another selection must not appear under its commands.
+  const kept = useRef({ selected, page: latest });
+  if (kept.current.selected !== selected) kept.current = { selected, page: undefined };
+  if (latest !== undefined && error === undefined) kept.current.page = latest;
+  const { page } = kept.current;
   const tasks = page?.tasks.filter(SHOWN[shown][1]) ?? [];
   return (
     <main>
@@ -54,19 +73,52 @@ export function TasksView(): JSX.Element {
           placeholder="Search goals and ids"
           aria-label="Search tasks"
           value={typed}
-          onInput={({ currentTarget }) => setTyped(currentTarget.value)}
+          onInput={({ currentTarget }) => setFields({ ...fields, search: currentTarget.value })}
         />
         <div role="group" aria-label="Filter">
-          {(Object.keys(SHOWN) as (keyof typeof SHOWN)[]).map((one) => (
-            <button key={one} type="button" aria-pressed={one === shown} onClick={() => setShown(one)}>
+          {FILTERS.map((one) => (
+            <button
+              key={one}
+              type="button"
+              aria-pressed={one === shown}
+              onClick={() => setFields({ ...fields, show: one === 'all' ? '' : one })}
+            >
               {SHOWN[one][0]}
             </button>
           ))}
         </div>
+        {!isSelected && (
+          <button
+            type="button"
+            class="opens-selection"
+            aria-expanded={isOpen}
+            onClick={() => setOpen(!isOpen)}
+          >
+            Select by…
+          </button>
+        )}
       </div>
+      {(isOpen || isSelected) && (
+        <section class="card" aria-label="Selection">
+          <SelectionForm selection={selection} onSelect={select} />
+          {problem !== undefined && (
+            <p class="problem" role="alert">
+              {problem}.
+            </p>
+          )}
+          {isSelected && problem === undefined && (
+            <SelectionCommands selection={selection} isNarrowed={typed !== '' || shown !== 'all'} />
+          )}
+        </section>
+      )}
       {error !== undefined && <Failure failure={error} />}
-      {page === undefined && error === undefined && <p class="faint">Reading…</p>}
-      {page !== undefined && tasks.length === 0 && <Empty searched={search !== '' || shown !== 'all'} />}
+      {page === undefined && error === undefined && problem === undefined && <p class="faint">Reading…</p>}
+      {page !== undefined && tasks.length === 0 && (
+        <Empty
+          among={page.more ? page.tasks.length : undefined}
+          searched={isSelected || search !== '' || shown !== 'all'}
+        />
+      )}
       <TaskList tasks={tasks} />
       {page?.more === true && (
         <button type="button" class="quiet" onClick={() => setLimit(limit + 4 * PAGE)}>
@@ -77,7 +129,39 @@ export function TasksView(): JSX.Element {
   );
 }
 
-function Empty({ searched }: { readonly searched: boolean }): JSX.Element {
+interface SelectionCommandsProps {
+  readonly selection: TypedSelection;
+  /** True if the search or the status filter may hide selected tasks. */
+  readonly isNarrowed: boolean;
+}
+
+function SelectionCommands({ selection, isNarrowed }: SelectionCommandsProps): JSX.Element {
+  const flags = flagsOfSelection(selection);
+  return (
+    <>
+      <CopyCommand label="Estimate a rehearsal" words={['rehearse', ...flags]} />
+      <CopyCommand label="Preview an undo" words={['undo', ...flags]} />
+      {isNarrowed && (
+        <p class="warning">
+          The commands cover the whole selection, including tasks that the search or the status filter hides.
+        </p>
+      )}
+      <p class="faint">
+        Since and Until limit the start time, and their dates are in UTC. Apply again to refresh the list.
+      </p>
+    </>
+  );
+}
+
+/** `among`: the number of loaded tasks, if there are more. */
+function Empty({
+  searched,
+  among,
+}: {
+  readonly searched: boolean;
+  readonly among: number | undefined;
+}): JSX.Element {
+  if (among !== undefined) return <p class="empty">None of the first {among} tasks matches.</p>;
   if (searched) return <p class="empty">No task matches.</p>;
   return (
     <p class="empty">

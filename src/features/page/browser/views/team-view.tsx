@@ -1,6 +1,7 @@
 /** The team: its agents and tasks, leader and workers, breakers, budgets and costs, and what its agents know. */
 import type { JSX } from 'preact';
 import { Breakers } from '../team/breakers';
+import { Days } from '../team/days';
 import { LeaderAndWorkers } from '../team/leader-and-workers';
 import { Knowledge } from '../team/learning';
 import { Agents, Tasks } from '../team/members';
@@ -14,6 +15,7 @@ export function TeamView(): JSX.Element {
       <header class="head">
         <h1>Team</h1>
       </header>
+      <Days />
       <div class="cards">
         <Agents />
         <Tasks />

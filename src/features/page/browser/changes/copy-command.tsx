@@ -1,0 +1,37 @@
+import type { JSX } from 'preact';
+import { useContext, useRef, useState } from 'preact/hooks';
+import { shellWord } from '../../../../format/shell-word';
+import { Team } from '../data/team';
+
+interface CopyCommandProps {
+  readonly label: string;
+  /** The words after `cadre`, quoted for a shell. */
+  readonly words: readonly string[];
+}
+
+/** A command for the team of the page, with a button that copies it. */
+export function CopyCommand({ label, words }: CopyCommandProps): JSX.Element | null {
+  const team = useContext(Team);
+  const code = useRef<HTMLElement>(null);
+  const [copied, setCopied] = useState('');
+  if (team === undefined) return null;
+  const command = ['npx --no-install cadre', ...words, '--cadre', shellWord(team.cadre)].join(' ');
+  const copy = async (): Promise<void> => {
+    try {
+      await navigator.clipboard.writeText(command);
+      setCopied(command);
+    } catch {
+      // Browsers have no clipboard API behind a proxy without TLS.
+      if (code.current) getSelection()?.selectAllChildren(code.current);
+    }
+  };
+  return (
+    <div class="copy-command" role="group" aria-label={label}>
+      <span class="faint">{label}</span>
+      <code ref={code}>{command}</code>
+      <button type="button" aria-live="polite" onClick={() => void copy()}>
+        {copied === command ? 'Copied' : 'Copy'}
+      </button>
+    </div>
+  );
+}

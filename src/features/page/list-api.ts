@@ -1,0 +1,64 @@
+/** The functions of the page for its charts, and for the reports of rehearsals and of undos by selection. */
+import type { ExecutionStatus } from '../../client/listing/execution-status';
+import type { ModelUsage } from '../../core/usage';
+import type { Rehearsal } from '../rehearsal/client/rehearsal';
+import type { SelectionUndoReport } from '../undo/core/selection-undo';
+
+export interface ListApi {
+  days(): Promise<TeamDays>;
+  /** `single`: lists the rehearsals of one call instead of the others. */
+  rehearsals(request: {
+    readonly single: boolean;
+    readonly limit: number;
+  }): Promise<ReportPage<RehearsalRow>>;
+  rehearsal(request: { readonly id: string }): Promise<ShownRehearsal>;
+  selectionUndos(request: { readonly limit: number }): Promise<ReportPage<UndoRow>>;
+  selectionUndo(request: { readonly id: string }): Promise<SelectionUndoReport>;
+}
+
+export interface TeamDays {
+  /** Consecutive days. The last one is today. */
+  readonly days: readonly TeamDay[];
+  /** Number of tasks that are missing in the costs. */
+  readonly unread: number;
+}
+
+export interface TeamDay {
+  /** The day in UTC, such as `2026-11-22`. */
+  readonly day: string;
+  /** Absent if the day has neither an ended task nor a model call. */
+  readonly microUsd?: number;
+  /** Present if a model of that day has no price. */
+  readonly unpriced?: true;
+  readonly ended: number;
+  readonly failed: number;
+  /** Durations of the completed tasks in ms. Absent if there are none. */
+  readonly latency?: { readonly median: number; readonly p95: number };
+}
+
+export interface ReportPage<Row> {
+  readonly rows: readonly Row[];
+  readonly more: boolean;
+}
+
+/** `incomplete`: no process works on it, and it has not recorded that all calls are answered. */
+export type RehearsalState = 'running' | 'finished' | 'incomplete';
+
+export interface RehearsalRow extends Pick<Rehearsal, 'id' | 'startedAt' | 'calls'> {
+  readonly state: RehearsalState | 'unreadable';
+  readonly agents: readonly string[];
+  /** The usage up to the end of the last run. */
+  readonly usage?: readonly ModelUsage[];
+}
+
+export interface ShownRehearsal extends Rehearsal {
+  readonly state: RehearsalState;
+}
+
+export interface UndoRow {
+  readonly id: string;
+  readonly status: ExecutionStatus;
+  readonly startedAt: number;
+  /** The selection as flags. Absent if the report was pruned or cannot be read. */
+  readonly flags?: string;
+}

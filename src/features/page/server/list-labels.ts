@@ -1,0 +1,65 @@
+/**
+ * Adds the agents, owners and errors that memos lack to the rows of a list.
+ *
+ * 1. An ended task is read once. A running task is read again when its age has doubled, or when it starts or stops waiting for a person.
+ * 2. If a task cannot be read, its row keeps the labels of its memo until a later attempt.
+ */
+import type { CadreClient } from '../../../assembly/cadre-client';
+import { readLabels } from '../../../client/listing/read-labels';
+import { readThreadOfTask } from '../../../client/listing/read-thread';
+import { type TaskSummary, withLabels } from '../../../client/task/list-tasks';
+import type { TaskLabels } from '../../../core/task/labels';
+import { mapConcurrently } from '../../../util/map-concurrently';
+
+const READS_AT_ONCE = 8;
+const KEPT_MAXIMUM = 10_000;
+/** Shortest time in ms between two reads of a running task. */
+const AGE_MINIMUM = 5000;
+const RETRY_AFTER = 30_000;
+
+interface Entry {
+  readonly labels: Promise<TaskLabels | undefined>;
+  until: number;
+}
+
+export class ListLabels {
+  private readonly entries = new Map<string, Entry>();
+
+  constructor(private readonly client: CadreClient) {}
+
+  fill(tasks: readonly TaskSummary[]): Promise<TaskSummary[]> {
+    return mapConcurrently(tasks, READS_AT_ONCE, async (task) => {
+      // The other agents of a batch are only in the logs of its rows.
+      const labels = task.kind === 'batch' || task.unreadable ? undefined : await this.recall(task);
+      return labels === undefined ? task : withLabels(task, labels);
+    });
+  }
+
+  private recall(task: TaskSummary): Entry['labels'] {
+    const now = Date.now();
+    const key = `${task.runId} ${task.status} ${task.needsAttention}`;
+    const known = this.entries.get(key);
+    if (known !== undefined && now < known.until) return known.labels;
+    const entry: Entry = {
+      until: task.status === 'running' ? now + Math.max(AGE_MINIMUM, now - task.startedAt) : Infinity,
+      labels: this.read(task).catch(() => {
+        entry.until = now + RETRY_AFTER;
+        return undefined;
+      }),
+    };
+    if (this.entries.size >= KEPT_MAXIMUM) this.entries.clear();
+    this.entries.set(key, entry);
+    return entry.labels;
+  }
+
+  private async read({ id, runId, owner, agents = [] }: TaskSummary): Promise<TaskLabels> {
+    const { temporal, cadre } = this.client;
+    const labels = await readLabels(temporal, await temporal.workflow.getHandle(id, runId).describe());
+    return {
+      ...labels,
+      // The memo of a queued turn names an agent that has not run yet.
+      agents: [...new Set([...(labels.agents ?? []), ...agents])],
+      ...(owner === undefined && (await readThreadOfTask(this.client, cadre, id))),
+    };
+  }
+}

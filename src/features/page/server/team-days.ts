@@ -1,0 +1,72 @@
+/** Computes cost, failures and latency per day from listed workflows, without further requests. */
+import { type CadreUsage, type CostRun, toCostRun } from '../../../client/budget/cadre-cost';
+import { executionStatus } from '../../../client/listing/execution-status';
+import type { ListedExecution } from '../../../client/listing/list-executions';
+import { labelsOfMemo } from '../../../client/listing/read-labels';
+import { addCosts } from '../../../core/cost';
+import { BATCH_WORKFLOW, BUILT_IN_WORKFLOWS, UNDO_MEMO, originalId, resumeId } from '../../../core/names';
+import { parseRowId } from '../../../core/rows';
+import type { TeamDay, TeamDays } from '../list-api';
+
+const DAYS = 30;
+const DAY = 24 * 60 * 60 * 1000;
+
+export interface TeamRun extends CostRun {
+  readonly startedAt: number;
+  /** False for batches, their rows, undos, and workflows that Cadre's client has not started. */
+  readonly isTask: boolean;
+}
+
+export function toTeamRun(run: ListedExecution): TeamRun {
+  const { type, workflowId, memo = {} } = run;
+  const isOfBatch = type === BATCH_WORKFLOW || parseRowId(originalId(workflowId)) !== undefined;
+  return {
+    ...toCostRun(run),
+    startedAt: labelsOfMemo(run).startedAt ?? run.startTime.getTime(),
+    isTask: !isOfBatch && !memo[UNDO_MEMO] && (BUILT_IN_WORKFLOWS.includes(type) || Boolean(memo['goal'])),
+  };
+}
+
+export function summarizeDays(runs: readonly TeamRun[], usage: CadreUsage, now: number): TeamDays {
+  const today = Math.floor(now / DAY);
+  const ended = new Map(
+    Array.from({ length: DAYS }, (_, index) => [today - DAYS + 1 + index, [] as TeamRun[]]),
+  );
+  for (const run of dropResumed(runs.filter(({ isTask }) => isTask)))
+    if (run.closeTime) ended.get(Math.floor(run.closeTime.getTime() / DAY))?.push(run);
+  const costs = addCosts(usage.tasks, 'day');
+  const days = Array.from(ended, ([number, tasks]): TeamDay => {
+    const day = new Date(number * DAY).toISOString().slice(0, 'yyyy-mm-dd'.length);
+    const cost = costs.find(({ key }) => key === day);
+    return {
+      day,
+      ...((cost !== undefined || tasks.length > 0) && { microUsd: cost?.microUsd ?? 0 }),
+      ...(cost?.unpriced && { unpriced: true }),
+      ...summarizeTasks(tasks),
+    };
+  });
+  return { days, unread: usage.unread.length };
+}
+
+/** A resumed task counts once, as its last resume. An older resume belongs to an earlier task with the same id. */
+function dropResumed(tasks: readonly TeamRun[]): TeamRun[] {
+  const starts = new Map<string, number>();
+  for (const { workflowId, startedAt } of tasks)
+    starts.set(workflowId, Math.max(startedAt, starts.get(workflowId) ?? 0));
+  return tasks.filter(({ workflowId, startedAt }) => (starts.get(resumeId(workflowId)) ?? 0) < startedAt);
+}
+
+function summarizeTasks(tasks: readonly TeamRun[]): Pick<TeamDay, 'ended' | 'failed' | 'latency'> {
+  const cancelled = tasks.filter((run) => executionStatus(run) === 'cancelled');
+  const times = tasks
+    .filter((run) => executionStatus(run) === 'completed')
+    .map(({ closeTime, startedAt }) => Number(closeTime) - startedAt)
+    .sort((a, b) => a - b);
+  const findPercentile = (percent: number): number =>
+    times[Math.ceil((times.length * percent) / 100) - 1] ?? 0;
+  return {
+    ended: tasks.length,
+    failed: tasks.length - times.length - cancelled.length,
+    ...(times.length > 0 && { latency: { median: findPercentile(50), p95: findPercentile(95) } }),
+  };
+}

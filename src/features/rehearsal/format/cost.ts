@@ -1,0 +1,15 @@
+/** The figures of a rehearsal, for the command line and the page. */
+import { type ModelUsage, totalOf } from '../../../core/usage';
+import { dollars } from '../../../format/usage';
+
+export function formatCount(count: number, noun: string): string {
+  return `${count.toLocaleString('en-US')} ${noun}${count === 1 ? '' : 's'}`;
+}
+
+export function formatCost(usage: readonly ModelUsage[]): string {
+  const { microUsd, tokens } = totalOf(usage);
+  if (!usage.some(({ unpriced }) => unpriced)) return dollars(microUsd);
+  return microUsd > 0
+    ? `at least ${dollars(microUsd)}`
+    : `${formatCount(tokens, 'token')} at an unknown price`;
+}

@@ -1,0 +1,162 @@
+// The labels and the selection of the task list, the charts and the reports, with a real server, worker and browser.
+import { z } from 'zod';
+import { defineTask, modelAgent } from '../../../../src';
+import { type PageServer, servePage } from '../../../../src/features/page/server/serve-page';
+import { TeamApi } from '../../../../src/features/page/server/team-api';
+import { rehearse } from '../../../../src/features/rehearsal/worker/rehearse';
+import { ScriptedModel } from '../../../../src/testing';
+import { checkAccessible } from '../../../support/accessible';
+import { agent, step } from '../../../support/agents';
+import { browserTest, useBrowser } from '../../../support/browser';
+import { until } from '../../../support/cli';
+import { Gates } from '../../../support/gates';
+import { LONG } from '../../../support/long';
+import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
+
+const gates = new Gates();
+const makeSupport = (dollars: number) =>
+  modelAgent({
+    name: 'support',
+    description: 'refunds orders',
+    instructions: `Refund ${dollars} dollars.`,
+    model: ScriptedModel.imitate('openai/gpt-6-luna', async ({ messages }) => {
+      if (dollars !== 40) await gates.pass('rehearsal');
+      return messages.some(({ role }) => role === 'tool')
+        ? 'Done'
+        : { kind: 'answer' as const, text: '', toolCalls: [{ name: 'refund', input: { dollars } }] };
+    }),
+    tools: {
+      refund: {
+        description: 'refunds money',
+        input: z.object({ dollars: z.number() }),
+        run: () => 'refunded',
+        compensate: async () => void (await gates.pass('undo')),
+      },
+    },
+  });
+const support = makeSupport(40);
+const complaint = defineTask({
+  name: 'complaint',
+  description: 'handles a complaint',
+  input: z.object({ text: z.string() }),
+  async run({ text }, { call }) {
+    if (text === 'fraud') throw new Error('The card was stolen');
+    return call(support, text);
+  },
+});
+
+let cadre: ServerCadre;
+let api: TeamApi;
+let server: PageServer;
+
+beforeAll(async () => {
+  const tasks = [complaint];
+  cadre = await startServerCadre([support, agent('sleeper', () => gates.pass('sleep'))], { tasks });
+  api = new TeamApi(cadre.client, {
+    info: { version: '1', user: 'ada' },
+    tasks,
+    checkGoal: () => Promise.resolve(),
+    webUi: () => undefined,
+  });
+  server = await servePage(api, { port: 0 });
+  for (const [id, tenant] of [
+    ['late', 'acme'],
+    ['fraud', 'globex'],
+  ] as const)
+    await (await cadre.client.start('complaint', { text: id }, { id, tenant }))
+      .result()
+      .catch(() => undefined);
+  await until(
+    async () => (await api.tasks({ limit: 9 })).tasks.filter(({ endedAt }) => endedAt).length === 2,
+  );
+});
+afterAll(async () => {
+  gates.openAll();
+  await server.close();
+  await cadre.close();
+});
+
+test('the list has agents that no memo names, and the next poll reads no task again', async () => {
+  const { id } = await cadre.client.startSaga({ name: 'a nap', steps: [step('a', 'sleeper')] });
+  const readRow = async () => (await api.tasks({ limit: 9 })).tasks.find((task) => task.id === id);
+  await until(async () => (await readRow())?.agents?.[0] === 'sleeper');
+  await cadre.client.temporal.workflow.getHandle(id).terminate();
+  await until(async () => (await readRow())?.status === 'terminated');
+  const describes = jest.spyOn(cadre.client.temporal.workflowService, 'describeWorkflowExecution');
+  expect(await readRow()).toMatchObject({ agents: ['sleeper'] });
+  expect(JSON.stringify(describes.mock.calls)).not.toContain(id);
+  describes.mockRestore();
+});
+
+describe('in a browser', () => {
+  const open = useBrowser();
+  const openAt = (path: string) => open(server.link().replace('/#', `${path}#`));
+  const longBrowserTest = LONG ? browserTest : test.skip;
+
+  browserTest('a selection stays in the address, explains its errors and gives its commands', async () => {
+    const page = await openAt('/?tenant=globex&since=soon');
+    await page.getByRole('alert').getByText('Expected "Since" to be a time').waitFor();
+    await page.getByLabel('Since').fill('2 h');
+    await page.getByLabel('Since').press('Enter');
+    await page.reload();
+    await page.locator('.task-row').getByText('The card was stolen').waitFor();
+    expect(await page.locator('.task-row').count()).toBe(1);
+    await page.getByText(`cadre undo --tenant globex --since '2 h' --cadre ${cadre.client.cadre}`).waitFor();
+    await checkAccessible(page);
+  });
+
+  longBrowserTest('the charts add up to the cost of the team, and have a table', async () => {
+    const { days } = await api.days();
+    expect(days.reduce((sum, { microUsd = 0 }) => sum + microUsd, 0)).toBe(
+      (await cadre.client.cost()).total.microUsd,
+    );
+    const page = await openAt('/team');
+    await page.getByText('Table and definitions').click();
+    await page.getByRole('cell', { name: /^median .+, p95/ }).waitFor();
+    await checkAccessible(page);
+  });
+
+  longBrowserTest(
+    'the report of a rehearsal is live and links to calls, and tries have their own list',
+    async () => {
+      const options = { team: { agents: [makeSupport(25)], tasks: [] }, budget: { calls: 9 } };
+      const running = rehearse(cadre.client, { ...options, agent: 'support' });
+      const page = await openAt('/reports');
+      await page.getByRole('link', { name: /running.*2 model calls/ }).click();
+      await page.getByRole('progressbar').waitFor();
+      gates.open('rehearsal');
+      await page.getByText('finished', { exact: true }).waitFor();
+      expect(await page.getByRole('link', { name: /^late, call 1/ }).getAttribute('href')).toBe(
+        '/tasks/late?step=support&call=1',
+      );
+      await checkAccessible(page);
+      const whole = await running;
+      const single = await rehearse(cadre.client, {
+        ...options,
+        only: { id: 'late', step: 'support', call: 1 },
+      });
+      expect(await api.rehearsals({ single: false, limit: 1 })).toMatchObject({
+        rows: [{ id: whole.id }],
+        more: false,
+      });
+      expect(await api.rehearsals({ single: true, limit: 1 })).toMatchObject({
+        rows: [{ id: single.id }],
+        more: false,
+      });
+    },
+  );
+
+  longBrowserTest('the id of an undo leads to its report, from the preview to the end', async () => {
+    const { id, token } = await cadre.client.previewUndo({ tenant: 'acme' });
+    const page = await open(server.link(id));
+    await page.getByText(`cadre undo --tenant acme --yes --token ${token}`).waitFor();
+    await cadre.client.undo({ tenant: 'acme' }, { token });
+    await page.getByRole('progressbar').waitFor();
+    await checkAccessible(page);
+    gates.open('undo');
+    await page.getByText('1 of 1 undone').waitFor();
+    await page.getByRole('navigation').getByRole('link', { name: 'Reports' }).click();
+    expect(await page.getByRole('link', { name: /completed.*--tenant acme/ }).innerText()).toContain(id);
+    await checkAccessible(page);
+  });
+});
