@@ -430,7 +430,7 @@ export class TaskHandle<Result = Record<string, unknown>> {
         },
       );
     }
-    return error instanceof WorkflowFailedError ? taskFailed(error.cause, error) : error;
+    return error instanceof WorkflowFailedError ? taskFailed(error.cause, error, this.id) : error;
   }
 }
 

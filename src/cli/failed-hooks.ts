@@ -3,6 +3,7 @@ import type { FailedHook } from '../core/hook-request';
 import { oneLine } from '../core/one-line';
 import type { Output } from './output';
 import type { TaskSource } from '../client/task/task-source';
+import { displayStep } from '../core/display-names';
 
 const MESSAGE_MAXIMUM_LENGTH = 200;
 
@@ -15,7 +16,7 @@ export async function reportFailedHooks(
   // The state of a task must stay readable without the artifact store.
   const failedHooks = await failedHooksOf(client, task).catch(() => []);
   for (const { hook, step, failure } of failedHooks) {
-    const name = step === undefined ? hook : `${hook} for the step ${step}`;
+    const name = step === undefined ? hook : `${hook} for the step ${displayStep(step)}`;
     output.line(
       `${output.paint('yellow', '!')} The hook ${name} has failed: ${oneLine(failure.message, MESSAGE_MAXIMUM_LENGTH)}`,
     );

@@ -1,5 +1,5 @@
 import { orLostServer } from '../client/connection/lost-server';
-import { TaskFailedError } from '../client/task/task-failed-error';
+import { TaskFailedError, readRecordedMessage } from '../client/task/task-failed-error';
 import { type Shortfall, readShortfall } from '../core/budget/account';
 import { type FailureType, fixFor, isCadreError } from '../core/failures';
 import { isRecord } from '../core/json';
@@ -7,6 +7,7 @@ import { EXIT } from './exit';
 import type { Output } from './output';
 import { omitUndefined } from '../core/omit-undefined';
 import { withEnvFileHint } from '../storage/env-file';
+import { displayMessage } from '../core/display-names';
 
 const UNREACHABLE: ReadonlySet<string> = new Set<FailureType>([
   'ServerUnreachable',
@@ -60,12 +61,13 @@ export function reportError(
     advise?.({ ...names, type: cause.type ?? type }) ??
     fixFor(cause.type ?? type, names) ??
     fixFor(type, names);
-  output.line(`${output.paint('red', '✗')} ${message}`);
+  output.line(`${output.paint('red', '✗')} ${displayMessage(message)}`);
   if (fix !== undefined) output.line(`  → ${fix}`);
   const unexpected = fix === undefined && !(error instanceof TaskFailedError);
   if (process.env['CADRE_DEBUG']) output.line(error instanceof Error ? `${error.stack}` : '');
   else if (unexpected) output.line('  → Set CADRE_DEBUG=1 to see the stack trace.');
-  output.value({ ...also, error: { type, message, ...omitUndefined({ fix }) } });
+  const recorded = error instanceof TaskFailedError ? withEnvFileHint(readRecordedMessage(error)) : message;
+  output.value({ ...also, error: { type, message: recorded, ...omitUndefined({ fix }) } });
   if (UNREACHABLE.has(type)) return EXIT.unreachable;
   // A task that its workers rejected has failed. Only errors that this process found are usage errors.
   return isCadreError(error) && USAGE.has(type) ? EXIT.usage : EXIT.failed;

@@ -12,6 +12,7 @@ import { agreementLine } from '../format/agent';
 import { breakerCommandLine } from '../format/breaker';
 import { count, duration, stamp } from './output';
 import { formatProgress } from '../core/task/progress';
+import { displayStep } from '../core/display-names';
 
 /** One section of a status. Ages have their own fields, because a watch must not report them as changes. */
 export interface Section {
@@ -207,7 +208,12 @@ function attentionSection(
 function attentionRows({ id, step, state }: Attention): Row[] {
   const questions = state === undefined ? [] : openQuestions(state);
   if (questions.length === 0) {
-    return [{ key: `${id} ${step}`, cells: [id, `${step} waits`, `→ npx --no-install cadre show ${id}`] }];
+    return [
+      {
+        key: `${id} ${step}`,
+        cells: [id, `${displayStep(step)} waits`, `→ npx --no-install cadre show ${id}`],
+      },
+    ];
   }
   return questions.map((question): Row => {
     const { text, command } = formatQuestion(id, question);

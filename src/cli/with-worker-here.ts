@@ -7,6 +7,7 @@ import { logLevel } from './options/log-level';
 import type { Output } from './output';
 import type { Session } from './session';
 import { warnModelConfig } from './task/model-lines';
+import { listOwnAgents } from './own-agents';
 
 /** Runs `work` with a worker in this process. Calls `started` with that worker. */
 export async function withWorkerHere<Result>(
@@ -44,7 +45,7 @@ async function startWorker(
     ...workerOptions(config),
   });
   const from = file === undefined ? '' : ` (${file})`;
-  const names = agents.map(({ name }) => name).join(', ');
+  const names = listOwnAgents(agents).join(', ');
   output.line(`${output.paint('green', '✓')} worker ready on ${worker.queues.join(', ')}: ${names}${from}`);
   return worker;
 }

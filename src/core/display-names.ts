@@ -2,12 +2,20 @@
  * The names that people read in place of ids that Cadre has made up. Recorded state, `--json` and printed commands keep
  * the ids, so only code that shows a text calls these functions.
  */
+import { isDaily } from './budget/account';
 import { taskAccount } from './budget/budget';
-import { MAP_WORKFLOW } from './names';
+import { MAP_WORKFLOW, originalId } from './names';
+import { isTurn } from './thread/turn-of-task';
 
 /** Returns `support.refund-2` for the step `support.support--refund-2` of a tool. Other ids stay as they are. */
 export function displayStep(id: string): string {
-  return id.replace(/\.[a-z][a-z0-9-]*?--(?=[a-z0-9-]+$)/, '.');
+  return id.replaceAll(/\.[a-z][a-z0-9-]*?--(?=[a-z0-9-])/g, '.');
+}
+
+/** Returns the id of the step that is shown as `typed`. Returns `typed` if it is an id, or if no single step matches. */
+export function findStepId(typed: string, steps: readonly { readonly id: string }[] = []): string {
+  const [first, second] = steps.filter(({ id }) => displayStep(id) === typed);
+  return first === undefined || second !== undefined ? typed : first.id;
 }
 
 /** Returns `support.refund` for the agent of a tool. The agent of a map is `map`, or its task if `step` is given. */
@@ -16,24 +24,27 @@ export function displayAgent(agent: string, step?: { readonly map?: { readonly t
   return agent.replace(/^([a-z][a-z0-9-]*?)--(?=.)/, '$1.');
 }
 
-/** Returns `task third` for the account of one of `tasks`, which are ids. Other accounts stay as they are. */
-export function displayAccount(account: string, ...tasks: readonly string[]): string {
-  const task = findOwner(account, tasks);
-  return task === undefined ? account : `task ${task}`;
+/** Returns `task third` for the account that the task `owner` has opened. Other accounts stay as they are. */
+export function displayAccount(account: string, owner?: string): string {
+  return owner && !isDaily(account) ? `task ${owner}` : account;
 }
 
-/** Replaces the ids in the recorded message of a failure. `tasks`: ids of the tasks whose budget it may mention. */
-export function displayMessage(message: string, ...tasks: readonly string[]): string {
+/**
+ * Replaces the ids in the recorded message of a failure. `task`: id of the failed task. With its `root`, the message
+ * also tells an inherited budget from the task's own.
+ */
+export function displayMessage(message: string, task?: string, root?: string): string {
   return message
-    .replaceAll(/Step "([^"]+)" \(([\w-]+)\)/g, (whole, step: string, agent: string) =>
-      agent === MAP_WORKFLOW || displayStep(step) !== step ? `Step "${displayStep(step)}"` : whole,
+    .replaceAll(/Step "([^"]+)" \(([\w-]+)\)/g, (_found, step: string, agent: string) =>
+      displayAgent(agent) === agent
+        ? `Step "${displayStep(step)}" (${agent})`
+        : `Step "${displayStep(step)}"`,
     )
-    .replaceAll(/(?<=The budget )task\.[0-9a-f]{16}/g, (account) => {
-      const task = findOwner(account, tasks);
-      return task === undefined ? account : `of the task "${task}"`;
+    .replaceAll(/(?<=[Aa]gent ")[a-z0-9-]+(?=")/g, (agent) => displayAgent(agent))
+    .replaceAll(/(?<=The budget) "?(task\.[0-9a-f]{16})"?/g, (_found, account: string) => {
+      if (!task) return '';
+      if (isTurn(task)) return ' of the thread';
+      const name = `the task "${originalId(task)}"`;
+      return root === undefined || taskAccount(root) === account ? ` for ${name}` : ` that ${name} inherits`;
     });
-}
-
-function findOwner(account: string, tasks: readonly string[]): string | undefined {
-  return tasks.find((task) => taskAccount(task) === account);
 }

@@ -8,6 +8,7 @@ import type { Resolution } from '../core/task/compensation-stack';
 import type { LoggedTaskEvent } from '../core/task/projection';
 import { IGNORED, RETURNED, UNDECIDED, callsOf, choiceText, isStandIn, notesOf, formatPlan } from './event';
 import { duration } from './units';
+import { displayAgent, displayMessage, displayStep } from '../core/display-names';
 
 const RESOLVED = {
   retry: 'to try the step again',
@@ -23,7 +24,7 @@ const UNDO_RESOLVED = {
 
 /** Returns the text of an event, with the usage of models that it reports. */
 export function eventSentence(event: LoggedTaskEvent): string {
-  const text = `${statementOf(event)}${notesOf(event)}`;
+  const text = `${displayMessage(statementOf(event))}${notesOf(event)}`;
   return /[.?!…]$/.test(text) ? text : `${text}.`;
 }
 
@@ -36,7 +37,7 @@ function statementOf(event: LoggedTaskEvent): string {
         ? `The undo of ${event.origin.workflowId} began`
         : 'The task continued from an earlier state';
     case 'planRequested':
-      return 'The task asked for its plan';
+      return 'The task began to determine its steps';
     case 'planned':
       return event.plan.steps[0]?.run === undefined
         ? `The plan has ${formatPlan(event)}`
@@ -48,7 +49,7 @@ function statementOf(event: LoggedTaskEvent): string {
     case 'stepAdded':
       return 'The workflow added the step';
     case 'stepScheduled':
-      return `The step was scheduled for ${event.agent}`;
+      return `The step was scheduled for ${displayAgent(event.agent)}`;
     case 'stepStarted':
       return `Attempt ${event.attempt} started on ${processOf(event.worker)}`;
     case 'stepRetried':
@@ -69,7 +70,7 @@ function statementOf(event: LoggedTaskEvent): string {
       return 'The step was cancelled';
     case 'stepRefused':
     case 'ballotRefused':
-      return `The agent ${event.agent} ${formatWaits(event)} ${duration(event.retryAfter)} for ${waitsFor(event)}: ${whyWaiting(event)}`;
+      return `The agent ${displayAgent(event.agent)} ${formatWaits(event)} ${duration(event.retryAfter)} for ${waitsFor(event)}: ${whyWaiting(event)}`;
     case 'stepFellBack':
       return `The step went to ${event.agent}, because the breaker ${event.breaker} refused ${event.from}: ${REFUSAL_WORDS[event.why]}`;
     case 'stepHandedBack':
@@ -147,7 +148,7 @@ function statementOf(event: LoggedTaskEvent): string {
         ? `A quorum chose ${choiceText(event.outcome.choice)}`
         : `The leader chose ${choiceText(event.outcome.choice)}${detail(event.outcome.reason)}`;
     case 'aggregateRequested':
-      return 'The task asked for its result';
+      return 'The task began to collect its result';
     case 'aggregated':
       return `The result was collected${event.by === 'leader' ? '' : by(event.by)}`;
     case 'aggregateFailed':
@@ -194,10 +195,10 @@ function statementOf(event: LoggedTaskEvent): string {
 function suspensionStatement({ calls, delivered, unfinished }: Suspension): string {
   const called = callsOf(calls);
   const parts = [
-    delivered.length > 0 ? `got the result of ${someOf(delivered.map(({ step }) => step))}` : '',
+    delivered.length > 0 ? `got the result of ${someOf(delivered.map(({ step }) => displayStep(step)))}` : '',
     called.length > 0 ? `called ${someOf(called)}` : '',
     someOf(calls.flatMap(({ wait }) => (wait === undefined ? [] : [formatWait(wait)]))),
-    unfinished === undefined ? '' : `stopped waiting for ${someOf(unfinished)}`,
+    unfinished === undefined ? '' : `stopped waiting for ${someOf(unfinished.map(displayStep))}`,
   ];
   return `The step ${parts.filter((part) => part !== '').join(' and ') || 'waits for its calls'}`;
 }

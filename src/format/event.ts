@@ -19,6 +19,7 @@ import { duration } from './units';
 import { formatUsage } from './usage';
 import { someOf, formatWait } from '../core/delegation/call-format';
 import { MESSAGES_MAXIMUM } from '../core/delegation/waits';
+import { displayAgent, displayMessage, displayStep } from '../core/display-names';
 
 const LINE_MAXIMUM_LENGTH = 160;
 export const RETURNED = {
@@ -63,7 +64,7 @@ export class EventFormatter {
     if (event.type === 'voteDecided') this.votes.add(event.step);
     if (event.type === 'decisionsRecorded') this.decisions.set(event.step, event.decisions);
     const text = this.every ? this.full(event) : this.brief(event);
-    return text === undefined ? undefined : `${text}${notesOf(event)}`;
+    return text === undefined ? undefined : `${displayMessage(text)}${notesOf(event)}`;
   }
 
   private brief(event: LoggedTaskEvent): string | undefined {
@@ -275,7 +276,7 @@ export function callsOf(calls: Suspension['calls']): string[] {
     .filter(({ wait }) => wait === undefined)
     .map((step) => {
       const actor = step.map?.task ?? stepActor(step);
-      return step.id.includes(actor) ? step.id : `${step.id} (${actor})`;
+      return `${displayStep(step.id)}${step.id.includes(actor) ? '' : ` (${displayAgent(actor)})`}`;
     });
 }
 
@@ -284,7 +285,7 @@ function formatSuspension({ calls, delivered }: Suspension, withResults: boolean
   const called = callsOf(calls);
   const parts = [
     withResults && delivered.length > 0
-      ? `got the result of ${someOf(delivered.map(({ step }) => step))}`
+      ? `got the result of ${someOf(delivered.map(({ step }) => displayStep(step)))}`
       : '',
     called.length > 0 ? `calls ${someOf(called)}` : '',
     someOf(calls.flatMap(({ wait }) => (wait === undefined ? [] : [formatWait(wait)]))),

@@ -4,12 +4,15 @@ import type { TimelineSpan } from '../core/timeline/span';
 import { totalOf } from '../core/usage';
 import { duration, size } from './units';
 import { dollars } from './usage';
+import { displayAgent, displayMessage, displayStep } from '../core/display-names';
 
 export function spanName({ kind, name, step, agent }: TimelineSpan): string {
   if (kind === 'model' || kind === 'tool') return `${kind} ${name}`;
-  return agent === undefined || agent === name || (kind === 'attempt' && agent === step)
-    ? name
-    : `${name} (${agent})`;
+  // The steps of tools and maps have no agent of the user.
+  const hasOwnAgent = agent !== undefined && displayAgent(agent) === agent;
+  return !hasOwnAgent || agent === name || (kind === 'attempt' && agent === step)
+    ? displayStep(name)
+    : `${displayStep(name)} (${agent})`;
 }
 
 /** Returns the duration of a span. `now`: in ms since 1970. */
@@ -41,7 +44,7 @@ export function spanOutcome(span: TimelineSpan): string {
   if (outcome === 'unfinished' && (kind === 'model' || kind === 'tool')) return 'no result';
   if (error === undefined || children.some((child) => child.error && error.endsWith(child.error)))
     return outcome;
-  return source === undefined ? `failed: ${error}` : `failed at ${source}: ${error}`;
+  return `failed${source === undefined ? '' : ` at ${source}`}: ${displayMessage(error)}`;
 }
 
 export function formatFile({ name, url, mediaType, bytes }: PromptPart & { readonly type: 'file' }): string {

@@ -15,6 +15,7 @@ import { type Session, openSession } from '../session';
 import { parseWhen } from '../../core/when';
 import { omitUndefined } from '../../core/omit-undefined';
 import { pollUntil } from '../../util/waiting';
+import { listOwnAgents } from '../own-agents';
 
 /** Number of decisions shown. `cadre agent NAME decisions` shows all. */
 const DECISIONS_SHOWN = 10;
@@ -85,8 +86,10 @@ async function list(flags: CommonFlags, output: Output): Promise<number> {
         `No agent of "${session.config.cadre}" remembers a task yet. When a task ends, it sends its agents their decisions and knowledge (context.decide, context.knowledge).`,
       );
     }
-    const untold = configured.filter((one) => !statuses.some((status) => status.agent === one.agent));
-    if (untold.length > 0) output.table([['NO TASKS YET'], ...untold.map((one) => [one.agent])]);
+    const untold = listOwnAgents(session.config.agents).filter(
+      (name) => !statuses.some((one) => one.agent === name),
+    );
+    if (untold.length > 0) output.table([['NO TASKS YET'], ...untold.map((name) => [name])]);
     return EXIT.done;
   } finally {
     await session.close();

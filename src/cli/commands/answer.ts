@@ -9,6 +9,7 @@ import { EXIT } from '../exit';
 import { warnIfAnswerWaits } from '../no-worker-warning';
 import { type Output, stamp } from '../output';
 import { openSession } from '../session';
+import { displayAgent, displayStep } from '../../core/display-names';
 
 interface AnswerFlags extends CommonFlags {
   readonly hash?: string;
@@ -61,10 +62,10 @@ async function answerStep(
     const answer = matchingOption(typed, question.kind === 'approval' ? ANSWERS : question.options);
     const by = flags.as === undefined ? {} : { by: flags.as };
     await warnIfAnswerWaits(session, id, output);
-    await task.answer(step, answer, { hash, note: flags.note, ...by });
+    await task.answer(question.step, answer, { hash, note: flags.note, ...by });
     output.line();
     output.line(
-      `${output.paint('green', '✓')} ${step} ${formatAnswered(question, answer)} See cadre show ${id}.`,
+      `${output.paint('green', '✓')} ${displayStep(step)} ${formatAnswered(question, answer)} See cadre show ${id}.`,
     );
     output.value({ task: id, ...question, answer, note: flags.note, ...by });
     return EXIT.done;
@@ -96,7 +97,9 @@ export function writeQuestion(question: StepQuestion, output: Output): void {
 }
 
 function writeApproval({ step, agent, instruction, input }: ApprovalQuestion, output: Output): void {
-  output.line(`${output.paint('bold', step)}  needs approval. The agent ${agent} would do this:`);
+  output.line(
+    `${output.paint('bold', displayStep(step))}  needs approval. The agent ${displayAgent(agent)} would do this:`,
+  );
   if (instruction !== '') output.line(`  ${instruction}`);
   writeJson(input, output);
   output.line(`  answers  ${ANSWERS.join(', ')}`);
@@ -106,7 +109,7 @@ function writeAgentQuestion(
   { step, agent, question, options, from, about, until }: AgentQuestion,
   output: Output,
 ): void {
-  output.line(`${output.paint('bold', step)}  ${agent} asks:`);
+  output.line(`${output.paint('bold', displayStep(step))}  ${displayAgent(agent)} asks:`);
   for (const line of question.split('\n')) output.line(`  ${line}`);
   if (about === undefined) output.line();
   else writeJson(about, output);

@@ -12,6 +12,7 @@ import { type Output, count, stamp } from '../output';
 import { type Session, openSession } from '../session';
 import { omitUndefined } from '../../core/omit-undefined';
 import { parseRowId } from '../../core/rows';
+import { displayMessage } from '../../core/display-names';
 
 export function budgetCommand(program: Command, execute: Execute): void {
   withCommonOptions(
@@ -53,7 +54,7 @@ const HEAD = ['BUDGET', 'TASK', 'UNIT', 'ALLOWED', 'USED', 'RESERVED', 'UNSETTLE
 function rows({ account, task, rows: units, refused }: AccountStatus): string[][] {
   const whose = task === undefined ? '–' : `${task.id}${task.running ? '' : ', ended'}`;
   return units.map(({ unit, allowed, used, reserved, unseen }, index) => [
-    index === 0 ? account : '',
+    index > 0 ? '' : task === undefined ? account : 'task',
     index === 0 ? whose : '',
     unit,
     allowed === undefined ? '–' : shown(unit, allowed),
@@ -83,12 +84,13 @@ async function show(name: string, flags: CommonFlags, output: Output): Promise<n
     const status = linked(await session.client.budgets.read(account), session);
     output.value(status);
     const { short, webUi, day, task } = status;
-    const whose = task === undefined ? formatAccount(account) : `The budget of the task ${task.id}`;
+    const unlisted = name === account ? formatAccount(account) : `The budget for ${name}`;
+    const whose = task === undefined ? unlisted : `The budget of the task ${task.id}`;
     output.line(`${output.paint('bold', whose)}${day === undefined ? '' : `: ${day}`}`);
     if (status.rows.length === 0) output.line('  Nothing has been used yet.');
-    else output.table([HEAD, ...rows(status)]);
+    else output.table([HEAD, ...rows({ ...status, account: name })]);
     if (short !== undefined)
-      output.line(`  ${output.paint('yellow', '!')} ${stamp(short.at)}  ${short.message}`);
+      output.line(`  ${output.paint('yellow', '!')} ${stamp(short.at)}  ${displayMessage(short.message)}`);
     if (webUi !== undefined) output.line(`  Web UI  ${webUi}`);
     return EXIT.done;
   } finally {

@@ -15,6 +15,7 @@ import { formatUnreadable } from '../../format/unreadable';
 import { dollars } from '../../format/usage';
 import { parseWhen } from '../../core/when';
 import { omitUndefined } from '../../core/omit-undefined';
+import { displayAgent, displayStep } from '../../core/display-names';
 
 interface CostFlags extends CommonFlags {
   readonly by?: CostKey;
@@ -118,7 +119,7 @@ function writeTask(cost: TaskCost, output: Output): void {
   else output.line(`${id} has not called a model${running ? ' in its finished steps' : ''}.`);
   if (unread.length > 0) {
     output.line(
-      `  The usage of ${unread.join(', ')} may be missing: interrupted, and without a record in the artifact store here (CADRE_ARTIFACTS).`,
+      `  The usage of ${unread.map(displayStep).join(', ')} may be missing: interrupted, and without a record in the artifact store here (CADRE_ARTIFACTS).`,
     );
   }
   if (chain !== undefined && chain.total.calls > 0) writeChain(id, chain, output);
@@ -131,7 +132,12 @@ function writeCalls({ id, running, steps, agents, models, total }: TaskCost, out
   if (steps.length > 0)
     output.table([
       ['STEP', 'AGENT', 'MODEL', ...COLUMNS],
-      ...steps.map(({ step, agent, ...cost }) => [step, agent, cost.key, ...cells(cost)]),
+      ...steps.map(({ step, agent, ...cost }) => [
+        displayStep(step),
+        displayAgent(agent),
+        cost.key,
+        ...cells(cost),
+      ]),
     ]);
   if (agents.length > 1 || !isItemized) writeCosts('AGENT', agents, output);
   if (models.length > 1 || !isItemized) writeCosts('MODEL', models, output);
@@ -204,7 +210,10 @@ function byCost(a: Cost, b: Cost): number {
 const COLUMNS = ['CALLS', 'INPUT', 'CACHED', 'OUTPUT', 'COST'] as const;
 
 function writeCosts(what: string, costs: readonly Cost[], output: Output): void {
-  output.table([[what, ...COLUMNS], ...costs.map((cost) => [cost.key, ...cells(cost)])]);
+  output.table([
+    [what, ...COLUMNS],
+    ...costs.map((cost) => [what === 'AGENT' ? displayAgent(cost.key) : cost.key, ...cells(cost)]),
+  ]);
 }
 
 function cells(cost: Cost): string[] {

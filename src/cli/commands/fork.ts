@@ -14,6 +14,7 @@ import { parsePoint } from '../log/point';
 import { reportError } from '../report-error';
 import type { Session } from '../session';
 import { parseJson } from '../../core/json';
+import { displayStep } from '../../core/display-names';
 
 interface ForkFlags extends CommonFlags {
   readonly at?: string;
@@ -90,7 +91,7 @@ async function run(id: string, session: Session, { flags, overrides, output, sig
 /** Returns lines about the shared steps, and about effects that may already have happened. */
 function sharedLines({ of, shared, sharedEffects, begunBefore, undone, added }: Forked): string[] {
   const lines = [
-    `  shares  ${shared.length === 0 ? 'no step' : `${count(shared.length, 'step')}: ${shared.join(', ')}`}`,
+    `  shares  ${shared.length === 0 ? 'no step' : `${count(shared.length, 'step')}: ${shared.map(displayStep).join(', ')}`}`,
   ];
   if (sharedEffects.length > 0) {
     lines.push(

@@ -6,6 +6,7 @@ import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import { type Output, count, duration, stamp } from '../output';
 import { openSession } from '../session';
+import { displayStep } from '../../core/display-names';
 
 export function inboxCommand(program: Command, execute: Execute): void {
   withCommonOptions(
@@ -41,7 +42,7 @@ function writeItem(item: InboxItem, output: Output): void {
       : formatQuestion(task, item);
   const details = [
     `for ${duration(Math.max(0, Date.now() - since))}`,
-    ...(item.calledBy === undefined ? [] : [`called by ${item.calledBy}`]),
+    ...(item.calledBy === undefined ? [] : [`called by ${displayStep(item.calledBy)}`]),
     ...(item.kind === 'question' ? questionDetails(item) : []),
   ];
   output.value(item);

@@ -20,6 +20,7 @@ import {
   withSelectionOptions,
 } from '../options/selection-flags';
 import { flagsOfSelection } from '../../format/selection-flags';
+import { displayAgent, displayMessage, displayStep } from '../../core/display-names';
 
 interface ListFlags extends CommonFlags, SelectionFlags {
   readonly limit: number;
@@ -86,12 +87,13 @@ const CELL_MAXIMUM_LENGTH = 30;
 const COLUMNS: Readonly<Record<string, (task: TaskSummary) => string>> = {
   TASK: ({ id }) => id,
   STATUS: ({ needsAttention, undo, status }) =>
-    needsAttention === undefined ? (formatUndo(undo) ?? status) : `waits: ${needsAttention}`,
+    needsAttention === undefined ? (formatUndo(undo) ?? status) : `waits: ${displayStep(needsAttention)}`,
   'STARTED (UTC)': ({ startedAt }) => stamp(startedAt),
   TOOK: ({ startedAt, endedAt = Date.now() }) => duration(endedAt - startedAt),
-  AGENTS: ({ agents = [] }) => oneLine(agents.join(', '), CELL_MAXIMUM_LENGTH),
+  AGENTS: ({ agents = [] }) =>
+    oneLine(agents.map((agent) => displayAgent(agent)).join(', '), CELL_MAXIMUM_LENGTH),
   OWNER: ({ owner, tenant }) => oneLine(owner ?? tenant ?? '', CELL_MAXIMUM_LENGTH),
-  GOAL: (task) => formatGoal(task) + (task.error ? `  ✗ ${task.error.message}` : ''),
+  GOAL: (task) => formatGoal(task) + (task.error ? `  ✗ ${displayMessage(task.error.message)}` : ''),
 };
 
 /** Returns the table without its empty columns. */

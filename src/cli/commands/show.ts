@@ -37,6 +37,7 @@ import { showMessages } from '../prompt-lines';
 import { warnIfTaskHasNoWorker } from '../no-worker-warning';
 import { showTimeline } from '../timeline-lines';
 import { formatUndo } from '../../format/undo';
+import { displayMessage, findStepId } from '../../core/display-names';
 
 const CELL_MAXIMUM_LENGTH = 60;
 /** Part of a result that is shown below the steps. */
@@ -107,8 +108,12 @@ async function show(id: string, flags: ShowFlags, output: Output): Promise<numbe
   }
 }
 
-async function showStep(task: TaskHandle, step: string, output: Output): Promise<void> {
+async function showStep(task: TaskHandle, name: string, output: Output): Promise<void> {
   const outputs = await task.outputs();
+  const step = findStepId(
+    name,
+    Object.keys(outputs).map((id) => ({ id })),
+  );
   if (!Object.hasOwn(outputs, step)) {
     const finished = Object.keys(outputs).join(', ') || 'none';
     throw new CadreError(
@@ -221,7 +226,7 @@ async function showTask(session: Session, task: TaskHandle, output: Output): Pro
         : fixFor(type, { task: task.id, short, undone: isUnwinding(state) });
     const fix = failedStepFix(task.id, state) ?? taskFix;
     output.line();
-    output.line(`${output.paint('red', '✗')} ${phase.failure.message}`);
+    output.line(`${output.paint('red', '✗')} ${displayMessage(phase.failure.message, task.id, state.root)}`);
     const source = new Map(Object.entries(description.sources ?? {})).get(causingStep(state) ?? '');
     if (source !== undefined) output.line(`  thrown at ${source}`);
     if (fix !== undefined) output.line(`  → ${fix}`);
@@ -330,7 +335,7 @@ export function formatState(step: StepState): string {
       return `completed, ${size('value' in step.output ? JSON.stringify(step.output.value).length : step.output.bytes)}`;
     case 'failed':
     case 'parked':
-      return `${step.kind}: ${oneLine(step.failure.message, CELL_MAXIMUM_LENGTH)}`;
+      return `${step.kind}: ${oneLine(displayMessage(step.failure.message), CELL_MAXIMUM_LENGTH)}`;
     case 'awaitingApproval':
       return `waits for approval of its input ${shortHash(step.hash)}`;
     case 'asking':
@@ -340,7 +345,7 @@ export function formatState(step: StepState): string {
     case 'arbitrating':
       return step.failure === undefined
         ? `undecided (${step.why})`
-        : `undecided: ${oneLine(step.failure.message, CELL_MAXIMUM_LENGTH)}`;
+        : `undecided: ${oneLine(displayMessage(step.failure.message), CELL_MAXIMUM_LENGTH)}`;
     case 'refused':
       return `waited for ${waitsFor(step)}`;
     case 'waiting':

@@ -20,6 +20,7 @@ import { formatState } from './show';
 import { omitUndefined } from '../../core/omit-undefined';
 import { stepTable } from '../task/call-lines';
 import { progressOf } from '../../core/task/progress';
+import { displayAgent, displayStep } from '../../core/display-names';
 
 const CELL_MAXIMUM_LENGTH = 120;
 
@@ -154,7 +155,10 @@ function writeState({ id, moment, outputs, decisions, leader }: Shown, output: O
   const { plan } = state;
   if (plan === undefined) output.line('  no plan yet');
   else output.table(stepTable(state, (step) => formatState(stepState(state, step))));
-  const outputRows = [...outputs].map(([step, value]) => [step, formatLoaded(value, CELL_MAXIMUM_LENGTH)]);
+  const outputRows = [...outputs].map(([step, value]) => [
+    displayStep(step),
+    formatLoaded(value, CELL_MAXIMUM_LENGTH),
+  ]);
   if (outputRows.length > 0) output.table([['STEP', 'OUTPUT'], ...outputRows]);
   const decided = [...decisions].flatMap(([of, value]) => decisionRows(of, value));
   if (decided.length > 0) output.table([['DECIDED', 'WHAT', 'WHY'], ...decided]);
@@ -194,7 +198,12 @@ function decisionRows(of: string, value: Loaded): string[][] {
 
 function writeUndone({ compensations }: TaskState, output: Output): void {
   if (compensations === undefined) return;
-  const rows = compensations.map((one) => [one.step, one.agent, one.outcome, formatUndone(one)]);
+  const rows = compensations.map((one) => [
+    displayStep(one.step),
+    displayAgent(one.agent),
+    one.outcome,
+    formatUndone(one),
+  ]);
   output.table([['UNDONE', 'AGENT', 'OUTCOME', 'STATE'], ...rows]);
 }
 

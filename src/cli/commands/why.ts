@@ -8,11 +8,13 @@ import type { Stored } from '../../core/stored';
 import type { LoggedTaskEvent } from '../../core/task/projection';
 import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import { whoOf } from '../../format/event';
+import { eventSentence } from '../../format/event-sentences';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import { openLog, writeProblems } from '../log/log-source';
-import { type Loaded, artifactsOf, formatEvent, loaded, formatLoaded, formatValue } from '../log/log-format';
+import { type Loaded, artifactsOf, loaded, formatLoaded, formatValue } from '../log/log-format';
 import type { Output } from '../output';
+import { displayAgent, displayStep } from '../../core/display-names';
 
 const LINE_MAXIMUM_LENGTH = 160;
 /** Maximum indentation. Deeper events are indented as much as this. */
@@ -62,7 +64,7 @@ function writeReason({ event, because, depth }: Reason, value: Loaded | undefine
   const indent = '  '.repeat(Math.min(depth, INDENTED_MAXIMUM));
   const from = because.length === 0 ? '' : ` ← ${because.map((number) => `#${number}`).join(', ')}`;
   const text = oneLine(formatReason(event, value), LINE_MAXIMUM_LENGTH);
-  output.line(`${indent}#${event.number}${output.paint('dim', from)}  ${whoOf(event)}  ${text}`);
+  output.line(`${indent}#${event.number}${output.paint('dim', from)}  ${displayStep(whoOf(event))}  ${text}`);
   for (const line of decisionLines(event, value)) output.line(`${indent}      ${line}`);
 }
 
@@ -74,13 +76,13 @@ function formatReason(event: LoggedTaskEvent, value: Loaded | undefined): string
     return `undoes ${event.origin.workflowId} on request; the earlier reasons are in its log`;
   if (type === 'taskResumed') return formatOrigin(event.origin);
   if (type === 'stepScheduled') {
-    return `given to ${event.agent}${event.term === 0 ? '' : ` (term ${event.term})`}`;
+    return `given to ${displayAgent(event.agent)}${event.term === 0 ? '' : ` (term ${event.term})`}`;
   }
-  if (type === 'decisionsRecorded') return `${event.actor} decided:`;
+  if (type === 'decisionsRecorded') return `${displayAgent(event.actor)} decided:`;
   if (type === 'stepCompleted' && value !== undefined) {
     return `output ${formatLoaded(value, LINE_MAXIMUM_LENGTH)}`;
   }
-  return formatEvent(event);
+  return eventSentence(event);
 }
 
 function decisionLines(event: LoggedTaskEvent, value: Loaded | undefined): string[] {

@@ -26,6 +26,7 @@ import { warnModelConfig, writeModel } from '../task/model-lines';
 import { omitUndefined } from '../../core/omit-undefined';
 import { installTelemetry } from '../../workers/telemetry/install-telemetry';
 import { metricsAddress } from '../../workers/telemetry/metrics-address';
+import { listOwnAgents } from '../own-agents';
 
 interface WorkerFlags extends CommonFlags {
   readonly role?: readonly Role[];
@@ -116,8 +117,7 @@ async function serve(flags: WorkerFlags, output: Output): Promise<number> {
         output.line(leads ? `Leads in term ${term}.` : `No longer leads (term ${term}).`),
     });
     warnOfOtherBuilds(await livePollers(temporal, taskQueue(cadre)), taskQueue(cadre), output);
-    const names = agents.map(({ name }) => name);
-    return await runUntilStopped(worker, { address: at.address, names, grace: flags.grace }, output);
+    return await runUntilStopped(worker, { address: at.address, agents, grace: flags.grace }, output);
   } finally {
     await connection.close();
     await temporal.connection.close();
@@ -133,7 +133,7 @@ function limitGarbage(): void {
 /** Runs the worker until Ctrl-C. Returns the exit code. */
 async function runUntilStopped(
   worker: CadreWorker,
-  { address, names, grace }: { address: string; names: readonly string[]; grace: number },
+  { address, agents, grace }: { address: string; agents: readonly { name: string }[]; grace: number },
   output: Output,
 ): Promise<number> {
   const interrupt = onInterrupt(() => {
@@ -146,8 +146,9 @@ async function runUntilStopped(
   if (metricsPort !== undefined)
     output.line(`Serving /metrics, /healthz and /readyz on port ${metricsPort}.`);
   output.line(
-    `${output.paint('green', '✓')} worker ready at ${address} as ${rolesText(worker)}: ${names.join(', ')}`,
+    `${output.paint('green', '✓')} worker ready at ${address} as ${rolesText(worker)}: ${listOwnAgents(agents).join(', ')}`,
   );
+  const names = agents.map(({ name }) => name);
   output.value({ ready: true, identity, roles, queues, agents: names, ...omitUndefined({ metricsPort }) });
   await worker.run();
   interrupt.release();

@@ -6,10 +6,11 @@ import { TASK_EVENT_TYPES } from '../../core/log/diff';
 import { oneLine } from '../../core/one-line';
 import { type Stored, isArtifactReference } from '../../core/stored';
 import type { LoggedTaskEvent } from '../../core/task/projection';
-import { EventFormatter, addsCall, whoOf } from '../../format/event';
+import { EventFormatter, whoOf } from '../../format/event';
 import { eventSentence } from '../../format/event-sentences';
 import type { OpenLog } from './log-source';
 import { type Output, count, size } from '../output';
+import { displayAgent, displayStep } from '../../core/display-names';
 
 /** Filter for the events of a log. Without a field, all events match. */
 export interface LogFilter {
@@ -30,15 +31,17 @@ export function filterOf({ agent, type, step }: LogFilter): (event: LoggedTaskEv
   if (unknown !== undefined) {
     throw inputInvalid('--type', `types of events (${TASK_EVENT_TYPES.join(', ')})`, unknown);
   }
+  const isAgent = (name = ''): boolean => name === agent || displayAgent(name) === agent;
   return (event) =>
     (types === undefined || types.includes(event.type)) &&
-    (step === undefined || stepOf(event) === step || addsCall(event, step)) &&
-    (agent === undefined || event.actor === agent || ('agent' in event && event.agent === agent));
+    (step === undefined || stepsOf(event).some((id) => id === step || displayStep(id) === step)) &&
+    (agent === undefined || isAgent(event.actor) || ('agent' in event && isAgent(event.agent)));
 }
 
-function stepOf(event: LoggedTaskEvent): string | undefined {
-  if (!('step' in event)) return undefined;
-  return typeof event.step === 'string' ? event.step : event.step.id;
+/** Returns the step of an event, and the calls that the event adds. */
+function stepsOf(event: LoggedTaskEvent): string[] {
+  if (!('step' in event)) return [];
+  return [whoOf(event), ...(event.type === 'stepSuspended' ? event.calls.map(({ id }) => id) : [])];
 }
 
 /** Writes the matching events as they arrive, as lines or as JSON. Writes a message if no event matches. */
@@ -79,7 +82,17 @@ class LogLines {
     this.runId = runId;
     const instant = new Date(time).toISOString().slice(0, 23);
     const from = cause === undefined ? '–' : `#${cause}`;
-    this.output.line(line(String(number), instant, from, String(eventId), actor, whoOf(event), text));
+    this.output.line(
+      line(
+        String(number),
+        instant,
+        from,
+        String(eventId),
+        displayAgent(actor),
+        displayStep(whoOf(event)),
+        text,
+      ),
+    );
   }
 }
 

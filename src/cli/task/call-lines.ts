@@ -12,6 +12,7 @@ import { oneLine } from '../../core/one-line';
 import type { Compensation } from '../../core/task/compensation-stack';
 import { type TaskState, actorOf } from '../../core/task/state';
 import type { Output } from '../output';
+import { displayAgent, displayStep } from '../../core/display-names';
 
 const INSTRUCTION_MAXIMUM_LENGTH = 60;
 
@@ -19,8 +20,8 @@ const INSTRUCTION_MAXIMUM_LENGTH = 60;
 export function stepTable(state: TaskState, stateOf: (step: string) => string): string[][] {
   const compensations = new Map(state.compensations?.map((one) => [one.step, one]));
   const rows = inCallOrder(state).map((step) => [
-    `${'  '.repeat(callersOf(state, step.id).length)}${step.id}`,
-    actorOf(state, step),
+    `${'  '.repeat(callersOf(state, step.id).length)}${displayStep(step.id)}`,
+    displayAgent(actorOf(state, step), step),
     withUndoState(formatCallState(state, step) ?? stateOf(step.id), compensations.get(step.id)),
     oneLine(step.instruction, INSTRUCTION_MAXIMUM_LENGTH),
   ]);

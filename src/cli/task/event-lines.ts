@@ -8,6 +8,7 @@ import { EventFormatter, whoOf } from '../../format/event';
 import { type Output, duration } from '../output';
 import { sendCommand } from '../../core/delegation/call-format';
 import { fixFor } from '../../core/failures';
+import { displayStep } from '../../core/display-names';
 
 const LINE_MAXIMUM_LENGTH = 160;
 /** Time in ms before a wait for a leader is reported. A failover takes about this long. */
@@ -68,7 +69,7 @@ export class EventLines {
     if (running.length === 0 || now - this.writtenAt < this.silence) return;
     const named = running
       .slice(0, RUNNING_MAXIMUM)
-      .map(({ step, since }) => `${step} (for ${duration(now - since)})`);
+      .map(({ step, since }) => `${displayStep(step)} (for ${duration(now - since)})`);
     const more = running.length > RUNNING_MAXIMUM ? ` and ${running.length - RUNNING_MAXIMUM} more` : '';
     this.line(now, 'task', this.output.paint('dim', `running: ${named.join(', ')}${more}`));
     this.silence = SILENCE_AGAIN;
@@ -112,7 +113,9 @@ export class EventLines {
     this.writtenAt = Date.now();
     this.silence = SILENCE;
     const seconds = `${(Math.max(0, time - (this.startedAt ?? time)) / 1000).toFixed(1)}s`;
-    this.output.line(`${this.output.paint('dim', seconds.padStart(6))}  ${who.padEnd(12)}  ${text}`);
+    this.output.line(
+      `${this.output.paint('dim', seconds.padStart(6))}  ${displayStep(who).padEnd(12)}  ${text}`,
+    );
   }
 }
 

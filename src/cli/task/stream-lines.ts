@@ -3,6 +3,7 @@ import { AGGREGATE_STEP, PLAN_STEP } from '../../core/names';
 import type { LoggedTaskEvent } from '../../core/task/projection';
 import type { Output } from '../output';
 import { firstCharacters } from '../../core/one-line';
+import { displayStep } from '../../core/display-names';
 
 /** Maximum length of a line in characters. Longer lines are split. */
 const LINE_LENGTH = 100;
@@ -39,7 +40,7 @@ export class StreamLines {
   private line(step: string, text: string): void {
     const shown = text.replace(/\p{Cc}+/gu, ' ').trimEnd();
     if (shown === '') return;
-    this.output.line(this.output.paint('dim', `${MARGIN}  ${step.padEnd(12)}  │ ${shown}`));
+    this.output.line(this.output.paint('dim', `${MARGIN}  ${displayStep(step).padEnd(12)}  │ ${shown}`));
   }
 }
 

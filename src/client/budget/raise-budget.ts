@@ -8,7 +8,7 @@ import {
   WorkflowExecutionAlreadyStartedError,
   type WorkflowExecutionDescription,
 } from '@temporalio/client';
-import { type AccountState, type Limits, neededFor, shownAmount } from '../../core/budget/account';
+import { type AccountState, type Limits, suggestLimit, shownAmount } from '../../core/budget/account';
 import { type Budget, type TaskBudget, readBudget, taskAccount } from '../../core/budget/budget';
 import { raisedBudget, raisedState } from '../../core/budget/raise';
 import { formatAmount } from '../../core/budget/format';
@@ -239,7 +239,7 @@ function refuseUnlessMore({ state: { phase, root }, present }: BudgetedTask, rai
   const given = { ...present, ...raise }[limit];
   if (Number(given) > allowed) return;
   const words = (amount: number): string => formatAmount(limit, amount);
-  const expected = `more than ${words(allowed)}, the limit that the task has reached (it used ${words(used)} and needs ${words(asked)} more: use \`--budget ${limit}=${neededFor(short)}\`)`;
+  const expected = `more than ${words(allowed)}, the limit that the task has reached (it used ${words(used)} and needs ${words(asked)} more: use \`--budget ${limit}=${suggestLimit(short)}\`)`;
   throw inputInvalid(`\`budget.${limit}\``, expected, raise[limit]);
 }
 

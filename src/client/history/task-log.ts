@@ -8,6 +8,7 @@ import { type Difference, type LogComparison, compareLogs, diffStates } from '..
 import { type Point, type TaskMoment, momentAt } from '../../core/log/point';
 import { type Reason, whyOf } from '../../core/log/why';
 import { type LoggedTaskEvent, TaskProjection } from '../../core/task/projection';
+import { findStepId } from '../../core/display-names';
 
 /** Source of a history. */
 export interface FactSource {
@@ -87,6 +88,8 @@ export class TaskLog {
     const reasons = whyOf(await collect(this.events()), step);
     if (reasons.length > 0 || step === undefined) return reasons;
     const { state } = await this.stateAt('last');
+    const id = findStepId(step, state.plan?.steps);
+    if (id !== step) return this.why(id);
     const steps = Object.keys(state.steps).join(', ') || 'none yet';
     throw inputInvalid('the step', `a step of the task (${steps})`, step);
   }

@@ -11,6 +11,7 @@ import type { CallStore } from '../../storage/call-places';
 import type { RecordCache } from '../../storage/record-cache';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { TranscriptReader } from '../../storage/transcript/read-transcript';
+import { findStepId } from '../../core/display-names';
 
 /** A call of a model or a tool. */
 export interface StepCall {
@@ -55,7 +56,7 @@ export async function readStepCalls(
   artifacts: ArtifactStore,
   options: ReadOptions = {},
 ): Promise<StepCall[]> {
-  const calls = await readMarkedCalls(state, step, artifacts, options);
+  const calls = await readMarkedCalls(state, findStepId(step, state.plan?.steps), artifacts, options);
   return calls.map((call) => ('result' in call ? { ...call, result: splitMark(call.result).result } : call));
 }
 

@@ -7,6 +7,7 @@ import { type StepState, type TaskState, actorOf, isOpen, planStep, stepState } 
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { load, loadAll } from '../../storage/stored-values';
 import type { TaskDescription } from './task-description';
+import { findStepId } from '../../core/display-names';
 
 /** A question of a step to a person: an approval, or a question of its agent. */
 export type StepQuestion = ApprovalQuestion | AgentQuestion;
@@ -48,9 +49,10 @@ export interface ApprovalQuestion {
 /** Returns the question of `step` of a task. Throws NotAsked, ArtifactMissing. */
 export async function questionOf(
   { id, state }: Pick<TaskDescription, 'id' | 'state'>,
-  step: string,
+  name: string,
   artifacts: ArtifactStore,
 ): Promise<StepQuestion> {
+  const step = findStepId(name, state.plan?.steps);
   const asked = stepState(state, step);
   const planned = planStep(state, step);
   if (planned !== undefined && isOpen(state.phase)) {

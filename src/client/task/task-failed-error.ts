@@ -1,6 +1,7 @@
 import { ApplicationFailure, CancelledFailure, TerminatedFailure, TimeoutFailure } from '@temporalio/common';
 import { failureInfo } from '../../core/failure-info';
 import type { FailureInfo } from '../../core/failures';
+import { displayMessage } from '../../core/display-names';
 
 /** Error for a task that ended without a result. `type` and `message` are those of the task's failure. */
 export class TaskFailedError extends Error {
@@ -12,14 +13,14 @@ export class TaskFailedError extends Error {
   readonly details: unknown;
 
   constructor(failure: FailureInfo, details: unknown, cause: unknown) {
-    super(failure.message, { cause });
+    super(displayMessage(failure.message), { cause });
     this.type = failure.type;
     this.details = details;
   }
 }
 
 /** Returns the error for a failed workflow. `cause` is the failure that Temporal reports. */
-export function taskFailed(cause: Error | undefined, error: Error): TaskFailedError {
+export function taskFailed(cause: Error | undefined, error: Error, task: string): TaskFailedError {
   if (cause instanceof CancelledFailure) {
     return new TaskFailedError({ type: 'Cancelled', message: 'The task was cancelled' }, undefined, error);
   }
@@ -34,5 +35,11 @@ export function taskFailed(cause: Error | undefined, error: Error): TaskFailedEr
     );
   }
   const details = cause instanceof ApplicationFailure ? cause.details?.[0] : undefined;
-  return new TaskFailedError(failureInfo(cause), details, error);
+  const failure = failureInfo(cause);
+  return new TaskFailedError({ ...failure, message: displayMessage(failure.message, task) }, details, error);
+}
+
+/** Returns the message as the task has recorded it, with ids in place of names. */
+export function readRecordedMessage({ message, cause }: TaskFailedError): string {
+  return cause instanceof Error && cause.cause instanceof ApplicationFailure ? cause.cause.message : message;
 }

@@ -86,15 +86,25 @@ export interface Shortfall {
    * reservation does not count as refused.
    */
   readonly later?: true;
+  /** Present if a `map` has reached the limit: an estimate of the limit with which its remaining rows finish. */
+  readonly suggested?: number;
 }
 
 /** Returns the fields of a {@link Shortfall} in `value`, or undefined if `value` is not one. */
 export function readShortfall(value: unknown): Shortfall | undefined {
   if (!isRecord(value)) return undefined;
-  const { account, limit, allowed, used, reserved, asked } = value;
+  const { account, limit, allowed, used, reserved, asked, suggested } = value;
   const numbers = [allowed, used, reserved, asked].every((number) => typeof number === 'number');
   return typeof account === 'string' && LIMIT_NAMES.some((one) => one === limit) && numbers
-    ? ({ account, limit, allowed, used, reserved, asked } as Shortfall)
+    ? ({
+        account,
+        limit,
+        allowed,
+        used,
+        reserved,
+        asked,
+        ...(typeof suggested === 'number' && { suggested }),
+      } as Shortfall)
     : undefined;
 }
 
@@ -112,6 +122,11 @@ export function wouldFitAlone({ limit, allowed, used, reserved, asked }: Shortfa
 /** Returns the limit that would be enough even if all reservations are used in full. */
 export function neededFor({ used, reserved, asked }: Shortfall): number {
   return (whole(used) + whole(reserved) + whole(asked)) / MICRO;
+}
+
+/** Returns the limit to propose for a resume. */
+export function suggestLimit(short: Shortfall): number {
+  return short.suggested ?? neededFor(short);
 }
 
 /** Converts an amount to whole millionths, so that sums of dollars are exact. */

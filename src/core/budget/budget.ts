@@ -85,6 +85,10 @@ const RANGES = {
 const DAILY = ['tokens', 'money', 'calls'] as const satisfies (keyof DailyBudget)[];
 export const BUDGET_FIELDS = Object.keys(RANGES) as (keyof Budget)[];
 
+export function maximumOf(field: keyof Budget): number {
+  return RANGES[field][1];
+}
+
 /**
  * Returns the problems of `candidate` as a {@link Budget}, or as a {@link DailyBudget} if `daily` is true.
  */

@@ -2,7 +2,7 @@
 import { WEB_UI_END, escaped, utc } from '../details-text';
 import { assertNever } from '../json';
 import { isTurn } from '../thread/turn-of-task';
-import { type AccountState, type Shortfall, type Spent, isDaily, neededFor, shownAmount } from './account';
+import { type AccountState, type Shortfall, type Spent, isDaily, shownAmount, suggestLimit } from './account';
 
 /** The budget field for each unit. */
 const UNIT_WORDS = {
@@ -71,7 +71,9 @@ export function shortfallFix(short: Shortfall, undone = false, task = ''): strin
   }
   if (!isDaily(account)) {
     const start = undone ? 'Run it again' : 'Continue';
-    return `${start} with at least this limit: \`${again} ID --budget ${limit}=${neededFor(short)}\`. See the usage with \`cadre budget\`.`;
+    const size =
+      short.suggested === undefined ? 'at least this limit' : 'this estimate for all rows of the map';
+    return `${start} with ${size}: \`${again} ID --budget ${limit}=${suggestLimit(short)}\`. See the usage with \`cadre budget\`.`;
   }
   const whose = account === 'cadre' ? 'the team' : `the agent "${account.slice('agent.'.length)}"`;
   const setting = account.startsWith('tenant.') ? '`tenantBudget`' : `the \`budget\` of ${whose}`;

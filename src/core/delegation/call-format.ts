@@ -6,6 +6,7 @@ import { hasEnded, isClosed, openCalls, subtreeOf } from './call-tree';
 import type { Wait } from './types';
 import { isWaiting } from './waits';
 import { mapBatchId } from './map';
+import { displayStep } from '../display-names';
 
 const NAMES_SHOWN = 4;
 
@@ -34,7 +35,9 @@ export function formatCallState(state: TaskState, step: Step, format?: FormatTim
   if (!isOpen(state.phase)) return 'was waiting';
   if (step.wait !== undefined) return formatWait(step.wait, format);
   const open = openCalls(state, step.id).filter(({ id }) => !hasEnded(state, id));
-  return open.length === 0 ? 'ready to continue' : `waits for ${someOf(open.map(({ id }) => id))}`;
+  return open.length === 0
+    ? 'ready to continue'
+    : `waits for ${someOf(open.map(({ id }) => displayStep(id)))}`;
 }
 
 /** Returns the open waits of a task, the latest first. Only the latest wait for each message is included. */

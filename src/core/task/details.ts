@@ -31,6 +31,7 @@ import { formatProgress } from './progress';
 import { hasEnded } from '../delegation/call-tree';
 import { SAVE_STEP } from './saves';
 import { isTakenBack } from './take-back';
+import { displayMessage, displayStep } from '../display-names';
 
 const ROWS_MAXIMUM = 20;
 /** Maximum length of a question that is shown on one line. */
@@ -147,11 +148,11 @@ function formatParked(failure: FailureInfo): string {
 export function formatQuestion(id: string, question: Question): { text: string; command: string } {
   const { step } = question;
   if (question.kind === 'approval') {
-    const text = `${step} asks for approval of its input ${shortHash(question.hash)}${formatChoice(ANSWERS)}`;
+    const text = `${displayStep(step)} asks for approval of its input ${shortHash(question.hash)}${formatChoice(ANSWERS)}`;
     return { text, command: answerCommand(id, question) };
   }
   if (question.kind === 'question') {
-    const text = `${step} asks: ${oneLine(question.question, QUESTION_SHOWN)}${formatChoice(question.options)}`;
+    const text = `${displayStep(step)} asks: ${oneLine(question.question, QUESTION_SHOWN)}${formatChoice(question.options)}`;
     return { text, command: answerCommand(id, question) };
   }
   const what = question.undoing
@@ -160,7 +161,7 @@ export function formatQuestion(id: string, question: Question): { text: string; 
       ? 'cannot be saved'
       : formatParked(question.failure);
   return {
-    text: `${step} ${what}: ${question.failure.message}${formatChoice(question.answers)}`,
+    text: `${displayStep(step)} ${what}: ${displayMessage(question.failure.message)}${formatChoice(question.answers)}`,
     command: resolveCommand(id, step),
   };
 }
@@ -227,7 +228,7 @@ export function formatStatus(state: TaskState): string {
   if (isTakenBack(state)) return 'undone';
   if (phase.kind !== 'needsAttention') return formatIdle(state) ?? formatPhase(phase);
   if (state.parkedSave?.undoing === false) return 'needs attention: cannot save its knowledge';
-  return `needs attention: ${state.parkedSave || isUnwinding(state) ? `cannot undo ${phase.step}` : `${phase.step} ${formatParked(phase.failure)}`}`;
+  return `needs attention: ${state.parkedSave || isUnwinding(state) ? `cannot undo ${displayStep(phase.step)}` : `${displayStep(phase.step)} ${formatParked(phase.failure)}`}`;
 }
 
 /** Returns the phase as a short text for a table. */
@@ -238,11 +239,11 @@ export function formatPhase(phase: TaskPhase): string {
     case 'compensated':
       return `failed and undone: ${phase.failure.type}`;
     case 'needsAttention':
-      return `needs attention: ${phase.step}`;
+      return `needs attention: ${displayStep(phase.step)}`;
     case 'awaitingApproval':
-      return `awaits approval of ${phase.step}`;
+      return `awaits approval of ${displayStep(phase.step)}`;
     case 'awaitingAnswer':
-      return `awaits an answer to ${phase.step}`;
+      return `awaits an answer to ${displayStep(phase.step)}`;
     case 'terminated':
       return phase.how === 'timedOut' ? 'timed out' : 'terminated';
     case 'planning':

@@ -2,6 +2,7 @@
 import { callersOf, callsOf, isClosed } from '../delegation/call-tree';
 import { formatPhase } from './details';
 import { type TaskState, agentOf, isOpen, isUnwinding, planStep, policyOf, stepState } from './state';
+import { findStepId } from '../display-names';
 
 /** Returns the reason why no step of the task can read a text, or undefined if one may. */
 export function taskRefusal(state: TaskState): string | undefined {
@@ -12,7 +13,10 @@ export function taskRefusal(state: TaskState): string | undefined {
 /** Returns the reason why the step `id` makes no further model call with a text, or undefined if it may. */
 export function stepRefusal(state: TaskState, id: string): string | undefined {
   const step = planStep(state, id);
-  if (step === undefined) return `there is no step "${id}"`;
+  if (step === undefined) {
+    const meant = findStepId(id, state.plan?.steps);
+    return meant === id ? `there is no step "${id}"` : `the id of the step "${id}" is "${meant}"`;
+  }
   if (policyOf(state, agentOf(state, step) ?? '')?.steerable !== true)
     return `the step "${id}" is not run by a model agent, or its agent is local`;
   const { kind } = stepState(state, id);

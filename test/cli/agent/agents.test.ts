@@ -52,7 +52,7 @@ describe('before any task', () => {
     expect(ended.code).toBe(0);
     expect(ended.stdout).toMatch(/^No agent of "cadre" remembers a task yet\. When a task ends/);
     expect(ended.stdout).toMatch(
-      /^ {2}NO TASKS YET\n {2}scout\n {2}judge\n {2}watch\n {2}spare\n {2}person$/m,
+      /^ {2}NO TASKS YET\n {2}scout\n {2}judge\n {2}watch\n {2}spare$(?!\n {2}person)/m,
     );
     expect(value).toEqual({
       agents: [],

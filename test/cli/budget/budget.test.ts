@@ -95,7 +95,7 @@ test('a task that reaches its budget shows how to continue, and continues with a
   sane(ended);
   expect(ended.code).toBe(1);
   expect(ended.stdout).toMatch(
-    /allows 200 tokens: 200 tokens used, 0 tokens reserved, 100 tokens more requested/,
+    /The budget for the task "short" allows 200 tokens: 200 tokens used, 0 tokens reserved, 100 tokens more requested/,
   );
   expect(ended.stdout).toContain('`cadre resume short --budget tokens=300`');
 
@@ -113,9 +113,9 @@ test('a task that reaches its budget shows how to continue, and continues with a
   });
   sane(shown);
   expect(shown.stdout).toMatch(/^The budget of the task short\n/);
-  expect(shown.stdout).toMatch(/^ {2}task\.[0-9a-f]{16} +short, ended +tokens +200 +200 +0 +0 +1$/m);
+  expect(shown.stdout).toMatch(/^ {2}task +short, ended +tokens +200 +200 +0 +0 +1$/m);
   expect(shown.stdout).toMatch(/^ +money +\$0\.5 +\$0\.003 +\$0 +\$0$/m);
-  expect(shown.stdout).toMatch(/^ {2}! \S+ +The budget task\.\S+ allows 200 tokens/m);
+  expect(shown.stdout).toMatch(/^ {2}! \S+ +The budget allows 200 tokens/m);
 
   const resumed = await cli.run(['resume', 'short', '--budget', 'tokens=1000']);
   sane(resumed);

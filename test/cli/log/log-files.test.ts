@@ -216,7 +216,7 @@ describe('cadre why', () => {
     ]);
     expect(told.filter((line) => /^ *#3 /.test(line))).toHaveLength(1);
     expect(told.join('\n')).toMatch(
-      /#3 ← #1 {2}planner {2}planned 5 steps: .*\n +documentsDivided: 12 documents for 3 researchers\n/,
+      /#3 ← #1 {2}planner {2}The plan has 5 steps: .*\n +documentsDivided: 12 documents for 3 researchers\n/,
     );
     expect(told.join('\n')).toMatch(/\n +#1 {2}task {2}the goal: How long are backups kept\?\n/);
     const reasons = jsonLines((await run('why', recorded('main-job'), 'writer', '--json')).stdout);
@@ -229,8 +229,8 @@ describe('cadre why', () => {
 
   test('without a step explains the state of the task', async () => {
     const told = await lines('why', recorded('saga-undone'));
-    expect(told[0]).toMatch(/^#26 ← #25 {2}task {2}taskFailed StepFailed: /);
-    expect(told.join('\n')).toMatch(/#14 ← #13 {2}d {2}approvalAnswered refused: a note\n/);
+    expect(told[0]).toMatch(/^#26 ← #25 {2}task {2}The task failed with StepFailed: /);
+    expect(told.join('\n')).toMatch(/#14 ← #13 {2}d {2}The approval was refused: a note\.\n/);
   });
 
   test('names the log that contains earlier events', async () => {

@@ -139,10 +139,12 @@ test('`why` explains a failed step, and a step that waits for it', async () => {
   const file = team.plan('failed', step('a', 'broken'), step('b', 'echo', { needs: ['a'] }));
   await cli.run(['run', 'a goal', '--id', 'failed', '--plan', file]);
   const [last, before] = (await run('why', 'failed', 'a')).stdout.split('\n');
-  expect(last).toMatch(/^#8 ← #6 {2}a {2}notAssigned not reassigned: /);
-  expect(before).toBe('  #6 ← #4  a  stepFailed failed: no such city');
-  expect((await run('why', 'failed', 'b')).stdout).toMatch(/^#3 ← #1 {2}\S+ {2}planned 2 steps/);
-  expect((await run('why', 'failed')).stdout).toMatch(/^#\d+ ← #\d+ {2}task {2}taskFailed StepFailed: /);
+  expect(last).toMatch(/^#8 ← #6 {2}a {2}The step was not reassigned: /);
+  expect(before).toBe('  #6 ← #4  a  The step failed: no such city.');
+  expect((await run('why', 'failed', 'b')).stdout).toMatch(/^#3 ← #1 {2}\S+ {2}The plan has 2 steps/);
+  expect((await run('why', 'failed')).stdout).toMatch(
+    /^#\d+ ← #\d+ {2}task {2}The task failed with StepFailed: /,
+  );
 });
 
 test.each([

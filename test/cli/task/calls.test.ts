@@ -95,7 +95,7 @@ test('the views of a waiting task show its callers and the ends of its waits', a
 test('the views of a completed task follow its calls, and count a caller once', async () => {
   const task = await signed('done');
   expect(await printed('why', 'done', 'run')).toMatch(
-    /"signed" arrived[^]*lead.flights +output "booked"[^]*calls lead.flights/,
+    /"signed" arrived[^]*lead.flights +output "booked"[^]*called lead.flights/,
   );
   const timeline = await printed('saga', 'show', 'done');
   expect(timeline).toMatch(/run → lead +lead +- +completed +1 /);

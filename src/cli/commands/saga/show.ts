@@ -16,6 +16,7 @@ import { openSession } from '../../session';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { formatCallState } from '../../../core/delegation/call-format';
 import { writeMessages } from '../../task/call-lines';
+import { displayAgent, displayMessage, displayStep } from '../../../core/display-names';
 
 const CELL_MAXIMUM_LENGTH = 60;
 const HEADINGS = ['STATE', 'ATTEMPTS', 'TIME', 'KEY'];
@@ -121,8 +122,8 @@ function rowOf(entry: TimelineEntry, state: TaskState): string[] {
   const planned = direction === 'up' ? planStep(state, step) : undefined;
   const time = startedAt === undefined ? '' : duration((endedAt ?? Date.now()) - startedAt);
   return [
-    `${direction === 'up' ? '↑' : '↓'} ${calledBy === undefined ? '' : `${calledBy} → `}${step}`,
-    agent,
+    `${direction === 'up' ? '↑' : '↓'} ${calledBy === undefined ? '' : `${displayStep(calledBy)} → `}${displayStep(step)}`,
+    displayAgent(agent, planStep(state, step)),
     ...(direction === 'up' ? [kind === 'pivot' ? 'PIVOT' : (kind ?? '-')] : []),
     (planned && formatCallState(state, planned)) ?? formatState(entry),
     attempts === 0 ? '-' : String(attempts),
@@ -136,7 +137,7 @@ function formatState({ state, outcome, failure, note }: TimelineEntry): string {
   if (state === 'awaitingApproval') return 'waits for approval';
   if (state === 'asking') return 'asks a person';
   if (failure !== undefined && (state === 'failed' || state === 'parked')) {
-    return `${state}: ${oneLine(failure.message, CELL_MAXIMUM_LENGTH)}`;
+    return `${state}: ${oneLine(displayMessage(failure.message), CELL_MAXIMUM_LENGTH)}`;
   }
   return `${state}${outcome === 'unknown' ? ', outcome unknown' : ''}`;
 }

@@ -12,6 +12,7 @@ import { formatContinue } from '../format/rows';
 import { dollars, formatUsage } from '../../../format/usage';
 import { reportFailedHooks } from '../../../cli/failed-hooks';
 import { formatUndo } from '../../../format/undo';
+import { displayMessage } from '../../../core/display-names';
 
 /** Failed rows that are grouped by message. */
 const FAILURES_READ = 1000;
@@ -42,7 +43,7 @@ export async function showBatch(
     ...(evaluation === undefined ? [] : [['score', formatScore(evaluation)]]),
     ...(status.lastFailure === undefined
       ? []
-      : [['problem', oneLine(status.lastFailure, MESSAGE_MAXIMUM_LENGTH)]]),
+      : [['problem', oneLine(displayMessage(status.lastFailure), MESSAGE_MAXIMUM_LENGTH)]]),
     ...(status.tasks === 0
       ? []
       : [['tasks', `${count(status.tasks, 'row')} ${formatContinue(status.tasks)} (cadre inbox)`]]),
@@ -95,7 +96,7 @@ export async function writeCauses(
 function causesOf(failed: readonly FailedRow[]): Cause[] {
   const causes = new Map<string, Cause>();
   for (const { row, failure } of failed) {
-    const message = oneLine(failure.message, MESSAGE_MAXIMUM_LENGTH);
+    const message = oneLine(displayMessage(failure.message), MESSAGE_MAXIMUM_LENGTH);
     const key = `${failure.type} ${message}`;
     const cause = causes.get(key) ?? { type: failure.type, message, rows: [] };
     cause.rows.push(row);

@@ -12,6 +12,7 @@ import { type Output, stamp } from '../../../cli/output';
 import { isStepFailure } from '../../../core/source/error-source';
 import { rowTaskId } from '../../../core/rows';
 import type { TaskSource } from '../../../client/task/task-source';
+import { displayMessage, displayStep } from '../../../core/display-names';
 
 const INPUT_MAXIMUM_LENGTH = 1000;
 
@@ -31,7 +32,7 @@ export async function showRow(source: TaskSource, found: FoundRow, output: Outpu
       all.map((event) => [
         stamp(at),
         event.type,
-        'step' in event && typeof event.step === 'string' ? event.step : '',
+        'step' in event && typeof event.step === 'string' ? displayStep(event.step) : '',
       ]),
     ),
   );
@@ -64,11 +65,11 @@ async function resultOf({ artifacts }: TaskSource, { record }: FoundRow): Promis
 function failureText({ failure }: FailedRow, events: readonly RowEvents[], output: Output): string {
   const all = events.flatMap((one) => one.events);
   const failed = all.findLast(({ type }) => type === 'stepFailed');
-  const step = failed?.type === 'stepFailed' ? `${failed.step}: ` : '';
+  const step = failed?.type === 'stepFailed' ? `${displayStep(failed.step)}: ` : '';
   const source = all
     .filter(isStepFailure)
     .findLast((one) => one.source && failure.message.endsWith(one.failure.message))?.source;
-  return `${output.paint('red', '✗')} ${step}${failure.type}: ${failure.message}${source ? `\n  thrown at ${source}` : ''}`;
+  return `${output.paint('red', '✗')} ${step}${failure.type}: ${displayMessage(failure.message)}${source ? `\n  thrown at ${source}` : ''}`;
 }
 
 function resultText(result: RowResult & { readonly kind: 'completed' }): string {

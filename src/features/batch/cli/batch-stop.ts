@@ -3,6 +3,7 @@ import type { BatchStatus, HalfDoneRow } from '../client';
 import { continueAdvice, formatHalfDone, needsUndo, formatRows } from '../format/rows';
 import { type Output, count, table } from '../../../cli/output';
 import { rowTaskId } from '../../../core/rows';
+import { displayMessage } from '../../../core/display-names';
 
 const ROWS_SHOWN = 10;
 
@@ -21,7 +22,7 @@ export function writeStop(
   output.line(
     failure === undefined
       ? `${output.paint('yellow', '!')} The batch was ${status}.`
-      : `${output.paint('red', '✗')} The batch has stopped. ${failure.type}: ${failure.message}`,
+      : `${output.paint('red', '✗')} The batch has stopped. ${failure.type}: ${displayMessage(failure.message)}`,
   );
   output.line(`  ${count(rows, 'row')}: ${formatRows(batch)}`);
   if (batch.mappedBy !== undefined) {

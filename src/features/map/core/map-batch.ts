@@ -5,6 +5,7 @@ import { omitUndefined } from '../../../core/omit-undefined';
 import type { Stored } from '../../../core/stored';
 import { scopeOf } from '../../../core/task-scope';
 import type { BatchInput, BatchProgress } from '../../batch/core/batch';
+import type { ReachedLimit } from './estimate-limit';
 
 export interface MapBatch {
   readonly id: string;
@@ -27,8 +28,15 @@ export interface MapActivities {
     by: string,
     reportsTo?: string,
   ) => Promise<MapBatch>;
-  /** `isStopped`: no row can still be running, so the counts may say that nothing is left to undo. */
-  readonly cadreCountRows: (map: MapBatch, isStopped: boolean) => Promise<RowCounts>;
+  /**
+   * `isStopped`: no row can still be running, so the counts may say that nothing is left to undo.
+   * With `reached`, the result suggests a limit for a resume.
+   */
+  readonly cadreCountRows: (
+    map: MapBatch,
+    isStopped: boolean,
+    reached?: ReachedLimit,
+  ) => Promise<RowCounts & { readonly suggested?: number }>;
   /** Stores the outcomes of a completed batch, and returns the output of its step. */
   readonly cadreCollectRows: (map: MapBatch) => Promise<Stored>;
   readonly cadreReadUndoState: (map: MapBatch) => Promise<UndoState>;

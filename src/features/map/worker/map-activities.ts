@@ -21,6 +21,13 @@ import { loadItems, storeItems } from './store-items';
 import { RowState } from '../../batch/core/row-state';
 import type { WorkflowExecutionDescription } from '@temporalio/client';
 import { DEFAULT_HEARTBEAT_TIMEOUT } from '../../../core/policy';
+import { NOTHING_SPENT, type Spent, plus } from '../../../core/budget/account';
+import { omitUndefined } from '../../../core/omit-undefined';
+import { hasAgent } from '../../../core/task/plan';
+import type { TaskState } from '../../../core/task/state';
+import { usageOf } from '../../../core/task/usage';
+import { totalOf } from '../../../core/usage';
+import { estimateLimit } from '../core/estimate-limit';
 
 const HEARTBEAT_INTERVAL = 1000;
 
@@ -31,16 +38,18 @@ export function mapActivities(client: BatchClient, streams: PartWriters | undefi
     new BatchReader(temporal, artifacts, batchRoot(id, batch), batch);
   const describe = (id: string): Promise<WorkflowExecutionDescription | undefined> =>
     temporal.workflow.getHandle(id).describe().catch(unlessNotFound);
-  /** Returns what the task has to undo for the completed rows. */
-  const readEffects = async (map: MapBatch): Promise<{ hasSteps: boolean; saves: Save[] }> => {
+  /** Returns what the task has to undo for the completed rows, and what they have used. */
+  const readEffects = async (map: MapBatch): Promise<{ hasSteps: boolean; saves: Save[]; used: Spent }> => {
     let hasSteps = false;
+    let used = NOTHING_SPENT;
     const saves: Save[] = [];
     for (let range = 0; range < map.batch.rangeCount; range += 1) {
       const rows = await readCompletedRows(client, { ...map, range });
       hasSteps ||= rows.some((row) => row.stays !== undefined || hasStepsToUndo(row.state));
       saves.push(...listRowSaves(rows));
+      for (const row of rows) if (row.stays === undefined) used = plus(used, measureRow(row.state));
     }
-    return { hasSteps, saves };
+    return { hasSteps, saves, used };
   };
   const countSkipped = async (map: MapBatch): Promise<number> => {
     let skipped = 0;
@@ -77,17 +86,15 @@ export function mapActivities(client: BatchClient, streams: PartWriters | undefi
       return { ...map, batch };
     }),
     cadreCountRows: withHeartbeats(
-      async (map, isStopped) => {
+      async (map, isStopped, reached) => {
         const { completed, failed, usage: spent } = await readerOf(map).totals();
-        const { hasSteps, saves } = await readEffects(map);
+        const { hasSteps, saves, used } = await readEffects(map);
         const isSettled = isStopped && !hasSteps && (await readerOf(map).countOpen()) === 0;
         const stored = saves.length > 0 && { saves: await copiesOf(map.id).put(toRecord(saves)) };
+        const counts = { batch: map.id, total: map.batch.rowCount, completed, failed, spent };
         return {
-          batch: map.id,
-          total: map.batch.rowCount,
-          completed,
-          failed,
-          spent,
+          ...counts,
+          ...omitUndefined({ suggested: reached && estimateLimit(reached, counts, used) }),
           ...(isSettled ? { isSettled } : {}),
           ...stored,
         };
@@ -109,6 +116,10 @@ export function mapActivities(client: BatchClient, streams: PartWriters | undefi
         : { kind: 'stopped', skipped: await countSkipped(map) };
     }),
   };
+}
+
+function measureRow(state: TaskState): Spent {
+  return { ...totalOf(usageOf(state)), steps: state.plan?.steps.filter(hasAgent).length ?? 0 };
 }
 
 /** The ranges of a terminated batch continue until their next heartbeat. */

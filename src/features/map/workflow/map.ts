@@ -62,12 +62,12 @@ export function cadreMap(envelope: Envelope, request: MapRequest): Promise<MapOu
       return { output: NO_OUTPUT, rows, failure };
     }
     return envelope.kind === 'act'
-      ? runRows(map, whole)
+      ? runRows(map, request, whole)
       : undoRows(map, request, () => continueAsNew(envelope, request));
   });
 }
 
-async function runRows(map: MapBatch, whole: CancellationScope): Promise<MapOutcome> {
+async function runRows(map: MapBatch, { atOnce }: MapRequest, whole: CancellationScope): Promise<MapOutcome> {
   try {
     await new CancellationScope({ cancellable: true, parent: whole }).run(() => runWhenFree(map));
     const [output, rows] = await Promise.all([cadreCollectRows(map), cadreCountRows(map, true)]);
@@ -76,8 +76,13 @@ async function runRows(map: MapBatch, whole: CancellationScope): Promise<MapOutc
     // The failure of one row may say that its step never began. Other rows have.
     const failure = { ...failureOf(error), began: true } as const;
     // After a budget or a cancellation, the batch has waited for its ranges.
-    const rows = await cadreCountRows(map, failure.short !== undefined || isCancellation(error));
-    return { output: NO_OUTPUT, rows, ...(whole.consideredCancelled ? { cancelled: true } : { failure }) };
+    const { suggested, ...rows } = await (failure.short === undefined
+      ? cadreCountRows(map, isCancellation(error))
+      : cadreCountRows(map, true, { short: failure.short, atOnce }));
+    if (whole.consideredCancelled) return { output: NO_OUTPUT, rows, cancelled: true };
+    if (failure.short === undefined) return { output: NO_OUTPUT, rows, failure };
+    const short = { ...failure.short, ...omitUndefined({ suggested }) };
+    return { output: NO_OUTPUT, rows, failure: { ...failure, short } };
   }
 }
 

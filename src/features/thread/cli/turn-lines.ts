@@ -1,6 +1,7 @@
 import { assertNever, shownJson } from '../../../core/json';
 import type { TaskPart } from '../../../core/streams/part';
 import type { Output } from '../../../cli/output';
+import { displayAgent } from '../../../core/display-names';
 
 /** Prints the parts of one turn: the answer as it arrives, and a line per tool call. */
 export class TurnLines {
@@ -31,7 +32,7 @@ export class TurnLines {
       case 'toolResult':
         return part.error === undefined ? undefined : this.note(`${part.tool} failed`);
       case 'step':
-        return part.state === 'undone' ? this.note(`${part.agent} was undone`) : undefined;
+        return part.state === 'undone' ? this.note(`${displayAgent(part.agent)} was undone`) : undefined;
       case 'reset':
         if (this.delegates.has(part.step) || this.last === undefined) return undefined;
         this.last = undefined;

@@ -1,6 +1,7 @@
 /** The sentences of an undo's preview, for the command line and the page. */
 import { countOf } from '../../../core/count-of';
 import type { StayReason, UndoItem, UndoPreview } from '../core/preview';
+import { displayAgent, displayStep } from '../../../core/display-names';
 
 const FILES = 'the changes to the files of the workspace';
 
@@ -9,7 +10,7 @@ const STAYS: Readonly<Record<StayReason, (item: UndoItem) => string>> = {
   tool: ({ name, count }) => `${countOf(count, 'call')} of the tool ${name}: it has no \`compensate\``,
   shared: (item) => `${formatItem(item)}: it belongs to the task that was forked`,
   knowledge: ({ name }) =>
-    `some knowledge that ${name} has saved: logs, grow-only types, removals or saves of an earlier release`,
+    `some knowledge that ${displayAgent(name)} has saved: logs, grow-only types, removals or saves of an earlier release`,
   pivot: ({ count }) => `${countOf(count, 'row')} past the pivot`,
   tooLarge: ({ count }) => `${countOf(count, 'row')} whose input is too large for a task`,
   expired: ({ count }) => `${countOf(count, 'row')} whose task has expired`,
@@ -18,10 +19,10 @@ const STAYS: Readonly<Record<StayReason, (item: UndoItem) => string>> = {
 export function formatItem({ name, step, count, subject }: UndoItem): string {
   if (subject === 'files') return FILES;
   const ofRows = step === undefined ? '' : ` in the rows of ${step}`;
-  if (subject === 'knowledge') return `the knowledge that ${name} has saved${ofRows}`;
+  if (subject === 'knowledge') return `the knowledge that ${displayAgent(name)} has saved${ofRows}`;
   if (subject === 'memory') return `what was saved in the memory of users${ofRows}`;
-  if (step === undefined) return `${countOf(count, 'step')} of ${name}`;
-  return step === name ? step : `${step} (${name})`;
+  if (step === undefined) return `${countOf(count, 'step')} of ${displayAgent(name)}`;
+  return step === name || displayAgent(name) !== name ? displayStep(step) : `${displayStep(step)} (${name})`;
 }
 
 export function formatStaying(item: UndoPreview['stays'][number]): string {

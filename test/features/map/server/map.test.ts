@@ -26,6 +26,8 @@ import {
 } from '../team';
 import { batchFolder } from '../../../../src/features/batch/core/batch';
 import type { RunContext } from '../../../../src/activities/run/run-context';
+import { readShortfall } from '../../../../src/core/budget/account';
+import { fixFor } from '../../../../src/core/failures';
 
 const model = modelOfFile();
 const { start, end, run, client, batchId } = useStage(team);
@@ -202,6 +204,22 @@ test('rows share the budget, and a larger budget pays only for the rest', async 
   const resumed = await task.resume({ budget: { calls: 30 } });
   expect(await end(resumed)).toBe(30);
   expect([model.calls.length - before, (await resumed.cost()).total.calls]).toEqual([30, 30]);
+});
+
+test.each([
+  ['calls', 9],
+  ['steps', 9],
+] as const)('the suggested limit of %s finishes the map', async (limit, allowed) => {
+  eachRow.run = async (item, { call }) => [await call(writer, String(item)), await call(writer, 'again')];
+  const task = await start(async ({ map }) => (await map(each, numbered(12), { atOnce: 3 })).completed, {
+    budget: { [limit]: allowed },
+  });
+  const { message, details } = (await end(task)) as CadreError;
+  expect(message).toContain(`Step "map" failed: The budget for the task "${task.id}" allows 9 ${limit}`);
+  const fix = fixFor('BudgetReached', { short: readShortfall(details) });
+  const suggested = Number(/--budget \w+=(\d+)/.exec(fix ?? '')?.[1]);
+  expect(suggested).toBeLessThan(40);
+  expect(await end(await task.resume({ budget: { [limit]: suggested } }))).toBe(12);
 });
 
 test('a map that the budget of another step has stopped continues with a larger budget', async () => {

@@ -392,6 +392,7 @@ browserTest('a task that reached its budget resumes with a larger one', async ()
   await taskIs(page, 'failed');
   await press(page, 'Resume with a larger budget');
   await checkAccessible(page);
+  expect(await page.getByRole('spinbutton', { name: 'calls' }).inputValue()).toBe('3');
   await page.getByRole('spinbutton', { name: 'calls' }).fill('9');
   await press(page, 'Resume');
   await page.getByText('frugal.resume', { exact: false }).first().waitFor();

@@ -4,6 +4,7 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { LoggedTaskEvent } from '../../../../core/task/projection';
 import { duration } from '../../../../format/units';
 import { addsCall, whoOf } from '../../../../format/event';
+import { displayStep } from '../../../../core/display-names';
 
 const ROW_HEIGHT = 30;
 /** Rows above and below the visible ones, so that fast scrolling shows no gaps. */
@@ -31,7 +32,10 @@ export function LogList({ events, words, at, step, onChange }: LogListProps): JS
     for (const [index, event] of events.entries()) {
       const who = whoOf(event);
       if (step !== undefined && who !== step && !addsCall(event, step)) continue;
-      if (wanted === '' || `${who} ${event.type} ${words[index]}`.toLowerCase().includes(wanted))
+      if (
+        wanted === '' ||
+        `${who} ${displayStep(who)} ${event.type} ${words[index]}`.toLowerCase().includes(wanted)
+      )
         numbers.push(index);
     }
     return numbers;
@@ -53,7 +57,7 @@ export function LogList({ events, words, at, step, onChange }: LogListProps): JS
     <section class="log" aria-label="Log">
       <input
         type="search"
-        placeholder={step === undefined ? 'Search the log' : `Search the events of ${step}`}
+        placeholder={step === undefined ? 'Search the log' : `Search the events of ${displayStep(step)}`}
         aria-label="Search the log"
         value={search}
         onInput={({ currentTarget }) => setSearch(currentTarget.value)}
@@ -72,7 +76,7 @@ export function LogList({ events, words, at, step, onChange }: LogListProps): JS
                 >
                   <span class="number">{event.number}</span>
                   <span class="when">{duration(event.time - began)}</span>
-                  <span class="who">{whoOf(event)}</span>
+                  <span class="who">{displayStep(whoOf(event))}</span>
                   <span class={'failure' in event ? 'what problem' : 'what'} title={words[index]}>
                     {words[index]}
                   </span>

@@ -6,6 +6,7 @@ import type { PendingStep } from '../../../../client/task/task-description';
 import { type TaskState, actorOf } from '../../../../core/task/state';
 import { type PlacedStep, type PlanLayout, layoutPlan, predecessors } from '../data/plan-layout';
 import { Sign, type Tone, stepLook } from './tone';
+import { displayAgent, displayStep } from '../../../../core/display-names';
 
 interface PlanGraphProps {
   readonly state: TaskState;
@@ -55,7 +56,7 @@ export function PlanGraph({ state, pending, selected, onSelect }: PlanGraphProps
                   placed={placed}
                   width={layout.nodeWidth}
                   height={layout.nodeHeight}
-                  actor={placed.step.wait ? '' : actorOf(state, placed.step)}
+                  actor={placed.step.wait ? '' : displayAgent(actorOf(state, placed.step), placed.step)}
                   tone={tone}
                   text={attempt > 1 ? `${text}, attempt ${attempt}` : text}
                   mark={id === selected ? 'selected' : near.has(id) ? 'near' : ''}
@@ -99,7 +100,7 @@ const StepNode = memo(function StepNode(props: StepNodeProps): JSX.Element {
       onClick={() => onSelect(step.id)}
     >
       <Sign tone={tone} />
-      <span class="name">{step.id}</span>
+      <span class="name">{displayStep(step.id)}</span>
       <span class="about">{actor === '' ? text : `${actor} · ${text}`}</span>
     </button>
   );

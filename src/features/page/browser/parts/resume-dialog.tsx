@@ -1,6 +1,8 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { Budget } from '../../../../core/budget/budget';
+import { suggestLimit } from '../../../../core/budget/account';
+import { type Budget, taskAccount } from '../../../../core/budget/budget';
+import type { TaskState } from '../../../../core/task/state';
 import { call } from '../data/call';
 import { go, taskPath } from '../data/route';
 import { Action } from './action';
@@ -8,7 +10,7 @@ import { Dialog } from './dialog';
 
 interface ResumeDialogProps {
   readonly id: string;
-  readonly budget: Budget;
+  readonly state: TaskState;
   readonly onClose: () => void;
 }
 
@@ -20,8 +22,11 @@ const LIMITS = [
 ] as const satisfies readonly (readonly [keyof Budget, string])[];
 
 /** Continues a task that has reached its budget, with higher limits. */
-export function ResumeDialog({ id, budget, onClose }: ResumeDialogProps): JSX.Element {
-  const [raised, setRaised] = useState<Budget>({});
+export function ResumeDialog({ id, state, onClose }: ResumeDialogProps): JSX.Element {
+  const budget = state.budget?.given ?? {};
+  const short = state.phase.kind === 'failed' ? state.phase.failure.short : undefined;
+  const isOwn = short?.account === taskAccount(state.root) && LIMITS.some(([field]) => field === short.limit);
+  const [raised, setRaised] = useState<Budget>(isOwn ? { [short.limit]: suggestLimit(short) } : {});
   const resume = async (): Promise<void> => {
     const resumed = await call('resume', { id, budget: raised });
     onClose();
@@ -30,13 +35,20 @@ export function ResumeDialog({ id, budget, onClose }: ResumeDialogProps): JSX.El
   return (
     <Dialog title="Resume with a larger budget" onClose={onClose}>
       <p>The limits count everything that the task has used since its start.</p>
+      {isOwn && (
+        <p>
+          {short.suggested === undefined
+            ? 'The suggested limit is the minimum with which the task continues.'
+            : 'The suggested limit is an estimate for all rows of the map.'}
+        </p>
+      )}
       {LIMITS.filter(([field]) => budget[field] !== undefined).map(([field, unit]) => (
         <label key={field}>
           {unit}
           <input
             type="number"
             min={budget[field]}
-            step={field === 'money' ? 0.01 : 1}
+            step={field === 'money' ? 'any' : 1}
             value={raised[field] ?? budget[field]}
             onInput={({ currentTarget }) => setRaised({ ...raised, [field]: Number(currentTarget.value) })}
           />

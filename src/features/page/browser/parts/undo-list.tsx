@@ -5,6 +5,7 @@ import { type TimelineEntry, sagaTimeline } from '../../../../core/task/saga-tim
 import { countOf } from '../../../../core/count-of';
 import { duration } from '../../../../format/units';
 import { Badge, type Tone } from './tone';
+import { displayAgent, displayMessage, displayStep } from '../../../../core/display-names';
 
 const LOOKS = {
   waiting: ['idle', 'waiting'],
@@ -52,10 +53,12 @@ function Column({ title, entries, empty, onSelect }: ColumnProps): JSX.Element {
           return (
             <li key={`${entry.step} ${entry.agent}`}>
               <button type="button" class="row" onClick={() => onSelect(entry.step)}>
-                <strong>{entry.step}</strong>
+                <strong>{displayStep(entry.step)}</strong>
                 <Badge tone={tone} text={text} />
                 <span class="faint">{formatAbout(entry)}</span>
-                {entry.failure !== undefined && <span class="why">{entry.failure.message}</span>}
+                {entry.failure !== undefined && (
+                  <span class="why">{displayMessage(entry.failure.message)}</span>
+                )}
                 {entry.note !== undefined && <span class="why">{entry.note}</span>}
               </button>
             </li>
@@ -76,8 +79,8 @@ function formatAbout({
   outcome,
 }: TimelineEntry): string {
   return [
-    agent,
-    ...(calledBy === undefined ? [] : [`called by ${calledBy}`]),
+    displayAgent(agent),
+    ...(calledBy === undefined ? [] : [`called by ${displayStep(calledBy)}`]),
     ...(kind === undefined ? [] : [kind]),
     ...(attempts > 1 ? [countOf(attempts, 'attempt')] : []),
     ...(startedAt === undefined || endedAt === undefined ? [] : [duration(endedAt - startedAt)]),

@@ -237,7 +237,7 @@ function Head({ id, model, state, facts, at, selected, live }: HeadProps): JSX.E
       {dialog === 'fork' && (
         <ForkDialog id={id} state={state} number={at} selected={selected} onClose={close} />
       )}
-      {dialog === 'resume' && <ResumeDialog id={id} budget={state.budget?.given ?? {}} onClose={close} />}
+      {dialog === 'resume' && <ResumeDialog id={id} state={state} onClose={close} />}
     </header>
   );
 }

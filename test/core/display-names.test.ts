@@ -1,0 +1,31 @@
+import { taskAccount } from '../../src/core/budget/budget';
+import { displayAgent, displayMessage, displayStep, findStepId } from '../../src/core/display-names';
+
+test.each([
+  ['support.support--refund-2', 'support.refund-2'],
+  ['lead.front-desk.front-desk--book-room', 'lead.front-desk.book-room'],
+  ['lead.car', 'lead.car'],
+  ['my--step', 'my--step'],
+])('the step %s is shown as %s, and both find it', (id, shown) => {
+  const steps = [{ id: 'run' }, { id }];
+  expect([displayStep(id), findStepId(shown, steps), findStepId(id, steps)]).toEqual([shown, id, id]);
+});
+
+test("an id goes before another step's name", () => {
+  expect(findStepId('a.b', [{ id: 'a.a--b' }, { id: 'a.b' }])).toBe('a.b');
+});
+
+test('the agents of tools and maps are named after the tool and the task', () => {
+  expect(displayAgent('support--refund')).toBe('support.refund');
+  expect(displayAgent('cadreMap', { map: { task: 'classify' } })).toBe('classify');
+});
+
+test.each([
+  ['third.resume', 'third/1', 'The budget for the task "third"'],
+  ['child', 'child/2', 'The budget that the task "child" inherits'],
+  [`turn-${'0'.repeat(32)}`, undefined, 'The budget of the thread'],
+  [undefined, undefined, 'The budget'],
+])('the message of %s names the budget without its hash', (task, root, budget) => {
+  const recorded = `Step "map" (cadreMap) failed: The budget ${taskAccount('third/1')} allows 10 calls`;
+  expect(displayMessage(recorded, task, root)).toBe(`Step "map" failed: ${budget} allows 10 calls`);
+});
