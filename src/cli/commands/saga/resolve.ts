@@ -7,6 +7,7 @@ import { EXIT } from '../../exit';
 import type { Output } from '../../output';
 import { warnIfAnswerWaits } from '../../no-worker-warning';
 import { openSession } from '../../session';
+import { displayStep } from '../../../core/display-names';
 
 interface ResolveFlags extends CommonFlags {
   readonly note: string;
@@ -43,7 +44,9 @@ async function resolve(
     await warnIfAnswerWaits(session, id, output);
     await session.client.task(id).resolve(step, how, flags.note);
     output.value({ task: id, step, how, note: flags.note });
-    output.line(`${output.paint('green', '✓')} ${step} ${THEN[how]}. See cadre saga show ${id}.`);
+    output.line(
+      `${output.paint('green', '✓')} ${displayStep(step)} ${THEN[how]}. See cadre saga show ${id}.`,
+    );
     return EXIT.done;
   } finally {
     await session.close();

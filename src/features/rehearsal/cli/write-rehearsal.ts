@@ -5,6 +5,7 @@ import { dollars } from '../../../format/usage';
 import type { CallAnswer } from '../call/types';
 import type { CallGroup, Rehearsal, RehearsalComparison, RehearsalEstimate } from '../client/rehearsal';
 import { formatCost, formatCount } from '../format/cost';
+import { displayMessage } from '../../../core/display-names';
 
 const GROUPS_SHOWN = 10;
 const ANSWER_LENGTH = 2000;
@@ -43,7 +44,8 @@ export function writeRehearsal(report: Rehearsal, output: Output): void {
     writeAnswer('Recorded', answers.recorded, output);
     writeAnswer('Rehearsed', answers.rehearsed, output);
   }
-  if (stopped !== undefined) output.line(`${output.paint('red', '✗')} ${stopped.type}: ${stopped.message}`);
+  if (stopped !== undefined)
+    output.line(`${output.paint('red', '✗')} ${stopped.type}: ${displayMessage(stopped.message)}`);
   for (const problem of problems) output.line(`${output.paint('red', '✗')} ${problem}.`);
   if (report.passed)
     output.line(

@@ -8,6 +8,7 @@ import type {
   SelectionUndoReport,
 } from '../core/selection-undo';
 import { formatForks, formatItem, formatStaying } from './preview';
+import { displayMessage } from '../../../core/display-names';
 
 const RUN_STATUS: Readonly<Record<RunUndoStatus, string>> = {
   undone: 'undone',
@@ -63,7 +64,10 @@ export function formatSelectionReport(report: SelectionUndoReport): string[] {
           ),
           ...section(
             'Not undone:',
-            open.map((run) => `${run.id}: ${RUN_STATUS[run.status]}${run.message ? `: ${run.message}` : ''}`),
+            open.map(
+              (run) =>
+                `${run.id}: ${RUN_STATUS[run.status]}${run.message ? `: ${displayMessage(run.message)}` : ''}`,
+            ),
           ),
         ]),
     ...(counts.waiting > 0 ? ['`cadre inbox` lists the undos that wait for a person.'] : []),

@@ -4,6 +4,7 @@ import type { Stored } from '../../../../core/stored';
 import { type TaskState, actorOf, planStep } from '../../../../core/task/state';
 import { phaseLook, stepLook } from '../parts/tone';
 import { inputOfCall } from '../../../../core/delegation/call-results';
+import { displayAgent, displayStep } from '../../../../core/display-names';
 
 export interface StateDifference {
   /** The step and its field, or a fact about the whole task. */
@@ -26,7 +27,7 @@ export function stateDifferences(before: TaskState, after: TaskState): StateDiff
     ...[...steps].flatMap((id) => {
       const [first, second] = [factsOf(before, id), factsOf(after, id)];
       return Object.keys({ ...first, ...second }).map(
-        (field) => [`${id}${field}`, first[field] ?? {}, second[field] ?? {}] as const,
+        (field) => [`${displayStep(id)}${field}`, first[field] ?? {}, second[field] ?? {}] as const,
       );
     }),
   ] as const;
@@ -43,7 +44,7 @@ function factsOf(state: TaskState, id: string): Readonly<Record<string, Shown>> 
   const input = inputOfCall(step);
   return {
     '': { text: stepLook(state, id).text },
-    ' · agent': { text: actorOf(state, step) },
+    ' · agent': { text: displayAgent(actorOf(state, step), step) },
     ' · instruction': { text: step.instruction },
     ...(input === undefined ? {} : { ' · input': { output: input } }),
     ...(now?.kind === 'completed' ? { ' · output': { output: now.output } } : {}),

@@ -1,5 +1,6 @@
 import type { JSX } from 'preact';
 import { Commands } from './commands';
+import { displayMessage } from '../../../../core/display-names';
 
 interface FailureProps {
   readonly failure: {
@@ -15,7 +16,7 @@ interface FailureProps {
 export function Failure({ failure }: FailureProps): JSX.Element {
   return (
     <div class="failure" role="alert">
-      <strong>{failure.type}</strong> {failure.message}
+      <strong>{failure.type}</strong> {displayMessage(failure.message)}
       <Source source={failure.source} />
       {failure.fix !== undefined && (
         <p>

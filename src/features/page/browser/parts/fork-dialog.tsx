@@ -9,6 +9,7 @@ import { Action } from './action';
 import { Dialog } from './dialog';
 import { ForkSummary } from './fork-summary';
 import { jsonProblem } from '../data/json-problem';
+import { displayStep } from '../../../../core/display-names';
 
 /** A running task may start or undo steps while the dialog is open. In ms. */
 const PREVIEW_INTERVAL = 3000;
@@ -81,7 +82,7 @@ export function ForkDialog({ id, selected, onClose, ...moment }: ForkDialogProps
             <option value="">no change</option>
             {open.map((one) => (
               <option key={one.id} value={one.id}>
-                {one.id}
+                {displayStep(one.id)}
               </option>
             ))}
           </select>

@@ -2,7 +2,6 @@
 import type { JSX } from 'preact';
 import { isDaily } from '../../../../core/budget/account';
 import { formatAmount } from '../../../../core/budget/format';
-import { displayMessage } from '../../../../core/display-names';
 import { formatUnreadable } from '../../../../format/unreadable';
 import { dollars } from '../../../../format/usage';
 import { call } from '../data/call';
@@ -10,6 +9,7 @@ import { usePolled } from '../data/use-polled';
 import { Failure } from '../parts/failure';
 import { Section } from './section';
 import { NO_TENANT } from '../../../../core/cost';
+import { displayMessage } from '../../../../core/display-names';
 
 const INTERVAL = 10_000;
 const TASKS_SHOWN = 20;
@@ -46,7 +46,7 @@ export function Budgets(): JSX.Element {
               </span>
             </div>
           ))}
-          {short !== undefined && <p class="warning">{displayMessage(short.message, task?.id ?? account)}</p>}
+          {short !== undefined && <p class="warning">{displayMessage(short.message)}</p>}
         </div>
       ))}
       {budgets?.filter(({ account }) => !isDaily(account)).length === TASKS_SHOWN && (
