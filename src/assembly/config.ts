@@ -29,6 +29,7 @@ import type { Hooks } from '../activities/hooks';
 import { EXTENSION_FIELDS, type TemporalExtensions, extensionsIn } from '../storage/temporal-extensions';
 import { configExtensions } from '../workers/extensions/config-extensions';
 import { addDefaultLeadership } from '../activities/team/default-leadership';
+import { CONFIG_FILES } from './config-files';
 import { markBuiltIn } from '../activities/built-in-mark';
 
 export interface LoadedConfig extends Hooks, TemporalExtensions {
@@ -56,8 +57,6 @@ export interface LoadedConfig extends Hooks, TemporalExtensions {
   /** In ms. */
   readonly lease?: number;
 }
-
-const FILES = ['cadre.config.ts', 'cadre.config.js', 'cadre.config.mjs', 'cadre.config.cjs'];
 
 /**
  * Loads the configuration file `path`. Without `path`, loads the one in `folder`, or the embedded team if
@@ -94,7 +93,7 @@ export function loadConfig(path?: string, folder: string = process.cwd()): Loade
  * `path` does not exist.
  */
 export function configFile(path: string | undefined, folder: string): string | undefined {
-  if (path === undefined) return FILES.map((name) => join(folder, name)).find(existsSync);
+  if (path === undefined) return CONFIG_FILES.map((name) => join(folder, name)).find(existsSync);
   const file = resolve(folder, path);
   if (!existsSync(file)) throw new CadreError('ConfigInvalid', `There is no configuration file ${file}`);
   return file;

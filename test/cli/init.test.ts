@@ -1,6 +1,6 @@
 // Checks the project that `cadre init` writes for a new user.
 import { spawnSync } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { tarballName } from '../../src/cli/pack-cadre';
 import { HostedCli } from '../support/hosted-cli';
@@ -44,6 +44,32 @@ test('cadre init overwrites no file, and names the files that it kept', async ()
   expect(read('own', 'tools.ts')).toBe(read('team', 'tools.ts'));
 });
 
+test('in an existing app, cadre init writes only the configuration and AGENTS.md', async () => {
+  folder.write('shop/package.json', '{ "dependencies": { "next": "16" }, "scripts": { "dev": "next dev" } }');
+  const { stdout } = await cli.run(['init', 'shop']);
+  expect(readdirSync(join(folder.path, 'shop')).toSorted()).toEqual([
+    'AGENTS.md',
+    'cadre.config.ts',
+    'package.json',
+  ]);
+  expect(stdout).toContain('cadre dev -- npm run dev\n');
+  expect(read('shop', 'AGENTS.md')).toContain('`../node_modules/cadre/docs/concepts.md`');
+});
+
+test('cadre init keeps the AGENTS.md and the JavaScript configuration of an app', async () => {
+  folder.write('blog/package.json', '{}');
+  for (const file of ['server.js', 'AGENTS.md', 'cadre.config.mjs']) folder.write(`blog/${file}`, 'mine');
+  const ended = await cli.run(['init', 'blog', '--json']);
+  expect(json(ended)).toMatchObject({ written: [], kept: ['cadre.config.mjs', 'AGENTS.md'] });
+  expect(ended.stderr).toContain('Add this line to AGENTS.md');
+  expect(read('blog', 'AGENTS.md')).toBe('mine');
+});
+
+test('a package.json that only installs Cadre gets the whole project', async () => {
+  folder.write('fresh/package.json', '{ "dependencies": { "cadre": "*", "zod": "4" } }');
+  expect((await cli.json(['init', 'fresh']))['written']).toContain('agents.ts');
+});
+
 test('cadre init writes a self-contained project if Cadre is not installed', async () => {
   const elsewhere = new TemporaryFolder();
   try {
@@ -61,6 +87,10 @@ test('cadre init writes a self-contained project if Cadre is not installed', asy
     expect(JSON.stringify(manifest)).not.toContain(process.cwd());
     const project = join(elsewhere.path, 'My Team');
     const packed = spawnSync('tar', ['-tzf', tarballName()], { cwd: project, encoding: 'utf8' }).stdout;
+    const paths =
+      readFileSync(join(project, 'AGENTS.md'), 'utf8').match(/(?<=`node_modules\/cadre\/)[^`]+\.md/g) ?? [];
+    expect(paths.length).toBeGreaterThan(10);
+    expect(paths.filter((path) => !packed.includes(`package/${path}\n`))).toEqual([]);
     expect(packed).toContain('package/dist/workflow-bundle.js\n');
     expect(packed).toContain('package/examples/first-team/.dockerignore\n');
     expect(readFileSync('docs/guides/production.md', 'utf8')).toContain(

@@ -1,21 +1,25 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
-import { basename, join, relative, resolve } from 'node:path';
+import { basename, dirname, join, relative, resolve } from 'node:path';
 import type { Command } from 'commander';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import { cadreManifest, packCadre, tarballName } from '../pack-cadre';
 import type { Output } from '../output';
-import { RC_FILE, rcText } from '../../storage/env-file';
+import { RC_FILE, listEnvFiles, rcText } from '../../storage/env-file';
 import { isNextProject } from '../../storage/next-env';
 import { PACKAGE } from '../../util/package-folders';
+import { CONFIG_FILES } from '../../assembly/config-files';
+import { formatAgentsMd } from '../agents-md';
+import { APP_CONFIG, findApp } from '../existing-app';
 
 interface InitFlags {
   readonly json?: boolean;
   readonly model?: boolean;
 }
 
+const AGENTS_FILE = 'AGENTS.md';
 const EXAMPLE = join(PACKAGE, 'examples', 'first-team');
 
 /** Files of the new project, with the example file from which each one is copied. */
@@ -37,17 +41,66 @@ const CONTAINER_FILES = { Dockerfile: 'Dockerfile', '.dockerignore': '.dockerign
 export function initCommand(program: Command, execute: Execute): void {
   program
     .command('init')
-    .description('create a small project with two agents, a tool, a task and a test (keeps existing files)')
+    .description('create a small project, or add a configuration to an existing app (keeps existing files)')
     .argument('[folder]', 'folder of the project', '.')
-    .option('--model', 'let the agents use a model (default: agents that need none)')
+    .option('--model', 'let the agents use a model (default in a new project: agents that need none)')
     .option('--json', 'write JSON to standard output, and everything else to standard error')
     .action((folder: string, flags: InitFlags) =>
       execute(flags, (output) => init(resolve(folder), flags, output)),
     );
 }
 
+interface Scaffold {
+  readonly written: readonly string[];
+  readonly kept: readonly string[];
+  /** Commands for the user to run next. */
+  readonly steps: readonly string[];
+}
+
 async function init(folder: string, { model = false }: InitFlags, output: Output): Promise<number> {
   await mkdir(folder, { recursive: true });
+  const app = findApp(folder);
+  const { written, kept, steps } = await (app === undefined
+    ? createProject(folder, model)
+    : addToApp(folder, app.scripts?.['dev']));
+  if (written.length > 0)
+    output.line(`${output.paint('green', '✓')} wrote ${written.join(', ')} to ${folder}`);
+  if (kept.length > 0) output.line(`${output.paint('yellow', '!')} left as they are: ${kept.join(', ')}`);
+  const docs = findDocs(folder);
+  if (kept.includes(AGENTS_FILE) && !readFileSync(join(folder, AGENTS_FILE), 'utf8').includes(docs))
+    output.line(
+      `  Add this line to ${AGENTS_FILE}: Before you write code that uses Cadre, read its manual in ${docs}.`,
+    );
+  output.line();
+  output.line('Next:');
+  const at = relative(process.cwd(), folder);
+  for (const step of at === '' ? steps : [`cd ${at}`, ...steps]) output.line(`  ${step}`);
+  if (app !== undefined) output.line(`Then connect your app: ${docs}/guides/move-a-chat.md`);
+  output.value({ folder, written, kept });
+  return EXIT.done;
+}
+
+async function addToApp(folder: string, devScript: string | undefined): Promise<Scaffold> {
+  // A new cadre.config.ts would hide a configuration in JavaScript.
+  const config = CONFIG_FILES.find((name) => existsSync(join(folder, name))) ?? 'cadre.config.ts';
+  const { written, kept } = await writeFiles(folder, [
+    [config, APP_CONFIG],
+    [AGENTS_FILE, formatAgentsMd(findDocs(folder))],
+  ]);
+  const steps: string[] = [];
+  if (!finds('cadre', folder))
+    steps.push(`npm pack --ignore-scripts ${JSON.stringify(PACKAGE)}`, `npm install ./${tarballName()} zod`);
+  if (written.includes(config)) {
+    const [envFile] = listEnvFiles(folder);
+    if (envFile === undefined) steps.push(`echo '${rcText()}' > ${RC_FILE}`);
+    steps.push(formatModelStep(envFile === undefined ? '.env' : relative(folder, envFile)));
+  }
+  if (devScript?.includes('cadre dev')) steps.push('npm run dev');
+  else steps.push(`npx --no-install cadre dev${devScript === undefined ? '' : ' -- npm run dev'}`);
+  return { written, kept, steps };
+}
+
+async function createProject(folder: string, model: boolean): Promise<Scaffold> {
   const installed = finds('cadre', folder);
   // An image is built from the folder that has the package.json.
   const isRoot = !installed || existsSync(join(folder, 'package.json'));
@@ -58,36 +111,44 @@ async function init(folder: string, { model = false }: InitFlags, output: Output
   if (!isNextProject(folder)) texts.push([RC_FILE, `${rcText()}\n`]);
   texts.push(['.gitignore', 'node_modules/\nreports/\n.env\n']);
   if (!installed) texts.push(['package.json', packageText(folder)]);
-  const written: string[] = [];
-  const kept: string[] = [];
-  if (!installed) ((await packCadre(folder)) ? written : kept).push(tarballName());
-  for (const [name, text] of texts) {
-    ((await writeNew(join(folder, name), text)) ? written : kept).push(name);
-  }
-  const at = relative(process.cwd(), folder);
-  if (written.length > 0)
-    output.line(`${output.paint('green', '✓')} wrote ${written.join(', ')} to ${folder}`);
-  if (kept.length > 0) output.line(`${output.paint('yellow', '!')} left as they are: ${kept.join(', ')}`);
-  output.line();
-  output.line('Next:');
+  texts.push([AGENTS_FILE, formatAgentsMd(findDocs(folder))]);
+  const isPacked = !installed && (await packCadre(folder));
+  const { written, kept } = await writeFiles(folder, texts);
+  if (!installed) (isPacked ? written : kept).unshift(tarballName());
   const install = kept.includes('package.json') ? `npm install ./${tarballName()} zod` : 'npm install';
   const steps = [
-    ...(at === '' ? [] : [`cd ${at}`]),
     ...(installed ? [] : [install]),
     ...(installed && !finds('@types/node/package.json', folder)
       ? ['npm install --save-dev typescript @types/node   # to check the types with npx tsc']
       : []),
-    ...(model
-      ? [
-          'echo CADRE_MODEL=provider/model >> .env   # such as openai/gpt-6-luna; add its key too, see docs/guides/models.md',
-        ]
-      : []),
+    ...(model ? [formatModelStep('.env')] : []),
     'npx --no-install cadre run article --topic lighthouses',
     'node --test',
   ];
-  for (const step of steps) output.line(`  ${step}`);
-  output.value({ folder, written, kept });
-  return EXIT.done;
+  return { written, kept, steps };
+}
+
+function formatModelStep(envFile: string): string {
+  return `echo CADRE_MODEL=provider/model >> ${envFile}   # such as openai/gpt-6-luna; add its key too, see docs/guides/models.md`;
+}
+
+/** Returns the path from `project` to the installed manual. In a workspace, Cadre may be in a parent folder. */
+function findDocs(project: string): string {
+  const docs = 'node_modules/cadre/docs';
+  for (let folder = project; folder !== dirname(folder); folder = dirname(folder)) {
+    if (existsSync(join(folder, docs))) return relative(project, join(folder, docs));
+  }
+  return docs;
+}
+
+async function writeFiles(
+  folder: string,
+  texts: readonly (readonly [name: string, text: string])[],
+): Promise<{ written: string[]; kept: string[] }> {
+  const written: string[] = [];
+  const kept: string[] = [];
+  for (const [name, text] of texts) ((await writeNew(join(folder, name), text)) ? written : kept).push(name);
+  return { written, kept };
 }
 
 /** Writes a file. Returns false if it already exists. */
