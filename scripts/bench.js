@@ -3,6 +3,7 @@
  * `--json` also prints JSON. Full runs write `NAME.json` and `NAME.md` to bench/results, with a description
  * of the machine. Quick runs write to bench/results/latest, unless `--save` is set.
  * `streams --stores redis,postgres` measures only these stores, and also writes to bench/results/latest.
+ * `dev-loop --against FOLDER` also measures the built Cadre in that folder.
  */
 const os = require('node:os');
 const { parseArgs } = require('node:util');
@@ -16,6 +17,7 @@ const BENCHMARKS = {
   streams: ['five minutes', 'two minutes'],
   election: ['15 minutes', 'two minutes'],
   'start-up': ['two minutes', 'half a minute'],
+  'dev-loop': ['one minute', 'half a minute'],
   lambda: ['eight minutes', 'two minutes'],
   page: ['a minute', 'half a minute'],
   'team-cost': ['six minutes', 'one minute'],
@@ -35,6 +37,7 @@ const OPTIONS = {
   quick: { type: 'boolean', default: false },
   json: { type: 'boolean', default: false },
   stores: { type: 'string' },
+  against: { type: 'string' },
   save: { type: 'boolean', default: false },
 };
 
@@ -46,6 +49,9 @@ async function main() {
   const stores = options.stores?.split(',');
   if (stores && names.join() !== 'streams')
     throw new Error('--stores applies only to the benchmark "streams".');
+  const { against } = options;
+  if (against && names.join() !== 'dev-loop')
+    throw new Error('--against applies only to the benchmark "dev-loop".');
   await prepare();
   require('../dist/workers/runtime').installRuntime('ERROR');
   const { aboutMachine, machine, writeResults } = require('../bench/machine');
@@ -59,7 +65,7 @@ async function main() {
     console.error(`\n${name}: up to ${BENCHMARKS[name][quick ? 1 : 0]}`);
     const before = machine();
     const benchmark = require(`../bench/${name}`);
-    const result = await benchmark.run({ quick, stores });
+    const result = await benchmark.run({ quick, stores, against });
     results[name] = result;
     const markdown = `${[aboutMachine(before), ...takeTables().map(markdownTable)].join('\n\n')}\n`;
     const full = options.save || (!quick && !stores);

@@ -1,4 +1,4 @@
-// Installs what is missing, then runs the model, `cadre dev` and the web server. Arguments go to `cadre dev`.
+// Installs what is missing, then runs the model, and `cadre dev` with the web server. Arguments go to `cadre dev`.
 const { execFileSync, spawn } = require('node:child_process');
 const { existsSync, rmSync } = require('node:fs');
 const { join } = require('node:path');
@@ -39,21 +39,14 @@ async function main() {
   const model = process.env.CADRE_MODEL ? undefined : await startModel();
   process.env.REFUNDS_FILE ??= join(__dirname, 'refunds.log');
   process.env.BOOKINGS_FILE ??= join(__dirname, 'bookings.log');
-  // Each child has its own process group, so it gets Ctrl-C only once, from this process.
-  const options = { stdio: ['ignore', 'inherit', 'inherit'], detached: true };
-  const children = [
-    spawn(program('cadre'), ['dev', ...process.argv.slice(2)], options),
-    spawn(program('next'), ['start', '--hostname', '127.0.0.1'], options),
-  ];
-  const stop = () => children.forEach((child) => child.kill('SIGTERM'));
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, stop);
-  const exits = children.map((child) => new Promise((resolve) => child.once('exit', resolve)));
-  const code = await Promise.race(exits);
-  if (!children[0].killed) {
-    process.exitCode = code ?? 1;
-    stop();
-  }
-  await Promise.all(exits);
+  const web = ['next', 'start', '--hostname', '127.0.0.1'];
+  // The child has its own process group, so it gets Ctrl-C only once, from this process.
+  const dev = spawn(program('cadre'), ['dev', ...process.argv.slice(2), '--', ...web], {
+    stdio: ['ignore', 'inherit', 'inherit'],
+    detached: true,
+  });
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => dev.kill('SIGTERM'));
+  process.exitCode = (await new Promise((resolve) => dev.once('exit', resolve))) ?? 1;
   await model?.close();
 }
 

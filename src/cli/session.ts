@@ -22,7 +22,6 @@ import {
 import { type CommonFlags, connectionFlags } from './options/connection-options';
 import type { Output } from './output';
 import { omitUndefined } from '../core/omit-undefined';
-import { configChannel } from '../features/dev-server/cli/config-channel';
 import { type TemporalExtensions, extensionsIn } from '../storage/temporal-extensions';
 
 export interface Session {
@@ -36,7 +35,6 @@ export interface Session {
 /** Returns the configuration, with the values of the options. Throws ConfigInvalid, NameInvalid. */
 export async function configOf(flags: CommonFlags): Promise<LoadedConfig> {
   const config = await importConfig(flags.config);
-  configChannel.publish(config);
   if (flags.cadre === undefined) return config;
   // Copying the object would load the agents, which most commands do not need.
   return Object.create(config, {

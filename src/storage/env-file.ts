@@ -71,6 +71,17 @@ export function reloadEnvFile(folder: string): void {
   loadEnvFile(folder);
 }
 
+/**
+ * Returns the environment for the project's app. Next.js loads its `.env` files itself, and could not reload a
+ * variable that it has inherited.
+ */
+export function readAppVariables(): NodeJS.ProcessEnv {
+  const loadsItself = project !== undefined && envFileOf(project) === undefined;
+  const isPassed = (name: string): boolean =>
+    !loadsItself || !loaded.has(name) || /^(CADRE|TEMPORAL)_/.test(name);
+  return Object.fromEntries(Object.entries(process.env).filter(([name]) => isPassed(name)));
+}
+
 const UNREAD = 'which this process has not loaded';
 
 /** Adds a hint to `message` if it names a variable that is not set, but is in a `.env` file. */

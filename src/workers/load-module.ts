@@ -41,6 +41,15 @@ export async function importModule(file: string): Promise<{ readonly exports: un
   }
 }
 
+/** Loads the compiler that `file` needs, and those of `packages` that it can import. Does not load `file`. */
+export async function preloadPackages(file: string, packages: readonly string[]): Promise<void> {
+  // Without `paths`, a name cannot resolve to a file of the project.
+  const jiti = loader(file, false);
+  if (isTypeScript(file))
+    jiti.transform({ source: "import { a } from 'a'; export const b: string = a;", ts: true });
+  for (const name of packages) await jiti.import(name).catch(() => undefined);
+}
+
 async function importNatively(file: string): Promise<{ readonly exports: unknown }> {
   try {
     return { exports: createRequire(file)(file) };

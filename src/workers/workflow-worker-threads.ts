@@ -11,7 +11,13 @@
  */
 import { readFile } from 'node:fs/promises';
 import { url as debuggerUrl } from 'node:inspector';
-import { type CompiledWorkerOptions, type Logger, Worker, type WorkerOptions } from '@temporalio/worker';
+import {
+  type CompiledWorkerOptions,
+  DefaultLogger,
+  type Logger,
+  Worker,
+  type WorkerOptions,
+} from '@temporalio/worker';
 import type { Bundle, Workflow, WorkflowCreator } from './sdk-workflows';
 import { withStackTracesIfDebugging } from './stack-traces';
 import { createInstrumented } from './telemetry/instrument';
@@ -21,17 +27,37 @@ interface SharedWorkerThread {
   users: number;
 }
 
+/** The values from which the SDK creates a thread, as JSON. */
+export interface ThreadSettings
+  extends Pick<
+    CompiledWorkerOptions,
+    'workflowThreadPoolSize' | 'isolateExecutionTimeoutMs' | 'reuseV8Context'
+  > {
+  readonly codePath: string;
+  readonly activityNames: readonly string[];
+}
+
 export class WorkflowThreads {
+  /** @internal Settings of the first thread, if another process can {@link prepare} one like it. */
+  settings: ThreadSettings | undefined;
   /** The bundles, by file or code. */
   private readonly bundles = new Map<string, Promise<Bundle | undefined>>();
   private readonly threads = new Map<string, SharedWorkerThread>();
-  private readonly workers: typeof Worker;
+  private readonly workers: typeof Worker & {
+    prepare(options: CompiledWorkerOptions, logger: Logger): Promise<void>;
+  };
 
   /** `keep`: true to keep threads for later workers after their last worker has ended. */
   constructor(private readonly keep = false) {
     const { bundles } = this;
     const share = this.share.bind(this);
+    const record = (options: CompiledWorkerOptions): void => void (this.settings ??= readSettings(options));
     this.workers = class extends Worker {
+      static async prepare(options: CompiledWorkerOptions, logger: Logger): Promise<void> {
+        const bundle = await this.getOrCreateBundle(options, logger);
+        if (bundle !== undefined) await this.createWorkflowCreator(bundle, options, logger);
+      }
+
       protected static override getOrCreateBundle(
         options: CompiledWorkerOptions,
         logger: Logger,
@@ -52,6 +78,7 @@ export class WorkflowThreads {
         options: CompiledWorkerOptions,
         logger: Logger,
       ): Promise<WorkflowCreator> {
+        record(options);
         const name = [bundle.filename, ...options.activities.keys()].join('\n');
         return share(name, () => super.createWorkflowCreator(bundle, options, logger));
       }
@@ -61,6 +88,15 @@ export class WorkflowThreads {
   /** Creates a Temporal worker whose workflows run in a shared thread. */
   create(options: WorkerOptions): Promise<Worker> {
     return createInstrumented(this.workers, options);
+  }
+
+  /** @internal Starts a thread for a later worker with the same code and activities. It runs until {@link close}. */
+  async prepare({ codePath, activityNames, ...rest }: ThreadSettings): Promise<void> {
+    // A thread gets only the names of the activities.
+    const activities = new Map(activityNames.map((name) => [name, () => Promise.resolve()]));
+    const options: Partial<CompiledWorkerOptions> = { ...rest, activities, workflowBundle: { codePath } };
+    await this.workers.prepare(options as CompiledWorkerOptions, new DefaultLogger('WARN'));
+    this.settings = undefined;
   }
 
   /** Ends all kept threads. */
@@ -89,6 +125,19 @@ export class WorkflowThreads {
       },
     };
   }
+}
+
+function readSettings(options: CompiledWorkerOptions): ThreadSettings | undefined {
+  const { workflowBundle, workflowThreadPoolSize, isolateExecutionTimeoutMs, reuseV8Context } = options;
+  if (options.debugMode || workflowBundle === undefined || !('codePath' in workflowBundle)) return undefined;
+  const activityNames = [...options.activities.keys()];
+  return {
+    codePath: workflowBundle.codePath,
+    activityNames,
+    workflowThreadPoolSize,
+    isolateExecutionTimeoutMs,
+    reuseV8Context,
+  };
 }
 
 const SOURCE_MAP = '//# sourceMappingURL=data:';

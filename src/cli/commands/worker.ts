@@ -9,7 +9,7 @@ import { openArtifacts } from '../../storage/open-artifacts';
 import { openLedger } from '../../storage/open-ledger';
 import { CadreWorker } from '../../assembly/cadre-worker';
 import { servedPools } from '../../workers/queue-workers';
-import { workerOptions } from '../../assembly/config';
+import { type LoadedConfig, workerOptions } from '../../assembly/config';
 import { installRuntime } from '../../workers/runtime';
 import { livePollers } from '../../client/deployment/queue';
 import { type CommonFlags, withCommonOptions } from '../options/connection-options';
@@ -27,6 +27,7 @@ import { omitUndefined } from '../../core/omit-undefined';
 import { installTelemetry } from '../../workers/telemetry/install-telemetry';
 import { metricsAddress } from '../../workers/telemetry/metrics-address';
 import { listOwnAgents } from '../own-agents';
+import type { WorkflowThreads } from '../../workers/workflow-worker-threads';
 
 interface WorkerFlags extends CommonFlags {
   readonly role?: readonly Role[];
@@ -38,6 +39,11 @@ interface WorkerFlags extends CommonFlags {
   readonly buildId?: string;
   readonly metrics?: string;
 }
+
+/** In seconds. */
+export const DEFAULT_GRACE = 10;
+
+type OpenWorker = Awaited<ReturnType<typeof connectToServer>> & { readonly worker: CadreWorker };
 
 export function workerCommand(program: Command, execute: Execute): void {
   withCommonOptions(
@@ -63,7 +69,7 @@ export function workerCommand(program: Command, execute: Execute): void {
         '--grace <seconds>',
         'time for agents to finish after Ctrl-C, from 0 to 3,600',
         wholeNumber(0, 3600),
-        10,
+        DEFAULT_GRACE,
       )
       .option('--deployment <name>', 'name of the worker deployment (default: TEMPORAL_DEPLOYMENT_NAME)')
       .option('--build-id <id>', 'version of this code in the deployment (default: TEMPORAL_WORKER_BUILD_ID)')
@@ -80,6 +86,19 @@ async function serve(flags: WorkerFlags, output: Output): Promise<number> {
   if (metrics !== undefined) metricsAddress(metrics, '--metrics');
   limitGarbage();
   const config = await configOf(flags);
+  return openWorker(flags, config, output, ({ worker, at }) =>
+    runUntilStopped(worker, { address: at.address, config, grace: flags.grace }, output),
+  );
+}
+
+/** Connects to the server, and calls `run` with a new worker. Then closes the connections. */
+export async function openWorker<Result>(
+  flags: WorkerFlags & { readonly threads?: WorkflowThreads },
+  config: LoadedConfig,
+  output: Output,
+  run: (opened: OpenWorker) => Promise<Result>,
+): Promise<Result> {
+  const { metrics } = flags;
   const roles = flags.role ?? ROLES;
   if (flags.pool !== undefined && !roles.includes('agents')) {
     throw new CadreError(
@@ -100,24 +119,27 @@ async function serve(flags: WorkerFlags, output: Output): Promise<number> {
   const { at, temporal } = await connectToServer(flags, config);
   const connection = await NativeConnection.connect(at);
   try {
-    const { cadre, agents } = config;
-    const worker = await CadreWorker.create({
-      connection,
-      client: temporal,
-      namespace: at.namespace,
-      ...workerOptions(config),
-      artifacts: openArtifacts(),
-      ledger: openLedger(),
-      ...omitUndefined({ deployment, metrics, concurrency: flags.concurrency }),
-      localLedger: flags.localLedger === true,
-      shutdownGrace: flags.grace * 1000,
-      roles,
-      ...(roles.includes('agents') ? { serve: serving } : {}),
-      onTerm: (term, leads) =>
-        output.line(leads ? `Leads in term ${term}.` : `No longer leads (term ${term}).`),
-    });
+    const { cadre } = config;
+    const worker = await CadreWorker.create(
+      {
+        connection,
+        client: temporal,
+        namespace: at.namespace,
+        ...workerOptions(config),
+        artifacts: openArtifacts(),
+        ledger: openLedger(),
+        ...omitUndefined({ deployment, metrics, concurrency: flags.concurrency }),
+        localLedger: flags.localLedger === true,
+        shutdownGrace: flags.grace * 1000,
+        roles,
+        ...(roles.includes('agents') ? { serve: serving } : {}),
+        onTerm: (term, leads) =>
+          output.line(leads ? `Leads in term ${term}.` : `No longer leads (term ${term}).`),
+      },
+      flags.threads,
+    );
     warnOfOtherBuilds(await livePollers(temporal, taskQueue(cadre)), taskQueue(cadre), output);
-    return await runUntilStopped(worker, { address: at.address, agents, grace: flags.grace }, output);
+    return await run({ worker, at, temporal });
   } finally {
     await connection.close();
     await temporal.connection.close();
@@ -133,7 +155,7 @@ function limitGarbage(): void {
 /** Runs the worker until Ctrl-C. Returns the exit code. */
 async function runUntilStopped(
   worker: CadreWorker,
-  { address, agents, grace }: { address: string; agents: readonly { name: string }[]; grace: number },
+  { address, config, grace }: { address: string; config: LoadedConfig; grace: number },
   output: Output,
 ): Promise<number> {
   const interrupt = onInterrupt(() => {
@@ -142,18 +164,36 @@ async function runUntilStopped(
     );
     worker.shutdown();
   });
-  const { identity, queues, roles, metricsPort } = worker;
-  if (metricsPort !== undefined)
-    output.line(`Serving /metrics, /healthz and /readyz on port ${metricsPort}.`);
-  output.line(
-    `${output.paint('green', '✓')} worker ready at ${address} as ${rolesText(worker)}: ${listOwnAgents(agents).join(', ')}`,
-  );
-  const names = agents.map(({ name }) => name);
-  output.value({ ready: true, identity, roles, queues, agents: names, ...omitUndefined({ metricsPort }) });
+  reportReady(worker, config, address, output);
   await worker.run();
   interrupt.release();
   output.line('Stopped. Other workers continue the unfinished steps.');
   return interrupt.signal.aborted ? EXIT.done : EXIT.failed;
+}
+
+/** Writes the line "worker ready". `url` is the link to the page, if this process serves it. */
+export function reportReady(
+  worker: CadreWorker,
+  config: LoadedConfig,
+  address: string,
+  output: Output,
+  url?: string,
+): void {
+  const names = config.agents.map(({ name }) => name);
+  const { identity, queues, roles, metricsPort } = worker;
+  if (metricsPort !== undefined)
+    output.line(`Serving /metrics, /healthz and /readyz on port ${metricsPort}.`);
+  output.line(
+    `${output.paint('green', '✓')} worker ready at ${address} as ${rolesText(worker)}: ${listOwnAgents(config.agents).join(', ')}`,
+  );
+  output.value({
+    ready: true,
+    identity,
+    roles,
+    queues,
+    agents: names,
+    ...omitUndefined({ metricsPort, url }),
+  });
 }
 
 /** Describes the worker's roles and task queues. */

@@ -44,6 +44,7 @@ const RULES: readonly Rule[] = [
     reason: 'without an answer',
   },
   { commands: ['build lambda'], ignored: ['--config', '--prune'], ...ALWAYS },
+  { commands: ['dev'], ignored: ['--port'], ...withFlag('serverless') },
   { commands: ['dev'], ignored: ['--lambda-port'], ...withoutFlag('serverless') },
   { commands: ['deploy lambda'], ignored: ['--external-id'], ...withoutFlag('role') },
   { commands: ['knowledge'], ignored: ['--all'], ...withFlag('check') },

@@ -1,21 +1,61 @@
 /**
- * Worker process of `cadre dev`. It runs `cadre worker`, and stops when its parent disconnects or ends, as
- * after Ctrl-C.
+ * Worker process of `cadre dev`. It runs a worker and serves the page, both with one version of the
+ * configuration. It ends when its parent has disconnected and its agents have finished.
  */
-import { EXIT } from '../../../cli/exit';
-import type { LoadedConfig } from '../../../assembly/config';
-import { configChannel } from './config-channel';
+import { keepCompiled } from '../../../cli/compile-cache';
+import { untilAborted } from '../../../cli/interrupt';
+import { Output } from '../../../cli/output';
+import { assertNever } from '../../../core/json';
+import type { WorkerCommand } from './worker-messages';
 
-process.once('disconnect', () => {
-  // Until the worker is ready, there is no handler for Ctrl-C.
-  if (!process.emit('SIGINT')) process.exit(EXIT.interrupted);
+const draining = new AbortController();
+const disconnected = new AbortController();
+let preloaded: Promise<void> | undefined;
+let isWorking = false;
+
+function drain(): void {
+  if (!isWorking) process.exit();
+  draining.abort();
+}
+
+function end(): void {
+  drain();
+  disconnected.abort();
+}
+
+async function start({ flags, page }: Extract<WorkerCommand, { type: 'start' }>): Promise<void> {
+  const output = new Output(flags.json ?? false);
+  try {
+    await preloaded;
+    const { serveProject } = await import('./serve-project.js');
+    await serveProject(flags, page, output, async (worker) => {
+      isWorking = true;
+      await worker.runUntil(() => untilAborted(draining.signal));
+      output.line('Stopped. Other workers continue the unfinished steps.');
+      await untilAborted(disconnected.signal);
+    });
+  } catch (error) {
+    const { reportError } = await import('../../../cli/report-error.js');
+    process.exitCode = reportError(error, output);
+  }
+  process.stdout.write('', () => process.exit());
+}
+
+keepCompiled();
+// Agents may finish after the terminal has closed.
+for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
+for (const event of ['disconnect', 'SIGINT', 'SIGTERM']) process.once(event, end);
+process.on('message', (command: WorkerCommand) => {
+  switch (command.type) {
+    case 'preload':
+      // If an error matters, the start reports it.
+      preloaded = import('./preload.js').then(({ preload }) => preload(command)).catch(() => undefined);
+      return;
+    case 'start':
+      return void start(command);
+    case 'drain':
+      return drain();
+    default:
+      assertNever(command);
+  }
 });
-
-// The parent cannot find the workflow module and computed imports without running the configuration.
-configChannel.subscribe((config) => {
-  const { workflowsPath = [] } = config as LoadedConfig;
-  // The callback ignores the error if the parent has already disconnected.
-  process.send?.(Object.keys(require.cache).concat(workflowsPath), () => undefined);
-});
-
-void import('../../../cli/main.js');

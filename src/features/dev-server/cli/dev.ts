@@ -1,11 +1,8 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { join } from 'node:path';
 import type { Command } from 'commander';
 import { resolveConnection } from '../../../client/connection/connection';
 import type { TemporalServer } from '../worker';
 import { connectionFlags, withCommonOptions } from '../../../cli/options/connection-options';
 import type { Execute } from '../../../cli/execute';
-import { EXIT } from '../../../cli/exit';
 import { serverLine } from '../../../cli/task/follow';
 import { onInterrupt } from '../../../cli/interrupt';
 import type { Output } from '../../../cli/output';
@@ -13,8 +10,12 @@ import { startServer } from '../../../cli/session';
 import { type WatchFlags, watchProject } from './watch-project';
 import { wholeNumber } from '../../../cli/options/whole-number';
 import { useDevelopmentEnvFiles } from '../../../storage/env-file';
+import { PageProxy } from './page-proxy';
+import { type AppFlags, runApp } from './run-app';
+import { WorkerProcesses } from './worker-processes';
 
-interface DevFlags extends WatchFlags {
+interface DevFlags extends WatchFlags, AppFlags {
+  readonly port?: number;
   readonly serverless?: boolean;
   readonly lambdaPort?: number;
 }
@@ -23,7 +24,10 @@ export function devCommand(program: Command, execute: Execute): void {
   withCommonOptions(
     program
       .command('dev')
-      .description('run a worker that restarts when a source file of the project changes, until stopped')
+      .description('run the page, your app, and a worker that restarts when its code changes')
+      .usage('[options] [-- command...]')
+      .argument('[command...]', 'your app, as in: cadre dev -- next dev')
+      .option('--port <port>', 'port of the page (default: 7400, or a free one)', wholeNumber(1, 65_535))
       .option(
         '--watch <path>',
         'also restart when this file, or any file of this folder, changes (repeatable)',
@@ -40,8 +44,9 @@ export function devCommand(program: Command, execute: Execute): void {
       ),
   )
     .hook('preAction', useDevelopmentEnvFiles)
-    .action((flags: DevFlags) =>
-      execute(flags, async (output) => {
+    .action((command: string[], options: Omit<DevFlags, 'command'>) =>
+      execute(options, async (output) => {
+        const flags = { ...options, command };
         if (!flags.serverless) return dev(flags, output);
         const { devServerless } = await import('../../lambda/cli/dev-serverless.js');
         return devServerless(flags, output);
@@ -50,102 +55,60 @@ export function devCommand(program: Command, execute: Execute): void {
 }
 
 async function dev(flags: DevFlags, output: Output): Promise<number> {
-  const workers = new Workers(flags, output);
   let server: TemporalServer | undefined;
+  let workers: WorkerProcesses | undefined;
+  const page = new PageProxy();
+  await page.listen(flags.port);
+  const ended = new AbortController();
   const interrupt = onInterrupt(
     () => {
       output.line('Stopping: running agents may finish. Press Ctrl-C again to stop at once.');
-      workers.stop();
+      ended.abort();
+      workers?.drain();
     },
     () => {
-      workers.kill();
+      workers?.kill();
       server?.kill();
     },
   );
-  server = await startServer(resolveConnection(connectionFlags(flags)), output, interrupt.signal);
   try {
+    server = await startServer(resolveConnection(connectionFlags(flags)), output, interrupt.signal);
     output.line(serverLine(server, output));
-    workers.onModules = watchProject(flags, (file) => workers.restart(file));
-    workers.start();
-    await workers.stopped;
+    workers = startWorkers(flags, page, output, ended.signal);
+    output.line(`${output.paint('green', '✓')} the page: ${page.link}`);
+    return await runApp(flags, server.address, output, interrupt.signal);
   } finally {
-    await server.stop();
+    ended.abort();
+    page.close();
+    await workers?.stop();
+    await server?.stop();
     interrupt.release();
   }
-  return EXIT.done;
 }
 
-/** The current process of the worker, and earlier ones whose agents are still running. */
-class Workers {
-  readonly stopped: Promise<void>;
-  /** Receives the files of the modules that a worker uses. */
-  onModules: (files: readonly string[]) => void = () => undefined;
-  private readonly running = new Set<ChildProcess>();
-  private current: ChildProcess | undefined;
-  private isStopping = false;
-  private end: () => void = () => undefined;
-
-  constructor(
-    private readonly flags: DevFlags,
-    private readonly output: Output,
-  ) {
-    this.stopped = new Promise((end) => (this.end = end));
-  }
-
-  start(): void {
-    if (this.isStopping) return;
-    // The worker has its own process group, so Ctrl-C only reaches it through this process.
-    const worker = spawn(process.execPath, [join(__dirname, 'dev-worker.js'), ...argumentsOf(this.flags)], {
-      stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
-      detached: true,
-    });
-    this.current = worker;
-    this.running.add(worker);
-    worker.on('message', (files) => {
-      if (Array.isArray(files)) this.onModules(files.map(String));
-    });
-    worker.once('exit', () => {
-      this.running.delete(worker);
-      if (this.isStopping) this.endIfIdle();
-      else if (worker === this.current)
-        this.output.line('Waiting for a change of a file to start the worker again.');
-    });
-  }
-
-  restart(file: string): void {
-    if (this.isStopping) return;
-    this.output.line(`${file} has changed: restarting the worker.`);
-    this.output.value({ changed: file });
-    release(this.current);
-    this.start();
-  }
-
-  stop(): void {
-    this.isStopping = true;
-    for (const worker of this.running) release(worker);
-    this.endIfIdle();
-  }
-
-  kill(): void {
-    for (const worker of this.running) worker.kill('SIGKILL');
-  }
-
-  private endIfIdle(): void {
-    if (this.running.size === 0) this.end();
-  }
-}
-
-/** Tells a worker to take no new work, and to end when its agents have finished. */
-function release(worker: ChildProcess | undefined): void {
-  if (worker?.connected) worker.disconnect();
-}
-
-/** Returns the arguments for `cadre worker` with the same options. */
-function argumentsOf({ address, namespace, profile, cadre, config, json }: DevFlags): string[] {
-  const options = Object.entries({ address, namespace, profile, cadre, config }).flatMap(([name, value]) =>
-    value === undefined ? [] : [`--${name}=${value}`],
-  );
-  return ['worker', ...options, ...(json ? ['--json'] : [])];
+/** Starts a worker, and replaces it after each change until `signal` aborts. */
+function startWorkers(
+  flags: DevFlags,
+  page: PageProxy,
+  output: Output,
+  signal: AbortSignal,
+): WorkerProcesses {
+  const restart = (file: string): void => {
+    if (signal.aborted) return;
+    output.line(`${file} has changed: restarting the worker.`);
+    output.value({ changed: file });
+    workers.start();
+  };
+  const watcher = watchProject(flags, restart, () => workers.drain());
+  const workers: WorkerProcesses = new WorkerProcesses(flags, page, {
+    onModules: watcher.setModules,
+    onFailure() {
+      watcher.watchAllSources();
+      output.line('Waiting for a change of a file to start the worker again.');
+    },
+  });
+  workers.start();
+  return workers;
 }
 
 function collect(value: string, before: readonly string[] | undefined): readonly string[] {

@@ -26,7 +26,10 @@ export async function importedFiles(entries: readonly string[]): Promise<Readonl
   };
   const { errors } = await build({
     stdin: {
-      contents: entries.map((entry) => `import ${JSON.stringify(entry)};`).join('\n'),
+      contents: entries
+        .filter(existsSync)
+        .map((entry) => `import ${JSON.stringify(entry)};`)
+        .join('\n'),
       resolveDir: process.cwd(),
     },
     absWorkingDir: process.cwd(),
@@ -56,5 +59,7 @@ function missingFiles({ text, location }: Message): string[] {
   const [, specifier] = /^Could not resolve "(\..*)"$/.exec(text) ?? [];
   if (specifier === undefined || location === null) return [];
   const base = resolve(dirname(location.file), specifier).replace(/\.js$/, '');
-  return ['', '.ts', '.js', `${sep}index.ts`, `${sep}index.js`].map((ending) => base + ending);
+  return ['', '.ts', '.tsx', '.js', '.json', `${sep}index.ts`, `${sep}index.js`].map(
+    (ending) => base + ending,
+  );
 }

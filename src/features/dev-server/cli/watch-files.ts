@@ -1,8 +1,9 @@
 import { type FSWatcher, type WatchEventType, readdirSync, statSync, watch } from 'node:fs';
 import { basename, join, sep } from 'node:path';
+import { codeOf } from '../../../core/error-code';
 
 /** Folders that contain no source files of the project. */
-export const SKIPPED = /^(?:node_modules|\..*)$/;
+const SKIPPED = /^(?:node_modules|\..*)$/;
 
 /**
  * Calls `changed` when a file below `root` that `matches` is written, created or removed, until the process ends. Skips
@@ -36,8 +37,13 @@ export function watchFiles(
     if (event !== 'rename') return;
     remove(path);
     if (SKIPPED.test(basename(path)) || !isFolder(path)) return;
-    const [file] = add(path);
-    if (file !== undefined) changed(file);
+    try {
+      const [file] = add(path);
+      if (file !== undefined) changed(file);
+    } catch (error) {
+      // A build of the app may remove a folder right after creating it.
+      if (codeOf(error) !== 'ENOENT') throw error;
+    }
   };
 
   const remove = (folder: string): void => {

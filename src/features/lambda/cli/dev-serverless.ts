@@ -17,20 +17,26 @@ import { CONTROLLER_SERVER, type TemporalServer, isOlder } from '../../dev-serve
 import { connectionFlags } from '../../../cli/options/connection-options';
 import { EXIT } from '../../../cli/exit';
 import { serverLine } from '../../../cli/task/follow';
-import { onInterrupt, untilAborted } from '../../../cli/interrupt';
+import { onInterrupt } from '../../../cli/interrupt';
 import { localPort } from '../../../cli/local-port';
 import { logLevel } from '../../../cli/options/log-level';
 import type { Output } from '../../../cli/output';
 import { reportError } from '../../../cli/report-error';
 import { startServer } from '../../../cli/session';
-import { type WatchFlags, isSource, watchProject } from '../../dev-server/cli/watch-project';
+import { type AppFlags, runApp } from '../../dev-server/cli/run-app';
+import {
+  type ProjectWatcher,
+  type WatchFlags,
+  isSource,
+  watchProject,
+} from '../../dev-server/cli/watch-project';
 import { FunctionVersions } from './function-versions';
 import { InvocationLines } from './invocation-lines';
 import { triggerOf } from './trigger';
 import { writeCode } from './write-code';
 import { omitUndefined } from '../../../core/omit-undefined';
 
-export interface ServerlessFlags extends WatchFlags {
+export interface ServerlessFlags extends WatchFlags, AppFlags {
   readonly lambdaPort?: number;
 }
 
@@ -41,6 +47,8 @@ export async function devServerless(flags: ServerlessFlags, output: Output): Pro
   let server: TemporalServer | undefined;
   let client: Client | undefined;
   let team: Team | undefined;
+  let app: Promise<number> | undefined;
+  const ended = new AbortController();
   const lines = new InvocationLines(output);
   const interrupt = onInterrupt(
     () => output.line('Stopping: running agents may finish. Press Ctrl-C again to stop at once.'),
@@ -62,9 +70,12 @@ export async function devServerless(flags: ServerlessFlags, output: Output): Pro
     // The bundler of workflows logs through the SDK's runtime.
     installRuntime(logLevel('WARN'));
     team = new Team(flags, output, { emulator, client, server });
-    await Promise.race([team.run(), untilAborted(interrupt.signal), server.ended]);
-    return interrupt.signal.aborted ? EXIT.done : EXIT.failed;
+    app = runApp(flags, address, output, AbortSignal.any([interrupt.signal, ended.signal]));
+    const code = await Promise.race([team.run(), app, server.ended.then(() => EXIT.failed)]);
+    return interrupt.signal.aborted ? EXIT.done : code;
   } finally {
+    ended.abort();
+    await app?.catch(() => undefined);
     await emulator.stop({ grace: GRACE });
     await lines.written();
     await client?.connection.close();
@@ -125,14 +136,14 @@ class Team {
   async run(): Promise<never> {
     let changed: string | undefined;
     let wake = (): void => undefined;
-    const watchModules = watchProject(this.flags, (file) => {
+    const watcher = watchProject(this.flags, (file) => {
       changed = file;
       wake();
     });
     for (;;) {
       const file = changed;
       changed = undefined;
-      await this.deploy(file, watchModules);
+      await this.deploy(file, watcher);
       if (changed === undefined) await new Promise<void>((resolve) => (wake = resolve));
     }
   }
@@ -150,10 +161,7 @@ class Team {
     return version === this.current ? reason : `${reason ?? 'unknown'} (version ${version})`;
   }
 
-  private async deploy(
-    changed: string | undefined,
-    watchModules: (files: readonly string[]) => void,
-  ): Promise<void> {
+  private async deploy(changed: string | undefined, watcher: ProjectWatcher): Promise<void> {
     const { output } = this;
     const { server, emulator } = this.services;
     // Each server counts versions separately.
@@ -162,7 +170,7 @@ class Team {
     // This folder is as deep as the version's folder, because source maps contain relative paths.
     const written = join(functions, '.new', randomUUID());
     try {
-      const code = await writeCode(this.flags, written, watchModules);
+      const code = await writeCode(this.flags, written, watcher.setModules);
       // Agents may read files other than source files when they are loaded.
       const isOther = changed !== undefined && !isSource(changed);
       if (code.digest === this.digest && !isOther) {
@@ -190,6 +198,7 @@ class Team {
         throw notCalled(server, emulator, error);
       await rm(written, { recursive: true, force: true });
       this.failed = true;
+      watcher.watchAllSources();
       reportError(error, output);
       output.line('Waiting for a change of a file to deploy the team again.');
     }

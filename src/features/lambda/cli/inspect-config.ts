@@ -7,6 +7,7 @@ import { importConfig } from '../../../assembly/config';
 import { teamHash } from '../../../workers/team-hash';
 import { changesBundle } from '../../../workers/extensions/bundle-extensions';
 import type { FunctionWorkflows } from '../worker/function-workflows';
+import { listWorkflowModules } from '../../dev-server/cli/workflow-modules';
 import { needsShell } from '../worker/needs-shell';
 
 export interface ConfigSummary {
@@ -15,6 +16,8 @@ export interface ConfigSummary {
   readonly team: string;
   readonly hasShell: boolean;
   readonly workflowsPath: string | undefined;
+  /** Modules to watch for changes. */
+  readonly modules: readonly string[];
   /** Present if the configuration extends the bundle, because plugins cannot be sent to the parent. */
   readonly workflows?: FunctionWorkflows;
 }
@@ -28,7 +31,15 @@ async function inspect(file: string | undefined): Promise<Inspection> {
     const config = await importConfig(file);
     const { cadre, agents, tasks, workflowsPath } = config;
     const team = teamHash(agents, tasks);
-    const summary = { kind: 'loaded', cadre, team, hasShell: needsShell(agents), workflowsPath } as const;
+    const modules = [...Object.keys(require.cache), ...listWorkflowModules(config)];
+    const summary = {
+      kind: 'loaded',
+      cadre,
+      team,
+      hasShell: needsShell(agents),
+      workflowsPath,
+      modules,
+    } as const;
     if (!changesBundle(config)) return summary;
     const { installRuntime } = await import('../../../workers/runtime.js');
     const { functionWorkflows } = await import('../worker/function-workflows.js');

@@ -18,7 +18,7 @@ import { DIST } from '../../../util/package-folders';
 
 /**
  * Writes the function to the new folder `folder`. `flags` select the configuration. Throws ConfigInvalid and
- * NameInvalid. `onModules` receives the workflow module before it is bundled, which may fail.
+ * NameInvalid. `onModules` receives the project's modules before they are bundled, which may fail.
  */
 export async function writeCode(
   flags: CommonFlags,
@@ -28,8 +28,15 @@ export async function writeCode(
   await mkdir(folder, { recursive: true });
   const file = configFile(flags.config, process.cwd());
   const project = file === undefined ? process.cwd() : dirname(file);
-  const { team, hasShell, workflowsPath, cadre: configured, workflows: extended } = await inspect(file);
-  onModules?.(workflowsPath === undefined ? [] : [workflowsPath]);
+  const {
+    team,
+    hasShell,
+    workflowsPath,
+    modules,
+    cadre: configured,
+    workflows: extended,
+  } = await inspect(file);
+  onModules?.(modules);
   const cadre = validName('cadre', flags.cadre ?? configured);
   const entry = `
     import { lambdaWorker } from ${JSON.stringify(join(DIST, 'lambda', 'index.js'))};

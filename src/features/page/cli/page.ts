@@ -12,7 +12,7 @@ import { PACKAGE } from '../../../util/package-folders';
 /** Serves the page until it is closed. */
 export function openPage(
   { client, config, at }: Pick<Session, 'client' | 'config' | 'at'>,
-  { port, url }: Pick<PageServerOptions, 'port' | 'url'> = {},
+  { port, proxyPort, url, token = process.env['CADRE_UI_TOKEN'] || undefined }: PageServerOptions = {},
 ): Promise<PageServer> {
   const { version } = JSON.parse(readFileSync(join(PACKAGE, 'package.json'), 'utf8')) as {
     version: string;
@@ -25,8 +25,7 @@ export function openPage(
     checkGoal: async (input) => (await import('../../../cli/task/plan-check.js')).checkPlanner(config, input),
     webUi: (id) => webUiLink(at, id),
   });
-  const token = process.env['CADRE_UI_TOKEN'] || undefined;
-  return servePage(api, omitUndefined({ port, url, token }));
+  return servePage(api, omitUndefined({ port, proxyPort, url, token }));
 }
 
 /** In some containers, the user has no name. */

@@ -20,9 +20,12 @@ export interface PageServerOptions {
   readonly url?: string;
   /** Default: a new token for each server. */
   readonly token?: string;
+  /** Port of a proxy on this machine through which all requests come. */
+  readonly proxyPort?: number;
 }
 
 export interface PageServer {
+  readonly port: number;
   /** Link to the page, or to one task. It contains the token. */
   link(task?: string): string;
   /** Number of browsers that have the page open and visible. */
@@ -32,7 +35,7 @@ export interface PageServer {
 
 export const DEFAULT_PORT = 7400;
 const TOKEN_MINIMUM_LENGTH = 16;
-const HOST = '127.0.0.1';
+export const HOST = '127.0.0.1';
 const ASSETS = join(DIST, 'features', 'page', 'assets');
 /** Larger requests are refused. The input of a task may have 1 MiB. */
 const BODY_MAXIMUM_BYTES = 2 * 1024 * 1024;
@@ -53,7 +56,7 @@ const PAGE = ['index.html', 'text/html; charset=utf-8'] as const;
 /** Starts the server. Throws ConfigInvalid if `port` is given and in use. */
 export async function servePage(
   api: PageApi,
-  { port, url, token = randomBytes(24).toString('base64url') }: PageServerOptions = {},
+  { port, proxyPort, url, token = randomBytes(24).toString('base64url') }: PageServerOptions = {},
 ): Promise<PageServer> {
   if (token.length < TOKEN_MINIMUM_LENGTH) {
     throw new CadreError(
@@ -64,7 +67,8 @@ export async function servePage(
   const origin = url === undefined ? undefined : readUrl(url);
   const server = createServer();
   await listen(server, port);
-  const { port: own } = server.address() as AddressInfo;
+  const { port: bound } = server.address() as AddressInfo;
+  const own = proxyPort ?? bound;
   const base = origin ?? `http://${HOST}:${own}`;
   const hosts = [`${HOST}:${own}`, `localhost:${own}`, new URL(base).host];
   const requests = new Requests(api, new Guard(token, hosts));
@@ -73,6 +77,7 @@ export async function servePage(
     requests.answer(request, response).catch(() => response.destroy());
   });
   return {
+    port: bound,
     link: (task) => `${base}/${task === undefined ? '' : `tasks/${encodeURIComponent(task)}`}#token=${token}`,
     get viewers() {
       return requests.streams;
@@ -85,7 +90,8 @@ export async function servePage(
   };
 }
 
-async function listen(server: Server, port: number | undefined): Promise<void> {
+/** Listens on `port`, or by default on {@link DEFAULT_PORT} or a free port. */
+export async function listen(server: Server, port: number | undefined): Promise<void> {
   try {
     await listenOn(server, port ?? DEFAULT_PORT);
   } catch (error) {

@@ -1,5 +1,6 @@
-import { symlinkSync } from 'node:fs';
+import { renameSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import { Cli, ROOT, until } from '../../../support/cli';
 import { TemporaryFolder } from '../../../support/temporary-folder';
 
@@ -7,8 +8,16 @@ const folder = TemporaryFolder.ofEachTest();
 const cli = new Cli(folder, {});
 afterEach(() => cli.stop());
 
-test('cadre dev watches imported files anywhere, and reloads .env', async () => {
-  const files = ['app/prompts.json', 'app/.hidden/a.ts', 'aliased/a.ts', 'linked/index.js', 'flows/a.ts'];
+test('cadre dev watches only imported files, anywhere, and reloads .env', async () => {
+  const files = [
+    'app/prompts.json',
+    'app/.hidden/a.ts',
+    'aliased/a.ts',
+    'linked/index.js',
+    'flows/a.ts',
+    'app/lazy.mjs',
+    'app/required.cjs',
+  ];
   for (const file of files) folder.write(file, '0');
   folder.install();
   symlinkSync(join(folder.path, 'linked'), join(folder.path, 'node_modules', 'linked'));
@@ -21,9 +30,12 @@ test('cadre dev watches imported files anywhere, and reloads .env', async () => 
   );
   folder.write('app/.cadrerc', '{ "envFile": ".env" }');
   folder.write('app/.env', 'WORD=old');
-  const workflows = folder.write('app/workflows.ts', "import '../flows/a';");
+  const workflows = folder.write(
+    'app/workflows.ts',
+    "import '../flows/a'; export const load = () => [import('./lazy.mjs'), require('./required.cjs')];",
+  );
   const program = `process.chdir('app');
-    require(process.argv[1]).watchProject({}, (file) => console.log(require('path').resolve(file), process.env.WORD))([process.argv[2]]);`;
+    require(process.argv[1]).watchProject({}, (file) => console.log(require('path').resolve(file), process.env.WORD)).setModules([process.argv[2]]);`;
   const watcher = cli.spawn(process.execPath, [
     '-e',
     program,
@@ -32,9 +44,19 @@ test('cadre dev watches imported files anywhere, and reloads .env', async () => 
   ]);
   // The watcher does not report when it is ready, so write until it notices.
   for (const file of [...files, 'missing.ts']) {
-    await until(() => watcher.stdout.includes(`${file} old`) || !folder.write(file, '1'));
+    await until(async () => {
+      folder.write(file, '1');
+      // Writes without a pause count as one change.
+      await setTimeout(100);
+      return watcher.stdout.includes(`${file} old`);
+    });
   }
-  folder.write('app/.env', 'WORD=new');
-  await watcher.says(/ new\n/);
+  folder.write('app/page.tsx', '1');
+  await setTimeout(500);
+  for (const word of ['new', 'newer']) {
+    renameSync(folder.write('app/saved.tmp', `WORD=${word}`), join(folder.path, 'app', '.env'));
+    await watcher.says(new RegExp(` ${word}\n`));
+  }
+  expect(watcher.stdout).not.toContain('page.tsx');
   expect(watcher.stderr).toBe('');
 });

@@ -1,0 +1,55 @@
+import { CadreClient } from '../../../assembly/cadre-client';
+import type { CadreWorker } from '../../../assembly/cadre-worker';
+import type { LoadedConfig } from '../../../assembly/config';
+import { DEFAULT_GRACE, openWorker, reportReady } from '../../../cli/commands/worker';
+import type { CommonFlags } from '../../../cli/options/connection-options';
+import type { Output } from '../../../cli/output';
+import { configOf } from '../../../cli/session';
+import { extensionsIn } from '../../../storage/temporal-extensions';
+import { WorkflowThreads } from '../../../workers/workflow-worker-threads';
+import { openPage } from '../../page/cli/page';
+import { listWorkflowModules } from './workflow-modules';
+import type { PageAccess, WorkerReport } from './worker-messages';
+
+/** Interval in ms at which the process looks for newly loaded modules. */
+const MODULES_INTERVAL = 1000;
+
+/** The workflow threads of this process. */
+export const threads: WorkflowThreads = new WorkflowThreads();
+
+/** Loads the configuration, serves the page, and calls `run` with a new worker. */
+export async function serveProject(
+  flags: CommonFlags,
+  access: PageAccess,
+  output: Output,
+  run: (worker: CadreWorker) => Promise<void>,
+): Promise<void> {
+  const config = await configOf(flags);
+  reportModules(config);
+  // A plugin may change the settings of a thread.
+  const options = { ...flags, grace: DEFAULT_GRACE, ...(config.plugins === undefined && { threads }) };
+  await openWorker(options, config, output, async ({ worker, at, temporal }) => {
+    const client = new CadreClient(temporal, { cadre: config.cadre, ...extensionsIn(config) });
+    const page = await openPage({ client, config, at }, { ...access, port: 0 });
+    reportReady(worker, config, at.address, output, page.link());
+    report({ type: 'ready', pagePort: page.port, thread: threads.settings });
+    await run(worker).finally(() => page.close());
+  });
+}
+
+/** The parent cannot find workflow modules and computed imports without running the project. */
+function reportModules(config: LoadedConfig): void {
+  let count = 0;
+  const update = (): void => {
+    const files = [...Object.keys(require.cache), ...listWorkflowModules(config)];
+    if (files.length !== count) report({ type: 'modules', files });
+    count = files.length;
+  };
+  update();
+  setInterval(update, MODULES_INTERVAL).unref();
+}
+
+function report(message: WorkerReport): void {
+  // The callback ignores the error if the parent has already disconnected.
+  process.send?.(message, () => undefined);
+}

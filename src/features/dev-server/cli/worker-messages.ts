@@ -1,0 +1,19 @@
+/** Messages between `cadre dev` and its worker processes. */
+import type { CommonFlags } from '../../../cli/options/connection-options';
+import type { ThreadSettings } from '../../../workers/workflow-worker-threads';
+
+/** Access to the page through the proxy of `cadre dev`. */
+export interface PageAccess {
+  readonly proxyPort: number;
+  readonly token: string;
+}
+
+export type WorkerCommand =
+  | { readonly type: 'preload'; readonly flags: CommonFlags; readonly thread: ThreadSettings | undefined }
+  | { readonly type: 'start'; readonly flags: CommonFlags; readonly page: PageAccess }
+  /** Take no new work, but keep serving the page. */
+  | { readonly type: 'drain' };
+
+export type WorkerReport =
+  | { readonly type: 'modules'; readonly files: readonly string[] }
+  | { readonly type: 'ready'; readonly pagePort: number; readonly thread: ThreadSettings | undefined };
