@@ -24,6 +24,15 @@ export function useDevelopmentEnvFiles(): void {
   defaultMode = 'development';
 }
 
+export function usesDevelopmentEnvFiles(): boolean {
+  return defaultMode === 'development';
+}
+
+/** Returns the environment without the variables from files, for a child process that reads the files again. */
+export function readInheritedEnv(): NodeJS.ProcessEnv {
+  return Object.fromEntries(Object.entries(process.env).filter(([name]) => !loaded.has(name)));
+}
+
 /** Returns the content of a `.cadrerc` that loads `envFile`. */
 export function rcText(envFile = '.env'): string {
   return `{ "envFile": ${JSON.stringify(envFile)} }`;

@@ -40,9 +40,10 @@ import type { StoredFolder } from '../../core/stored-folder';
 import type { ChangedFile } from '../workspace/storage/list-changes';
 import type { UndoStatus } from '../../core/task/take-back';
 import type { ThreadJob } from '../../core/thread/job';
+import type { TryApi } from './try-api';
 
 /** Each function is a POST to `/api/NAME` with its request as JSON. */
-export interface PageApi extends ListApi {
+export interface PageApi extends ListApi, TryApi {
   team(): Promise<TeamInfo>;
   status(): Promise<CadreStatus>;
   tasks(request: TasksRequest): Promise<TaskPage>;

@@ -23,6 +23,7 @@ export function openPage(
     agents: () => config.agents,
     // Loading the planner takes a moment, and only the form for new tasks needs it.
     checkGoal: async (input) => (await import('../../../cli/task/plan-check.js')).checkPlanner(config, input),
+    configFile: config.file,
     webUi: (id) => webUiLink(at, id),
   });
   return servePage(api, omitUndefined({ port, proxyPort, url, token }));

@@ -50,6 +50,7 @@ import { taskFeed } from './task-feed';
 import { TaskSearch } from './task-search';
 import { TeamCost } from './team-cost';
 import { TeamReports } from './team-reports';
+import { runTryProcess } from './try-process';
 import { TeamThreads } from './team-threads';
 import { findUndo } from '../../../client/task/undo-status';
 import { withoutOwnerYet } from '../../../storage/copies/upload';
@@ -59,6 +60,8 @@ const WAITING_MAXIMUM = 100;
 /** Data for the page that the Temporal server does not have. */
 export interface TeamOptions {
   readonly info: Pick<TeamInfo, 'version' | 'user'>;
+  /** The file that each try of a call loads. Default: the configuration in the current folder. */
+  readonly configFile?: string | undefined;
   /** Rejects if the team cannot make a plan for the goal. */
   readonly checkGoal: (input: TaskInput) => Promise<void>;
   readonly tasks: readonly Task[];
@@ -206,6 +209,10 @@ export class TeamApi implements PageApi {
   messages: PageApi['messages'] = async ({ id, step, index }) =>
     (await this.client.task(id).calls(step, { messages: true }))[index]?.messages ?? [];
   timeline: PageApi['timeline'] = ({ id }) => this.client.task(id).timeline();
+  previewTry: PageApi['previewTry'] = ({ ref }, signal) =>
+    runTryProcess(this.client, this.options.configFile, { type: 'preview', ref }, signal);
+  tryCall: PageApi['tryCall'] = (request, signal) =>
+    runTryProcess(this.client, this.options.configFile, { ...request, type: 'try' }, signal);
   question: PageApi['question'] = ({ id, step }) => this.client.task(id).question(step);
   stored: PageApi['stored'] = ({ value }) => storedValue(this.client.artifacts, value);
   folderChanges: PageApi['folderChanges'] = (request) => readFolderChanges(this.client.artifacts, request);

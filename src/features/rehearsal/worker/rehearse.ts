@@ -22,6 +22,7 @@ import { selectCalls } from './select-calls';
 export async function rehearse(
   client: BatchClient & SelectionSource,
   options: GivenOptions,
+  { mayContinue = true } = {},
 ): Promise<Rehearsal> {
   checkOptions(options);
   const { team, model, instructions, budget, maxChanged, signal = new AbortController().signal } = options;
@@ -35,7 +36,7 @@ export async function rehearse(
   const startedAt = Date.now();
 
   await stopAbandoned(client);
-  const earlier = await findUnfinished(client, prefix, { source, change, signal });
+  const earlier = mayContinue ? await findUnfinished(client, prefix, { source, change, signal }) : undefined;
   const plan = earlier ?? {
     id: makeRehearsalId(prefix, startedAt),
     startedAt,

@@ -10,7 +10,7 @@ import { Failure } from './failure';
 import { LongText } from './long-text';
 
 /** Number of messages at the end of a prompt that are shown at first. */
-const MESSAGES_SHOWN = 6;
+const MESSAGES_SHOWN = 12;
 
 interface CallMessagesProps {
   readonly id: string;
@@ -28,25 +28,32 @@ export function CallMessages({ id, step, index }: CallMessagesProps): JSX.Elemen
   if (error !== undefined) return <Failure failure={error} />;
   if (messages === undefined) return <p class="faint">Reading the messages…</p>;
   if (messages.length === 0) return <p class="faint">The messages of this call were not recorded.</p>;
-  const hidden = all ? 0 : Math.max(0, messages.length - MESSAGES_SHOWN);
+  // The instructions are always shown.
+  const start = messages.findIndex(({ role }) => role !== 'system');
+  const hidden = all ? 0 : Math.max(0, messages.length - start - MESSAGES_SHOWN);
   return (
-    <>
-      {hidden > 0 && (
-        <button type="button" class="quiet" onClick={() => setAll(true)}>
-          Show {countOf(hidden, 'earlier message')}
-        </button>
-      )}
-      <ol class="prompt" aria-label="Messages sent">
-        {messages.slice(hidden).map(({ role, content }, position) => (
-          <li key={hidden + position}>
+    <ol class="prompt" aria-label="Messages sent">
+      {messages.map(({ role, content }, position) =>
+        position < start || position >= start + hidden ? (
+          <li key={position} class={`from-${role}`}>
             <span class="role">{role}</span>
-            {content.map((part, number) => (
-              <Part key={number} part={part} />
-            ))}
+            <div>
+              {content.map((part, number) => (
+                <Part key={number} part={part} />
+              ))}
+            </div>
           </li>
-        ))}
-      </ol>
-    </>
+        ) : (
+          position === start && (
+            <li key={position}>
+              <button type="button" class="quiet" onClick={() => setAll(true)}>
+                Show {countOf(hidden, 'earlier message')}
+              </button>
+            </li>
+          )
+        ),
+      )}
+    </ol>
   );
 }
 

@@ -9,15 +9,10 @@ import { LongText } from './long-text';
 import { Value } from './value';
 import { Source } from './failure';
 
-interface CallResultProps extends Pick<StepCall, 'kind' | 'result'> {
-  /** The changes of a workspace tool are read only while this is true. */
-  readonly isOpen: boolean;
-}
-
-export function CallResult({ kind, result, isOpen }: CallResultProps): JSX.Element | null {
+export function CallResult({ kind, result }: Pick<StepCall, 'kind' | 'result'>): JSX.Element | null {
   if (result === undefined) return null;
   if (kind === 'tool' && isRecord(result) && isStoredFolder(result['workspace']))
-    return isOpen ? <WorkspaceResult record={result} version={result['workspace']} /> : null;
+    return <WorkspaceResult record={result} version={result['workspace']} />;
   if (kind === 'tool' && isRecord(result))
     return (
       <>

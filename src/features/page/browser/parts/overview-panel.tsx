@@ -9,6 +9,7 @@ import type { TaskModel } from '../data/task-model';
 import { Failure } from './failure';
 import { Saying, sourceOfTask } from './step-panel';
 import { StoredValue } from './stored-value';
+import { displayAgent, displayMessage, displayStep } from '../../../../core/display-names';
 
 interface OverviewPanelProps {
   readonly model: TaskModel;
@@ -19,18 +20,13 @@ interface OverviewPanelProps {
 export function OverviewPanel({ model, state, live }: OverviewPanelProps): JSX.Element {
   const { phase } = state;
   const failure = 'failure' in phase ? phase.failure : undefined;
-  // The advice for a failed step is to look at it, which the plan next to this panel does.
-  const fix =
-    failure === undefined || failure.type === 'StepFailed'
-      ? undefined
-      : fixFor(failure.type, { task: model.id, short: failure.short });
   const said = live ? [...model.said] : [];
   return (
     <section class="panel" aria-label="Overview">
-      {failure !== undefined && <Failure failure={{ ...failure, fix, source: sourceOfTask(model, state) }} />}
+      <TaskFailure model={model} state={state} />
       {phase.kind === 'completed' && <Result state={state} />}
       {said.map(([step, { agent, text }]) => (
-        <Saying key={step} agent={`${step} (${agent})`} text={text} />
+        <Saying key={step} agent={`${displayStep(step)} (${displayAgent(agent)})`} text={text} />
       ))}
       {phase.kind !== 'completed' && failure === undefined && said.length === 0 && (
         <p class="faint">Choose a step to see what its agent does.</p>
@@ -38,6 +34,16 @@ export function OverviewPanel({ model, state, live }: OverviewPanelProps): JSX.E
       <Costs state={state} />
     </section>
   );
+}
+
+export function TaskFailure({ model, state }: Omit<OverviewPanelProps, 'live'>): JSX.Element | null {
+  const failure = 'failure' in state.phase ? state.phase.failure : undefined;
+  if (failure === undefined) return null;
+  const { type, short } = failure;
+  // The advice for a failed step is to look at it, which this view does.
+  const fix = type === 'StepFailed' ? undefined : fixFor(type, { task: model.id, short });
+  const message = displayMessage(failure.message, model.id);
+  return <Failure failure={{ type, message, fix, source: sourceOfTask(model, state) }} />;
 }
 
 function Result({ state }: { readonly state: TaskState }): JSX.Element {
@@ -48,7 +54,7 @@ function Result({ state }: { readonly state: TaskState }): JSX.Element {
       <h2>Result</h2>
       {entries.map(([id, output]) => (
         <div key={id}>
-          {entries.length > 1 && <h3>{id}</h3>}
+          {entries.length > 1 && <h3>{displayStep(id)}</h3>}
           <StoredValue value={output} />
         </div>
       ))}
@@ -57,7 +63,7 @@ function Result({ state }: { readonly state: TaskState }): JSX.Element {
 }
 
 function Costs({ state }: { readonly state: TaskState }): JSX.Element | null {
-  const rows = addRows(usageRows(state), ({ agent }, model) => `${agent} · ${model}`);
+  const rows = addRows(usageRows(state), ({ agent }, model) => `${displayAgent(agent)} · ${model}`);
   if (rows.length === 0) return null;
   const total = totalCost(rows);
   return (

@@ -1,22 +1,15 @@
 /** Everything about one step: what its agent says, its output, its calls, its attempts and its decisions. */
 import type { JSX } from 'preact';
-import type { StepCall } from '../../../../client/task/step-calls';
 import type { PendingStep } from '../../../../client/task/task-description';
 import type { Decision } from '../../../../core/decision';
 import { fixFor } from '../../../../core/failures';
-import { isRecord } from '../../../../core/json';
 import type { Stored } from '../../../../core/stored';
-import { isStoredFolder } from '../../../../core/stored-folder';
 import type { AgentStep, Step } from '../../../../core/task/plan';
 import { type TaskState, actorOf, planStep, stepState } from '../../../../core/task/state';
 import { usageRows } from '../../../../core/task/usage';
-import type { TimelineSpan } from '../../../../core/timeline/span';
 import { addUsage } from '../../../../core/usage';
 import { formatUsage } from '../../../../format/usage';
-import { call } from '../data/call';
 import type { TaskModel } from '../data/task-model';
-import { usePolled } from '../data/use-polled';
-import { CallResult } from './call-result';
 import { Failure, Source } from './failure';
 import { StoredValue } from './stored-value';
 import { Badge, stepLook } from './tone';
@@ -26,38 +19,36 @@ import { callersOf, callsOf } from '../../../../core/delegation/call-tree';
 import { StepLinks } from './step-links';
 import { stepRefusal, taskRefusal } from '../../../../core/task/steering-listeners';
 import { SayForm } from './say-form';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useRef } from 'preact/hooks';
 import { causingStep } from '../../../../core/source/causing-step';
 import { lastSource } from '../../../../core/source/error-source';
-import { duration } from '../../../../format/units';
-import { CallMessages } from './call-messages';
 import { lastCharacters } from '../../../../core/one-line';
+import type { Trace } from '../data/use-trace';
+import { CallList, SelectedCall } from './step-calls';
+import { displayAgent, displayMessage, displayStep } from '../../../../core/display-names';
 
 interface StepPanelProps {
   readonly model: TaskModel;
   readonly state: TaskState;
   readonly step: string;
-  /** The span that was chosen in the timeline. If it is a call, the panel opens that call. */
-  readonly span: TimelineSpan | undefined;
+  readonly trace: Trace;
   /** True while the page follows the task. Text and attempts of earlier moments are not known. */
   readonly live: boolean;
-  readonly onSelect: (step: string) => void;
-  readonly onClose: () => void;
+  readonly onTry: (call: number) => void;
 }
 
-export function StepPanel({
-  model,
-  state,
-  step,
-  span,
-  live,
-  onSelect,
-  onClose,
-}: StepPanelProps): JSX.Element {
+export function StepPanel({ model, state, step, trace, live, onTry }: StepPanelProps): JSX.Element {
+  const onSelect = (other: string): void => trace.select({ step: other });
+  const panel = useRef<HTMLElement>(null);
+  useEffect(() => {
+    panel.current?.scrollTo(0, 0);
+    // On a phone, the panel is below the timeline.
+    if (trace.chosen?.call !== undefined) panel.current?.scrollIntoView({ block: 'nearest' });
+  }, [trace.chosen]);
   const planned = planStep(state, step);
   const input = planned?.wait ? undefined : planned && inputOfCall(planned);
   const now = stepState(state, step);
-  const said = live ? model.said.get(step) : undefined;
+  const said = live ? [...model.said].filter(([id]) => id === step || trace.chosen === undefined) : [];
   const pending = live ? model.pending.find((one) => one.step === step) : undefined;
   const usage = addUsage(
     ...usageRows(state)
@@ -66,21 +57,23 @@ export function StepPanel({
   );
   const decisions = 'decisions' in now ? now.decisions : undefined;
   return (
-    <section class="panel" aria-label={`Step ${step}`}>
+    <section ref={panel} class="panel" aria-label={`Step ${displayStep(step)}`} onFocusIn={trace.hold}>
       <header>
-        <h2>{step}</h2>
-        <Badge {...stepLook(state, step)} />
-        <button type="button" class="quiet close" aria-label="Close the step" onClick={onClose}>
-          ✕
+        <h2>{displayStep(step)}</h2>
+        {planned !== undefined && <Badge {...stepLook(state, step)} />}
+        <span class="faint">
+          {planned !== undefined && `${displayAgent(actorOf(state, planned), planned)}${formatKind(planned)}`}
+          {usage.length > 0 && ` · ${formatUsage(usage)}`}
+        </span>
+        <button type="button" class="quiet to-overview" onClick={() => trace.select({})}>
+          Task result and cost
         </button>
       </header>
       {planned !== undefined && <p class="instruction">{planned.instruction}</p>}
-      <p class="faint">
-        {planned !== undefined && `${actorOf(state, planned)}${formatKind(planned)}`}
-        {usage.length > 0 && ` · ${formatUsage(usage)}`}
-      </p>
       {pending !== undefined && <Attempt pending={pending} />}
-      {said !== undefined && <Saying text={said.text} agent={said.agent} />}
+      {said.map(([id, { text, agent }]) => (
+        <Saying key={id} text={text} agent={displayAgent(agent)} />
+      ))}
       {live && (taskRefusal(state) ?? stepRefusal(state, step)) === undefined && (
         <SayForm key={step} id={model.id} step={step} />
       )}
@@ -88,10 +81,14 @@ export function StepPanel({
         <Failure
           failure={{
             ...now.failure,
+            message: displayMessage(now.failure.message, model.id),
             fix: fixFor(now.failure.type, { task: model.id, step }),
             source: lastSource(model.events, step, now.failure),
           }}
         />
+      )}
+      {(live || trace.chosen?.call !== undefined) && (
+        <SelectedCall id={model.id} step={step} trace={trace} onTry={onTry} />
       )}
       {now.kind === 'completed' && (
         <>
@@ -119,9 +116,7 @@ export function StepPanel({
       />
       <StepLinks title="Called steps" state={state} steps={callsOf(state, step)} onSelect={onSelect} />
       {decisions !== undefined && <Decisions decisions={decisions} />}
-      {live && (planned?.vote ?? planned?.wait ?? planned?.run) === undefined && (
-        <Calls id={model.id} step={step} span={span} round={`${now.kind} ${pending?.attempt ?? 0}`} />
-      )}
+      {live && <CallList trace={trace} />}
     </section>
   );
 }
@@ -189,72 +184,4 @@ function Decisions({ decisions }: { readonly decisions: Stored<readonly Decision
       </ul>
     </>
   );
-}
-
-interface CallsProps {
-  readonly id: string;
-  readonly step: string;
-  readonly span: TimelineSpan | undefined;
-  /** The calls are read again when this changes. */
-  readonly round: string;
-}
-
-function Calls({ id, step, span, round }: CallsProps): JSX.Element | null {
-  const { value: calls = [] } = usePolled(() => call('calls', { id, step }), `${id} ${step} ${round}`);
-  if (calls.length === 0) return null;
-  return (
-    <>
-      <h3>Calls</h3>
-      <ol class="calls">
-        {calls.map((one, index) => (
-          <li key={index}>
-            <CallDetails id={id} step={step} span={span} index={index} made={one} />
-          </li>
-        ))}
-      </ol>
-    </>
-  );
-}
-
-interface CallDetailsProps extends Omit<CallsProps, 'round'> {
-  readonly index: number;
-  readonly made: StepCall;
-}
-
-/** Reads the messages of a call only when it is opened, because prompts can be large. */
-function CallDetails({ made, span, ...place }: CallDetailsProps): JSX.Element {
-  const [isOpen, setOpen] = useState(false);
-  const isModel = made.kind === 'model';
-  const details = useRef<HTMLDetailsElement>(null);
-  useEffect(() => {
-    if (span === undefined || details.current === null) return;
-    const isChosen = span.kind === made.kind && span.name === made.name && span.startedAt === made.startedAt;
-    details.current.open = isChosen;
-    if (isChosen) details.current.scrollIntoView({ block: 'nearest' });
-  }, [span]);
-  return (
-    <details ref={details} onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
-      <summary>
-        {isModel ? '' : 'tool '}
-        <strong>{made.name}</strong>
-        <span class="faint">{formatCall(made)}</span>
-      </summary>
-      {isModel && isOpen && <CallMessages {...place} />}
-      {isModel && made.result !== undefined && <h4>Answer</h4>}
-      <CallResult {...made} isOpen={isOpen} />
-    </details>
-  );
-}
-
-function formatCall({ try: number, result, usage, duration: ms }: StepCall): string {
-  const failed = isRecord(result) && result['error'] !== undefined;
-  return [
-    ...(number > 1 ? [`try ${number}`] : []),
-    ...(result === undefined ? ['no result'] : failed ? ['failed'] : []),
-    ...(isRecord(result) && isStoredFolder(result['workspaceBefore']) ? ['changed files'] : []),
-    ...(usage === undefined ? [] : [formatUsage([usage])]),
-    ...(ms === undefined ? [] : [duration(ms)]),
-  ]
-    .map((text) => ` · ${text}`)
-    .join('');
 }

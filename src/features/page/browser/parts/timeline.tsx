@@ -1,18 +1,17 @@
 /** The timeline of a task: steps, attempts, calls and waits as nested bars. */
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import { truncate } from '../../../../core/one-line';
-import { type TimelineSpan, flatSpans } from '../../../../core/timeline/span';
+import type { TimelineSpan } from '../../../../core/timeline/span';
 import { spanCost, spanDuration, spanLength, spanName, spanOutcome } from '../../../../format/timeline';
-import { call } from '../data/call';
 import type { TaskModel } from '../data/task-model';
 import { useNow } from '../data/use-now';
-import { usePolled } from '../data/use-polled';
-import { Failure } from './failure';
 import { Sign, type Tone } from './tone';
+import type { Trace } from '../data/use-trace';
+import { displayMessage } from '../../../../core/display-names';
 
-/** Interval in ms between two readings of a running task. Calls cause no events. */
-const READ_INTERVAL = 3000;
+/** Longer timelines have a search field. */
+const SEARCH_MINIMUM = 20;
 const ROWS_SHOWN = 300;
 const DEPTH_MAXIMUM = 8;
 const OUTCOME_MAXIMUM_LENGTH = 300;
@@ -29,69 +28,102 @@ interface TimelineProps {
   readonly model: TaskModel;
   /** Number of the last event of the chosen moment. Spans that began later are faint. */
   readonly at: number;
-  readonly selected: string | undefined;
-  readonly onSelect: (span: TimelineSpan) => void;
+  readonly trace: Trace;
 }
 
-export function Timeline({ model, at, selected, onSelect }: TimelineProps): JSX.Element {
-  const { id, ended, events } = model;
-  const { value: task, error } = usePolled(
-    () => call('timeline', { id }),
-    id,
-    ended ? undefined : READ_INTERVAL,
-  );
+export function Timeline({ model: { id, events }, at, trace }: TimelineProps): JSX.Element | null {
+  const task = trace.rows[0]?.span;
   const now = useNow(task?.outcome === 'running');
-  const [limit, setLimit] = useState(ROWS_SHOWN);
-  if (task === undefined)
-    return error === undefined ? <p class="faint">Reading the calls…</p> : <Failure failure={error} />;
-  const rows = flatSpans(task);
+  const [search, setSearch] = useState('');
+  const [range, setRange] = useState<readonly [from: number, to: number]>();
+  const list = useRef<HTMLOListElement>(null);
+  const selected = trace.call?.key ?? trace.rows.find(({ span }) => span.step === trace.step)?.key;
+  useEffect(() => revealSelection(list.current), [selected, search, task === undefined]);
+  if (task === undefined) return trace.error === undefined ? <p class="faint">Reading the calls…</p> : null;
+
+  const wanted = search.trim().toLowerCase();
+  const rows = trace.rows.filter(
+    ({ span }) => wanted === '' || `${spanName(span)} ${spanOutcome(span)}`.toLowerCase().includes(wanted),
+  );
+  const position = rows.findIndex(({ key }) => key === selected);
+  const first = position < ROWS_SHOWN ? 0 : position - ROWS_SHOWN / 2;
+  const [from, to] = range ?? [first, first + ROWS_SHOWN];
   const moment = at < events.length ? (events[at - 1]?.time ?? 0) : Infinity;
   const scale = { began: task.startedAt ?? 0, length: Math.max(1, spanLength(task, now) ?? 1), now };
+  const select = ({ step, kind }: TimelineSpan, key: string): void => {
+    setRange([from, to]);
+    trace.select({ step, call: kind === 'model' || kind === 'tool' ? key : undefined });
+  };
   return (
     <section class="timeline" aria-label="Timeline">
-      {error !== undefined && <Failure failure={error} />}
-      <ol>
-        {rows.slice(0, limit).map(({ span, depth }, index) => {
-          const { step, kind, startedAt = 0 } = span;
-          const row = <Row span={span} depth={depth} scale={scale} />;
-          const marks = [kind === 'step' && step === selected && 'chosen', startedAt > moment && 'later'];
-          return (
-            <li key={index} class={marks.filter(Boolean).join(' ')}>
-              {step === undefined ? (
-                <div class="span">{row}</div>
-              ) : (
-                <button type="button" class="span" onClick={() => onSelect(span)}>
-                  {row}
-                </button>
-              )}
-            </li>
-          );
-        })}
+      {trace.rows.length > SEARCH_MINIMUM && (
+        <input
+          type="search"
+          aria-label="Search the timeline"
+          placeholder="Find a step, a tool, or “failed”"
+          onInput={({ currentTarget }) => {
+            setSearch(currentTarget.value);
+            setRange(undefined);
+          }}
+        />
+      )}
+      {from > 0 && (
+        <button
+          type="button"
+          class="quiet"
+          onClick={() => setRange([Math.max(0, from - 3 * ROWS_SHOWN), to])}
+        >
+          {from.toLocaleString('en')} earlier
+        </button>
+      )}
+      {rows.length === 0 && <p class="faint">Nothing matches.</p>}
+      <ol ref={list}>
+        {rows.slice(from, to).map(({ span, depth, key }) => (
+          <li key={key} class={(span.startedAt ?? 0) > moment ? 'later' : ''}>
+            <button
+              type="button"
+              class="span"
+              aria-current={key === selected}
+              onClick={() => select(span, key)}
+            >
+              <Row task={id} span={span} depth={depth} scale={scale} />
+            </button>
+          </li>
+        ))}
       </ol>
-      {rows.length > limit && (
-        <button type="button" class="quiet" onClick={() => setLimit(limit + 3 * ROWS_SHOWN)}>
-          {(rows.length - limit).toLocaleString('en')} more
+      {rows.length > to && (
+        <button type="button" class="quiet" onClick={() => setRange([from, to + 3 * ROWS_SHOWN])}>
+          {(rows.length - to).toLocaleString('en')} more
         </button>
       )}
     </section>
   );
 }
 
+/** Scrolls only the list. `scrollIntoView` would also move the page away from a waiting question. */
+function revealSelection(list: HTMLElement | null): void {
+  const row = list?.querySelector('[aria-current="true"]')?.getBoundingClientRect();
+  if (list === null || row === undefined) return;
+  const { top, bottom, height } = list.getBoundingClientRect();
+  if (row.top < top || row.bottom > bottom) list.scrollBy(0, row.top - top - height / 2);
+}
+
 interface RowProps {
+  readonly task: string;
   readonly span: TimelineSpan;
   readonly depth: number;
   /** Start and duration of the task, and the current time, in ms. */
   readonly scale: { readonly began: number; readonly length: number; readonly now: number };
 }
 
-function Row({ span, depth, scale: { began, length, now } }: RowProps): JSX.Element {
+function Row({ task, span, depth, scale: { began, length, now } }: RowProps): JSX.Element {
   const { kind, outcome, startedAt } = span;
   const tone = kind === 'wait' && outcome === 'running' ? 'asks' : TONES[outcome];
   const share = (ms: number): number => Math.min(100, Math.max(0, (100 * ms) / length));
   const left = Math.min(99, share((startedAt ?? began) - began));
   const width = Math.min(100 - left, share(spanLength(span, now) ?? 0));
-  const indent = { paddingInlineStart: `${Math.min(depth, DEPTH_MAXIMUM) * 0.9}rem` };
-  const note = spanOutcome(span);
+  const indent = { paddingInlineStart: `${Math.min(depth, DEPTH_MAXIMUM) * 0.7}rem` };
+  const note = displayMessage(spanOutcome(span), task);
   return (
     <>
       <span class={`what of-${kind}`} style={indent} title={spanName(span)}>

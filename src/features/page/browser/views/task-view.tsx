@@ -1,13 +1,12 @@
-/** One task: its plan, its log, and what it needs from a person, at any moment. */
+/** One task: what its agents did, its log, and what it needs from a person, at any moment. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { TaskLineage } from '../../../../client/task/task-lineage';
 import { countOf } from '../../../../core/count-of';
 import { openQuestions } from '../../../../core/task/details';
 import { needsResume } from '../../../../core/task/saga-resume';
-import { type TaskState, isOpen, mayBeCancelled } from '../../../../core/task/state';
+import { type TaskState, agentOf, isOpen, mayBeCancelled, planStep } from '../../../../core/task/state';
 import { usageOf } from '../../../../core/task/usage';
-import type { TimelineSpan } from '../../../../core/timeline/span';
 import { duration } from '../../../../format/units';
 import { formatUsage } from '../../../../format/usage';
 import type { TaskFacts } from '../../api';
@@ -22,7 +21,7 @@ import { ComparePanel } from '../parts/compare-panel';
 import { Failure } from '../parts/failure';
 import { ForkDialog } from '../parts/fork-dialog';
 import { LogList } from '../parts/log-list';
-import { OverviewPanel } from '../parts/overview-panel';
+import { OverviewPanel, TaskFailure } from '../parts/overview-panel';
 import { PlanGraph } from '../parts/plan-graph';
 import { QuestionCard } from '../parts/question-card';
 import { ResumeDialog } from '../parts/resume-dialog';
@@ -39,8 +38,12 @@ import { MessageCard } from '../parts/message-card';
 import { Timeline } from '../parts/timeline';
 import { UndoButton } from '../parts/undo-button';
 import { Link } from '../parts/link';
+import type { CallRef } from '../../../rehearsal/call/types';
+import { useTrace } from '../data/use-trace';
+import { TryDialog } from '../try/try-dialog';
+import { omitUndefined } from '../../../../core/omit-undefined';
 
-const TABS = { log: 'Log', timeline: 'Timeline', undo: 'Undo', compare: 'Compare' } as const;
+const TABS = { timeline: 'Timeline', log: 'Log', undo: 'Undo', compare: 'Compare' } as const;
 type Tab = keyof typeof TABS;
 
 interface TaskViewProps {
@@ -51,16 +54,13 @@ interface TaskViewProps {
 export function TaskView({ id, facts }: TaskViewProps): JSX.Element {
   const model = useTask(id);
   const [at, setAt] = useState<number>();
-  const [selected, setSelected] = useState<string>();
-  const [span, setSpan] = useState<TimelineSpan>();
-  const selectSpan = (chosen: TimelineSpan): void => {
-    setSpan(chosen);
-    setSelected(chosen.step);
-  };
-  const [tab, setTab] = useState<Tab>('log');
+  const [tab, setTab] = useState<Tab>('timeline');
+  const [wantsGraph, setWantsGraph] = useState<boolean>();
+  const [tried, setTried] = useState<CallRef>();
   const shown = Math.min(at ?? model.events.length, model.events.length);
   const live = at === undefined;
   const state = model.at(shown);
+  const trace = useTrace(model, state, live);
   if (model.events.length === 0) {
     if (model.error !== undefined) return <Failure failure={model.error} />;
     return <p class="faint">Reading the log of {id}…</p>;
@@ -68,10 +68,19 @@ export function TaskView({ id, facts }: TaskViewProps): JSX.Element {
   const relatives = idsOf(facts.family).filter((one) => one !== id);
   const questions = live && isOpen(state.phase) ? openQuestions(state) : [];
   const waits = live && facts.row === undefined ? openWaits(state) : [];
+  const { step } = trace;
+  const selected = trace.chosen?.step;
+  const setSelected = (one: string): void => trace.select({ step: one });
+  const hasModels = usageOf(state).length > 0 || trace.rows.some(({ span }) => span.kind === 'model');
+  // The timeline lacks the steps of a plan that have not started.
+  const hasPlan = (state.plan?.steps ?? []).filter((one) => one.call === undefined).length > 1;
+  const showsGraph = wantsGraph ?? (hasPlan || !hasModels);
+  const error = model.error ?? trace.error;
   return (
     <main class="task">
       <Head id={id} model={model} state={state} facts={facts} at={shown} selected={selected} live={live} />
-      {model.error !== undefined && <Failure failure={model.error} />}
+      {error !== undefined && <Failure failure={error} />}
+      {step !== undefined && <TaskFailure model={model} state={state} />}
       {questions.map((question) => (
         <QuestionCard key={`${question.step} ${question.kind}`} task={id} question={question} />
       ))}
@@ -79,30 +88,37 @@ export function TaskView({ id, facts }: TaskViewProps): JSX.Element {
         ({ message, until }) =>
           message !== undefined && <MessageCard key={message} model={model} name={message} until={until} />,
       )}
-      <div class="columns">
+      <div class={hasModels ? 'columns with-conversation' : 'columns'}>
         <div class="main">
           {state.plan === undefined ? (
             <p class="faint">There is no plan yet.</p>
           ) : (
-            <PlanGraph
-              state={state}
-              pending={live ? model.pending : []}
-              selected={selected}
-              onSelect={setSelected}
-            />
+            showsGraph && (
+              <PlanGraph
+                state={state}
+                pending={live ? model.pending : []}
+                selected={selected}
+                onSelect={setSelected}
+              />
+            )
           )}
-          <div class="tabs" role="tablist">
-            {(Object.keys(TABS) as Tab[]).map((one) => (
-              <button
-                key={one}
-                type="button"
-                role="tab"
-                aria-selected={one === tab}
-                onClick={() => setTab(one)}
-              >
-                {TABS[one]}
-              </button>
-            ))}
+          <div class="tab-row">
+            <div class="tabs" role="tablist">
+              {(Object.keys(TABS) as Tab[]).map((one) => (
+                <button
+                  key={one}
+                  type="button"
+                  role="tab"
+                  aria-selected={one === tab}
+                  onClick={() => setTab(one)}
+                >
+                  {TABS[one]}
+                </button>
+              ))}
+            </div>
+            <label>
+              <input type="checkbox" checked={showsGraph} onChange={() => setWantsGraph(!showsGraph)} /> Graph
+            </label>
           </div>
           <div role="tabpanel" tabIndex={0}>
             {tab === 'log' && (
@@ -114,32 +130,42 @@ export function TaskView({ id, facts }: TaskViewProps): JSX.Element {
                 onChange={setAt}
               />
             )}
-            {tab === 'timeline' && (
-              <Timeline model={model} at={shown} selected={selected} onSelect={selectSpan} />
-            )}
+            {tab === 'timeline' && <Timeline model={model} at={shown} trace={trace} />}
             {tab === 'undo' && <UndoList events={model.events.slice(0, shown)} onSelect={setSelected} />}
             {tab === 'compare' && <ComparePanel model={model} at={shown} relatives={relatives} />}
           </div>
         </div>
         {tab !== 'compare' &&
-          (selected === undefined ? (
+          (step === undefined ? (
             <OverviewPanel model={model} state={state} live={live} />
           ) : (
             <StepPanel
-              key={selected}
+              key={step}
               model={model}
               state={state}
-              step={selected}
-              span={span?.step === selected ? span : undefined}
+              step={step}
+              trace={trace}
               live={live}
-              onSelect={setSelected}
-              onClose={() => setSelected(undefined)}
+              onTry={(number) => setTried(referToCall(model, step, number))}
             />
           ))}
       </div>
+      {tried !== undefined && <TryDialog tried={tried} onClose={() => setTried(undefined)} />}
       <TimeBar events={model.events} at={at} onChange={setAt} />
     </main>
   );
+}
+
+/** Names the agent too, because a step that changed its agent has several calls with the same number. */
+function referToCall(model: TaskModel, step: string, number: number): CallRef {
+  const state = model.at(model.events.length);
+  const planned = planStep(state, step);
+  return {
+    task: model.id,
+    step,
+    call: number,
+    ...omitUndefined({ agent: planned && agentOf(state, planned) }),
+  };
 }
 
 function idsOf({ id, children }: TaskLineage): string[] {

@@ -1,0 +1,145 @@
+/** Sends a recorded model call again, with the current code, other instructions or another model. */
+import type { JSX } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import { displayStep } from '../../../../core/display-names';
+import { omitUndefined } from '../../../../core/omit-undefined';
+import { dollars } from '../../../../format/usage';
+import type { CallRef } from '../../../rehearsal/call/types';
+import type { TryRequest } from '../../try-api';
+import { type PageError, call } from '../data/call';
+import { usePolled } from '../data/use-polled';
+import { Dialog } from '../parts/dialog';
+import { Failure } from '../parts/failure';
+import { type FinishedTry, TryComparison } from './try-comparison';
+
+interface TryDialogProps {
+  readonly tried: CallRef;
+  readonly onClose: () => void;
+}
+
+export function TryDialog({ tried: ref, onClose }: TryDialogProps): JSX.Element {
+  const {
+    value: preview,
+    error,
+    reload,
+  } = usePolled((signal) => call('previewTry', { ref }, signal), 'preview');
+  const [instructions, setInstructions] = useState<string>();
+  const [model, setModel] = useState<string>();
+  const [money, setMoney] = useState<number>();
+  const [running, setRunning] = useState<AbortController>();
+  const [failure, setFailure] = useState<PageError>();
+  const [tries, setTries] = useState<readonly FinishedTry[]>([]);
+  useEffect(() => () => running?.abort(), [running]);
+
+  const provider = model?.split('/')[0] ?? preview?.provider ?? '';
+  const host = model === undefined ? preview?.host : undefined;
+  const send = async (event: Event): Promise<void> => {
+    event.preventDefault();
+    const request: TryRequest = {
+      ref,
+      recipient: { provider, ...omitUndefined({ host }) },
+      ...omitUndefined({ instructions, model, money }),
+    };
+    const controller = new AbortController();
+    setRunning(controller);
+    setFailure(undefined);
+    try {
+      const result = await call('tryCall', request, controller.signal);
+      setTries((earlier) => [{ request, result }, ...earlier]);
+    } catch (thrown) {
+      if (!controller.signal.aborted) setFailure(thrown as PageError);
+    }
+    setRunning(undefined);
+    reload();
+  };
+  const problem = failure ?? error;
+  return (
+    <Dialog title={`Try call ${ref.call} of ${displayStep(ref.step)} again`} onClose={onClose}>
+      <div class="try">
+        {preview === undefined && error === undefined && <p class="faint">Loading the current code…</p>}
+        {preview !== undefined && (
+          <form onSubmit={(event) => void send(event)}>
+            <div>
+              <label>
+                Instructions
+                <textarea
+                  rows={5}
+                  value={instructions ?? preview.instructions ?? ''}
+                  required={preview.instructions !== undefined}
+                  placeholder="Type a text to replace the instructions that the code makes"
+                  onInput={({ currentTarget: { value } }) =>
+                    setInstructions(value === (preview.instructions ?? '') ? undefined : value)
+                  }
+                />
+              </label>
+              {instructions !== undefined && (
+                <button type="button" class="quiet" onClick={() => setInstructions(undefined)}>
+                  Use the instructions of the code
+                </button>
+              )}
+            </div>
+            <div>
+              <label>
+                Model
+                <input
+                  placeholder={preview.model}
+                  pattern=".+/.+"
+                  title="provider/model"
+                  onInput={({ currentTarget: { value } }) => setModel(value.trim() || undefined)}
+                />
+              </label>
+              <label>
+                Budget in US dollars
+                <input
+                  type="number"
+                  min={0}
+                  step="any"
+                  placeholder="enough for one call"
+                  onInput={({ currentTarget: { value } }) =>
+                    setMoney(value === '' ? undefined : Number(value))
+                  }
+                />
+              </label>
+            </div>
+            <div class="actions">
+              <button type="submit" class="primary" disabled={running !== undefined}>
+                {running === undefined ? 'Ask the model' : 'Asking…'}
+              </button>
+              {running !== undefined && (
+                <button type="button" onClick={() => running.abort()}>
+                  Stop
+                </button>
+              )}
+              <span class="faint">
+                Sends the recorded conversation to <strong>{provider}</strong>
+                {host !== undefined && ` (${host})`}
+                {model === undefined &&
+                  !preview.unpriced &&
+                  `, for about ${dollars(preview.expected.microUsd)}`}
+                . No tool runs. Your code and the task stay as they are.
+              </span>
+            </div>
+          </form>
+        )}
+        {problem !== undefined && <TryFailure failure={problem} />}
+        {preview === undefined && error !== undefined && (
+          <button type="button" onClick={reload}>
+            Load the code again
+          </button>
+        )}
+        {tries.map((one, index) => (
+          <TryComparison key={one.result.id} {...one} number={tries.length - index} />
+        ))}
+      </div>
+    </Dialog>
+  );
+}
+
+/** The usual advice is about tasks and workers, which a try does not have. */
+function TryFailure({ failure: { type, message } }: { readonly failure: PageError }): JSX.Element {
+  const fix =
+    type === 'BudgetReached'
+      ? 'A call reserves the price of its longest possible answer. Raise the budget, or leave it empty.'
+      : undefined;
+  return <Failure failure={{ type, message, fix }} />;
+}
