@@ -11,6 +11,8 @@ export interface TryApi {
 export interface TryPreview extends CallEstimate {
   /** The agent's instructions in the current code. Absent unless they are a string. */
   readonly instructions?: string;
+  /** The instructions of the recorded call, as a text to edit if `instructions` is absent. */
+  readonly recordedInstructions?: string;
 }
 
 export interface TryRequest {

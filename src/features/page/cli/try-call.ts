@@ -10,6 +10,9 @@ import { estimateCall } from '../../rehearsal/call/rehearse-call';
 import type { CallRef } from '../../rehearsal/call/types';
 import type { Rehearsal, RehearsalEstimate } from '../../rehearsal/client/rehearsal';
 import type { TryPreview, TryRequest, TryResult } from '../try-api';
+import { makeError } from '../server/try-process';
+import { UNTRUSTED_RULE } from '../../../util/untrusted';
+import { toNotRehearsed } from '../../rehearsal/call/not-rehearsed';
 
 export async function previewTry(
   client: CadreClient,
@@ -19,9 +22,15 @@ export async function previewTry(
   const records = new CallRecords(client);
   const estimate = await estimateCall({ records, config }, ref, {});
   if (estimate.kind === 'notRehearsed') throw makeError('NotRehearsed', estimate.message);
-  const { local } = await checkCall(await records.find(ref), config.agents, {});
+  const { local, step, call } = await checkCall(await records.find(ref), config.agents, {});
   const { instructions } = local.definition;
-  return { ...estimate, ...(typeof instructions === 'string' && { instructions }) };
+  if (typeof instructions === 'string') return { ...estimate, instructions };
+  const recorded = await step
+    .readInstructions(call.entry)
+    .catch((error: unknown) => void toNotRehearsed(error));
+  // The rehearsal adds this paragraph again.
+  const text = recorded?.join('\n\n').replace(UNTRUSTED_RULE, '').trim();
+  return { ...estimate, ...(text && { recordedInstructions: text }) };
 }
 
 export async function tryCall(
@@ -67,8 +76,4 @@ function explainMissingAnswer({
   if (skipped !== undefined) return makeError('NotRehearsed', skipped.summary);
   if (failed !== undefined) return makeError('CallFailed', failed.summary);
   return makeError(stopped?.type ?? 'NotRehearsed', stopped?.message ?? problems.join('. '));
-}
-
-function makeError(name: string, message: string): Error {
-  return Object.assign(new Error(message), { name });
 }

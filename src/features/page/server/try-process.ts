@@ -3,8 +3,7 @@ import { fork } from 'node:child_process';
 import { join } from 'node:path';
 import type { CadreClient } from '../../../assembly/cadre-client';
 import { type ResolvedConnection, findConnectionSettings } from '../../../client/connection/connection';
-import { CadreError, type FailureType, inputInvalid } from '../../../core/failures';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { inputInvalid } from '../../../core/failures';
 import { lastCharacters } from '../../../core/one-line';
 import { readInheritedEnv, usesDevelopmentEnvFiles } from '../../../storage/env-file';
 import { DIST } from '../../../util/package-folders';
@@ -31,6 +30,11 @@ export const STOP_TIME_LIMIT = 20_000;
 const CHILD = join(DIST, 'features', 'page', 'cli', 'try-child.js');
 const STDERR_KEPT = 1000;
 
+/** Returns an error that the page shows with the type `name`. */
+export function makeError(name: string, message: string): Error {
+  return Object.assign(new Error(message), { name });
+}
+
 export function runTryProcess<Value extends TryPreview | TryResult>(
   { cadre, temporal }: CadreClient,
   configFile: string | undefined,
@@ -41,12 +45,9 @@ export function runTryProcess<Value extends TryPreview | TryResult>(
   if (typeof ref?.task !== 'string' || typeof ref.step !== 'string' || !Number.isInteger(ref.call))
     throw inputInvalid('`ref`', '{ task, step, call }', ref);
   signal?.throwIfAborted();
-  const { address, tls, apiKey, metadata, proxy } = findConnectionSettings(temporal);
-  const connection = {
-    ...omitUndefined({ address, tls, apiKey, metadata, proxy }),
-    namespace: temporal.options.namespace,
-    configured: true,
-  } as ResolvedConnection;
+  // Plugins cannot be sent. The child gets them from the configuration.
+  const { plugins: _plugins, ...settings } = findConnectionSettings(temporal);
+  const connection = { ...settings, namespace: temporal.options.namespace };
   const child = fork(CHILD, {
     env: readInheritedEnv(),
     execArgv: process.execArgv.filter((flag) => !flag.startsWith('--inspect')),
@@ -67,8 +68,7 @@ export function runTryProcess<Value extends TryPreview | TryResult>(
     child.on('message', (reply: TryReply<Value>) => {
       if (typeof reply !== 'object') return;
       if ('value' in reply) resolve(reply.value);
-      else if ('failure' in reply)
-        reject(new CadreError(reply.failure.type as FailureType, reply.failure.message));
+      else if ('failure' in reply) reject(makeError(reply.failure.type, reply.failure.message));
     });
     child.once('close', (code, killedBy) =>
       reject(

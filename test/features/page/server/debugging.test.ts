@@ -251,22 +251,28 @@ describe('the page', () => {
 
   browserTest('leads from the timeline to the messages of a call and the line of an error', async () => {
     const page = await open(server.link('oslo'));
-    await page.getByRole('region', { name: 'Overview' }).getByText(at('agent')).waitFor();
-    await page.getByRole('tab', { name: 'Timeline' }).click();
+    const call = page.getByRole('region', { name: 'Selected call' });
+    await call.getByText('Take an umbrella.').waitFor();
+    await page.getByRole('alert').getByText(at('agent')).waitFor();
     const timeline = page.getByRole('region', { name: 'Timeline' });
     await timeline.getByRole('button', { name: /^cars/ }).click();
     await page.getByRole('region', { name: 'Step cars' }).getByText(at('agent')).waitFor();
     await timeline.getByRole('button', { name: /^tool weather/ }).click();
     const panel = page.getByRole('region', { name: 'Step guide' });
-    await panel.locator('details[open]').getByText(at('tool')).waitFor();
+    await call.getByText(at('tool')).waitFor();
     await timeline
       .getByRole('button', { name: /^model/ })
       .last()
       .click();
-    await panel.locator('details[open] > summary', { hasText: 'try 2' }).waitFor();
+    await call.getByText('try 2').waitFor();
+    // The request that got no answer has no number.
+    await page.waitForURL(/\?step=guide&call=2$/);
     const sent = panel.getByRole('list', { name: 'Messages sent' });
-    await sent.getByText('Advise <b>travellers</b>.').waitFor();
+    await sent.locator('summary').click();
+    await sent.locator('pre', { hasText: 'Advise <b>travellers</b>.' }).waitFor();
     await sent.getByText('weather failed').waitFor();
     await checkAccessible(page);
+    await open(server.link('oslo').replace('#', '?step=guide&call=1#'));
+    await call.getByText('calls the tool weather').waitFor();
   });
 });

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Page } from 'playwright-core';
+import type { Locator, Page } from 'playwright-core';
 import { z } from 'zod';
 import type { AgentContext } from '../../../../src/activities/agent-context';
 import { file } from '../../../../src/activities/file';
@@ -180,7 +180,10 @@ const stepIs = (page: Page, id: string, state: string | RegExp): Promise<void> =
 const taskIs = (page: Page, state: string): Promise<void> =>
   page.locator('header.head .badge', { hasText: state }).first().waitFor();
 
-const log = (page: Page) => page.getByRole('region', { name: 'Log', exact: true });
+async function openLog(page: Page): Promise<Locator> {
+  await page.getByRole('tab', { name: 'Log' }).click();
+  return page.getByRole('region', { name: 'Log', exact: true });
+}
 const press = (page: Page, name: string | RegExp): Promise<void> =>
   page.getByRole('button', { name, exact: true }).click();
 
@@ -297,9 +300,7 @@ browserTest('an approval shows the exact input, and the log has the name and the
   await card.getByLabel('Note').fill('a good customer');
   await press(page, 'Approve');
   await taskIs(page, 'completed');
-  await log(page)
-    .getByRole('button', { name: /approval.*grace.*a good customer/i })
-    .waitFor();
+  await (await openLog(page)).getByRole('button', { name: /approval.*grace.*a good customer/i }).waitFor();
   // The browser remembers the name.
   expect(await page.evaluate("localStorage.getItem('cadre.name')")).toBe('grace');
 });
@@ -352,9 +353,7 @@ browserTest('a step that ran out of attempts is tried again, and skipped with a 
   await skip.click();
   await taskIs(page, 'completed');
   await stepIs(page, 'notify', 'skipped');
-  await log(page)
-    .getByRole('button', { name: /they know/ })
-    .waitFor();
+  await (await openLog(page)).getByRole('button', { name: /they know/ }).waitFor();
 });
 
 browserTest('a cancelled task is undone, and a failed one shows the order', async () => {
@@ -397,7 +396,6 @@ browserTest('a task that reached its budget resumes with a larger one', async ()
   await press(page, 'Resume');
   await page.getByText('frugal.resume', { exact: false }).first().waitFor();
   await taskIs(page, 'completed');
-  await press(page, /^calls \S+ ·/);
   const panel = page.getByRole('region', { name: 'Step calls' });
   await panel.getByText('p/m').first().waitFor();
 });
@@ -412,9 +410,7 @@ browserTest('the slider shows earlier moments, which can be compared and forked'
   await taskIs(page, 'completed');
   const slider = page.getByRole('slider', { name: 'Moment' });
   const last = Number(await slider.getAttribute('max'));
-  await log(page)
-    .getByRole('button', { name: /outline.*completed/ })
-    .click();
+  await (await openLog(page)).getByRole('button', { name: /outline.*completed/ }).click();
   const middle = Number(await slider.inputValue());
   expect(middle).toBeLessThan(last);
   await stepIs(page, 'outline', 'completed');
@@ -499,7 +495,7 @@ browserTest('a batch shows its failed rows and their logs', async () => {
   await checkAccessible(page);
   await page.getByRole('row', { name: 'T-2 is not a ticket' }).getByRole('link').click();
   await stepIs(page, 'answer', 'failed');
-  await log(page)
+  await (await openLog(page))
     .getByRole('button', { name: /T-2 is not a ticket/ })
     .first()
     .waitFor();

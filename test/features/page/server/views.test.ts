@@ -286,6 +286,7 @@ describe('in a browser', () => {
         .waitFor();
       expect(await page.locator('.pairs > span').first().innerText()).toBe('text a lamp, a chair');
       await page.getByText('Whole input').click();
+      await page.getByRole('tab', { name: 'Log' }).click();
       await page.getByText('The task completed.').waitFor();
       for (const line of await page.locator('.log .what').allInnerTexts())
         expect(line).toMatch(/^[A-Z].*\.$/);

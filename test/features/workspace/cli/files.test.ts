@@ -186,6 +186,7 @@ describe('the page', () => {
 
   browserTest('shows the changes of each tool call and of the result', async () => {
     const page = await open(server.link('fixed'));
+    await page.getByRole('button', { name: 'Task result and cost' }).click();
     const overview = page.getByRole('region', { name: 'Overview' });
     await overview.locator('summary', { hasText: 'Folder, 2 files' }).first().click();
     await overview.getByText('4 changes since the first version').waitFor();
@@ -197,9 +198,11 @@ describe('the page', () => {
     const panel = page.getByRole('region', { name: 'Step coder' });
     await panel.locator('.tool-text', { hasText: '# *done*' }).waitFor();
     await panel.locator('.removed', { hasText: '-old' }).waitFor();
-    for (const summary of await panel.locator('summary', { hasText: /write_file.*changed files/ }).all())
-      await summary.click();
+    await panel.getByText(/recorded calls/).click();
+    const writes = panel.getByRole('button', { name: /write_file.*changed files/ });
+    await writes.first().click();
     await panel.locator('.added', { hasText: 'return a + b; // [U+001B][0m' }).waitFor();
+    await writes.last().click();
     await panel.locator('figcaption', { hasText: '"<img src=x>\\n' }).waitFor();
     await checkAccessible(page);
   });

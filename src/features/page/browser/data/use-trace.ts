@@ -46,7 +46,7 @@ export function useTrace({ id, ended }: TaskModel, state: TaskState, live: boole
     step ?? '',
   );
   const progress = rows.flatMap(({ span }) => (span.step === step ? span.outcome : [])).join();
-  const readStep = useRef<string>();
+  const readStep = useRef<string | undefined>(undefined);
   useEffect(() => {
     if (step !== undefined && readStep.current === step) read.reload();
     readStep.current = step;

@@ -8,9 +8,11 @@ import { call } from '../data/call';
 import { usePolled } from '../data/use-polled';
 import { Failure } from './failure';
 import { LongText } from './long-text';
+import { oneLine } from '../../../../core/one-line';
 
 /** Number of messages at the end of a prompt that are shown at first. */
 const MESSAGES_SHOWN = 12;
+const SUMMARY_LENGTH = 200;
 
 interface CallMessagesProps {
   readonly id: string;
@@ -38,9 +40,13 @@ export function CallMessages({ id, step, index }: CallMessagesProps): JSX.Elemen
           <li key={position} class={`from-${role}`}>
             <span class="role">{role}</span>
             <div>
-              {content.map((part, number) => (
-                <Part key={number} part={part} />
-              ))}
+              {content.map((part, number) =>
+                role === 'system' && part.type === 'text' ? (
+                  <Instructions key={number} text={part.text} />
+                ) : (
+                  <Part key={number} part={part} />
+                ),
+              )}
             </div>
           </li>
         ) : (
@@ -54,6 +60,16 @@ export function CallMessages({ id, step, index }: CallMessagesProps): JSX.Elemen
         ),
       )}
     </ol>
+  );
+}
+
+/** Instructions are long and repeat in each call, so only their first line is shown at first. */
+function Instructions({ text }: { readonly text: string }): JSX.Element {
+  return (
+    <details>
+      <summary>{oneLine(text, SUMMARY_LENGTH)}</summary>
+      <LongText text={text} />
+    </details>
   );
 }
 

@@ -72,6 +72,15 @@ export function TryDialog({ tried: ref, onClose }: TryDialogProps): JSX.Element 
                   }
                 />
               </label>
+              {instructions === undefined && preview.recordedInstructions !== undefined && (
+                <button
+                  type="button"
+                  class="quiet"
+                  onClick={() => setInstructions(preview.recordedInstructions)}
+                >
+                  Edit the recorded instructions
+                </button>
+              )}
               {instructions !== undefined && (
                 <button type="button" class="quiet" onClick={() => setInstructions(undefined)}>
                   Use the instructions of the code

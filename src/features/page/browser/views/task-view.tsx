@@ -70,7 +70,7 @@ export function TaskView({ id, facts }: TaskViewProps): JSX.Element {
   const waits = live && facts.row === undefined ? openWaits(state) : [];
   const { step } = trace;
   const selected = trace.chosen?.step;
-  const setSelected = (one: string): void => trace.select({ step: one });
+  const setSelected = (one: string | undefined): void => trace.select({ step: one });
   const hasModels = usageOf(state).length > 0 || trace.rows.some(({ span }) => span.kind === 'model');
   // The timeline lacks the steps of a plan that have not started.
   const hasPlan = (state.plan?.steps ?? []).filter((one) => one.call === undefined).length > 1;
