@@ -45,9 +45,7 @@ beforeAll(async () => {
   writeProject();
   const env = { OPENAI_BASE_URL: model.url, OPENAI_API_KEY: 'key', CADRE_UI_TOKEN: TOKEN };
   await cli.start(['worker'], env).says(/worker ready/);
-  const port = await freePort();
-  await cli.start(['ui', '--port', String(port)], env).says(/the page of/);
-  origin = `http://127.0.0.1:${port}`;
+  origin = await cli.start(['ui'], env).says(/http:\S+(?=\/#token)/);
   client = await cli.client();
   await (await client.start('claim', {}, { id: 'late' })).result();
 });

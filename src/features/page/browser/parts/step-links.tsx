@@ -1,4 +1,5 @@
 import type { JSX } from 'preact';
+import { displayStep } from '../../../../core/display-names';
 import type { Step } from '../../../../core/task/plan';
 import type { TaskState } from '../../../../core/task/state';
 import { Badge, stepLook } from './tone';
@@ -20,7 +21,7 @@ export function StepLinks({ title, state, steps, onSelect }: StepLinksProps): JS
         {steps.map(({ id }) => (
           <li key={id}>
             <button type="button" onClick={() => onSelect(id)}>
-              {id}
+              {displayStep(id)}
             </button>
             <Badge {...stepLook(state, id)} />
           </li>
