@@ -58,7 +58,8 @@ export function useBrowser(): OpenPage {
   });
   afterAll(() => browser?.close());
   afterEach(async () => {
-    await page.evaluate('localStorage.clear()');
+    // A poll between these two lines would have no token, and report an error.
+    await page.evaluate('fetch = () => new Promise(() => {}); localStorage.clear()');
     await page.goto('about:blank');
     const found = problems;
     problems = [];
