@@ -9,11 +9,23 @@ const ROOT = path.join(__dirname, '..');
 const PAGE = path.join(ROOT, 'src', 'features', 'page', 'browser');
 const ASSETS = path.join(ROOT, 'dist', 'features', 'page', 'assets');
 
+/** The AI SDK imports all of Zod, of which the translations are the largest part. */
+const withoutZodLocales = {
+  name: 'without-zod-locales',
+  setup: (build) => build.onLoad({ filter: /zod.v4.locales.index\.js$/ }, () => ({ contents: 'export {}' })),
+};
+
 async function buildPage() {
   const { build } = require('esbuild');
   mkdirSync(ASSETS, { recursive: true });
   const { metafile } = await build({
-    entryPoints: [path.join(PAGE, 'page.tsx'), path.join(PAGE, 'page.css')],
+    entryPoints: [
+      path.join(PAGE, 'page.tsx'),
+      path.join(PAGE, 'page.css'),
+      path.join(PAGE, 'chat', 'chat-sdk.ts'),
+    ],
+    entryNames: '[name]',
+    plugins: [withoutZodLocales],
     outdir: ASSETS,
     absWorkingDir: ROOT,
     tsconfig: path.join(PAGE, 'tsconfig.json'),

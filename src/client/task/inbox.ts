@@ -37,7 +37,10 @@ const TASKS_AT_ONCE = 10;
  * Returns the steps of `tasks` that wait for a person, longest wait first. Reads the whole history of each
  * task. Needs no worker. Warns of tasks that cannot be decoded. If no other step waits, throws their error instead.
  */
-export async function readInbox(client: Client, tasks: AsyncIterable<ListedTask>): Promise<InboxItem[]> {
+export async function readInbox(
+  client: Client,
+  tasks: AsyncIterable<ListedTask> | Iterable<ListedTask>,
+): Promise<InboxItem[]> {
   const waiting: ListedTask[] = [];
   for await (const task of tasks) waiting.push(task);
   const { values, unreadable, error } = await readEachTask(waiting, TASKS_AT_ONCE, (task) =>

@@ -31,6 +31,7 @@ import type { LoggedTaskEvent } from '../../core/task/projection';
 import type { Resolution } from '../../core/task/compensation-stack';
 import type { StoredFile } from '../../core/stored-file';
 import type { ThreadMessage } from '../../core/thread/message';
+import type { ChatApi } from './chat-api';
 import type { Field } from '../../format/field';
 import type { SaidMessage } from '../../client/task/say';
 import type { PromptMessage } from '../../core/prompt-message';
@@ -43,7 +44,7 @@ import type { ThreadJob } from '../../core/thread/job';
 import type { TryApi } from './try-api';
 
 /** Each function is a POST to `/api/NAME` with its request as JSON. */
-export interface PageApi extends ListApi, TryApi {
+export interface PageApi extends ChatApi, ListApi, TryApi {
   team(): Promise<TeamInfo>;
   status(): Promise<CadreStatus>;
   tasks(request: TasksRequest): Promise<TaskPage>;
@@ -265,6 +266,8 @@ export interface ThreadPage {
 export interface ThreadChat extends ThreadSummary {
   readonly messages: readonly ThreadMessage[];
   readonly jobs: readonly ThreadJob[];
+  /** The open questions of the running turn and of the jobs. */
+  readonly questions: readonly InboxItem[];
   readonly owner?: string;
   /** Ids of the unfinished turns, the running one first. */
   readonly open: readonly string[];

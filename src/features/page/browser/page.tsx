@@ -4,6 +4,7 @@ import { useContext } from 'preact/hooks';
 import { formatTeamsWithWorkers } from '../../../core/format-teams';
 import { tokenOfId } from '../../undo/core/selection-undo';
 import { ReportsView } from './changes/reports-view';
+import { ChatView } from './chat/chat-view';
 import { call, keepToken } from './data/call';
 import { taskPath, useRoute } from './data/route';
 import { Team } from './data/team';
@@ -33,6 +34,9 @@ function Page(): JSX.Element {
       <nav aria-label="Page">
         <Link to="/" class="brand">
           {team?.cadre ?? 'cadre'}
+        </Link>
+        <Link to="/chat" current={view === 'chat'}>
+          Chat
         </Link>
         <Link to="/" current={view === 'tasks'}>
           Tasks
@@ -81,6 +85,7 @@ interface ViewProps {
 }
 
 function View({ view, id }: ViewProps): JSX.Element {
+  if (view === 'chat') return <ChatView id={id} />;
   if (view === 'inbox') return <InboxView />;
   if (view === 'team') return <TeamView />;
   if (view === 'reports' || (view === 'tasks' && tokenOfId(id ?? ''))) return <ReportsView id={id} />;

@@ -9,6 +9,8 @@ import { CadreError, inputInvalid, isCadreError } from '../../../core/failures';
 import { FILE_MAXIMUM_BYTES } from '../../../core/stored-file';
 import { isRecord } from '../../../core/json';
 import type { FeedItem, PageApi, PageFailure } from '../api';
+import { CHAT_ROUTE } from '../chat-api';
+import { serveFetch } from './serve-fetch';
 import { Guard, SECURITY_HEADERS } from './guard';
 import { pageFailure } from './page-failure';
 import { DIST } from '../../../util/package-folders';
@@ -47,6 +49,7 @@ const ALIVE_INTERVAL = 10_000;
 /** Files of the page by path. Every other path that is not an API call shows the page itself. */
 const FILES: Readonly<Record<string, readonly [string, string]>> = {
   '/page.js': ['page.js', 'text/javascript; charset=utf-8'],
+  '/chat-sdk.js': ['chat-sdk.js', 'text/javascript; charset=utf-8'],
   '/page.css': ['page.css', 'text/css; charset=utf-8'],
   '/icon.svg': ['icon.svg', 'image/svg+xml'],
   '/licenses.txt': ['licenses.txt', 'text/plain; charset=utf-8'],
@@ -132,11 +135,13 @@ class Requests {
     // `new URL` throws for some paths that a browser or another program may send.
     const [path = '/'] = (request.url ?? '/').split('?');
     const name = /^\/api\/(\w+)$/.exec(path)?.[1];
+    const isChat = `${path}/`.startsWith(`${CHAT_ROUTE}/`);
     for (const [header, value] of Object.entries(SECURITY_HEADERS)) response.setHeader(header, value);
-    const refused = this.guard.refusal(request, name !== undefined);
+    const refused = this.guard.refusal(request, isChat || name !== undefined);
     if (refused !== undefined) {
       send(response, refused.status, { type: 'Refused', message: refused.message });
-    } else if (name !== undefined) await this.call(name, request, response);
+    } else if (isChat) await serveFetch((sent) => this.api.handleChat(sent), request, response);
+    else if (name !== undefined) await this.call(name, request, response);
     else await sendFile(path, request, response);
   }
 
@@ -187,6 +192,11 @@ const CALLS: ReadonlySet<string> = new Set<keyof PageApi>([
   'budgets',
   'calls',
   'cancel',
+  'chatAgents',
+  'chatFailure',
+  'chatHistory',
+  'chatQuestions',
+  'chats',
   'cost',
   'days',
   'evaluation',

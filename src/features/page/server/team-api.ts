@@ -42,6 +42,8 @@ import type {
   UserRequest,
 } from '../api';
 import { batchRows } from './batch-rows';
+import { Chats } from './chats';
+import { listChatAgents } from './chat-agents';
 import { readFolderChanges } from './folder-changes';
 import { resultsText } from './results-download';
 import { readScores } from './row-scores';
@@ -73,6 +75,7 @@ export interface TeamOptions {
 
 export class TeamApi implements PageApi {
   private readonly reports: TeamReports;
+  private readonly ownChats: Chats;
   private readonly search: TaskSearch;
   private readonly costs: TeamCost;
 
@@ -81,6 +84,7 @@ export class TeamApi implements PageApi {
     private readonly options: TeamOptions,
   ) {
     this.reports = new TeamReports(client);
+    this.ownChats = new Chats(client, options.info.user);
     this.search = new TaskSearch(client);
     this.costs = new TeamCost(client.temporal, client.cadre);
   }
@@ -171,6 +175,13 @@ export class TeamApi implements PageApi {
   input: PageApi['input'] = ({ id }) => readTaskInput(this.client, id, this.client.task(id).log);
   threads: PageApi['threads'] = ({ id = '', limit }) => new TeamThreads(this.client).list(id, limit);
   thread: PageApi['thread'] = ({ key, limit }) => new TeamThreads(this.client).chat(key, limit);
+
+  handleChat: PageApi['handleChat'] = (request) => this.ownChats.handle(request);
+  chatAgents: PageApi['chatAgents'] = async () => listChatAgents(this.options.agents?.() ?? []);
+  chats: PageApi['chats'] = () => this.ownChats.list();
+  chatHistory: PageApi['chatHistory'] = ({ id }) => this.ownChats.history(id);
+  chatQuestions: PageApi['chatQuestions'] = ({ id }) => this.ownChats.questions(id);
+  chatFailure: PageApi['chatFailure'] = ({ id, turn }) => this.ownChats.failure(id, turn);
 
   async *feed({ id, after }: FeedRequest, signal: AbortSignal): AsyncGenerator<FeedItem> {
     const row = await rowLog(this.client, id);

@@ -2,6 +2,8 @@
 import type { CadreClient } from '../../../assembly/cadre-client';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { listed } from '../../../client/listing/listed';
+import { type InboxItem, readInbox } from '../../../client/task/inbox';
+import type { ThreadJob } from '../../../core/thread/job';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { ThreadQueue } from '../../thread/client/thread-queue';
 import { addCosts, totalCost } from '../../../core/cost';
@@ -46,14 +48,26 @@ export class TeamThreads {
     const open = (await thread.openTurns()).map(({ id }) => id);
     const messages = await thread.messages({ limit: limit + 1, ui: true });
     const owner = await new Transcript(this.client.artifacts, key).owner.read();
+    const jobs = await thread.jobs();
     return {
       ...summary,
       ...omitUndefined({ owner }),
       open,
-      jobs: await thread.jobs(),
+      jobs,
+      questions: await this.questions(open[0], jobs),
       messages: messages.slice(-limit).map(withFurtherParts),
       more: messages.length > limit,
     };
+  }
+
+  /** Returns the open questions of a turn and of jobs. Reads only the histories of those that wait. */
+  async questions(turn: string | undefined, jobs: readonly ThreadJob[]): Promise<InboxItem[]> {
+    const waiting = jobs.filter(({ status }) => status === 'waiting').map(({ task }) => task);
+    if (turn !== undefined && (await this.stateOf(turn)) === 'waiting') waiting.push(turn);
+    return readInbox(
+      this.client.temporal,
+      waiting.map((id) => ({ id, goal: '' })),
+    );
   }
 
   /** Returns the thread of a turn or of its fork. Undefined for other tasks. */
@@ -117,7 +131,7 @@ export class TeamThreads {
     return typeof task.memo?.[NEEDS_ATTENTION] === 'string' ? 'waiting' : 'running';
   }
 
-  private keyOf(id: string): string {
+  keyOf(id: string): string {
     return threadKey(this.client.temporal.options.namespace, this.client.cadre, id);
   }
 }

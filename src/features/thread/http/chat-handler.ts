@@ -109,6 +109,14 @@ export function chatHandler<Message extends AnyUIMessage = ChatMessage>(
 // The last signature decides `ReturnType<typeof chatHandler>`.
 export function chatHandler(options: ChatHandlerOptions): ChatHandler;
 export function chatHandler(options: ChatHandlerOptions): ChatHandler {
+  return createChatHandler(options, () => UNAVAILABLE);
+}
+
+/** @internal `describeError` returns the text that the browser gets if the handler itself fails. */
+export function createChatHandler(
+  options: ChatHandlerOptions,
+  describeError: (error: unknown) => string,
+): ChatHandler {
   checkOptions(options);
   const { authorize, client = () => CadreClient.connect(), onError = console.error } = options;
   const { maxMessageBytes = 4 * MIB, maxRequestBytes = 64 * MIB, files } = options;
@@ -149,7 +157,7 @@ export function chatHandler(options: ChatHandlerOptions): ChatHandler {
   function refusalOf(error: unknown): Refusal {
     if (error instanceof Refusal) return error;
     onError(error);
-    return new Refusal(500, UNAVAILABLE);
+    return new Refusal(500, describeError(error));
   }
 
   async function run(request: Request): Promise<ChunkSource | Response | undefined> {

@@ -3,7 +3,7 @@ import type { FeedItem, FeedRequest, PageApi, PageFailure, ResultsItem, ResultsR
 import { parseVisible } from './visible-text';
 
 /** The functions that return one answer. */
-type Calls = Omit<PageApi, 'feed' | 'results'>;
+type Calls = Omit<PageApi, 'feed' | 'handleChat' | 'results'>;
 
 /** An error that the server reported, or that it cannot be reached. */
 export class PageError extends Error {
@@ -29,6 +29,10 @@ export function keepToken(): void {
   if (token === null) return;
   localStorage.setItem(TOKEN_KEY, token);
   history.replaceState(null, '', pathname + search);
+}
+
+export function tokenHeader(): Record<string, string> {
+  return { authorization: `Bearer ${localStorage.getItem(TOKEN_KEY) ?? ''}` };
 }
 
 export async function call<Name extends keyof Calls>(
@@ -76,7 +80,7 @@ async function post(name: string, request: unknown = {}, signal?: AbortSignal): 
       method: 'POST',
       headers: {
         'content-type': 'application/json',
-        authorization: `Bearer ${localStorage.getItem(TOKEN_KEY) ?? ''}`,
+        ...tokenHeader(),
       },
       body: JSON.stringify(request),
       ...(signal === undefined ? {} : { signal }),

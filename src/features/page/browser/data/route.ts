@@ -42,6 +42,16 @@ export function useQueryFields(): [Record<string, string>, (fields: Record<strin
   return [Object.fromEntries(new URLSearchParams(query)), replace];
 }
 
+/** Changes the address without a new entry in the browser's history. */
+export function redirect(path: string): void {
+  history.replaceState(null, '', path);
+  dispatchEvent(new Event(CHANGED));
+}
+
+export function chatPath(id: string): string {
+  return `/chat/${encodeURIComponent(id)}`;
+}
+
 export function taskPath(id: string): string {
   return `/tasks/${encodeURIComponent(id)}`;
 }

@@ -1,4 +1,6 @@
 import type { JSX } from 'preact';
+import { displayMessage } from '../../../../core/display-names';
+import { type FailureInfo, fixFor } from '../../../../core/failures';
 import type { MessagePart, ThreadMessage } from '../../../../core/thread/message';
 import { taskPath } from '../data/route';
 import { Failure } from './failure';
@@ -36,12 +38,25 @@ export function ChatMessage({ message }: { readonly message: ThreadMessage }): J
         />
       ))}
       {ui?.metadata !== undefined && <Detail name="metadata" value={ui.metadata} />}
-      {failure !== undefined && <Failure failure={failure} />}
+      {failure !== undefined && <TurnFailure turn={turn} failure={failure} />}
     </li>
   );
 }
 
-function Detail({ name, value }: { readonly name: string; readonly value: unknown }): JSX.Element {
+export function TurnFailure({
+  turn,
+  failure,
+}: {
+  readonly turn: string;
+  readonly failure: FailureInfo;
+}): JSX.Element {
+  // The advice for a failed step is to look at the task, and the answer links to it.
+  const fix =
+    failure.type === 'StepFailed' ? undefined : fixFor(failure.type, { task: turn, short: failure.short });
+  return <Failure failure={{ ...failure, message: displayMessage(failure.message, turn), fix }} />;
+}
+
+export function Detail({ name, value }: { readonly name: string; readonly value: unknown }): JSX.Element {
   return (
     <details class="tool">
       <summary>

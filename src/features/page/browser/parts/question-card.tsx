@@ -4,6 +4,7 @@ import { useState } from 'preact/hooks';
 import { type Question, isCodeChanged, shortHash } from '../../../../core/task/details';
 import { ANSWERS } from '../../../../core/task/approval';
 import type { Resolution } from '../../../../core/task/compensation-stack';
+import { displayAgent, displayMessage, displayStep } from '../../../../core/display-names';
 import { fixFor } from '../../../../core/failures';
 import { call } from '../data/call';
 import { usePolled } from '../data/use-polled';
@@ -50,10 +51,10 @@ function Answer({ task: id, question, onAnswer }: AnswerProps): JSX.Element {
   };
   return (
     <>
-      <h2>{question.kind === 'approval' ? `Approve the step ${step}?` : question.question}</h2>
+      <h2>{question.kind === 'approval' ? `Approve the step ${displayStep(step)}?` : question.question}</h2>
       {asked !== undefined && (
         <p class="faint">
-          {asked.agent === step ? step : `${step} (${asked.agent})`}
+          {asked.agent === step ? displayStep(step) : `${displayStep(step)} (${displayAgent(asked.agent)})`}
           {asked.instruction !== '' && `: ${asked.instruction}`}
         </p>
       )}
@@ -145,11 +146,11 @@ function Decision({ task: id, question, onAnswer }: DecisionProps): JSX.Element 
   const problem = isCodeChanged(failure) ? 'waits for a rollback of its code' : 'has run out of attempts';
   const title = question.isSave
     ? `The task cannot ${undoing ? 'take back' : 'save'} its knowledge`
-    : `${step} ${undoing ? 'cannot be undone' : problem}`;
+    : `${displayStep(step)} ${undoing ? 'cannot be undone' : problem}`;
   return (
     <>
       <h2>{title}</h2>
-      <Failure failure={{ ...failure, fix }} />
+      <Failure failure={{ ...failure, message: displayMessage(failure.message, id), fix }} />
       <label>
         Note, for the log
         <input value={note} maxLength={500} onInput={({ currentTarget }) => setNote(currentTarget.value)} />

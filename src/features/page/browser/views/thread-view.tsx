@@ -3,28 +3,37 @@ import { Fragment, type JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { countOf } from '../../../../core/count-of';
 import { dollars } from '../../../../format/usage';
+import { readChatId } from '../../chat-api';
 import { call } from '../data/call';
-import { taskPath } from '../data/route';
+import { chatPath, taskPath } from '../data/route';
 import { usePolled } from '../data/use-polled';
 import { Failure } from '../parts/failure';
 import { Link } from '../parts/link';
 import { ChatMessage } from '../parts/chat-message';
 import { ThreadBadge } from '../parts/thread-badge';
+import { ThreadQuestions } from '../parts/thread-questions';
 
 const INTERVAL = 2000;
 const PAGE = 50;
 
 export function ThreadView({ threadKey: key }: { readonly threadKey: string }): JSX.Element {
   const [limit, setLimit] = useState(PAGE);
-  const { value: latest, error } = usePolled(() => call('thread', { key, limit }), `${limit}`, INTERVAL);
+  const {
+    value: latest,
+    error,
+    reload,
+  } = usePolled(() => call('thread', { key, limit }), `${limit}`, INTERVAL);
   const kept = useRef(latest);
   if (latest !== undefined) kept.current = latest;
   const chat = kept.current;
-  // A chat opens at its newest message.
-  useEffect(() => scrollTo(0, document.body.scrollHeight), [chat === undefined]);
+  useEffect(followEnd, []);
   if (chat === undefined)
     return error === undefined ? <p class="faint">Reading…</p> : <Failure failure={error} />;
-  const { id, title, state, turns, microUsd, messages, open, more, owner, jobs } = chat;
+  const { id, title, state, turns, microUsd, messages, open, more, owner, jobs, questions } = chat;
+  const chatId = readChatId(id);
+  const showQuestions = (task: string | undefined): JSX.Element => (
+    <ThreadQuestions questions={questions.filter((one) => one.task === task)} onAnswer={reload} />
+  );
   return (
     <main class="thread">
       <header class="head">
@@ -37,6 +46,12 @@ export function ThreadView({ threadKey: key }: { readonly threadKey: string }): 
           {microUsd > 0 && ` · ${dollars(microUsd)}`}
           {title !== undefined && ` · ${id}`}
           {owner !== undefined && ` · owner ${owner}`}
+          {chatId !== undefined && (
+            <>
+              {' '}
+              · <Link to={chatPath(chatId)}>Continue the chat</Link>
+            </>
+          )}
         </p>
       </header>
       {more && (
@@ -59,23 +74,40 @@ export function ThreadView({ threadKey: key }: { readonly threadKey: string }): 
                     <ThreadBadge state={hasTask ? state : 'queued'} />
                     {hasTask && <Link to={taskPath(turn)}>Open the task</Link>}
                   </p>
+                  {showQuestions(turn)}
                 </li>
               )}
             </Fragment>
           );
         })}
       </ol>
+      {/* The turn of a notice has no message until it ends. */}
+      {messages.every(({ turn }) => turn !== open[0]) && showQuestions(open[0])}
       {jobs.length > 0 && (
         <section aria-label="Jobs">
           <h2>Jobs</h2>
           {jobs.map((job) => (
-            <p key={job.id}>
-              <Link to={taskPath(job.task)}>{job.name}</Link> · {job.status}
-            </p>
+            <Fragment key={job.id}>
+              <p>
+                <Link to={taskPath(job.task)}>{job.name}</Link> · {job.status}
+              </p>
+              {showQuestions(job.task)}
+            </Fragment>
           ))}
         </section>
       )}
       {error !== undefined && <Failure failure={error} />}
     </main>
   );
+}
+
+/** Keeps the end of the page in view while it grows, unless the reader has scrolled up. Returns the function that stops this. */
+function followEnd(): () => void {
+  let height = 0;
+  const observer = new ResizeObserver(() => {
+    if (scrollY + innerHeight >= height - 1) scrollTo(0, document.body.scrollHeight);
+    height = document.body.scrollHeight;
+  });
+  observer.observe(document.body);
+  return () => observer.disconnect();
 }

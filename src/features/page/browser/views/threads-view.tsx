@@ -85,7 +85,7 @@ function Empty({ searched }: { readonly searched: boolean }): JSX.Element {
   if (searched) return <p class="empty">No thread has this id.</p>;
   return (
     <p class="empty">
-      There are no recent threads. Start one with <code>npx --no-install cadre chat AGENT</code>.
+      There are no recent threads. <Link to="/chat">Chat with an agent</Link> to start one.
     </p>
   );
 }

@@ -1,0 +1,130 @@
+/** A chat of the developer with one agent. */
+import type { JSX } from 'preact';
+import { useContext, useEffect, useState } from 'preact/hooks';
+import { type ChatAgent, makeChatId, readChatAgent } from '../../chat-api';
+import { type PageError, call } from '../data/call';
+import { chatPath, go, redirect } from '../data/route';
+import { Team } from '../data/team';
+import { usePolled } from '../data/use-polled';
+import { Failure } from '../parts/failure';
+import { Conversation } from './conversation';
+import { EarlierChats } from './earlier-chats';
+import { type OpenChat, openChat } from './open-chat';
+import { CONTEXT_EXAMPLE, parseContext } from './parse-context';
+
+const AGENTS_INTERVAL = 3000;
+const AGENT_KEY = 'cadre.agent';
+const REMOVED =
+  'The configuration has no agent with this name. Choose another agent, or add it to `agents` again.';
+
+export function ChatView({ id }: { readonly id: string | undefined }): JSX.Element {
+  const team = useContext(Team);
+  const { value: agents, error } = usePolled(() => call('chatAgents'), 'agents', AGENTS_INTERVAL);
+  const name = id === undefined ? undefined : readChatAgent(id);
+  const wanted = id ?? localStorage.getItem(AGENT_KEY);
+  const first =
+    agents?.find((one) => one.name === wanted) ?? agents?.find((one) => !one.obstacle) ?? agents?.[0];
+  useEffect(() => {
+    if (name !== undefined) localStorage.setItem(AGENT_KEY, name);
+    else if (first !== undefined) redirect(chatPath(makeChatId(first.name)));
+  }, [name, first?.name]);
+  if (team && agents && id !== undefined && name !== undefined) {
+    const agent = agents.find((one) => one.name === name) ?? { name, description: '', obstacle: REMOVED };
+    return (
+      <Workbench key={id} id={id} agent={agent} agents={agents} contextKey={`cadre.context.${team.cadre}`} />
+    );
+  }
+  if (error !== undefined) return <Failure failure={error} />;
+  if (agents?.length !== 0) return <p class="faint">Reading…</p>;
+  return (
+    <main>
+      <h1>Chat</h1>
+      <p class="empty">
+        The configuration has no agents. Add one to <code>agents</code>, and start the page in the folder of
+        your project.
+      </p>
+    </main>
+  );
+}
+
+interface WorkbenchProps {
+  readonly id: string;
+  readonly agent: ChatAgent;
+  readonly agents: readonly ChatAgent[];
+  /** The key under which the browser keeps the context for new chats. */
+  readonly contextKey: string;
+}
+
+function Workbench({ id, agent, agents, contextKey }: WorkbenchProps): JSX.Element {
+  const [open, setOpen] = useState<OpenChat>();
+  const [error, setError] = useState<PageError>();
+  const [, setChanges] = useState(0);
+  const [typed, setTyped] = useState(localStorage.getItem(contextKey) ?? '');
+  const [undo, setUndo] = useState(false);
+  const [isWide] = useState(() => matchMedia('(min-width: 52rem)').matches);
+  useEffect(() => {
+    const show = (opened: OpenChat): void => {
+      const last = opened.chat.messages.findLast(({ role }) => role === 'user');
+      if (last !== undefined) setTyped(JSON.stringify(last.metadata?.context, null, 2) ?? '');
+      setOpen(opened);
+    };
+    openChat(id, () => setChanges((count) => count + 1)).then(show, setError);
+  }, [id]);
+  const { context, problem } = parseContext(typed);
+  const startChat = (name: string): void => go(chatPath(makeChatId(name)));
+  return (
+    <main class="workbench">
+      <div class="chat-settings">
+        <div class="chat-agent">
+          <select
+            aria-label="Agent"
+            value={agent.name}
+            onChange={({ currentTarget }) => startChat(currentTarget.value)}
+          >
+            {[...new Set([...agents, agent])].map(({ name, obstacle }) => (
+              <option key={name} value={name}>
+                {obstacle === undefined ? name : `${name} (cannot chat)`}
+              </option>
+            ))}
+          </select>
+          <button type="button" onClick={() => startChat(agent.name)}>
+            New chat
+          </button>
+        </div>
+        <details open={isWide}>
+          <summary>Context and undo</summary>
+          <textarea
+            class="code"
+            aria-label="Context"
+            aria-invalid={problem !== undefined}
+            rows={5}
+            spellcheck={false}
+            disabled={open === undefined}
+            placeholder={CONTEXT_EXAMPLE}
+            value={typed}
+            onInput={({ currentTarget: { value } }) => {
+              localStorage.setItem(contextKey, value);
+              setTyped(value);
+            }}
+          />
+          <span class="hint">
+            JSON for the agent's code and tools, in place of the context from your app.
+          </span>
+          <label>
+            <input type="checkbox" checked={undo} onChange={() => setUndo(!undo)} /> Undo the turns that an
+            edit or a new answer replaces
+          </label>
+        </details>
+        <details open={isWide}>
+          <summary>Earlier chats</summary>
+          <EarlierChats
+            current={id}
+            version={open?.chat.messages.find(({ role }) => role === 'assistant')?.id}
+          />
+        </details>
+      </div>
+      {error !== undefined && <Failure failure={error} />}
+      {open && <Conversation open={open} agent={agent} settings={{ context, undo }} problem={problem} />}
+    </main>
+  );
+}

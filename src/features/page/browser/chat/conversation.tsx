@@ -1,0 +1,158 @@
+/** The messages of a chat, its open questions, and the field for the next message. */
+import type { JSX } from 'preact';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { valueAt } from '../../../../core/json';
+import type { ChatJob } from '../../../thread/transport/job-feed';
+import type { ChatAgent } from '../../chat-api';
+import { call } from '../data/call';
+import { jsonProblem } from '../data/json-problem';
+import { taskPath, threadPath } from '../data/route';
+import { usePolled } from '../data/use-polled';
+import { visibleText } from '../data/visible-text';
+import { Commands } from '../parts/commands';
+import { Failure } from '../parts/failure';
+import { Link } from '../parts/link';
+import { ThreadQuestions } from '../parts/thread-questions';
+import { Composer } from './composer';
+import { LiveMessage } from './live-message';
+import { type OpenChat, transport } from './open-chat';
+import { type Draft, EMPTY_DRAFT, type TurnSettings, sendDraft, toDraft } from './send-draft';
+
+const QUESTIONS_INTERVAL = 1500;
+
+interface ConversationProps {
+  readonly open: OpenChat;
+  readonly agent: ChatAgent;
+  readonly settings: TurnSettings;
+  /** Present if the settings are invalid. */
+  readonly problem: string | undefined;
+}
+
+export function Conversation({
+  open: { chat, key, more },
+  agent,
+  settings,
+  problem,
+}: ConversationProps): JSX.Element {
+  const [jobs, setJobs] = useState<readonly ChatJob[]>([]);
+  const [draft, setDraft] = useState(EMPTY_DRAFT);
+  const [refusal, setRefusal] = useState<Error>();
+  const scroller = useRef<HTMLDivElement>(null);
+  useLayoutEffect(() => {
+    const unfollow = transport.follow(chat, { onJobs: setJobs });
+    if (chat.messages.length > 0) void chat.resumeStream();
+    return () => {
+      unfollow();
+      void chat.stop();
+    };
+  }, [chat]);
+
+  const { id, messages, lastMessage: last, error } = chat;
+  const { status, waitsForOperator = false } = last?.metadata ?? {};
+  const isBusy = chat.status === 'submitted' || chat.status === 'streaming';
+  const isOpen = isBusy || status === 'waiting' || status === 'running';
+  const canSend = !isBusy && problem === undefined && agent.obstacle === undefined;
+  const mayAsk = isBusy || jobs.length > 0;
+  const { value: questions = [], reload } = usePolled(
+    async () => (mayAsk ? call('chatQuestions', { id }) : []),
+    `${mayAsk} ${waitsForOperator}`,
+    QUESTIONS_INTERVAL,
+  );
+
+  const send = async (sent: Draft): Promise<void> => {
+    setRefusal(undefined);
+    if (sent === draft) setDraft(EMPTY_DRAFT);
+    scroller.current?.scrollTo(0, 0);
+    const refused = await sendDraft(chat, sent, settings);
+    if (refused === undefined) return;
+    setRefusal(refused);
+    if (sent === draft) setDraft((now) => (now === EMPTY_DRAFT ? sent : now));
+  };
+
+  return (
+    <div class="chat-pane">
+      <div class="chat-scroller" ref={scroller}>
+        <div>
+          <header>
+            <h1>{agent.name}</h1>
+            <p class="faint">{agent.description}</p>
+            {more && <Link to={threadPath(key)}>Read the earlier messages</Link>}
+          </header>
+          {messages.length === 0 && agent.obstacle === undefined && (
+            <p class="empty">
+              Send a message to try this agent. Each answer links to its task, which shows what the agent did.
+            </p>
+          )}
+          <ol class="chat" aria-label="Messages">
+            {messages.map((message, index) => {
+              const asked = messages[index - 1];
+              return (
+                <LiveMessage key={message.id} chat={chat} message={message} agent={agent.name}>
+                  {message.role === 'user' && (
+                    <button
+                      type="button"
+                      class="quiet"
+                      disabled={isBusy}
+                      onClick={() => setDraft(toDraft(message))}
+                    >
+                      Edit
+                    </button>
+                  )}
+                  {message === last && message.role === 'assistant' && asked?.role === 'user' && !isOpen && (
+                    <button
+                      type="button"
+                      class="quiet"
+                      disabled={!canSend}
+                      onClick={() => void send(toDraft(asked))}
+                    >
+                      Answer again
+                    </button>
+                  )}
+                </LiveMessage>
+              );
+            })}
+          </ol>
+          {isBusy && last?.role === 'user' && <p class="faint">Sending…</p>}
+          {jobs.map((job) => (
+            <p key={job.id} class="faint">
+              The job <Link to={taskPath(job.id)}>{job.name}</Link> is {job.status}.
+            </p>
+          ))}
+          {/* Approvals and browser tools of the turn are parts of its answer. */}
+          <ThreadQuestions
+            questions={questions.filter(
+              ({ task, kind }) => kind === 'parked' || waitsForOperator || !task.startsWith('turn-'),
+            )}
+            onAnswer={reload}
+          />
+          {refusal && <Failure failure={{ type: 'The message failed.', message: readError(refusal) }} />}
+          {error && status !== 'failed' && (
+            <>
+              <Failure failure={{ type: 'The answer was interrupted.', message: readError(error) }} />
+              <button type="button" onClick={() => void chat.resumeStream()}>
+                Reconnect
+              </button>
+            </>
+          )}
+        </div>
+      </div>
+      {(agent.obstacle ?? problem) !== undefined && (
+        <p class="failure" role="alert">
+          <Commands text={agent.obstacle ?? problem ?? ''} />
+        </p>
+      )}
+      <Composer
+        draft={draft}
+        onChange={setDraft}
+        onSend={canSend ? () => void send(draft) : undefined}
+        onStop={isOpen ? () => transport.cancel(id) : undefined}
+      />
+    </div>
+  );
+}
+
+/** The chat handler refuses a request with a text, and the page's server with JSON. */
+function readError({ message }: Error): string {
+  const inner = jsonProblem(message) === undefined && valueAt(JSON.parse(message), ['error', 'message']);
+  return visibleText(typeof inner === 'string' ? inner : message);
+}

@@ -1,0 +1,113 @@
+/** One message of a chat, which may still be streaming. */
+import type { FileUIPart } from 'ai';
+import type { ComponentChildren, JSX } from 'preact';
+import { useMemo } from 'preact/hooks';
+import { countOf } from '../../../../core/count-of';
+import { MICRO } from '../../../../core/usage';
+import { dollars } from '../../../../format/usage';
+import { CHAT_ROUTE } from '../../chat-api';
+import { PageError, call, tokenHeader } from '../data/call';
+import { taskPath } from '../data/route';
+import { usePolled } from '../data/use-polled';
+import { parseVisible } from '../data/visible-text';
+import { Action } from '../parts/action';
+import { Detail, TurnFailure } from '../parts/chat-message';
+import { Failure } from '../parts/failure';
+import { Link } from '../parts/link';
+import { LongText } from '../parts/long-text';
+import { Markdown } from '../parts/markdown';
+import { ThreadBadge } from '../parts/thread-badge';
+import { type Chat, type Message, type Part, isCall } from './open-chat';
+import { ToolCall } from './tool-call';
+
+interface LiveMessageProps {
+  readonly chat: Chat;
+  readonly message: Message;
+  readonly agent: string;
+  /** The buttons of the message. */
+  readonly children: ComponentChildren;
+}
+
+export function LiveMessage({ chat, message, agent, children }: LiveMessageProps): JSX.Element {
+  const { id, role, metadata = {} } = message;
+  const { status, tokens = 0, cost = 0, undone = [], notice, waitsForOperator } = metadata;
+  const asks = status === 'waiting' && message === chat.lastMessage && chat.status === 'ready';
+  // Each chunk renders the chat, and only one message has changed.
+  const content = useMemo(
+    () =>
+      (parseVisible(JSON.stringify(message.parts)) as Part[]).map((part, index) =>
+        isCall(part) ? (
+          <ToolCall
+            key={index}
+            chat={chat}
+            call={part}
+            asks={asks}
+            isUndone={undone.includes(part.toolCallId)}
+          />
+        ) : (
+          <Content key={index} part={part} role={role} />
+        ),
+      ),
+    [message, asks],
+  );
+  return (
+    <li class={role}>
+      <p class="speaker">
+        <strong>{role === 'user' ? 'You' : (metadata.agent ?? agent)}</strong>
+        {role === 'user' ? children : <Link to={taskPath(id)}>Open the task</Link>}
+      </p>
+      {notice && (
+        <p class="faint">
+          Notice of the job <Link to={taskPath(notice.job)}>{notice.name}</Link>: {notice.status}
+        </p>
+      )}
+      {content}
+      {status === 'failed' && <RecordedFailure id={chat.id} turn={id} />}
+      {role === 'assistant' && (
+        <p class="speaker">
+          {status === 'running' && <ThreadBadge state={waitsForOperator ? 'waiting' : 'running'} />}
+          {status === 'cancelled' && <span class="warning">Stopped</span>}
+          {tokens > 0 && (
+            <span>
+              {countOf(tokens, 'token')}
+              {cost > 0 && ` · ${dollars(Math.round(cost * MICRO))}`}
+            </span>
+          )}
+          {children}
+        </p>
+      )}
+    </li>
+  );
+}
+
+function Content({ part, role }: { readonly part: Part } & Pick<Message, 'role'>): JSX.Element | null {
+  if (part.type === 'step-start') return null;
+  if (part.type === 'text')
+    return role === 'user' ? <LongText text={part.text} /> : <Markdown text={part.text} />;
+  if (part.type === 'reasoning') return <Detail name="reasoning" value={part.text} />;
+  if (part.type === 'file' && (part.url.startsWith('data:') || part.url.startsWith(`${CHAT_ROUTE}/`)))
+    return (
+      <p class="attachment">
+        <Action run={() => download(part)}>↓ {part.filename ?? part.mediaType}</Action>
+      </p>
+    );
+  return <Detail name={part.type} value={'data' in part ? part.data : part} />;
+}
+
+/** The messages of the handler do not have the failure of a turn. */
+function RecordedFailure({ id, turn }: { readonly id: string; readonly turn: string }): JSX.Element | null {
+  const { value: failure, error } = usePolled(() => call('chatFailure', { id, turn }), turn);
+  if (failure) return <TurnFailure turn={turn} failure={failure} />;
+  return error === undefined ? null : <Failure failure={error} />;
+}
+
+/** Saves a file. A plain link would not send the token. */
+async function download({ url, filename = 'file' }: FileUIPart): Promise<void> {
+  const link = Object.assign(document.createElement('a'), { href: url, download: filename });
+  if (url.startsWith('data:')) return link.click();
+  const response = await fetch(url, { headers: tokenHeader() });
+  if (!response.ok) throw new PageError({ type: 'Refused', message: await response.text() });
+  link.href = URL.createObjectURL(new Blob([await response.blob()], { type: 'application/octet-stream' }));
+  link.click();
+  URL.revokeObjectURL(link.href);
+}

@@ -1,0 +1,70 @@
+/** Connects the AI SDK's chat state to the page's chat handler. */
+import type { AbstractChat, ChatState, DynamicToolUIPart, ToolUIPart, UIMessage } from 'ai';
+import { chatTransport } from '../../../thread/transport/chat-transport';
+import { CHAT_ROUTE, type ChatHistory, type ChatMessage } from '../../chat-api';
+import { call, tokenHeader } from '../data/call';
+import type * as sdk from './chat-sdk';
+
+/** An answer has its agent, tokens and cost in US dollars. The developer's message has the context of its turn. */
+export type Message = UIMessage<
+  Partial<NonNullable<ChatMessage['metadata']>> & {
+    readonly agent?: string;
+    readonly tokens?: number;
+    readonly cost?: number;
+    readonly context?: object;
+  }
+>;
+export type Part = Message['parts'][number];
+export type Call = ToolUIPart | DynamicToolUIPart;
+export type Chat = AbstractChat<Message>;
+
+export interface OpenChat extends Omit<ChatHistory, 'messages'> {
+  readonly chat: Chat;
+}
+
+const SDK_PATH = '/chat-sdk.js';
+
+export const transport = chatTransport({ api: CHAT_ROUTE, headers: tokenHeader });
+
+/** Loads the history of a chat. `onChange` is called after each change of its messages, status or error. */
+export async function openChat(id: string, onChange: () => void): Promise<OpenChat> {
+  // The SDK uses Zod, which would try `new Function`. The page's security policy forbids that.
+  Object.assign(globalThis, { __zod_globalConfig: { jitless: true } });
+  const [loaded, { messages, ...history }] = await Promise.all([
+    import(SDK_PATH) as Promise<typeof sdk>,
+    call('chatHistory', { id }),
+  ]);
+  const state: ChatState<Message> = new Proxy<ChatState<Message>>(
+    {
+      status: 'ready',
+      error: undefined,
+      messages,
+      pushMessage: (message) => (state.messages = [...state.messages, structuredClone(message)]),
+      popMessage: () => (state.messages = state.messages.slice(0, -1)),
+      replaceMessage: (index, message) =>
+        (state.messages = state.messages.with(index, structuredClone(message))),
+      snapshot: (value) => structuredClone(value),
+    },
+    {
+      set(target, field, value) {
+        queueMicrotask(onChange);
+        return Reflect.set(target, field, value);
+      },
+    },
+  );
+  class PageChat extends loaded.AbstractChat<Message> {}
+  return { ...history, chat: new PageChat({ id, state, transport }) };
+}
+
+export function isCall(part: Part): part is Call {
+  return 'toolCallId' in part;
+}
+
+/** Returns true for the call of a browser tool that has no output yet. */
+export function needsOutput(part: Part): boolean {
+  return isCall(part) && part.state === 'input-available' && part.providerExecuted !== true;
+}
+
+export function readText({ parts }: Message): string {
+  return parts.flatMap((part) => (part.type === 'text' ? [part.text] : [])).join('\n\n');
+}

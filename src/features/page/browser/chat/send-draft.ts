@@ -1,0 +1,61 @@
+import type { FileUIPart } from 'ai';
+import { call } from '../data/call';
+import { type Chat, type Message, readText } from './open-chat';
+
+export interface Draft {
+  readonly text: string;
+  readonly files: readonly FileUIPart[];
+  /** Id of the message that is edited. */
+  readonly replaces?: string;
+}
+
+export interface TurnSettings {
+  readonly context: object | undefined;
+  /** True: replaced turns are undone first. */
+  readonly undo: boolean;
+}
+
+export const EMPTY_DRAFT: Draft = { text: '', files: [] };
+
+export function toDraft(message: Message): Draft {
+  return {
+    text: readText(message),
+    files: message.parts.filter((part) => part.type === 'file'),
+    replaces: message.id,
+  };
+}
+
+/** Sends a message, and waits for its answer. If no answer starts, restores the thread's messages and returns the reason. */
+export async function sendDraft(
+  chat: Chat,
+  draft: Draft,
+  settings: TurnSettings,
+): Promise<Error | undefined> {
+  const { text, files, replaces } = draft;
+  const before = chat.messages;
+  const metadata = settings.context === undefined ? {} : { metadata: { context: settings.context } };
+  const parts = [...files, ...(text.trim() === '' ? [] : [{ type: 'text' as const, text }])];
+  if (replaces === undefined) await chat.sendMessage({ parts, ...metadata }, { body: settings });
+  else {
+    // The handler would take an edit without changes for a repeated request, but the code may have changed.
+    chat.messages = before.map((one) =>
+      one.id === replaces ? { id: replaces, role: 'user', parts, ...metadata } : one,
+    );
+    await chat.regenerate({ messageId: replaces, body: settings });
+  }
+  const { error, id } = chat;
+  // A new message refuses the calls for which the previous answer has waited.
+  const dismissed = before.findLast((one) => one.metadata?.status === 'waiting');
+  const isRefused = error !== undefined && chat.lastMessage?.role === 'user';
+  if (!isRefused && dismissed === undefined) return undefined;
+  const stored = (await call('chatHistory', { id }).catch(() => undefined))?.messages;
+  if (!isRefused) {
+    const ended = stored?.find((one) => one.id === dismissed?.id);
+    chat.messages = chat.messages.map((one) => (one.id === ended?.id ? ended : one));
+    return undefined;
+  }
+  chat.messages = stored ?? before;
+  chat.clearError();
+  if (stored?.at(-1)?.role === 'user') void chat.resumeStream();
+  return error;
+}

@@ -1,0 +1,65 @@
+/** The chats of the page, as its server and the browser know them. */
+import type { InboxItem } from '../../client/task/inbox';
+import type { FailureInfo } from '../../core/failures';
+import type { ChatMessage } from '../thread/http/chat-message';
+
+export type { ChatMessage };
+
+/** Path of the chat handler. */
+export const CHAT_ROUTE = '/api/chat';
+/** The owner of the page's threads, and the start of their ids. */
+export const CHAT_OWNER = 'cadre-ui';
+
+export interface ChatApi {
+  /** Handles the requests for {@link CHAT_ROUTE} and the paths below it. */
+  handleChat(request: Request): Promise<Response>;
+  chatAgents(): Promise<readonly ChatAgent[]>;
+  /** The page's own chats, the last active one first. */
+  chats(): Promise<readonly ListedChat[]>;
+  chatHistory(request: ChatRequest): Promise<ChatHistory>;
+  /** The open questions of a chat's turn and of its jobs. */
+  chatQuestions(request: ChatRequest): Promise<readonly InboxItem[]>;
+  chatFailure(request: ChatRequest & { readonly turn: string }): Promise<FailureInfo | null>;
+}
+
+export interface ChatRequest {
+  /** The result of {@link makeChatId}. */
+  readonly id: string;
+}
+
+export interface ChatAgent {
+  readonly name: string;
+  readonly description: string;
+  /** Present if the agent cannot chat: the reason, and what to do. */
+  readonly obstacle?: string;
+}
+
+export interface ListedChat extends ChatRequest {
+  readonly title: string;
+  /** In ms since 1970. */
+  readonly activeAt: number;
+}
+
+export interface ChatHistory {
+  readonly messages: ChatMessage[];
+  /** Key of the chat's thread. */
+  readonly key: string;
+  /** True if there may be earlier messages. */
+  readonly more: boolean;
+}
+
+export function makeChatId(agent: string): string {
+  const bytes = crypto.getRandomValues(new Uint8Array(6));
+  return `${agent}-${Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')}`;
+}
+
+/** Returns undefined unless `id` is the id of a chat. */
+export function readChatAgent(id: string): string | undefined {
+  return /^([^/]+)-[0-9a-f]{12}$/.exec(id)?.[1];
+}
+
+/** Returns the id of the chat that has this thread. Undefined for the threads of users. */
+export function readChatId(thread: string): string | undefined {
+  const id = thread.slice(CHAT_OWNER.length + 1);
+  return thread === `${CHAT_OWNER}/${id}` && readChatAgent(id) !== undefined ? id : undefined;
+}

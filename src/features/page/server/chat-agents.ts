@@ -1,0 +1,27 @@
+import type { AnyAgent } from '../../../activities/define-agent';
+import { jsonSchemaOf } from '../../../activities/json-schema';
+import { readBuiltIn } from '../../../activities/built-in-mark';
+import { isRecord, valueAt } from '../../../core/json';
+import type { ChatAgent } from '../chat-api';
+
+const NEEDS_TEXT =
+  'This agent cannot chat, because a chat sends text and its `input` schema accepts no string. Let the schema accept a string, or chat with an agent that has this one in its `agents`.';
+
+/** Lists the user's agents, without those that Cadre adds for tools and questions. */
+export function listChatAgents(agents: readonly AnyAgent[]): ChatAgent[] {
+  return agents
+    .filter((agent) => !['toolStep', 'person'].includes(readBuiltIn(agent)?.kind ?? ''))
+    .map(({ name, description, input }) => ({
+      name,
+      description,
+      ...(!mayAcceptText(jsonSchemaOf(input)) && { obstacle: NEEDS_TEXT }),
+    }));
+}
+
+/** Also returns true for an unknown schema. The turn then reports a mismatch. */
+function mayAcceptText(schema: unknown): boolean {
+  const { type = 'string', oneOf, anyOf = oneOf } = isRecord(schema) ? schema : {};
+  // An agent in code gets a message with attachments as `{ text, files }`.
+  if (['text', 'files'].every((field) => valueAt(schema, ['properties', field]))) return true;
+  return Array.isArray(anyOf) ? anyOf.some(mayAcceptText) : [type].flat().includes('string');
+}
