@@ -85,7 +85,7 @@ export function endLabelsMemo(state: TaskState, startedAt: number | undefined): 
   };
 }
 
-function shortError({ type, message }: FailureInfo): NonNullable<TaskLabels['error']> {
+export function shortError({ type, message }: FailureInfo): NonNullable<TaskLabels['error']> {
   return { type: oneLine(type, TYPE_MAXIMUM_LENGTH), message: oneLine(message, MESSAGE_MAXIMUM_LENGTH) };
 }
 

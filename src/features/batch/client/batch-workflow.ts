@@ -39,10 +39,10 @@ export async function startRun(
   }
 }
 
-/** Waits for the end of the last run. Returns its error, or undefined if it has completed. */
-export async function errorOfRun(temporal: Client, id: string): Promise<Error | undefined> {
+/** Waits for the end of the last run, or of `runId`. Returns its error, or undefined if it has completed. */
+export async function errorOfRun(temporal: Client, id: string, runId?: string): Promise<Error | undefined> {
   try {
-    await temporal.workflow.getHandle(id).result();
+    await temporal.workflow.getHandle(id, runId).result();
     return undefined;
   } catch (error) {
     if (!(error instanceof WorkflowFailedError)) throw error;

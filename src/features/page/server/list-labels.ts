@@ -8,8 +8,10 @@ import type { CadreClient } from '../../../assembly/cadre-client';
 import { readLabels } from '../../../client/listing/read-labels';
 import { readThreadOfTask } from '../../../client/listing/read-thread';
 import { type TaskSummary, withLabels } from '../../../client/task/list-tasks';
-import type { TaskLabels } from '../../../core/task/labels';
+import { failureInfo } from '../../../core/failure-info';
+import { type TaskLabels, shortError } from '../../../core/task/labels';
 import { mapConcurrently } from '../../../util/map-concurrently';
+import { errorOfRun } from '../../batch/client/batch-workflow';
 
 const READS_AT_ONCE = 8;
 const KEPT_MAXIMUM = 10_000;
@@ -29,8 +31,7 @@ export class ListLabels {
 
   fill(tasks: readonly TaskSummary[]): Promise<TaskSummary[]> {
     return mapConcurrently(tasks, READS_AT_ONCE, async (task) => {
-      // The other agents of a batch are only in the logs of its rows.
-      const labels = task.kind === 'batch' || task.unreadable ? undefined : await this.recall(task);
+      const labels = task.unreadable ? undefined : await this.recall(task);
       return labels === undefined ? task : withLabels(task, labels);
     });
   }
@@ -52,11 +53,17 @@ export class ListLabels {
     return entry.labels;
   }
 
-  private async read({ id, runId, owner, agents = [] }: TaskSummary): Promise<TaskLabels> {
+  private async read({ id, runId, kind, status, owner, agents = [] }: TaskSummary): Promise<TaskLabels> {
     const { temporal, cadre } = this.client;
-    const labels = await readLabels(temporal, await temporal.workflow.getHandle(id, runId).describe());
+    // The agents of a batch that call no model are only in the logs of its rows, which are too many to read.
+    const labels =
+      kind === 'batch'
+        ? {}
+        : await readLabels(temporal, await temporal.workflow.getHandle(id, runId).describe());
     return {
       ...labels,
+      ...(status === 'failed' &&
+        !labels.error && { error: shortError(failureInfo(await errorOfRun(temporal, id, runId))) }),
       // The memo of a queued turn names an agent that has not run yet.
       agents: [...new Set([...(labels.agents ?? []), ...agents])],
       ...(owner === undefined && (await readThreadOfTask(this.client, cadre, id))),

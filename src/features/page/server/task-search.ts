@@ -1,6 +1,6 @@
 import type { CadreClient } from '../../../assembly/cadre-client';
 import type { TaskSummary } from '../../../client/task/list-tasks';
-import { type TaskSelection, isEmptySelection } from '../../../core/selection';
+import type { TaskSelection } from '../../../core/selection';
 import type { TaskPage } from '../api';
 import { ListLabels } from './list-labels';
 
@@ -30,10 +30,7 @@ export class TaskSearch {
             const text = `${id} ${goal}`.toLowerCase();
             return words.every((word) => text.includes(word));
           });
-    const shown = found.slice(0, limit);
-    // A selection has already read the labels.
-    const tasks = isEmptySelection(selection) ? await this.labels.fill(shown) : shown;
-    return { tasks, more: found.length > limit };
+    return { tasks: await this.labels.fill(found.slice(0, limit)), more: found.length > limit };
   }
 
   private everything(selection: TaskSelection): Promise<readonly TaskSummary[]> {

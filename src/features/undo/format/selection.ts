@@ -105,7 +105,7 @@ function formatRemains(preview: SelectionUndoPreview): string[] {
   ];
 }
 
-function mayHaveEffects({ reason }: LeftRun): boolean {
+export function mayHaveEffects({ reason }: LeftRun): boolean {
   return reason !== 'undone' && reason !== 'nothingToUndo';
 }
 

@@ -10,7 +10,7 @@ import { agent, step } from '../../../support/agents';
 import { browserTest, useBrowser } from '../../../support/browser';
 import { until } from '../../../support/cli';
 import { Gates } from '../../../support/gates';
-import { LONG } from '../../../support/long';
+import { LONG, longTest } from '../../../support/long';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
 
 const gates = new Gates();
@@ -35,6 +35,12 @@ const makeSupport = (dollars: number) =>
     },
   });
 const support = makeSupport(40);
+const greeter = modelAgent({
+  name: 'greeter',
+  description: 'greets',
+  instructions: 'Greet.',
+  model: ScriptedModel.imitate('openai/gpt-6-luna', () => 'Hello'),
+});
 const complaint = defineTask({
   name: 'complaint',
   description: 'handles a complaint',
@@ -51,7 +57,7 @@ let server: PageServer;
 
 beforeAll(async () => {
   const tasks = [complaint];
-  cadre = await startServerCadre([support, agent('sleeper', () => gates.pass('sleep'))], { tasks });
+  cadre = await startServerCadre([support, greeter, agent('sleeper', () => gates.pass('sleep'))], { tasks });
   api = new TeamApi(cadre.client, {
     info: { version: '1', user: 'ada' },
     tasks,
@@ -86,6 +92,23 @@ test('the list has agents that no memo names, and the next poll reads no task ag
   expect(await readRow()).toMatchObject({ agents: ['sleeper'] });
   expect(JSON.stringify(describes.mock.calls)).not.toContain(id);
   describes.mockRestore();
+});
+
+longTest('the list has the error of a batch, and the owner of a turn that has not named it', async () => {
+  const { client } = cadre;
+  await client.batch({
+    task: 'complaint',
+    id: 'short',
+    rows: [{ text: 'a' }, { text: 'b' }],
+    budget: { tokens: 1 },
+  });
+  await (await client.thread('chat', { agent: 'greeter', owner: 'bob' }).send('Hi')).result();
+  const turn = await client.thread('chat', { agent: 'greeter' }).send('Hi again');
+  const readRow = async (id: string) =>
+    (await api.tasks({ limit: 9 })).tasks.find((task) => task.id === id && task.endedAt);
+  await until(async () => Boolean((await readRow('short')) && (await readRow(turn.id))));
+  expect(await readRow('short')).toMatchObject({ error: { type: 'BudgetReached' } });
+  expect(await readRow(turn.id)).toMatchObject({ owner: 'bob' });
 });
 
 describe('in a browser', () => {

@@ -2,6 +2,7 @@ import type { JSX } from 'preact';
 import { useContext, useRef, useState } from 'preact/hooks';
 import { shellWord } from '../../../../format/shell-word';
 import { Team } from '../data/team';
+import { WholeWords } from './whole-words';
 
 interface CopyCommandProps {
   readonly label: string;
@@ -28,7 +29,9 @@ export function CopyCommand({ label, words }: CopyCommandProps): JSX.Element | n
   return (
     <div class="copy-command" role="group" aria-label={label}>
       <span class="faint">{label}</span>
-      <code ref={code}>{command}</code>
+      <code ref={code}>
+        <WholeWords text={command} />
+      </code>
       <button type="button" aria-live="polite" onClick={() => void copy()}>
         {copied === command ? 'Copied' : 'Copy'}
       </button>

@@ -47,7 +47,7 @@ export function RehearsalReport({ id }: { readonly id: string }): JSX.Element {
 }
 
 function Report({ report }: { readonly report: ShownRehearsal }): JSX.Element {
-  const { id, state, calls, baseline, answers, stopped, problems } = report;
+  const { state, calls, baseline, answers, stopped, problems } = report;
   return (
     <>
       <p class="report-state">
@@ -61,7 +61,7 @@ function Report({ report }: { readonly report: ShownRehearsal }): JSX.Element {
       {state === 'running' && (
         <progress value={calls - report.pending} max={calls} aria-label="Answered calls" />
       )}
-      {stopped && <Failure failure={{ ...stopped, message: displayMessage(stopped.message, id) }} />}
+      {stopped && <Failure failure={{ ...stopped, message: displayMessage(stopped.message) }} />}
       {state !== 'running' &&
         problems.map((problem) => (
           <p key={problem} class="problem">

@@ -14,6 +14,7 @@ import { ShortTime } from '../parts/short-time';
 import { Badge, summaryLook } from '../parts/tone';
 import { REHEARSAL_TONES, RehearsalReport } from './rehearsal-report';
 import { UndoReport } from './undo-report';
+import { WholeWords } from './whole-words';
 
 const INTERVAL = 4000;
 const FIRST = 10;
@@ -52,7 +53,10 @@ export function ReportsView({ id }: { readonly id: string | undefined }): JSX.El
           <>
             <Badge {...summaryLook(undo)} />
             <span class="goal">
-              Undo <code>{undo.flags}</code>
+              Undo{' '}
+              <code>
+                <WholeWords text={undo.flags ?? ''} />
+              </code>
             </span>
           </>
         )}

@@ -5,7 +5,7 @@ import { displayMessage } from '../../../../core/display-names';
 import { flagsOfSelection } from '../../../../format/selection-flags';
 import type { RunUndoStatus, SelectedRun, SelectionUndoReport } from '../../../undo/core/selection-undo';
 import { formatItem, formatStaying } from '../../../undo/format/preview';
-import { formatCounts } from '../../../undo/format/selection';
+import { formatCounts, mayHaveEffects } from '../../../undo/format/selection';
 import { Fact } from '../batch/fact';
 import { call } from '../data/call';
 import { taskPath } from '../data/route';
@@ -15,6 +15,7 @@ import { Badge, type Tone } from '../parts/tone';
 import { CopyCommand } from './copy-command';
 import { GrowingList } from './growing-list';
 import { ReportFrame } from './report-frame';
+import { WholeWords } from './whole-words';
 
 /** Tasks are listed in this order, so that problems come first. */
 const LOOKS = {
@@ -50,7 +51,9 @@ function Report({ report }: { readonly report: SelectionUndoReport }): JSX.Eleme
     <>
       <p class="report-state">
         <Badge {...LOOKS[status]} />
-        <code>{flags.join(' ')}</code>
+        <code>
+          <WholeWords text={flags.join(' ')} />
+        </code>
       </p>
       {status === 'running' && <progress value={counts.undone} max={runs.length} aria-label="Undone tasks" />}
       {message !== undefined && (
@@ -95,8 +98,7 @@ function Report({ report }: { readonly report: SelectionUndoReport }): JSX.Eleme
           <>
             <Badge {...LOOKS[run.status]} />
             <div>
-              {renderRun(run)}
-              <span class="faint"> · {countOf(run.effects ?? 0, 'effect')}</span>
+              {renderRun(run)} <span class="faint whole-word">· {countOf(run.effects ?? 0, 'effect')}</span>
               {Boolean(run.skipped) && <span class="warning"> · {run.skipped} skipped</span>}
               {run.message !== undefined && <p>{displayMessage(run.message, run.id)}</p>}
             </div>
@@ -105,7 +107,7 @@ function Report({ report }: { readonly report: SelectionUndoReport }): JSX.Eleme
       </GrowingList>
       <Part
         title="Left alone"
-        items={preview.left}
+        items={preview.left.toSorted((a, b) => Number(mayHaveEffects(b)) - Number(mayHaveEffects(a)))}
         render={(run) => (
           <>
             {renderRun(run)}: {renderText(run.message)}

@@ -42,7 +42,7 @@ function TaskRow({ task }: { readonly task: TaskSummary }): JSX.Element {
       <span class="faint id">
         {error && (
           <span class="task-error">
-            <strong>{error.type}</strong> {displayMessage(error.message, id)}
+            <strong>{error.type}</strong> {displayMessage(error.message, kind === 'batch' ? undefined : id)}
           </span>
         )}
         <span class="task-labels">

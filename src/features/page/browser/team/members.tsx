@@ -3,6 +3,7 @@ import type { JSX } from 'preact';
 import { useContext } from 'preact/hooks';
 import type { AgentStatus } from '../../../../client/knowledge/agents';
 import { countOf } from '../../../../core/count-of';
+import { displayAgent } from '../../../../core/display-names';
 import { call } from '../data/call';
 import { localTime } from '../data/local-time';
 import { Team } from '../data/team';
@@ -28,7 +29,7 @@ export function Agents(): JSX.Element {
       <ul class="members">
         {names.map((name) => (
           <li key={name}>
-            <strong>{name}</strong>
+            <strong>{displayAgent(name)}</strong>
             <p class="faint">{descriptions.get(name) ?? 'This agent is not in the configuration here.'}</p>
             <Memory status={memories.get(name)} />
           </li>

@@ -58,10 +58,16 @@ export function TasksView(): JSX.Element {
   const { page } = kept.current;
   const tasks = page?.tasks.filter(SHOWN[shown][1]) ?? [];
   return (
-    <main>
+    <main class="task-list">
       <header class="head">
         <h1>Tasks</h1>
         <div class="actions">
+          {!isSelected && (
+            <button type="button" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+              Select by…
+            </button>
+          )}
+
           <Link to="/new" class="button primary">
             New task
           </Link>
@@ -87,16 +93,6 @@ export function TasksView(): JSX.Element {
             </button>
           ))}
         </div>
-        {!isSelected && (
-          <button
-            type="button"
-            class="opens-selection"
-            aria-expanded={isOpen}
-            onClick={() => setOpen(!isOpen)}
-          >
-            Select by…
-          </button>
-        )}
       </div>
       {(isOpen || isSelected) && (
         <section class="card" aria-label="Selection">
@@ -147,7 +143,8 @@ function SelectionCommands({ selection, isNarrowed }: SelectionCommandsProps): J
         </p>
       )}
       <p class="faint">
-        Since and Until limit the start time, and their dates are in UTC. Apply again to refresh the list.
+        Run the commands with the same server settings as this page. Since and Until limit the start time, and
+        their dates are in UTC. Apply again to refresh the list.
       </p>
     </>
   );
