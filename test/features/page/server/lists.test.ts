@@ -148,12 +148,13 @@ describe('in a browser', () => {
       await page.getByRole('link', { name: /running.*2 model calls/ }).click();
       await page.getByRole('progressbar').waitFor();
       gates.open('rehearsal');
+      const whole = await running;
+      expect(whole).toMatchObject({ failed: [], notRehearsed: [], problems: [], changed: 1 });
       await page.getByText('finished', { exact: true }).waitFor();
       expect(await page.getByRole('link', { name: /^late, call 1/ }).getAttribute('href')).toBe(
         '/tasks/late?step=support&call=1',
       );
       await checkAccessible(page);
-      const whole = await running;
       const single = await rehearse(cadre.client, {
         ...options,
         only: { id: 'late', step: 'support', call: 1 },
