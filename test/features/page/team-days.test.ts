@@ -36,7 +36,7 @@ test('a task counts on the day of its end in UTC, and a day without tasks has no
   expect(days).toHaveLength(30);
   expect(days[0]).toEqual({ day: '2026-02-01', ended: 0, failed: 0 });
   expect(days.slice(-4)).toEqual([
-    { day: '2026-02-27', microUsd: 0, ended: 100, failed: 0, latency: { median: 50, p95: 95 } },
+    { day: '2026-02-27', microUsd: 0, ended: 100, failed: 0, latency: { median: 50.5, p95: 95 } },
     { day: '2026-02-28', ended: 0, failed: 0 },
     { day: '2026-03-01', microUsd: 0, ended: 4, failed: 3 },
     { day: '2026-03-02', microUsd: 0, ended: 1, failed: 0, latency: { median: DAY, p95: DAY } },

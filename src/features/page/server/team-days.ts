@@ -62,11 +62,11 @@ function summarizeTasks(tasks: readonly TeamRun[]): Pick<TeamDay, 'ended' | 'fai
     .filter((run) => executionStatus(run) === 'completed')
     .map(({ closeTime, startedAt }) => Number(closeTime) - startedAt)
     .sort((a, b) => a - b);
-  const findPercentile = (percent: number): number =>
-    times[Math.ceil((times.length * percent) / 100) - 1] ?? 0;
+  const pick = (rank: number): number => times[Math.ceil(rank) - 1] ?? 0;
+  const median = (pick(times.length / 2) + pick((times.length + 1) / 2)) / 2;
   return {
     ended: tasks.length,
     failed: tasks.length - times.length - cancelled.length,
-    ...(times.length > 0 && { latency: { median: findPercentile(50), p95: findPercentile(95) } }),
+    ...(times.length > 0 && { latency: { median, p95: pick((times.length * 95) / 100) } }),
   };
 }

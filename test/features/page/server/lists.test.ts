@@ -150,7 +150,7 @@ describe('in a browser', () => {
       gates.open('rehearsal');
       const whole = await running;
       expect(whole).toMatchObject({ failed: [], notRehearsed: [], problems: [], changed: 1 });
-      await page.getByText('finished', { exact: true }).waitFor();
+      await page.locator('.badge', { hasText: 'finished' }).waitFor();
       expect(await page.getByRole('link', { name: /^late, call 1/ }).getAttribute('href')).toBe(
         '/tasks/late?step=support&call=1',
       );

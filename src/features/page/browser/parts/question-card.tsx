@@ -7,6 +7,7 @@ import type { Resolution } from '../../../../core/task/compensation-stack';
 import { displayAgent, displayMessage, displayStep } from '../../../../core/display-names';
 import { fixFor } from '../../../../core/failures';
 import { call } from '../data/call';
+import { localTime } from '../data/local-time';
 import { usePolled } from '../data/use-polled';
 import { usePersonName } from '../data/use-person-name';
 import { Action } from './action';
@@ -113,7 +114,7 @@ function Conditions({ from, until }: ConditionsProps): JSX.Element | null {
   return (
     <p class="warning">
       {from !== undefined && `Only ${from.join(', ')} may answer. `}
-      {until !== undefined && `The answer is needed by ${new Date(until).toLocaleString()}.`}
+      {until !== undefined && `The answer is needed by ${localTime(until)}.`}
     </p>
   );
 }
