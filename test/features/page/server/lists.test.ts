@@ -30,7 +30,7 @@ const makeSupport = (dollars: number) =>
         description: 'refunds money',
         input: z.object({ dollars: z.number() }),
         run: () => 'refunded',
-        compensate: async () => void (await gates.pass('undo')),
+        compensate: () => gates.pass('undo'),
       },
     },
   });
@@ -114,7 +114,6 @@ longTest('the list has the error of a batch, and the owner of a turn that has no
 describe('in a browser', () => {
   const open = useBrowser();
   const openAt = (path: string) => open(server.link().replace('/#', `${path}#`));
-  const longBrowserTest = LONG ? browserTest : test.skip;
 
   browserTest('a selection stays in the address, explains its errors and gives its commands', async () => {
     const page = await openAt('/?tenant=globex&since=soon');
@@ -128,59 +127,61 @@ describe('in a browser', () => {
     await checkAccessible(page);
   });
 
-  longBrowserTest('the charts add up to the cost of the team, and have a table', async () => {
-    const { days } = await api.days();
-    expect(days.reduce((sum, { microUsd = 0 }) => sum + microUsd, 0)).toBe(
-      (await cadre.client.cost()).total.microUsd,
-    );
-    const page = await openAt('/team');
-    await page.getByText('Table and definitions').click();
-    await page.getByRole('cell', { name: /^median .+, p95/ }).waitFor();
-    await checkAccessible(page);
-  });
-
-  longBrowserTest(
-    'the report of a rehearsal is live and links to calls, and tries have their own list',
-    async () => {
-      const options = { team: { agents: [makeSupport(25)], tasks: [] }, budget: { calls: 9 } };
-      const running = rehearse(cadre.client, { ...options, agent: 'support' });
-      const page = await openAt('/reports');
-      await page.getByRole('link', { name: /running.*2 model calls/ }).click();
-      await page.getByRole('progressbar').waitFor();
-      gates.open('rehearsal');
-      const whole = await running;
-      expect(whole).toMatchObject({ failed: [], notRehearsed: [], problems: [], changed: 1 });
-      await page.locator('.badge', { hasText: 'finished' }).waitFor();
-      expect(await page.getByRole('link', { name: /^late, call 1/ }).getAttribute('href')).toBe(
-        '/tasks/late?step=support&call=1',
+  (LONG ? describe : describe.skip)('charts and reports', () => {
+    browserTest('the charts add up to the cost of the team, and have a table', async () => {
+      const { days } = await api.days();
+      expect(days.reduce((sum, { microUsd = 0 }) => sum + microUsd, 0)).toBe(
+        (await cadre.client.cost()).total.microUsd,
       );
+      const page = await openAt('/team');
+      await page.getByText('Table and definitions').click();
+      await page.getByRole('cell', { name: /^median .+, p95/ }).waitFor();
       await checkAccessible(page);
-      const single = await rehearse(cadre.client, {
-        ...options,
-        only: { id: 'late', step: 'support', call: 1 },
-      });
-      expect(await api.rehearsals({ single: false, limit: 1 })).toMatchObject({
-        rows: [{ id: whole.id }],
-        more: false,
-      });
-      expect(await api.rehearsals({ single: true, limit: 1 })).toMatchObject({
-        rows: [{ id: single.id }],
-        more: false,
-      });
-    },
-  );
+    });
 
-  longBrowserTest('the id of an undo leads to its report, from the preview to the end', async () => {
-    const { id, token } = await cadre.client.previewUndo({ tenant: 'acme' });
-    const page = await open(server.link(id));
-    await page.getByText(`cadre undo --tenant acme --yes --token ${token}`).waitFor();
-    await cadre.client.undo({ tenant: 'acme' }, { token });
-    await page.getByRole('progressbar').waitFor();
-    await checkAccessible(page);
-    gates.open('undo');
-    await page.getByText('1 of 1 undone').waitFor();
-    await page.getByRole('navigation').getByRole('link', { name: 'Reports' }).click();
-    expect(await page.getByRole('link', { name: /completed.*--tenant acme/ }).innerText()).toContain(id);
-    await checkAccessible(page);
+    browserTest(
+      'the report of a rehearsal is live and links to calls, and tries have their own list',
+      async () => {
+        const options = { team: { agents: [makeSupport(25)], tasks: [] }, budget: { calls: 9 } };
+        const running = rehearse(cadre.client, { ...options, agent: 'support' });
+        const page = await openAt('/reports');
+        await page.getByRole('link', { name: /running.*2 model calls/ }).click();
+        await page.getByRole('progressbar').waitFor();
+        gates.open('rehearsal');
+        const whole = await running;
+        expect(whole).toMatchObject({ failed: [], notRehearsed: [], problems: [], changed: 1 });
+        await page.locator('.badge', { hasText: 'finished' }).waitFor();
+        expect(await page.getByRole('link', { name: /^late, call 1/ }).getAttribute('href')).toBe(
+          '/tasks/late?step=support&call=1',
+        );
+        await checkAccessible(page);
+        const single = await rehearse(cadre.client, {
+          ...options,
+          only: { id: 'late', step: 'support', call: 1 },
+        });
+        expect(await api.rehearsals({ single: false, limit: 1 })).toMatchObject({
+          rows: [{ id: whole.id }],
+          more: false,
+        });
+        expect(await api.rehearsals({ single: true, limit: 1 })).toMatchObject({
+          rows: [{ id: single.id }],
+          more: false,
+        });
+      },
+    );
+
+    browserTest('the id of an undo leads to its report, from the preview to the end', async () => {
+      const { id, token } = await cadre.client.previewUndo({ tenant: 'acme' });
+      const page = await open(server.link(id));
+      await page.getByText(`cadre undo --tenant acme --yes --token ${token}`).waitFor();
+      await cadre.client.undo({ tenant: 'acme' }, { token });
+      await page.getByRole('progressbar').waitFor();
+      await checkAccessible(page);
+      gates.open('undo');
+      await page.getByText('1 of 1 undone').waitFor();
+      await page.getByRole('navigation').getByRole('link', { name: 'Reports' }).click();
+      expect(await page.getByRole('link', { name: /completed.*--tenant acme/ }).innerText()).toContain(id);
+      await checkAccessible(page);
+    });
   });
 });
