@@ -2,7 +2,6 @@
  * The names that people read in place of ids that Cadre has made up. Recorded state, `--json` and printed commands keep
  * the ids, so only code that shows a text calls these functions.
  */
-import { isDaily } from './budget/account';
 import { taskAccount } from './budget/budget';
 import { MAP_WORKFLOW, originalId } from './names';
 import { isTurn } from './thread/turn-of-task';
@@ -22,11 +21,6 @@ export function findStepId(typed: string, steps: readonly { readonly id: string 
 export function displayAgent(agent: string, step?: { readonly map?: { readonly task: string } }): string {
   if (agent === MAP_WORKFLOW) return step?.map?.task ?? 'map';
   return agent.replace(/^([a-z][a-z0-9-]*?)--(?=.)/, '$1.');
-}
-
-/** Returns `task third` for the account that the task `owner` has opened. Other accounts stay as they are. */
-export function displayAccount(account: string, owner?: string): string {
-  return owner && !isDaily(account) ? `task ${owner}` : account;
 }
 
 /**
