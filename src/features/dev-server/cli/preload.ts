@@ -1,5 +1,4 @@
 import { configFile } from '../../../assembly/config';
-import { buildId } from '../../../workers/build-id';
 import { preloadPackages } from '../../../workers/load-module';
 import { threads } from './serve-project';
 import type { WorkerCommand } from './worker-messages';
@@ -19,8 +18,6 @@ async function preloadModules(config: string | undefined): Promise<void> {
   require('@ai-sdk/openai');
   require('@ai-sdk/anthropic');
   require('@ai-sdk/openai-compatible');
-  // Computes a hash that the process keeps.
-  buildId();
   const file = configFile(config, process.cwd());
   if (file !== undefined) await preloadPackages(file, PACKAGES);
 }
