@@ -14,10 +14,7 @@ export async function preload({ flags, thread }: Extract<WorkerCommand, { type: 
 
 async function preloadModules(config: string | undefined): Promise<void> {
   // Cadre loads its own copies at the first model call.
-  require('ai');
-  require('@ai-sdk/openai');
-  require('@ai-sdk/anthropic');
-  require('@ai-sdk/openai-compatible');
+  ['ai', '@ai-sdk/openai', '@ai-sdk/anthropic', '@ai-sdk/openai-compatible'].forEach((name) => require(name));
   const file = configFile(config, process.cwd());
   if (file !== undefined) await preloadPackages(file, PACKAGES);
 }

@@ -33,7 +33,11 @@ export async function serveProject(
     const page = await openPage({ client, config, at }, { ...access, port: 0 });
     reportReady(worker, config, at.address, output, page.link());
     report({ type: 'ready', pagePort: page.port, thread: threads.settings });
-    await run(worker).finally(() => page.close());
+    try {
+      await run(worker);
+    } finally {
+      await page.close();
+    }
   });
 }
 
