@@ -4,6 +4,7 @@ import type { AddressInfo } from 'node:net';
 import type { Locator, Page } from 'playwright-core';
 import type { LoggedTaskEvent } from '../../../../src/core/task/projection';
 import type { TaskEvent } from '../../../../src/core/task/event';
+import { buildTimeline } from '../../../../src/core/timeline/build-timeline';
 import type { PageApi } from '../../../../src/features/page/api';
 import { type PageServer, servePage } from '../../../../src/features/page/server/serve-page';
 import { browserTest, useBrowser } from '../../../support/browser';
@@ -190,6 +191,7 @@ const api = {
     Promise.resolve({ cadre: 'press', version: '1', user: 'ada', forms: [], agents: [], plans: true }),
   waiting: () => Promise.resolve(0),
   calls: () => Promise.resolve([]),
+  timeline: ({ id }) => Promise.resolve(buildTimeline(eventsOf(textOf(id)), [])),
   tasks: () =>
     Promise.resolve({
       more: false,
@@ -328,6 +330,9 @@ browserTest(
       // The end of a long output needs a click. A person who approves a text sees all of it.
       const unseen = [await missing(text, approval), await missing(at(text, 40_000), panel)];
       expect([name, ...unseen]).toEqual([name, [], []]);
+      await page.waitForSelector('.timeline', { state: 'attached' });
+      await expectHarmless(page, name);
+      await page.evaluate(`document.querySelector('[role=tab]:nth-child(2)').click()`);
       await expectHarmless(page, name);
     }
   },

@@ -176,6 +176,7 @@ describe('in a browser', () => {
       await row(page, /^54 failed/)
         .getByRole('link')
         .click();
+      await page.getByRole('tab', { name: 'Log' }).click();
       await page.getByText(/^The step failed: .*ticket-54 was declined/).waitFor();
       expect(await page.getByRole('link', { name: 'Open in Temporal' }).count()).toBe(0);
       await page.getByRole('link', { name: batch.id }).click();
