@@ -13,7 +13,7 @@ const SPARE_DELAY = 1000;
 interface Listeners {
   /** Receives the files of the modules that the current worker uses. */
   onModules(files: readonly string[]): void;
-  /** Called if the current worker ends by itself. */
+  /** Called if the current worker ends unexpectedly. */
   onFailure(): void;
 }
 
