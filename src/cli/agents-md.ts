@@ -31,7 +31,7 @@ export function formatAgentsMd(docs: string): string {
 
 This project runs its AI agents with Cadre. Read the page for your subject before you write code: it matches the installed version.
 
-- Run commands as \`npx --no-install cadre ...\`. Never run \`npm install cadre\`: that is an unrelated package.
+- Run commands as \`npx --no-install cadre ...\`. The package of that name in the npm registry is unrelated, so never install it.
 - \`cadre dev\` runs the agents until it is stopped. \`cadre show ID --json\` reports what a task did.
 - A task's \`run\` may start again from its first line. Keep effects and I/O in agents and tools.
 - An interrupted tool runs again. Pass its \`idempotencyKey\` to each write, and mark reads with \`effect: 'read'\`.
