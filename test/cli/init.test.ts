@@ -31,6 +31,8 @@ test.each([[[]], [['--model']]])('cadre init %j writes a project whose tests pas
     cwd: join(folder.path, name),
     env,
     encoding: 'utf8',
+    // Jest cannot interrupt this call, so a process that does not exit would pass.
+    timeout: 120_000,
   });
   expect(`${tested.stdout}${tested.stderr}`).toContain('# pass 2\n# fail 0');
   expect(tested.status).toBe(0);

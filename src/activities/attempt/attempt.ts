@@ -153,7 +153,7 @@ export class Attempt {
     this.parts = this.makePartWriter();
     this.context = this.makeContext();
     if (start.perCall?.time === undefined) return;
-    const timer = (this.timer = new CallTimer(start.perCall.time));
+    const timer = (this.timer = new CallTimer(start.perCall.time, this.signal));
     if (scope.rowCalls?.storeWaits)
       this.unfollow.push(scope.rowCalls.storeWaits.onWait(() => timer.extend()));
   }

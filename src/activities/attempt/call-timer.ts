@@ -8,7 +8,7 @@ export class CallTimer {
   private timer: NodeJS.Timeout | undefined;
   private hasWaited = false;
 
-  constructor(limit: number) {
+  constructor(limit: number, signal: AbortSignal) {
     this.expired = new Promise((_resolve, reject) => {
       const message = `A call of a model or a tool took longer than ${limit / 1000} s`;
       const expire = (): void =>
@@ -16,6 +16,9 @@ export class CallTimer {
       this.timer = setTimeout(expire, Math.min(limit, TIMER_MAXIMUM));
     });
     this.expired.catch(() => undefined);
+    // An aborted attempt may never end, as in `crashTest`. Its timer must not keep the process alive.
+    if (signal.aborted) this.timer?.unref();
+    else signal.addEventListener('abort', () => this.timer?.unref(), { once: true });
   }
 
   restart(): void {
