@@ -158,7 +158,8 @@ class Team {
     const reason =
       this.versions?.takeReason(version) ??
       (await triggerOf(this.services.client, { cadre, version }, began));
-    return version === this.current ? reason : `${reason ?? 'unknown'} (version ${version})`;
+    // The first version can be invoked before its deployment has returned.
+    return version === (this.current ?? version) ? reason : `${reason ?? 'unknown'} (version ${version})`;
   }
 
   private async deploy(changed: string | undefined, watcher: ProjectWatcher): Promise<void> {
