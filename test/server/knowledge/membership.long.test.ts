@@ -138,6 +138,7 @@ longTest(
   async () => {
     await terminate('ben');
     await tell('ada', { type: 'orSet', name: 'facts', add: 'of the time without ben' });
+    await until(async () => (await lost('ada')).length === 0);
     const facts = (await cadre.client.knowledge('ada')).crdts.find(({ name }) => name === 'facts');
     const known = facts?.entries.length ?? 0;
     const input = { additions: ['of a task'], counted: 3, fails: 1 };
