@@ -1,17 +1,26 @@
-import { spawnSync } from 'node:child_process';
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { setTimeout } from 'node:timers/promises';
 
 /** Time in ms between SIGTERM and SIGKILL. */
 const GRACE = 5000;
 const POLL_INTERVAL = 50;
+/** Shell script that kills a process group when its input closes, which also happens after a SIGKILL of this process. */
+const GUARD = 'read -r line; kill -KILL "-$0"';
 
 /** A detached child process and its descendants. They are killed if this process exits before {@link stop} ends. */
 export class ProcessTree {
   private readonly groups: Set<number>;
+  private readonly guard: ChildProcess;
   private readonly kill = (): void => this.signal('SIGKILL');
 
   constructor(root: number) {
     this.groups = new Set([root]);
+    this.guard = spawn('/bin/sh', ['-c', GUARD, String(root)], {
+      stdio: ['pipe', 'ignore', 'ignore'],
+      detached: true,
+    });
+    // The app can also run without a guard.
+    this.guard.on('error', () => undefined);
     process.once('exit', this.kill);
   }
 
@@ -24,6 +33,7 @@ export class ProcessTree {
       this.signal(0);
     }
     this.kill();
+    this.guard.kill('SIGKILL');
     process.off('exit', this.kill);
   }
 

@@ -4,10 +4,12 @@ import { codeOf } from '../../../core/error-code';
 
 /** Folders that contain no source files of the project. */
 const SKIPPED = /^(?:node_modules|\..*)$/;
+/** A build may remove a folder right after creating it, and a container's volume may belong to another user. */
+const UNREADABLE = new Set<unknown>(['ENOENT', 'ENOTDIR', 'ELOOP', 'EACCES', 'EPERM']);
 
 /**
  * Calls `changed` when a file below `root` that `matches` is written, created or removed, until the process ends. Skips
- * `node_modules` and hidden folders.
+ * `node_modules`, and hidden or unreadable subfolders.
  */
 export function watchFiles(
   root: string,
@@ -26,9 +28,18 @@ export function watchFiles(
     watchers.set(folder, watcher);
     return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
       const path = join(folder, entry.name);
-      if (entry.isDirectory()) return SKIPPED.test(entry.name) ? [] : add(path);
+      if (entry.isDirectory()) return addSubfolder(path);
       return matches(path) ? [path] : [];
     });
+  };
+
+  const addSubfolder = (path: string): string[] => {
+    try {
+      return !SKIPPED.test(basename(path)) && statSync(path).isDirectory() ? add(path) : [];
+    } catch (error) {
+      if (UNREADABLE.has(codeOf(error))) return [];
+      throw error;
+    }
   };
 
   const look = (path: string, event: WatchEventType): void => {
@@ -36,14 +47,8 @@ export function watchFiles(
     // All other events are about folders that are already watched.
     if (event !== 'rename') return;
     remove(path);
-    if (SKIPPED.test(basename(path)) || !isFolder(path)) return;
-    try {
-      const [file] = add(path);
-      if (file !== undefined) changed(file);
-    } catch (error) {
-      // A build of the app may remove a folder right after creating it.
-      if (codeOf(error) !== 'ENOENT') throw error;
-    }
+    const [file] = addSubfolder(path);
+    if (file !== undefined) changed(file);
   };
 
   const remove = (folder: string): void => {
@@ -55,8 +60,4 @@ export function watchFiles(
   };
 
   add(root);
-}
-
-function isFolder(path: string): boolean {
-  return statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
 }

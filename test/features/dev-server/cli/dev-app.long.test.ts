@@ -75,6 +75,17 @@ test('the app gets its arguments and the connection, and cadre dev ends with its
   expect(jsonLines(stdout)).toContainEqual({ command: ['brief', '--port'], exitCode: 7 });
 });
 
+test('the app ends if cadre dev is killed', async () => {
+  installProgram('idle', "console.log('app started'); setTimeout(() => {}, 120000);");
+  const dev = cli.start(['dev', '--', 'idle']);
+  await dev.says(/app started/);
+  await dev.says(/worker ready/);
+  dev.child.kill('SIGKILL');
+  // The app holds this pipe open.
+  await until(() => dev.child.stdout?.closed === true);
+  expect(dev.child.signalCode).toBe('SIGKILL');
+});
+
 test('a missing program is a usage error', async () => {
   const { code, stdout, stderr } = await cli.start(['dev', '--', 'no-such-program']).ended;
   expect(stdout + stderr).toMatch(/node_modules\/\.bin or on PATH.*no-such-program/);

@@ -1,4 +1,4 @@
-import { renameSync, symlinkSync } from 'node:fs';
+import { chmodSync, mkdirSync, renameSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { Cli, ROOT, until } from '../../../support/cli';
@@ -58,5 +58,26 @@ test('cadre dev watches only imported files, anywhere, and reloads .env', async 
     await watcher.says(new RegExp(` ${word}\n`));
   }
   expect(watcher.stdout).not.toContain('page.tsx');
+  expect(watcher.stderr).toBe('');
+});
+
+test('an unreadable folder or a circular link does not end the watcher', async () => {
+  chmodSync(folder.path, 0o755);
+  mkdirSync(join(folder.path, 'volume'), { mode: 0 });
+  // Root can read every folder.
+  const program = `const { watchFiles } = require(process.argv[1]);
+    if (process.getuid() === 0) process.setuid(65534);
+    watchFiles('.', (file) => file.endsWith('.ts'), console.log);
+    console.log('watching');`;
+  const watcher = cli.spawn(process.execPath, [
+    '-e',
+    program,
+    join(ROOT, 'dist/features/dev-server/cli/watch-files.js'),
+  ]);
+  await watcher.says(/watching/);
+  chmodSync(join(folder.path, 'volume'), 0o755);
+  symlinkSync('loop', join(folder.path, 'loop'));
+  folder.write('agent.ts', '1');
+  await watcher.says(/agent\.ts/);
   expect(watcher.stderr).toBe('');
 });
