@@ -67,6 +67,13 @@ test('cadre init keeps the AGENTS.md and the JavaScript configuration of an app'
   expect(read('blog', 'AGENTS.md')).toBe('mine');
 });
 
+test('the suggested command starts a new line in a .env file without a final line break', async () => {
+  folder.write('keys/package.json', '{ "dependencies": { "next": "16" } }');
+  folder.write('keys/.env.local', 'KEY=value');
+  const { stdout } = await cli.run(['init', 'keys']);
+  expect(stdout).toContain('(echo; echo CADRE_MODEL=provider/model) >> .env.local');
+});
+
 test('a package.json that only installs Cadre gets the whole project', async () => {
   folder.write('fresh/package.json', '{ "dependencies": { "cadre": "*", "zod": "4" } }');
   expect((await cli.json(['init', 'fresh']))['written']).toContain('agents.ts');

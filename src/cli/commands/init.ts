@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { basename, dirname, join, relative, resolve } from 'node:path';
@@ -93,7 +93,7 @@ async function addToApp(folder: string, devScript: string | undefined): Promise<
   if (written.includes(config)) {
     const [envFile] = listEnvFiles(folder);
     if (envFile === undefined) steps.push(`echo '${rcText()}' > ${RC_FILE}`);
-    steps.push(formatModelStep(envFile === undefined ? '.env' : relative(folder, envFile)));
+    steps.push(formatModelStep(folder, envFile === undefined ? '.env' : relative(folder, envFile)));
   }
   if (devScript?.includes('cadre dev')) steps.push('npm run dev');
   else steps.push(`npx --no-install cadre dev${devScript === undefined ? '' : ' -- npm run dev'}`);
@@ -121,15 +121,20 @@ async function createProject(folder: string, model: boolean): Promise<Scaffold> 
     ...(installed && !finds('@types/node/package.json', folder)
       ? ['npm install --save-dev typescript @types/node   # to check the types with npx tsc']
       : []),
-    ...(model ? [formatModelStep('.env')] : []),
+    ...(model ? [formatModelStep(folder, '.env')] : []),
     'npx --no-install cadre run article --topic lighthouses',
     'node --test',
   ];
   return { written, kept, steps };
 }
 
-function formatModelStep(envFile: string): string {
-  return `echo CADRE_MODEL=provider/model >> ${envFile}   # such as openai/gpt-6-luna; add its key too, see docs/guides/models.md`;
+function formatModelStep(folder: string, envFile: string): string {
+  const path = join(folder, envFile);
+  // Without a line break, the variable would become part of the file's last value.
+  const needsLineBreak =
+    statSync(path, { throwIfNoEntry: false })?.isFile() && /[^\n]$/.test(readFileSync(path, 'utf8'));
+  const echo = 'echo CADRE_MODEL=provider/model';
+  return `${needsLineBreak ? `(echo; ${echo})` : echo} >> ${envFile}   # such as openai/gpt-6-luna; add its key too, see ${findDocs(folder)}/guides/models.md`;
 }
 
 /** Returns the path from `project` to the installed manual. In a workspace, Cadre may be in a parent folder. */
