@@ -106,7 +106,9 @@ export interface PageApi extends ChatApi, ListApi, TryApi {
   breakers(): Promise<readonly BreakerStatus[]>;
   operate(request: BreakerRequest): Promise<BreakerStatus>;
   /** Returns the daily budgets and those of up to `tasks` tasks. */
-  budgets(request: { readonly tasks: number }): Promise<readonly AccountStatus[]>;
+  budgets(request: {
+    readonly tasks: number;
+  }): Promise<readonly (AccountStatus & { readonly thread?: ThreadName })[]>;
   cost(request: { readonly by: CostKey }): Promise<CadreCost<CostKey>>;
   schedules(): Promise<readonly ScheduleStatus[]>;
   pauseSchedule(request: { readonly task: string; readonly paused: boolean }): Promise<ScheduleStatus>;
@@ -118,6 +120,8 @@ export interface PageApi extends ChatApi, ListApi, TryApi {
 /** Facts that stay the same while the server runs. */
 export interface TeamInfo {
   readonly cadre: string;
+  /** The Temporal server, for commands that the reader copies. */
+  readonly server?: { readonly address: string; readonly namespace: string };
   readonly version: string;
   /** Name of the person who runs the server. Answers are signed with it unless the page says otherwise. */
   readonly user: string;

@@ -18,7 +18,7 @@ export function openPage(
     version: string;
   };
   const api = new TeamApi(client, {
-    info: { version, user: userName() },
+    info: { version, user: userName(), server: { address: at.address, namespace: at.namespace } },
     tasks: config.tasks ?? [],
     agents: () => config.agents,
     // Loading the planner takes a moment, and only the form for new tasks needs it.

@@ -97,13 +97,13 @@ function locateChat(id: string): Pick<ChatAccess, 'thread' | 'agent'> {
 
 function grantAccess(
   id: string,
-  { context, undo }: Readonly<Record<string, unknown>>,
+  { context, tenant, undo }: Readonly<Record<string, unknown>>,
   approver: string,
 ): ChatAccess {
   try {
     return {
       ...locateChat(id),
-      ...readScope({ context }),
+      ...readScope({ context, tenant }),
       owner: CHAT_OWNER,
       approver,
       approvesDelegates: true,

@@ -18,6 +18,7 @@ import { findTeamsWithWorkers } from '../../../client/deployment/teams-with-work
 import { rowLog } from '../../batch/client/row-log';
 import type { CadreStatus } from '../../../client/status/cadre-status';
 import { CadreError, inputInvalid } from '../../../core/failures';
+import { isDaily } from '../../../core/budget/account';
 import { omitUndefined } from '../../../core/omit-undefined';
 import type { TaskInput } from '../../../core/task/input';
 import { storeFile } from '../../../storage/store-file';
@@ -61,7 +62,7 @@ const WAITING_MAXIMUM = 100;
 
 /** Data for the page that the Temporal server does not have. */
 export interface TeamOptions {
-  readonly info: Pick<TeamInfo, 'version' | 'user'>;
+  readonly info: Pick<TeamInfo, 'version' | 'user' | 'server'>;
   /** The file that each try of a call loads. Default: the configuration in the current folder. */
   readonly configFile?: string | undefined;
   /** Rejects if the team cannot make a plan for the goal. */
@@ -110,8 +111,13 @@ export class TeamApi implements PageApi {
   leader: PageApi['leader'] = () => this.client.leader.read();
   breakers: PageApi['breakers'] = () =>
     new TemporalBreakers(this.client.temporal, this.client.cadre).listRecorded();
-  budgets: PageApi['budgets'] = ({ tasks }) =>
-    new TemporalBudgets(this.client.temporal, this.client.cadre, this.client.artifacts).latest(tasks);
+  budgets: PageApi['budgets'] = async ({ tasks }) => {
+    const { temporal, cadre, artifacts } = this.client;
+    const budgets = await new TemporalBudgets(temporal, cadre, artifacts).latest(tasks);
+    const unnamed = budgets.flatMap(({ account, task }) => (task || isDaily(account) ? [] : [account]));
+    const threads = await new TeamThreads(this.client).ofAccounts(unnamed);
+    return budgets.map((one) => ({ ...one, ...omitUndefined({ thread: threads.get(one.account) }) }));
+  };
   agents: PageApi['agents'] = () => this.client.agents.list();
   cost: PageApi['cost'] = ({ by }) => this.costs.read(by);
   days: PageApi['days'] = () => this.costs.readDays();

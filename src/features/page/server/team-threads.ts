@@ -6,6 +6,7 @@ import { type InboxItem, readInbox } from '../../../client/task/inbox';
 import type { ThreadJob } from '../../../core/thread/job';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { ThreadQueue } from '../../thread/client/thread-queue';
+import { taskAccount } from '../../../core/budget/budget';
 import { addCosts, totalCost } from '../../../core/cost';
 import { CadreError } from '../../../core/failures';
 import { NEEDS_ATTENTION, THREAD_WORKFLOW, TURN_MEMO, taskQueue } from '../../../core/names';
@@ -23,6 +24,7 @@ import { readJobUsage } from '../../job/client/job-usage';
 
 /** Maximum number of workflow runs that the list reads. Each turn is one of them. */
 const RUNS_MAXIMUM = 5000;
+const ACCOUNT_THREADS_MAXIMUM = 200;
 const READS_AT_ONCE = 8;
 
 export class TeamThreads {
@@ -75,6 +77,18 @@ export class TeamThreads {
     const turn = turnOfTask(task);
     const id = turn && (await new TurnRecords(this.client.artifacts, turn).message.read())?.thread;
     return id === undefined ? undefined : { id, key: this.keyOf(id) };
+  }
+
+  /** Finds the recent threads that own budget accounts, whose names are hashes. */
+  async ofAccounts(accounts: readonly string[]): Promise<Map<string, ThreadName>> {
+    const found = new Map<string, ThreadName>();
+    if (accounts.length === 0) return found;
+    for (const key of (await this.recent(ACCOUNT_THREADS_MAXIMUM)).keys()) {
+      const account = taskAccount(threadWorkflowId(this.client.cadre, key));
+      const summary = accounts.includes(account) ? await this.summary(key) : undefined;
+      if (summary !== undefined) found.set(account, { id: summary.id, key });
+    }
+    return found;
   }
 
   /** Returns the keys of up to `limit` threads, with the time of their last activity. */

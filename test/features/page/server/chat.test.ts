@@ -124,6 +124,12 @@ test("a chat with the id of a user's thread has a separate thread", async () => 
   expect((await post({ id: 'ada/monday' })).status).toBe(400);
 });
 
+test("the list of budgets names a thread's account", async () => {
+  const turn = await cadre.client.thread('limited', { agent: 'support', budget: { calls: 5 } }).send('Hi');
+  await turn.result();
+  expect(await api.budgets({ tasks: 20 })).toMatchObject([{ thread: { id: 'limited' } }]);
+});
+
 test('an error of the handler itself reaches the developer', async () => {
   expect(await (await post({ id: makeChatId('no name') })).text()).toMatch(/^NameInvalid: .*no name/);
 });
@@ -155,6 +161,27 @@ function press(page: Page, name: string): Promise<void> {
     expect(bank).toEqual(['refund lamp {"user":"bob"}']);
     await page.getByRole('link', { name: 'Open the task' }).click();
     await page.getByRole('heading', { name: 'call refund lamp' }).waitFor();
+  });
+
+  longTest('a chat keeps its tenant, and shows a dropped image', async () => {
+    const page = await visit('/chat');
+    await page.getByLabel('Tenant').fill('acme');
+    await page.evaluate(`(async () => {
+      const canvas = new OffscreenCanvas(40, 30);
+      canvas.getContext('2d').fillRect(0, 0, 40, 30);
+      const dataTransfer = new DataTransfer();
+      dataTransfer.items.add(new File([await canvas.convertToBlob()], 'desk.png', { type: 'image/png' }));
+      document.body.dispatchEvent(new DragEvent('drop', { dataTransfer, bubbles: true }));
+    })()`);
+    await page.getByLabel('Remove desk.png').waitFor();
+    await say(page, 'See this');
+    await page.getByRole('img', { name: 'desk.png' }).waitFor();
+    await page.getByRole('button', { name: 'Answer again' }).waitFor();
+    await page.getByLabel('Tenant').fill('');
+    await page.reload();
+    await page.getByRole('img', { name: 'desk.png' }).waitFor();
+    expect(await page.getByLabel('Tenant').inputValue()).toBe('acme');
+    await (await visit('/?tenant=acme')).getByText('See this').waitFor();
   });
 
   longTest('an answer continues after a reload and a restart of the server', async () => {

@@ -16,7 +16,10 @@ export function CopyCommand({ label, words }: CopyCommandProps): JSX.Element | n
   const code = useRef<HTMLElement>(null);
   const [copied, setCopied] = useState('');
   if (team === undefined) return null;
-  const command = ['npx --no-install cadre', ...words, '--cadre', shellWord(team.cadre)].join(' ');
+  const flags = Object.entries({ cadre: team.cadre, ...team.server }).map(
+    ([name, value]) => `--${name} ${shellWord(value)}`,
+  );
+  const command = ['npx --no-install cadre', ...words, ...flags].join(' ');
   const copy = async (): Promise<void> => {
     try {
       await navigator.clipboard.writeText(command);

@@ -30,9 +30,7 @@ export function ChatView({ id }: { readonly id: string | undefined }): JSX.Eleme
   }, [name, first?.name]);
   if (team && agents && id !== undefined && name !== undefined) {
     const agent = agents.find((one) => one.name === name) ?? { name, description: '', obstacle: REMOVED };
-    return (
-      <Workbench key={id} id={id} agent={agent} agents={agents} contextKey={`cadre.context.${team.cadre}`} />
-    );
+    return <Workbench key={id} id={id} agent={agent} agents={agents} team={team.cadre} />;
   }
   if (error !== undefined) return <Failure failure={error} />;
   if (agents?.length !== 0) return <p class="faint">Reading…</p>;
@@ -51,21 +49,26 @@ interface WorkbenchProps {
   readonly id: string;
   readonly agent: ChatAgent;
   readonly agents: readonly ChatAgent[];
-  /** The key under which the browser keeps the context for new chats. */
-  readonly contextKey: string;
+  /** The browser keeps the context and the tenant for new chats of this team. */
+  readonly team: string;
 }
 
-function Workbench({ id, agent, agents, contextKey }: WorkbenchProps): JSX.Element {
+function Workbench({ id, agent, agents, team }: WorkbenchProps): JSX.Element {
+  const [contextKey, tenantKey] = [`cadre.context.${team}`, `cadre.tenant.${team}`];
   const [open, setOpen] = useState<OpenChat>();
   const [error, setError] = useState<PageError>();
   const [, setChanges] = useState(0);
   const [typed, setTyped] = useState(localStorage.getItem(contextKey) ?? '');
+  const [tenant, setTenant] = useState(localStorage.getItem(tenantKey) ?? '');
   const [undo, setUndo] = useState(false);
   const [isWide] = useState(() => matchMedia('(min-width: 52rem)').matches);
   useEffect(() => {
     const show = (opened: OpenChat): void => {
       const last = opened.chat.messages.findLast(({ role }) => role === 'user');
-      if (last !== undefined) setTyped(JSON.stringify(last.metadata?.context, null, 2) ?? '');
+      if (last !== undefined) {
+        setTyped(JSON.stringify(last.metadata?.context, null, 2) ?? '');
+        setTenant(last.metadata?.tenant ?? '');
+      }
       setOpen(opened);
     };
     openChat(id, () => setChanges((count) => count + 1)).then(show, setError);
@@ -110,6 +113,19 @@ function Workbench({ id, agent, agents, contextKey }: WorkbenchProps): JSX.Eleme
           <span class="hint">
             JSON for the agent's code and tools, in place of the context from your app.
           </span>
+          <input
+            class="chat-tenant"
+            aria-label="Tenant"
+            placeholder="Tenant (optional)"
+            autocapitalize="off"
+            spellcheck={false}
+            disabled={open === undefined}
+            value={tenant}
+            onInput={({ currentTarget: { value } }) => {
+              localStorage.setItem(tenantKey, value);
+              setTenant(value);
+            }}
+          />
           <label>
             <input type="checkbox" checked={undo} onChange={() => setUndo(!undo)} /> Undo the turns that an
             edit or a new answer replaces
@@ -124,7 +140,14 @@ function Workbench({ id, agent, agents, contextKey }: WorkbenchProps): JSX.Eleme
         </details>
       </div>
       {error !== undefined && <Failure failure={error} />}
-      {open && <Conversation open={open} agent={agent} settings={{ context, undo }} problem={problem} />}
+      {open && (
+        <Conversation
+          open={open}
+          agent={agent}
+          settings={{ context, tenant: tenant.trim() || undefined, undo }}
+          problem={problem}
+        />
+      )}
     </main>
   );
 }

@@ -30,6 +30,16 @@ export function Composer({ draft, onChange, onSend, onStop }: ComposerProps): JS
       (error: Error) => setProblem(error.message),
     );
   };
+  // The browser would open a file that is dropped next to the field.
+  useLayoutEffect(() => {
+    const drop = (event: DragEvent): void => attach(event, event.dataTransfer?.files);
+    addEventListener('dragover', allowFiles);
+    addEventListener('drop', drop);
+    return () => {
+      removeEventListener('dragover', allowFiles);
+      removeEventListener('drop', drop);
+    };
+  }, [onChange]);
   return (
     <div class="composer">
       {replaces !== undefined && (
@@ -67,7 +77,6 @@ export function Composer({ draft, onChange, onSend, onStop }: ComposerProps): JS
           // Office programs also copy a picture of their text.
           if (!event.clipboardData?.getData('text')) attach(event, event.clipboardData?.files);
         }}
-        onDrop={(event) => attach(event, event.dataTransfer?.files)}
         onKeyDown={(event) => {
           if (event.key !== 'Enter' || event.shiftKey || event.isComposing) return;
           event.preventDefault();
@@ -100,6 +109,10 @@ export function Composer({ draft, onChange, onSend, onStop }: ComposerProps): JS
       </div>
     </div>
   );
+}
+
+function allowFiles(event: DragEvent): void {
+  if (event.dataTransfer?.types.includes('Files')) event.preventDefault();
 }
 
 function readFilePart(file: File): Promise<FileUIPart> {

@@ -1,22 +1,21 @@
 /** One message of a chat, which may still be streaming. */
-import type { FileUIPart } from 'ai';
 import type { ComponentChildren, JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { countOf } from '../../../../core/count-of';
 import { MICRO } from '../../../../core/usage';
 import { dollars } from '../../../../format/usage';
 import { CHAT_ROUTE } from '../../chat-api';
-import { PageError, call, tokenHeader } from '../data/call';
+import { call } from '../data/call';
 import { taskPath } from '../data/route';
 import { usePolled } from '../data/use-polled';
 import { parseVisible } from '../data/visible-text';
-import { Action } from '../parts/action';
 import { Detail, TurnFailure } from '../parts/chat-message';
 import { Failure } from '../parts/failure';
 import { Link } from '../parts/link';
 import { LongText } from '../parts/long-text';
 import { Markdown } from '../parts/markdown';
 import { ThreadBadge } from '../parts/thread-badge';
+import { Attachment } from './attachment';
 import { type Chat, type Message, type Part, isCall } from './open-chat';
 import { ToolCall } from './tool-call';
 
@@ -86,11 +85,7 @@ function Content({ part, role }: { readonly part: Part } & Pick<Message, 'role'>
     return role === 'user' ? <LongText text={part.text} /> : <Markdown text={part.text} />;
   if (part.type === 'reasoning') return <Detail name="reasoning" value={part.text} />;
   if (part.type === 'file' && (part.url.startsWith('data:') || part.url.startsWith(`${CHAT_ROUTE}/`)))
-    return (
-      <p class="attachment">
-        <Action run={() => download(part)}>↓ {part.filename ?? part.mediaType}</Action>
-      </p>
-    );
+    return <Attachment file={part} />;
   return <Detail name={part.type} value={'data' in part ? part.data : part} />;
 }
 
@@ -99,15 +94,4 @@ function RecordedFailure({ id, turn }: { readonly id: string; readonly turn: str
   const { value: failure, error } = usePolled(() => call('chatFailure', { id, turn }), turn);
   if (failure) return <TurnFailure turn={turn} failure={failure} />;
   return error === undefined ? null : <Failure failure={error} />;
-}
-
-/** Saves a file. A plain link would not send the token. */
-async function download({ url, filename = 'file' }: FileUIPart): Promise<void> {
-  const link = Object.assign(document.createElement('a'), { href: url, download: filename });
-  if (url.startsWith('data:')) return link.click();
-  const response = await fetch(url, { headers: tokenHeader() });
-  if (!response.ok) throw new PageError({ type: 'Refused', message: await response.text() });
-  link.href = URL.createObjectURL(new Blob([await response.blob()], { type: 'application/octet-stream' }));
-  link.click();
-  URL.revokeObjectURL(link.href);
 }

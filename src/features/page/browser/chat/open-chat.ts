@@ -5,13 +5,14 @@ import { CHAT_ROUTE, type ChatHistory, type ChatMessage } from '../../chat-api';
 import { call, tokenHeader } from '../data/call';
 import type * as sdk from './chat-sdk';
 
-/** An answer has its agent, tokens and cost in US dollars. The developer's message has the context of its turn. */
+/** An answer has its agent, tokens and cost in US dollars. The developer's message has the context and tenant of its turn. */
 export type Message = UIMessage<
   Partial<NonNullable<ChatMessage['metadata']>> & {
     readonly agent?: string;
     readonly tokens?: number;
     readonly cost?: number;
     readonly context?: object;
+    readonly tenant?: string;
   }
 >;
 export type Part = Message['parts'][number];

@@ -1,4 +1,5 @@
 import type { FileUIPart } from 'ai';
+import { omitUndefined } from '../../../../core/omit-undefined';
 import { call } from '../data/call';
 import { type Chat, type Message, readText } from './open-chat';
 
@@ -11,6 +12,7 @@ export interface Draft {
 
 export interface TurnSettings {
   readonly context: object | undefined;
+  readonly tenant: string | undefined;
   /** True: replaced turns are undone first. */
   readonly undo: boolean;
 }
@@ -33,7 +35,8 @@ export async function sendDraft(
 ): Promise<Error | undefined> {
   const { text, files, replaces } = draft;
   const before = chat.messages;
-  const metadata = settings.context === undefined ? {} : { metadata: { context: settings.context } };
+  const scope = omitUndefined({ context: settings.context, tenant: settings.tenant });
+  const metadata = Object.keys(scope).length === 0 ? {} : { metadata: scope };
   const parts = [...files, ...(text.trim() === '' ? [] : [{ type: 'text' as const, text }])];
   if (replaces === undefined) await chat.sendMessage({ parts, ...metadata }, { body: settings });
   else {

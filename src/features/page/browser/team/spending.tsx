@@ -5,8 +5,10 @@ import { formatAmount } from '../../../../core/budget/format';
 import { formatUnreadable } from '../../../../format/unreadable';
 import { dollars } from '../../../../format/usage';
 import { call } from '../data/call';
+import { taskPath, threadPath } from '../data/route';
 import { usePolled } from '../data/use-polled';
 import { Failure } from '../parts/failure';
+import { Link } from '../parts/link';
 import { Section } from './section';
 import { NO_TENANT } from '../../../../core/cost';
 import { displayMessage } from '../../../../core/display-names';
@@ -24,9 +26,15 @@ export function Budgets(): JSX.Element {
     <Section title="Budgets">
       {error !== undefined && <Failure failure={error} />}
       {budgets?.length === 0 && <p class="faint">No budget is in use.</p>}
-      {budgets?.map(({ account, task, rows, short }) => (
+      {budgets?.map(({ account, task, thread, rows, short }) => (
         <div key={account}>
-          <h3>{task?.id ?? account}</h3>
+          <h3>
+            {task && <Link to={taskPath(task.id)}>{task.id}</Link>}
+            {thread && <Link to={threadPath(thread.key)}>Thread {thread.id}</Link>}
+            {!task &&
+              !thread &&
+              (isDaily(account) ? account : <span title={account}>An earlier task or thread</span>)}
+          </h3>
           {rows.map(({ unit, allowed, used, reserved }) => (
             <div key={unit} class="meter">
               {allowed !== undefined && (
