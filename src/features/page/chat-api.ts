@@ -19,6 +19,8 @@ export interface ChatApi {
   chatHistory(request: ChatRequest): Promise<ChatHistory>;
   /** The open questions of a chat's turn and of its jobs. */
   chatQuestions(request: ChatRequest): Promise<readonly InboxItem[]>;
+  /** The failed undos of a thread's turns that wait for a decision. */
+  parkedUndos(request: { readonly key: string }): Promise<readonly InboxItem[]>;
   chatFailure(request: ChatRequest & { readonly turn: string }): Promise<FailureInfo | null>;
 }
 

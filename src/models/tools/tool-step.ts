@@ -10,6 +10,7 @@ import { markToolAgent } from '../../activities/model-agent-mark';
 import { partWriterOf } from '../../activities/part-writer';
 import { CadreError, isCadreError } from '../../core/failures';
 import { valueAt } from '../../core/json';
+import { kebabCase } from '../../core/kebab-case';
 import { omitUndefined } from '../../core/omit-undefined';
 import { digest } from '../../util/digest';
 import { aiSdk } from '../ai-sdk';
@@ -118,10 +119,6 @@ export function checkToolSteps(
 
 /** Returns `AGENT--TOOL`. Tasks record this name, so it must not change. */
 function nameAgent(agent: string, tool: string): string {
-  const words = tool
-    .replaceAll(/([a-z0-9])([A-Z])/g, '$1-$2')
-    .toLowerCase()
-    .replaceAll(/[^a-z0-9]/g, '-');
-  const name = `${agent}--${words}`;
+  const name = `${agent}--${kebabCase(tool)}`;
   return name.length <= NAME_LENGTH ? name : `${name.slice(0, NAME_LENGTH - 9)}-${digest(name, 8)}`;
 }

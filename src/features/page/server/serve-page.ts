@@ -196,6 +196,7 @@ const CALLS: ReadonlySet<string> = new Set<keyof PageApi>([
   'chatFailure',
   'chatHistory',
   'chatQuestions',
+  'parkedUndos',
   'chats',
   'cost',
   'days',

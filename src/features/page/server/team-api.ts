@@ -101,7 +101,10 @@ export class TeamApi implements PageApi {
       () => true,
       () => false,
     );
-    const agents = (this.options.agents?.() ?? []).map(({ name, description }) => ({ name, description }));
+    const agents = listChatAgents(this.options.agents?.() ?? []).map(({ name, description }) => ({
+      name,
+      description,
+    }));
     return { cadre: this.client.cadre, ...this.options.info, forms, agents, plans };
   }
 
@@ -180,6 +183,7 @@ export class TeamApi implements PageApi {
 
   input: PageApi['input'] = ({ id }) => readTaskInput(this.client, id, this.client.task(id).log);
   threads: PageApi['threads'] = ({ id = '', limit }) => new TeamThreads(this.client).list(id, limit);
+  parkedUndos: PageApi['parkedUndos'] = ({ key }) => new TeamThreads(this.client).parkedUndos(key);
   thread: PageApi['thread'] = ({ key, limit }) => new TeamThreads(this.client).chat(key, limit);
 
   handleChat: PageApi['handleChat'] = (request) => this.ownChats.handle(request);

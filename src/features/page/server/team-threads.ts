@@ -9,13 +9,13 @@ import { ThreadQueue } from '../../thread/client/thread-queue';
 import { taskAccount } from '../../../core/budget/budget';
 import { addCosts, totalCost } from '../../../core/cost';
 import { CadreError } from '../../../core/failures';
-import { NEEDS_ATTENTION, THREAD_WORKFLOW, TURN_MEMO, taskQueue } from '../../../core/names';
+import { NEEDS_ATTENTION, THREAD_WORKFLOW, TURN_MEMO, originalId, taskQueue } from '../../../core/names';
 import { limitValue } from '../../../core/streams/items';
 import type { ThreadMessage } from '../../../core/thread/message';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { threadKey, threadWorkflowId } from '../../../core/thread/turn';
 import type { TurnPlace } from '../../../core/thread/turn-task';
-import { turnOfTask } from '../../../core/thread/turn-of-task';
+import { isTurn, turnOfTask } from '../../../core/thread/turn-of-task';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import { Titles } from '../../../storage/thread/titles';
 import { cellOf } from '../../../format/field';
@@ -25,6 +25,7 @@ import { readJobUsage } from '../../job/client/job-usage';
 /** Maximum number of workflow runs that the list reads. Each turn is one of them. */
 const RUNS_MAXIMUM = 5000;
 const ACCOUNT_THREADS_MAXIMUM = 200;
+const WAITING_MAXIMUM = 200;
 const READS_AT_ONCE = 8;
 
 export class TeamThreads {
@@ -70,6 +71,16 @@ export class TeamThreads {
       this.client.temporal,
       waiting.map((id) => ({ id, goal: '' })),
     );
+  }
+
+  /** Returns the undos of ended turns that wait for a decision. An edit continues without them. */
+  async parkedUndos(key: string): Promise<InboxItem[]> {
+    const undos = [];
+    for await (const task of this.client.list({ needsAttention: true, limit: WAITING_MAXIMUM })) {
+      const isUndo = !isTurn(task.id) && isTurn(originalId(task.id));
+      if (isUndo && (await this.ofTask(task.id))?.key === key) undos.push(task);
+    }
+    return readInbox(this.client.temporal, undos);
   }
 
   /** Returns the thread of a turn or of its fork. Undefined for other tasks. */

@@ -1,5 +1,6 @@
 // The developer's chat on the page, with a real server, worker and browser.
 import { readFileSync } from 'node:fs';
+import { ApplicationFailure } from '@temporalio/common';
 import type { Page } from 'playwright-core';
 import { z } from 'zod';
 import { makeChatId } from '../../../../src/features/page/chat-api';
@@ -44,6 +45,13 @@ const support = modelAgent({
         return `refunded ${item}`;
       },
       compensate: ({ input: { item } }) => void bank.push(`undo ${item}`),
+    },
+    bookVan: {
+      description: 'Books a van',
+      input,
+      trusted: true,
+      run: () => 'booked',
+      compensate: () => Promise.reject(ApplicationFailure.nonRetryable('the van has left')),
     },
     find: {
       description: 'Finds an item',
@@ -182,6 +190,21 @@ function press(page: Page, name: string): Promise<void> {
     await page.getByRole('img', { name: 'desk.png' }).waitFor();
     expect(await page.getByLabel('Tenant').inputValue()).toBe('acme');
     await (await visit('/?tenant=acme')).getByText('See this').waitFor();
+  });
+
+  longTest('the failed undo of a replaced turn is decided in the chat', async () => {
+    const page = await visit('/chat');
+    await say(page, 'call bookVan sofa');
+    await page.getByRole('checkbox').check();
+    await press(page, 'Answer again');
+    await page.getByText('the van has left').waitFor();
+    expect(await api.parkedUndos({ key: 'of another thread' })).toEqual([]);
+    await page.getByLabel('Note').fill('Cancelled by phone');
+    await page.getByRole('button', { name: 'Skip' }).click();
+    await page.getByText('the van has left').waitFor({ state: 'detached' });
+    await page.getByText('Result: booked').waitFor();
+    await page.getByRole('link', { name: 'Open the task' }).click();
+    await page.getByText('answer.bookVan').waitFor();
   });
 
   longTest('an answer continues after a reload and a restart of the server', async () => {

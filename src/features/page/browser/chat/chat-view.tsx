@@ -45,6 +45,17 @@ export function ChatView({ id }: { readonly id: string | undefined }): JSX.Eleme
   );
 }
 
+function useIsWide(): boolean {
+  const [query] = useState(() => matchMedia('(min-width: 52rem)'));
+  const [isWide, setIsWide] = useState(query.matches);
+  useEffect(() => {
+    const update = (): void => setIsWide(query.matches);
+    query.addEventListener('change', update);
+    return () => query.removeEventListener('change', update);
+  }, [query]);
+  return isWide;
+}
+
 interface WorkbenchProps {
   readonly id: string;
   readonly agent: ChatAgent;
@@ -61,7 +72,7 @@ function Workbench({ id, agent, agents, team }: WorkbenchProps): JSX.Element {
   const [typed, setTyped] = useState(localStorage.getItem(contextKey) ?? '');
   const [tenant, setTenant] = useState(localStorage.getItem(tenantKey) ?? '');
   const [undo, setUndo] = useState(false);
-  const [isWide] = useState(() => matchMedia('(min-width: 52rem)').matches);
+  const isWide = useIsWide();
   useEffect(() => {
     const show = (opened: OpenChat): void => {
       const last = opened.chat.messages.findLast(({ role }) => role === 'user');

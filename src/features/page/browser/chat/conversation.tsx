@@ -12,7 +12,7 @@ import { visibleText } from '../data/visible-text';
 import { Commands } from '../parts/commands';
 import { Failure } from '../parts/failure';
 import { Link } from '../parts/link';
-import { ThreadQuestions } from '../parts/thread-questions';
+import { ParkedUndos, ThreadQuestions } from '../parts/thread-questions';
 import { Composer } from './composer';
 import { LiveMessage } from './live-message';
 import { type OpenChat, transport } from './open-chat';
@@ -125,6 +125,7 @@ export function Conversation({
             )}
             onAnswer={reload}
           />
+          <ParkedUndos threadKey={key} />
           {refusal && <Failure failure={{ type: 'The message failed.', message: readError(refusal) }} />}
           {error && status !== 'failed' && (
             <>

@@ -14,6 +14,7 @@ import {
 } from './call-selection';
 import { taskPath } from './route';
 import type { TaskModel } from './task-model';
+import { makeToolSpelling } from './tool-spelling';
 import { usePolled } from './use-polled';
 
 /** Interval in ms between two readings of a running task. Calls cause no events. */
@@ -22,6 +23,8 @@ const READ_INTERVAL = 3000;
 export interface Trace {
   /** Empty until the timeline is read. */
   readonly rows: readonly TimelineRow[];
+  /** Puts the recorded name of a tool into the id of its step, for display. */
+  readonly spell: (step: string) => string;
   readonly error: PageError | undefined;
   /** The person's selection. Without one, the view follows the last model call. */
   readonly chosen: Selection | undefined;
@@ -37,6 +40,7 @@ export interface Trace {
 export function useTrace({ id, ended }: TaskModel, state: TaskState, live: boolean): Trace {
   const timeline = usePolled(() => call('timeline', { id }), id, ended ? undefined : READ_INTERVAL);
   const rows = useMemo(() => (timeline.value ? listRows(timeline.value) : []), [timeline.value]);
+  const spell = useMemo(() => makeToolSpelling(rows), [rows]);
   const [chosen, select] = useState(readAddress);
   const [held, setHeld] = useState<string>();
   const { step } = chosen ?? { step: live ? (held ?? chooseFirstStep(rows, causingStep(state))) : undefined };
@@ -61,6 +65,7 @@ export function useTrace({ id, ended }: TaskModel, state: TaskState, live: boole
   }, [chosen, number]);
   return {
     rows,
+    spell,
     error: timeline.error ?? read.error,
     chosen,
     step,

@@ -59,7 +59,7 @@ export function StepPanel({ model, state, step, trace, live, onTry }: StepPanelP
   return (
     <section ref={panel} class="panel" aria-label={`Step ${displayStep(step)}`} onFocusIn={trace.hold}>
       <header>
-        <h2>{displayStep(step)}</h2>
+        <h2>{displayStep(trace.spell(step))}</h2>
         {planned !== undefined && <Badge {...stepLook(state, step)} />}
         <span class="faint">
           {planned !== undefined && `${displayAgent(actorOf(state, planned), planned)}${formatKind(planned)}`}

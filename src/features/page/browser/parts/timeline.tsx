@@ -41,9 +41,10 @@ export function Timeline({ model: { id, events }, at, trace }: TimelineProps): J
   useEffect(() => revealSelection(list.current), [selected, search, task === undefined]);
   if (task === undefined) return trace.error === undefined ? <p class="faint">Reading the calls…</p> : null;
 
+  const nameOf = (span: TimelineSpan): string => spanName({ ...span, name: trace.spell(span.name) });
   const wanted = search.trim().toLowerCase();
   const rows = trace.rows.filter(
-    ({ span }) => wanted === '' || `${spanName(span)} ${spanOutcome(span)}`.toLowerCase().includes(wanted),
+    ({ span }) => wanted === '' || `${nameOf(span)} ${spanOutcome(span)}`.toLowerCase().includes(wanted),
   );
   const position = rows.findIndex(({ key }) => key === selected);
   const first = position < ROWS_SHOWN ? 0 : position - ROWS_SHOWN / 2;
@@ -86,7 +87,7 @@ export function Timeline({ model: { id, events }, at, trace }: TimelineProps): J
               aria-current={key === selected}
               onClick={() => select(span, key)}
             >
-              <Row task={id} span={span} depth={depth} scale={scale} />
+              <Row task={id} name={nameOf(span)} span={span} depth={depth} scale={scale} />
             </button>
           </li>
         ))}
@@ -110,13 +111,14 @@ function revealSelection(list: HTMLElement | null): void {
 
 interface RowProps {
   readonly task: string;
+  readonly name: string;
   readonly span: TimelineSpan;
   readonly depth: number;
   /** Start and duration of the task, and the current time, in ms. */
   readonly scale: { readonly began: number; readonly length: number; readonly now: number };
 }
 
-function Row({ task, span, depth, scale: { began, length, now } }: RowProps): JSX.Element {
+function Row({ task, name, span, depth, scale: { began, length, now } }: RowProps): JSX.Element {
   const { kind, outcome, startedAt } = span;
   const tone = kind === 'wait' && outcome === 'running' ? 'asks' : TONES[outcome];
   const share = (ms: number): number => Math.min(100, Math.max(0, (100 * ms) / length));
@@ -126,8 +128,8 @@ function Row({ task, span, depth, scale: { began, length, now } }: RowProps): JS
   const note = displayMessage(spanOutcome(span), task);
   return (
     <>
-      <span class={`what of-${kind}`} style={indent} title={spanName(span)}>
-        <Sign tone={tone} /> {spanName(span)}
+      <span class={`what of-${kind}`} style={indent} title={name}>
+        <Sign tone={tone} /> {name}
       </span>
       <span class="track" aria-hidden="true">
         {startedAt !== undefined && (

@@ -79,7 +79,9 @@ export function Costs({ by }: { readonly by: 'model' | 'tenant' }): JSX.Element 
           {cost?.costs.map(({ key, calls, tokens, microUsd }) => (
             <tr key={key}>
               <th>{key}</th>
-              <td>{calls.toLocaleString('en')} calls</td>
+              <td>
+                {calls.toLocaleString('en')} {calls === 1 ? 'call' : 'calls'}
+              </td>
               <td>{tokens.toLocaleString('en')} tokens</td>
               <td>{dollars(microUsd)}</td>
             </tr>

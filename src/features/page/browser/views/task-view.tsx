@@ -75,12 +75,14 @@ export function TaskView({ id, facts }: TaskViewProps): JSX.Element {
   // The timeline lacks the steps of a plan that have not started.
   const hasPlan = (state.plan?.steps ?? []).filter((one) => one.call === undefined).length > 1;
   const showsGraph = wantsGraph ?? (hasPlan || !hasModels);
+  // The card of a decision shows the failure itself.
+  const hasDecision = questions.some(({ kind }) => kind === 'parked');
   const error = model.error ?? trace.error;
   return (
     <main class="task">
       <Head id={id} model={model} state={state} facts={facts} at={shown} selected={selected} live={live} />
       {error !== undefined && <Failure failure={error} />}
-      {step !== undefined && <TaskFailure model={model} state={state} />}
+      {step !== undefined && !hasDecision && <TaskFailure model={model} state={state} />}
       {questions.map((question) => (
         <QuestionCard key={`${question.step} ${question.kind}`} task={id} question={question} />
       ))}

@@ -143,8 +143,8 @@ function SelectionCommands({ selection, isNarrowed }: SelectionCommandsProps): J
         </p>
       )}
       <p class="faint">
-        Run the commands with the same server settings as this page. Since and Until limit the start time, and
-        their dates are in UTC. Apply again to refresh the list.
+        Run the commands in the folder of your project. Since and Until limit the start time, and their dates
+        are in UTC. Apply again to refresh the list.
       </p>
     </>
   );

@@ -11,7 +11,7 @@ import { Failure } from '../parts/failure';
 import { Link } from '../parts/link';
 import { ChatMessage } from '../parts/chat-message';
 import { ThreadBadge } from '../parts/thread-badge';
-import { ThreadQuestions } from '../parts/thread-questions';
+import { ParkedUndos, ThreadQuestions } from '../parts/thread-questions';
 
 const INTERVAL = 2000;
 const PAGE = 50;
@@ -81,6 +81,7 @@ export function ThreadView({ threadKey: key }: { readonly threadKey: string }): 
           );
         })}
       </ol>
+      <ParkedUndos threadKey={chat.key} />
       {/* The turn of a notice has no message until it ends. */}
       {messages.every(({ turn }) => turn !== open[0]) && showQuestions(open[0])}
       {jobs.length > 0 && (
