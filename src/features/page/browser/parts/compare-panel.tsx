@@ -1,6 +1,7 @@
 /** Compares two moments of a task, or a task with a fork of it. */
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
+import { displayStep } from '../../../../core/display-names';
 import { firstDivergence } from '../../../../core/log/diff';
 import { stateDifferences } from '../data/state-differences';
 import type { TaskModel } from '../data/task-model';
@@ -98,7 +99,7 @@ function Tasks({ model, other: id }: { readonly model: TaskModel; readonly other
         <p class="faint">The logs do not contradict each other.</p>
       ) : (
         <>
-          <p>{parting.part}</p>
+          <p>{displayStep(parting.part)}</p>
           <ul>
             {first !== undefined && <li>{`${model.id}: ${model.words[first - 1] ?? ''}`}</li>}
             {second !== undefined && <li>{`${other.id}: ${other.words[second - 1] ?? ''}`}</li>}
