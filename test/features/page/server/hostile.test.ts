@@ -163,6 +163,7 @@ function teamApi(): object {
     schedules: async () => [],
     budgets: async () => each((text) => ({ account: text, rows: [], short: { message: text } })),
     cost: async () => ({ costs: each((key) => ({ key, calls: 1, tokens: 1, microUsd: 1 })) }),
+    days: async () => ({ days: [{ day: '2026-11-22', ended: 0, failed: 0 }], unread: 0 }),
     agents: async () =>
       each((agent) => ({ agent, remembered: 1, decided: 1, decisions: [{ at: 0, rationale: agent }] })),
     userKnowledge: async () => ({

@@ -1,6 +1,6 @@
 /** The messages of a chat, its open questions, and the field for the next message. */
 import type { JSX } from 'preact';
-import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { valueAt } from '../../../../core/json';
 import type { ChatJob } from '../../../thread/transport/job-feed';
 import type { ChatAgent } from '../../chat-api';
@@ -19,6 +19,7 @@ import { type OpenChat, transport } from './open-chat';
 import { type Draft, EMPTY_DRAFT, type TurnSettings, sendDraft, toDraft } from './send-draft';
 
 const QUESTIONS_INTERVAL = 1500;
+const SLOW_SEND = 4000;
 
 interface ConversationProps {
   readonly open: OpenChat;
@@ -112,7 +113,7 @@ export function Conversation({
               );
             })}
           </ol>
-          {isBusy && last?.role === 'user' && <p class="faint">Sending…</p>}
+          {isBusy && last?.role === 'user' && <Sending />}
           {jobs.map((job) => (
             <p key={job.id} class="faint">
               The job <Link to={taskPath(job.id)}>{job.name}</Link> is {job.status}.
@@ -156,4 +157,18 @@ export function Conversation({
 function readError({ message }: Error): string {
   const inner = jsonProblem(message) === undefined && valueAt(JSON.parse(message), ['error', 'message']);
   return visibleText(typeof inner === 'string' ? inner : message);
+}
+
+/** After a save with an error, messages wait for a worker, and only the terminal says why. */
+function Sending(): JSX.Element {
+  const [isSlow, setIsSlow] = useState(false);
+  useEffect(() => {
+    const timer = setTimeout(() => setIsSlow(true), SLOW_SEND);
+    return () => clearTimeout(timer);
+  }, []);
+  return (
+    <p class="faint" role="status">
+      {isSlow ? "The turn has not started yet. Check the worker's terminal for an error." : 'Sending…'}
+    </p>
+  );
 }
