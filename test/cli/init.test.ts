@@ -27,7 +27,7 @@ test.each([[[]], [['--model']]])('cadre init %j writes a project whose tests pas
   expect(ended.stdout).toContain('npm install --save-dev typescript @types/node');
   expect(existsSync(join(folder.path, name, 'package.json'))).toBe(false);
   const { CADRE_MODEL: _model, NODE_OPTIONS: _options, ...env } = process.env;
-  const tested = spawnSync(process.execPath, ['--test'], {
+  const tested = spawnSync(process.execPath, ['--test', '--test-reporter=tap'], {
     cwd: join(folder.path, name),
     env,
     encoding: 'utf8',
