@@ -78,7 +78,11 @@ async function chat(first, last) {
       await (await thread.send(writeMessage(order))).result();
     }
   };
-  await Promise.all(Array.from({ length: CHATS_AT_ONCE }, serveCustomers)).finally(() => client.close());
+  try {
+    await Promise.all(Array.from({ length: CHATS_AT_ONCE }, serveCustomers));
+  } finally {
+    await client.close();
+  }
 }
 
 function describe(refunds) {
@@ -130,14 +134,12 @@ async function main(model) {
 
   const preview = await show(`undo ${v2} --since 2h`);
   const [, command] = /cadre (undo .*--yes.*)/.exec(preview);
-  let replacement;
-  payments.once('reversed', () => {
+  const replaced = once(payments, 'reversed').then(() => {
     worker.child.kill('SIGKILL');
     console.log('(the demo kills the worker, and starts another one)');
-    replacement = start(`worker ${v1}`);
+    return start(`worker ${v1}`);
   });
-  await show(`${command} --no-worker`);
-  await replacement;
+  await Promise.all([show(`${command} --no-worker`), replaced]);
 
   if (!isDeepStrictEqual(refunds, correct)) throw new Error(`✗ The shop has paid ${describe(refunds)}.`);
   console.log(`\n✓ The refunds of v2 are taken back. The ${describe(refunds)} stay.`);
