@@ -31,7 +31,7 @@ async function start({ flags, page }: Extract<WorkerCommand, { type: 'start' }>)
     await serveProject(flags, page, output, async (worker) => {
       isWorking = true;
       await worker.runUntil(() => untilAborted(draining.signal));
-      output.line('Stopped. Other workers continue the unfinished steps.');
+      output.line('Stopped. The next worker continues the unfinished steps.');
       await untilAborted(disconnected.signal);
     });
   } catch (error) {

@@ -22,6 +22,8 @@ export interface ProjectWatcher {
 
 /** Time in ms to wait for more changes, because an editor or a checkout writes several files at once. */
 const SETTLING = 50;
+/** Swap, backup and lock files, which editors write while you type. */
+const EDITOR_FILE = /^\..+\.sw[a-px]$|~$|^\.?#/;
 
 export function isSource(file: string): boolean {
   return /\.[cm]?[jt]sx?$/.test(file);
@@ -87,7 +89,9 @@ export function watchProject(
   for (const path of watch.map((one) => resolve(one))) {
     const stats = statSync(path, { throwIfNoEntry: false });
     if (stats === undefined) throw inputInvalid('--watch', 'a file or folder', path);
-    watchFiles(stats.isDirectory() ? path : dirname(path), (file) => isBelow(path, file), settle);
+    const counts = (file: string): boolean =>
+      file === path || (isBelow(path, file) && !EDITOR_FILE.test(basename(file)));
+    watchFiles(stats.isDirectory() ? path : dirname(path), counts, settle);
   }
   refreshEnvironment();
   setImports([]);

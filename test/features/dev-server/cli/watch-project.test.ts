@@ -81,3 +81,19 @@ test('an unreadable folder or a circular link does not end the watcher', async (
   await watcher.says(/agent\.ts/);
   expect(watcher.stderr).toBe('');
 });
+
+test('--watch ignores the swap files of editors', async () => {
+  folder.write('prompts/support.md', '0');
+  const program = `require(process.argv[1]).watchProject({ watch: ['prompts'] }, console.log);
+    console.log('watching');`;
+  const watcher = cli.spawn(process.execPath, [
+    '-e',
+    program,
+    join(ROOT, 'dist/features/dev-server/cli/watch-project.js'),
+  ]);
+  await watcher.says(/watching/);
+  // The watcher reports the last file of a change.
+  for (const name of ['support.md', '.support.md.swp', 'support.md~']) folder.write(`prompts/${name}`, '1');
+  await watcher.says(/support.*\n/);
+  expect(watcher.stdout).toBe('watching\nprompts/support.md\n');
+});
