@@ -88,7 +88,7 @@ function readConfig(profile: string | undefined): TemporalConfig {
   }
 }
 
-/** By the options of a connection, which its views share. The SDK does not keep the TLS settings. */
+/** The SDK does not keep the TLS settings. The key is a connection's options, which all its views share. */
 const connectionSettings = new WeakMap<object, ResolvedConnection>();
 
 /** Returns the settings for another connection to the server of `client`. Default: its address and the environment. */

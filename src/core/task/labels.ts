@@ -1,4 +1,4 @@
-/** What selections and lists know of a task. Memos store these types, so only add fields. */
+/** The facts about a task that selections and lists need. Memos store these types, so only add fields. */
 import type { FailureInfo } from '../failures';
 import { isRecord, valueAt } from '../json';
 import { omitUndefined } from '../omit-undefined';
