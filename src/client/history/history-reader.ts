@@ -1,9 +1,10 @@
 /** Reads a workflow's history from Temporal page by page, over all its runs. */
-import type { Client } from '@temporalio/client';
+import type { Client, Connection } from '@temporalio/client';
 import type { temporal } from '@temporalio/proto';
 import { CadreError } from '../../core/failures';
 import type { HistoryFact } from '../../core/history-facts';
 import { orAborted } from '../../core/or-aborted';
+import { pause } from '../../util/waiting';
 import { isNotFound } from '../connection/grpc-status';
 import {
   extstoreInboundOptions,
@@ -24,6 +25,8 @@ export const PRESENT_RUN = '';
  * contain the whole history.
  */
 const PAGE_BATCHES = 250;
+/** Time in ms between two reads of a history on the time-skipping test server. */
+const POLL_INTERVAL = 50;
 
 export interface ReadOptions {
   /**
@@ -132,6 +135,8 @@ export async function* readRun(
   execution: { workflowId: string; runId: string },
   { follow = false, signal }: ReadOptions = {},
 ): AsyncGenerator<HistoryEvent> {
+  if (follow && (client.connection as Connection).testService)
+    return yield* pollRun(client, execution, signal);
   let nextPageToken: Uint8Array = new Uint8Array();
   // The SDK adds a listener to the signal for each call and removes none. So each call has its own signal.
   let call = new AbortController();
@@ -163,5 +168,24 @@ export async function* readRun(
     throw error;
   } finally {
     signal?.removeEventListener('abort', abort);
+  }
+}
+
+/** Follows a run on the time-skipping test server, which fails or omits events if a request waits for new ones. */
+async function* pollRun(
+  client: Client,
+  { workflowId, runId }: { workflowId: string; runId: string },
+  signal: AbortSignal | undefined,
+): AsyncGenerator<HistoryEvent> {
+  let last = 0;
+  for (let execution = { workflowId, runId }; ; await pause(POLL_INTERVAL, signal)) {
+    const run = await client.workflow.getHandle(workflowId, execution.runId).describe();
+    execution = { workflowId, runId: run.runId };
+    for await (const event of readRun(client, execution, signal && { signal })) {
+      if (Number(event.eventId) <= last) continue;
+      last = Number(event.eventId);
+      yield event;
+    }
+    if (run.status.name !== 'RUNNING') return;
   }
 }
