@@ -135,8 +135,10 @@ export async function* readRun(
   execution: { workflowId: string; runId: string },
   { follow = false, signal }: ReadOptions = {},
 ): AsyncGenerator<HistoryEvent> {
-  if (follow && (client.connection as Connection).testService)
-    return yield* pollRun(client, execution, signal);
+  if (follow && (client.connection as Connection).testService) {
+    yield* pollRun(client, execution, signal);
+    return;
+  }
   let nextPageToken: Uint8Array = new Uint8Array();
   // The SDK adds a listener to the signal for each call and removes none. So each call has its own signal.
   let call = new AbortController();
