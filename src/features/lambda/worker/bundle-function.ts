@@ -1,5 +1,5 @@
 /** Bundles the JavaScript of a serverless function with esbuild: its handler and the scripts of its worker threads. */
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve, sep } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { type BuildFailure, type BuildOptions, type Plugin, build, transform } from 'esbuild';
@@ -76,6 +76,8 @@ export async function bundleFunction(
   const { metafile } = await build(options).catch(rethrow);
   const files = Object.keys(metafile.inputs).map((file) => resolve(project, file));
   if (external.addFileReaders(files)) await build(options).catch(rethrow);
+  // This script has only the SDK's code. The workflows have their own source map.
+  await rm(join(folder, `${WORKFLOW_THREAD_FILE}.map`));
   if (source.hasShell) await bundleShell(options, project);
   await writeFile(join(folder, 'package.json'), '{ "type": "module" }\n');
   // SDK 1.28 resolves this path when it is loaded. The module's code is in the workflow bundle.
