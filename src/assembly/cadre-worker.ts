@@ -73,7 +73,7 @@ export class CadreWorker {
    * or the lease is out of range.
    */
   static async create(given: CadreWorkerOptions, threads = new WorkflowThreads()): Promise<CadreWorker> {
-    const { deployment: version, ...options } = withWholeTeam(given);
+    const options = withWholeTeam(given);
     const cadre = validName('cadre', options.cadre ?? DEFAULT_CADRE);
     const identity = options.identity ?? workerIdentity(options.agents, options.tasks);
     const roles = ROLES.filter((role) => (options.roles ?? ROLES).includes(role));
@@ -111,10 +111,11 @@ export class CadreWorker {
     const streams = new PartWriters(openStreams(artifacts), (message, error) =>
       Runtime.instance().logger.warn(message, { cadre, error }),
     );
+    const { deployment: version, ...unversioned } = options;
     const deployment = deploymentOf(version);
     const stopping = new AbortController();
     const settled = {
-      ...options,
+      ...unversioned,
       ...omitUndefined({ deployment }),
       leadership: options.leadership ?? (deployment === undefined ? 'elected' : 'server'),
       cadre,
