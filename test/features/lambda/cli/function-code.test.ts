@@ -1,6 +1,7 @@
 // Code of an emulated function. Later changes to the project do not affect it.
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
+import { isProjectFile } from '../../../../src/features/dev-server/cli/imported-files';
 import { writeCode } from '../../../../src/features/lambda/cli/write-code';
 import { LOCAL_FUNCTIONS } from '../../../../src/core/names';
 import { ROOT } from '../../../support/cli';
@@ -50,11 +51,11 @@ test('an error names the file and the line', async () => {
   await expect(error).rejects.toThrow('cadre.config.ts:2:');
 });
 
-test('the workflow module is reported before it is bundled', async () => {
+test('the configuration and the workflow module are reported before they are bundled', async () => {
   const workflows = folder.write('shared/workflows.ts', 'export {');
   const config = folder.write('team/cadre.config.ts', `export default { workflows: '../shared/workflows' };`);
   const written = writeCode({ config }, join(folder.path, 'code'), (files) => {
-    throw new Error(`watch ${files.join()}`);
+    throw new Error(`watch ${files.filter(isProjectFile).join()}`);
   });
-  await expect(written).rejects.toThrow(`watch ${workflows}`);
+  await expect(written).rejects.toThrow(`watch ${config},${workflows}`);
 });
