@@ -4,7 +4,12 @@ import { CadreError, inputInvalid } from '../../../core/failures';
 import { isRecord } from '../../../core/json';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { AT_ONCE_MAXIMUM } from '../../../core/rows';
-import { type TaskSelection, fixSelection, isEmptySelection } from '../../../core/selection';
+import {
+  SELECTION_FIELDS,
+  type TaskSelection,
+  fixSelection,
+  isEmptySelection,
+} from '../../../core/selection';
 import type { RehearsalOptions } from '../client/rehearsal';
 
 /** Without a budget, a rehearsal is refused after its estimate. */
@@ -14,13 +19,7 @@ export interface GivenOptions extends Omit<RehearsalOptions, 'budget' | 'team'> 
 }
 
 const OPTIONS = {
-  task: true,
-  agent: true,
-  tenant: true,
-  deployment: true,
-  buildId: true,
-  since: true,
-  until: true,
+  ...SELECTION_FIELDS,
   team: true,
   budget: true,
   only: true,
