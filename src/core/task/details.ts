@@ -88,11 +88,11 @@ function compensationLines({ compensations = [] }: TaskState): string[] {
 
 /** A question or decision about a step that waits for a person. */
 export type Question =
-  /** Whether the step may run with the input of this hash. */
+  /** Asks if the step may run with the input of this hash. */
   | { readonly kind: 'approval'; readonly step: string; readonly hash: string }
   /** A question from the step's agent. */
   | ({ readonly kind: 'question'; readonly step: string; readonly until?: number } & AskedQuestion)
-  /** What to do with a step, or its compensation, that ran out of attempts. */
+  /** Asks what to do with a step, or its compensation, that ran out of attempts. */
   | {
       readonly kind: 'parked';
       readonly step: string;
