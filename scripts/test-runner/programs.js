@@ -4,6 +4,7 @@ const { writeFileSync } = require('node:fs');
 const path = require('node:path');
 const { findBrowser } = require('../find-browser');
 const { say } = require('../prepare');
+const { canStartPostgres } = require('./find-postgres');
 
 /** First version of Temporal's server with a worker controller. */
 const CONTROLLER_SERVER = '1.31';
@@ -24,6 +25,14 @@ function checkBubblewrap() {
   const why = error === undefined ? String(stderr).trim() : 'there is no bwrap on PATH';
   if (process.env.CI) throw new Error(`The tests of workspaces need bubblewrap: ${why}.`);
   say(`Skipping the tests of the sandbox bubblewrap: ${why}.`);
+}
+
+/** The same for the tests of the stores in PostgreSQL. */
+function checkPostgres() {
+  if (canStartPostgres()) return;
+  const why = 'no server was found. Install PostgreSQL or micromamba, or set PG_BIN to the folder of initdb';
+  if (process.env.CI) throw new Error(`Cannot run the tests of PostgreSQL: ${why}.`);
+  say(`Skipping the tests of PostgreSQL: ${why}.`);
 }
 
 /** Returns the variables that name the servers. `folder`: a temporary folder of this run. */
@@ -71,4 +80,4 @@ function skipChecksum(binary, folder) {
   return spawnSync(script, ['--version']).status === 0 ? script : binary;
 }
 
-module.exports = { checkBrowser, checkBubblewrap, fetchServers };
+module.exports = { checkBrowser, checkBubblewrap, checkPostgres, fetchServers };

@@ -4,7 +4,7 @@ const { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } = require
 const { tmpdir } = require('node:os');
 const path = require('node:path');
 const { ROOT, say } = require('../prepare');
-const { checkBrowser, checkBubblewrap, fetchServers } = require('./programs');
+const { checkBrowser, checkBubblewrap, checkPostgres, fetchServers } = require('./programs');
 
 const JEST = path.join(ROOT, 'node_modules', 'jest', 'bin', 'jest.js');
 const LOGS = path.join(ROOT, '.cache', 'test-logs');
@@ -16,6 +16,7 @@ const LOGS = path.join(ROOT, '.cache', 'test-logs');
 async function runTests({ files, jestArgs = [], resultsFile, signal }) {
   checkBrowser();
   checkBubblewrap();
+  checkPostgres();
   return inTemporaryFolder(async (folder) => {
     const isQuiet = jestArgs.length === 0;
     const shown = isQuiet ? [path.join(__dirname, 'quiet-reporter.js'), 'summary'] : ['default'];

@@ -1,4 +1,4 @@
-import { CAN_INSTALL } from '../support/stack/install';
+import { HAS_POSTGRES } from '../support/postgres-server';
 import { startDatabase } from '../support/shared-stores';
 import { defineCells } from './define-cells';
 import type { Guarantee } from './rows/guarantee';
@@ -7,7 +7,7 @@ import { useStage } from './stage/use-stage';
 
 /** Defines the cells of `run` and threads, with all stores in a real PostgreSQL. The kinds of stalls run one after another. */
 export function definePostgresCells(rows: readonly Guarantee[]): void {
-  (CAN_INSTALL ? describe : describe.skip)('with PostgreSQL,', () => {
+  (HAS_POSTGRES ? describe : describe.skip)('with PostgreSQL,', () => {
     const stage = useStage((options) => startSharedBackend(options, startDatabase));
     const kindOf = ({ stall }: Guarantee): string => stall ?? 'no stall';
 

@@ -1,10 +1,14 @@
 import { chmodSync } from 'node:fs';
 import { Client } from 'pg';
 import { freePort } from '../../examples/fleet/s3-server';
+import { canStartPostgres, findPostgres } from '../../scripts/test-runner/find-postgres';
 import { installPgBouncer } from './stack/install';
 import { LOGIN, OWNER, Postgres } from './stack/postgres';
 import { ServerProcess } from './stack/server-process';
 import { TemporaryFolder } from './temporary-folder';
+
+/** False if the tests of PostgreSQL are skipped. On CI, a missing server is a failure. */
+export const HAS_POSTGRES: boolean = Boolean(process.env['CI']) || canStartPostgres();
 
 /** A real PostgreSQL server for Cadre's stores. */
 export class PostgresServer {
@@ -14,7 +18,7 @@ export class PostgresServer {
   private constructor(private readonly postgres: Postgres) {}
 
   static async start(): Promise<PostgresServer> {
-    const postgres = await Postgres.create();
+    const postgres = await Postgres.create(findPostgres());
     await postgres.start();
     return new PostgresServer(postgres);
   }

@@ -1,8 +1,7 @@
 /** Real servers for the stores that several machines can share. */
 import { readDatabaseText } from './database-text';
 import { storedText } from './encryption';
-import { PostgresServer } from './postgres-server';
-import { CAN_INSTALL } from './stack/install';
+import { HAS_POSTGRES, PostgresServer } from './postgres-server';
 import { HAS_REAL_S3, RealS3 } from './real-s3';
 
 export interface StoreServer {
@@ -43,7 +42,7 @@ export function describeSharedStores(define: (start: () => Promise<StoreServer>)
   (HAS_REAL_S3 ? describe : describe.skip)('in a bucket', () => {
     define(startBucket);
   });
-  (CAN_INSTALL ? describe : describe.skip)('in PostgreSQL', () => {
+  (HAS_POSTGRES ? describe : describe.skip)('in PostgreSQL', () => {
     define(startDatabase);
   });
 }

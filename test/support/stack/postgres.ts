@@ -23,12 +23,13 @@ export class Postgres {
     private readonly folder: TemporaryFolder,
   ) {}
 
-  static async create(): Promise<Postgres> {
+  /** `installed` is the folder of PostgreSQL's programs. Without it, the real stack's version is installed. */
+  static async create(installed?: string): Promise<Postgres> {
     const folder = new TemporaryFolder();
     const programs = join(folder.path, 'programs');
-    await installPostgres(programs);
+    if (installed === undefined) await installPostgres(programs);
     if (OWNER !== undefined) chownSync(folder.path, OWNER.uid, OWNER.gid);
-    const bin = join(programs, 'bin');
+    const bin = installed ?? join(programs, 'bin');
     const password = folder.write('password', LOGIN.password);
     const login = ['-U', LOGIN.user, '--pwfile', password, '--auth', 'scram-sha-256'];
     await run(join(bin, 'initdb'), ['-D', 'data', '-E', 'UTF8', '--no-locale', '--no-sync', ...login], {
@@ -40,7 +41,9 @@ export class Postgres {
 
   async start(): Promise<void> {
     const args = ['-D', 'data', '-h', '127.0.0.1', '-p', `${this.port}`, '-k', '', '--wal_level=logical'];
-    this.server = new ServerProcess(join(this.bin, 'postgres'), args, { ...OWNER, cwd: this.folder.path });
+    // On macOS, the server does not start without a valid locale.
+    const options = { ...OWNER, cwd: this.folder.path, env: { ...process.env, LC_ALL: 'C' } };
+    this.server = new ServerProcess(join(this.bin, 'postgres'), args, options);
     await this.server.waitUntil(() => this.query('postgres', 'SELECT 1'));
   }
 

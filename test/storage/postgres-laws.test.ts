@@ -4,12 +4,11 @@ import { openLedger } from '../../src/storage/open-ledger';
 import { artifactStoreLaws } from '../support/artifact-store-laws';
 import { NEW_KEY, OLD_KEY } from '../support/encryption';
 import { ledgerLaws } from '../support/ledger-laws';
-import { PostgresServer } from '../support/postgres-server';
-import { CAN_INSTALL } from '../support/stack/install';
+import { HAS_POSTGRES, PostgresServer } from '../support/postgres-server';
 import { TemporaryFolder } from '../support/temporary-folder';
 import type { Environment } from '../../src/storage/folders';
 
-(CAN_INSTALL ? describe : describe.skip)('in PostgreSQL,', () => {
+(HAS_POSTGRES ? describe : describe.skip)('in PostgreSQL,', () => {
   const folder = TemporaryFolder.ofEachTest();
   let server: PostgresServer;
   let address: string;
