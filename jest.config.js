@@ -1,3 +1,5 @@
+const { realpathSync } = require('node:fs');
+const { tmpdir } = require('node:os');
 const { endWithParent } = require('./scripts/end-with-parent');
 
 const LONG = process.env.CADRE_TEST_LONG === '1';
@@ -6,6 +8,9 @@ endWithParent();
 
 // AWS's credential chain must never contact the instance metadata service from a test or its child processes.
 process.env.AWS_EC2_METADATA_DISABLED = 'true';
+
+// Tests compare paths, and the temporary folder of macOS is behind a symbolic link.
+process.env.TMPDIR = realpathSync(tmpdir());
 
 module.exports = {
   testEnvironment: '<rootDir>/test/support/jest/environment.ts',

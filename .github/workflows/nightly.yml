@@ -17,20 +17,17 @@ jobs:
       matrix:
         suite: [long, simulation, stack, fleet]
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - uses: ./.github/actions/set-up
         with:
           node: 24
-      # Installs PostgreSQL and the S3 server for the tests that need them.
-      - uses: mamba-org/setup-micromamba@v2
-        if: matrix.suite != 'simulation'
       - run: npm run test:${{ matrix.suite }}
 
   newest-sdk:
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - uses: ./.github/actions/set-up
         with:
           node: 24

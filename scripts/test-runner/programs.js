@@ -18,12 +18,13 @@ function checkBrowser() {
   say(`Skipping the tests of the page in a browser: ${why}.`);
 }
 
-/** The same for the tests of the sandbox for real programs. */
+/** The same for the tests of the sandbox for real programs, which only Linux has. */
 function checkBubblewrap() {
   const { status, error, stderr } = spawnSync('bwrap', ['--unshare-all', '--ro-bind', '/', '/', 'true']);
   if (status === 0) return;
   const why = error === undefined ? String(stderr).trim() : 'there is no bwrap on PATH';
-  if (process.env.CI) throw new Error(`The tests of workspaces need bubblewrap: ${why}.`);
+  if (process.env.CI && process.platform === 'linux')
+    throw new Error(`The tests of workspaces need bubblewrap: ${why}.`);
   say(`Skipping the tests of the sandbox bubblewrap: ${why}.`);
 }
 

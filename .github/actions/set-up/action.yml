@@ -7,25 +7,28 @@ inputs:
 runs:
   using: composite
   steps:
-    - uses: actions/setup-node@v4
+    - uses: actions/setup-node@v7
       with:
         node-version: ${{ inputs.node }}
         cache: npm
     # If the servers cannot be downloaded, Go builds one and Maven fetches the other.
-    - uses: actions/setup-go@v5
+    - uses: actions/setup-go@v7
       with:
         go-version: stable
         cache: false
-    - uses: actions/setup-java@v4
+    - uses: actions/setup-java@v6
       with:
         distribution: temurin
         java-version: 21
-    - uses: actions/cache@v4
+    # Installs Valkey, PostgreSQL and the S3 server for the tests that need them.
+    - uses: mamba-org/setup-micromamba@v3
+    - uses: actions/cache@v6
       with:
         path: ~/.cache/cadre
         key: cadre-${{ runner.os }}-${{ hashFiles('src/features/dev-server/worker/*.ts', 'package-lock.json') }}
     # Ubuntu restricts the user namespaces that the sandbox needs.
-    - run: |
+    - if: runner.os == 'Linux'
+      run: |
         sudo apt-get update -q
         sudo apt-get install -qy bubblewrap
         sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0

@@ -163,6 +163,8 @@ describe('an MCP program', () => {
     const tools = { environment: { effect: 'read' } } as const;
     await call(program({ tools }), ({ turn }) => (turn === 1 ? asks('files_environment') : 'done'));
     const environment = JSON.parse(told().split('\n')[1] ?? '') as Record<string, string>;
+    // macOS adds this variable inside the process.
+    delete environment['__CF_USER_TEXT_ENCODING'];
     expect(Object.keys(environment).sort()).toEqual(['HOME', 'PATH', 'TOKEN']);
     expect(environment['TOKEN']).toBe('[hidden]');
   });

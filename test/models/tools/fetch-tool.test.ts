@@ -17,6 +17,9 @@ jest.mock('../../../src/util/addresses', () => {
   };
 });
 
+/** macOS has only one IPv4 loopback address, and Linux containers often have no IPv6. */
+const SECOND_ADDRESS = process.platform === 'linux' ? '127.0.0.2' : '::1';
+
 let answers: RequestListener;
 /** Requests, with the server that received them. */
 const requests: { at: string; url: string | undefined; headers: IncomingMessage['headers'] }[] = [];
@@ -25,7 +28,7 @@ let port: number;
 
 beforeAll(async () => {
   port = await listen('127.0.0.1', 0);
-  await listen('127.0.0.2', port);
+  await listen(SECOND_ADDRESS, port);
 });
 afterAll(() => {
   for (const server of servers) {
@@ -55,8 +58,8 @@ async function listen(at: string, wanted: number): Promise<number> {
 const ADDRESSES: Readonly<Record<string, readonly string[]>> = {
   'one.test': ['127.0.0.1'],
   'sub.one.test': ['127.0.0.1'],
-  'two.test': ['127.0.0.2'],
-  'both.test': ['127.0.0.1', '127.0.0.2'],
+  'two.test': [SECOND_ADDRESS],
+  'both.test': ['127.0.0.1', SECOND_ADDRESS],
   'metadata.test': ['169.254.169.254'],
   'mixed.test': ['127.0.0.1', '169.254.169.254'],
   'nowhere.test': [],
@@ -175,7 +178,7 @@ describe('a host name', () => {
   }
 
   test('is resolved once, and the connection uses the checked address', async () => {
-    const names = rebinding('127.0.0.1', '127.0.0.2');
+    const names = rebinding('127.0.0.1', SECOND_ADDRESS);
     mockInternet.addresses = ['127.0.0.1'];
     const options = { allowPrivate: false, resolve: names.resolve };
     await fetched(`http://rebinding.test:${port}/`, options);
@@ -188,7 +191,7 @@ describe('a host name', () => {
   });
 
   test('is checked again after a redirect to itself', async () => {
-    const names = rebinding('127.0.0.1', '127.0.0.2');
+    const names = rebinding('127.0.0.1', SECOND_ADDRESS);
     mockInternet.addresses = ['127.0.0.1'];
     answers = redirectTo('/next');
     const options = { allowPrivate: false, resolve: names.resolve };
@@ -235,7 +238,7 @@ describe('a redirect', () => {
     answers = redirectTo(`http://two.test:${port}/there`, status);
     const { url, text } = await fetched(`http://one.test:${port}/start`);
     expect({ url, text }).toEqual({ url: `http://two.test:${port}/there`, text: 'arrived' });
-    expect(requests.map(({ at }) => at)).toEqual(['127.0.0.1', '127.0.0.2']);
+    expect(requests.map(({ at }) => at)).toEqual(['127.0.0.1', SECOND_ADDRESS]);
   });
 
   test.each([

@@ -115,7 +115,7 @@ describe('a report', () => {
       'b.ODT': 'x',
       'c.xlsx': 'x',
     });
-    symlinkSync('/etc/hostname', join(docs, 'out.md'));
+    symlinkSync(join(temporaryFolder({ 'outside.md': 'x' }), 'outside.md'), join(docs, 'out.md'));
     const { report } = await answer('How long are backups kept?', docs);
     expect(report.slice(report.indexOf('## Notes'), report.indexOf('## Sources')).trim().split('\n')).toEqual(
       [
