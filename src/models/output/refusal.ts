@@ -5,8 +5,8 @@ import { isRecord } from '../../core/json';
 export const REFUSAL = 'refusal';
 
 /**
- * Returns the text of a refusal in a response or stream event of OpenAI's APIs, which the AI SDK drops.
- * Returns an empty string if there is none.
+ * Returns the text of a refusal in a response or stream event of OpenAI's APIs, which the AI SDK drops or
+ * reports as filtered content. Returns an empty string if there is none.
  */
 export function refusalIn(sent: unknown): string {
   if (!isRecord(sent)) return '';
