@@ -1,6 +1,8 @@
+import { findVersionProblem } from '../util/peer-version';
+
 /**
- * Returns the module that `load` imports, or the command to install it if it is missing. Throws if the module
- * is broken.
+ * Returns the module that `load` imports, or the command to install it if it is missing or unsupported.
+ * Throws if the module is broken.
  */
 export async function optionalPackage<Module>(
   name: string,
@@ -9,6 +11,8 @@ export async function optionalPackage<Module>(
   | { readonly kind: 'loaded'; readonly module: Module }
   | { readonly kind: 'skipped'; readonly problem: string; readonly passing: true }
 > {
+  const problem = findVersionProblem(name);
+  if (problem !== undefined) return { kind: 'skipped', problem, passing: true };
   try {
     return { kind: 'loaded', module: await load() };
   } catch (error) {

@@ -1,7 +1,9 @@
 import { notInstalled } from '../../util/not-installed';
+import { checkPeerVersion } from '../../util/peer-version';
 
 /** Converts through HTML, because mammoth's plain text lacks footnotes and line breaks. */
 export async function readDocxText(buffer: Buffer, name: string): Promise<string> {
+  checkPeerVersion('mammoth', name, 'InputInvalid');
   const mammoth = await import(/* turbopackOptional: true */ 'mammoth').catch(notInstalled('mammoth', name));
   const { DomUtils, parseDocument } = await import('htmlparser2');
   const convertImage = mammoth.images.imgElement(() => Promise.resolve({ src: '' }));

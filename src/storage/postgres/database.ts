@@ -12,6 +12,7 @@ import { backoff } from '../../core/backoff';
 import { codeOf } from '../../core/error-code';
 import { CadreError, isCadreError } from '../../core/failures';
 import { type STORES, accessDenied } from '../../core/store-outage';
+import { checkPeerVersion } from '../../util/peer-version';
 import { type PostgresAddress, parsePostgresAddress } from './address';
 import { SCHEMA_VERSION, UNFINISHED_MOVE, createTables, formatGrants, formatSetup } from './schema';
 
@@ -216,6 +217,7 @@ function needsPerson(message: string): Error {
 }
 
 function loadDriver(): typeof Driver {
+  checkPeerVersion('pg', 'A store in PostgreSQL', 'ConfigInvalid');
   try {
     return require('pg') as typeof Driver;
   } catch (cause) {

@@ -2,6 +2,7 @@ import { isIP } from 'node:net';
 import type { createClient } from '@redis/client';
 import { codeOf } from '../../core/error-code';
 import { CadreError } from '../../core/failures';
+import { checkPeerVersion } from '../../util/peer-version';
 
 export type RedisClient = ReturnType<typeof createClient>;
 
@@ -33,6 +34,7 @@ export class RedisConnection {
   }
 
   private async open(): Promise<RedisClient> {
+    checkPeerVersion('@redis/client', 'CADRE_STREAMS', 'ConfigInvalid');
     const { createClient } = await import(/* webpackIgnore: true */ '@redis/client').catch(notInstalled);
     const client: RedisClient = createClient({
       url: this.url,

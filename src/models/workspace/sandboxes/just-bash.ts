@@ -6,6 +6,7 @@ import { codeOf } from '../../../core/error-code';
 import { CadreError } from '../../../core/failures';
 import { SHELL_THREAD_FILE, builtFunction } from '../../../util/built-function';
 import { DIST } from '../../../util/package-folders';
+import { PEER_RANGES, checkPeerVersion } from '../../../util/peer-version';
 import type { ShellRequest, ShellResult } from './just-bash-thread';
 import { type LocalFolders, LocalSession } from './local-session';
 import type { Sandbox, SandboxCommand } from './sandbox';
@@ -29,10 +30,12 @@ export const justBash: Sandbox = () => LocalSession.open(run);
 
 /** Throws ConfigInvalid. A function's build checks this. */
 export function checkJustBash(agent: string): void {
+  if (builtFunction !== undefined) return;
+  checkPeerVersion('just-bash', `The workspace of agent "${agent}"`, 'ConfigInvalid');
   try {
-    if (builtFunction === undefined) createRequire(ENTRY).resolve('just-bash');
+    createRequire(ENTRY).resolve('just-bash');
   } catch (cause) {
-    const message = `The workspace of agent "${agent}" needs a sandbox: run \`npm install just-bash\`, or set \`workspace.sandbox\``;
+    const message = `The workspace of agent "${agent}" needs a sandbox: run \`npm install just-bash@${PEER_RANGES['just-bash']}\`, or set \`workspace.sandbox\``;
     throw new CadreError('ConfigInvalid', message, { cause });
   }
 }

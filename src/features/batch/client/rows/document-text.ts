@@ -4,6 +4,7 @@ import { readDocxText } from '../../../../storage/office/docx-text';
 import { officeParts } from '../../../../storage/office/office-parts';
 import { notInstalled } from '../../../../util/not-installed';
 import { firstFew } from '../../../../util/first-few';
+import { checkPeerVersion } from '../../../../util/peer-version';
 import { MEGABYTE, type Source, readWhole, reasonOf, rowTooLarge } from './source';
 import { textOf } from './source-text';
 
@@ -41,6 +42,7 @@ async function plainText(source: Source): Promise<string> {
 }
 
 async function pdfText(bytes: Buffer, { name, warn }: Source): Promise<string> {
+  checkPeerVersion('unpdf', name, 'InputInvalid');
   // Webpack cannot bundle this package, so a bundle loads it from node_modules.
   const { getDocumentProxy } = await import(/* webpackIgnore: true */ 'unpdf').catch(
     notInstalled('unpdf', name),
