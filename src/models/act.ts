@@ -18,7 +18,7 @@ import { type Conversing, StepTranscript } from './loop/transcript';
 import { describeMemory, makeMemoryTools } from './memory/user-memory';
 import type { ModelAgentDefinition, WrappedAgentDefinition } from './model-definition';
 import { structured } from './output/structured';
-import { buildPrompt } from './prompt';
+import { buildEarlierPrompt, buildPrompt } from './prompt';
 import { PromptFunctions } from './prompt-functions';
 import { Turn } from './thread/turn';
 import { addTools } from './tools/add-tools';
@@ -126,6 +126,7 @@ export async function act<Input, Output>(
       converse({
         ...conversation,
         prompt: await withHandedFiles(await buildPrompt(definition, input, context), context),
+        earlierPrompt: buildEarlierPrompt(definition, input, context),
       }));
   } finally {
     await workspace?.close();

@@ -190,15 +190,18 @@ function withFormats(name: string, ask: Ask): Ask {
     const { responseFormat, ...rest } = params;
     if (responseFormat?.type !== 'json') return ask(params);
     const key = `${name} ${hashJson(responseFormat)}`;
+    let isCassette = false;
     for (let format = formats.get(key) ?? 0; ; format += 1) {
       const asked = FORMATS[format]?.(responseFormat);
       try {
         const answer = await ask(asked === undefined ? rest : { ...rest, responseFormat: asked });
         if (formats.size >= FORMATS_KEPT) formats.clear();
-        if (format > 0) formats.set(key, format);
+        if (format > 0 && !isCassette) formats.set(key, format);
         return answer;
       } catch (error) {
         if (format === FORMATS.length - 1 || !refusesFormat(error)) throw error;
+        // A cassette of 0.1.0 refuses schemas, but the next cassette of this process may need them.
+        isCassette = isRecord(error) && String(error['responseBody']).includes('cassette_miss');
       }
     }
   };

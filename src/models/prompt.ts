@@ -10,6 +10,8 @@ import { untrusted } from '../util/untrusted';
 import { withOpening } from '../storage/transcript/view';
 
 const HANDED_OVER = 'The conversation above has been handed to you. Continue it.';
+/** The prompt of a step without a goal, an instruction and an input. Providers refuse an empty message. */
+export const EMPTY_PROMPT = 'Follow your instructions.';
 
 /** Returns the start of an agent's conversation: the result of its function `prompt`, or the default prompt. */
 export async function buildPrompt<Input>(
@@ -37,7 +39,7 @@ export async function buildPrompt<Input>(
  * steps in the input are marked as untrusted text. A generated goal is left out, because it quotes the input
  * of the task. After a handoff, the `conversation` so far replaces goal and instruction.
  */
-export function stepPrompt(
+function stepPrompt(
   input: unknown,
   {
     goal,
@@ -46,11 +48,36 @@ export function stepPrompt(
     inputFrom,
   }: Pick<AgentContext, 'goal' | 'generatedGoal' | 'instruction' | 'inputFrom'>,
   conversation?: string,
+  showsInstruction = instruction !== '',
 ): string {
   if (conversation !== undefined)
     return [conversation, HANDED_OVER, ...inputText(input, inputFrom)].join('\n\n');
   const opening = generatedGoal === true ? [] : [`Goal: ${goal}`];
-  return [...opening, `Your part of it: ${instruction}`, ...inputText(input, inputFrom)].join('\n\n');
+  const part = showsInstruction ? [`Your part of it: ${instruction}`] : [];
+  return [...opening, ...part, ...inputText(input, inputFrom)].join('\n\n') || EMPTY_PROMPT;
+}
+
+/** Returns the default prompt of 0.3.0, which also had a line for an empty instruction. Undefined if today's is the same. */
+export function buildEarlierPrompt<Input>(
+  { prompt }: { readonly prompt?: PromptFunction<Input> },
+  input: Input,
+  context: AgentContext,
+): string | undefined {
+  const differs = prompt === undefined && context.conversation === undefined && context.instruction === '';
+  return differs ? stepPrompt(input, context, undefined, true) : undefined;
+}
+
+/** Replaces the text of a default prompt, and keeps its files. */
+export function replacePromptText(
+  opening: readonly ModelMessage[],
+  text: string | undefined,
+): readonly ModelMessage[] {
+  const [first] = opening;
+  if (text === undefined || first?.role !== 'user') return opening;
+  const { content } = first;
+  return [
+    { ...first, content: typeof content === 'string' ? text : content.with(0, { type: 'text', text }) },
+  ];
 }
 
 function inputText(input: unknown, inputFrom: readonly string[]): string[] {

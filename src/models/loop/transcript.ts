@@ -32,6 +32,7 @@ import { TranscriptReader, listChanges } from '../../storage/transcript/read-tra
 import { viewMessages } from '../../storage/transcript/view';
 import { digest } from '../../util/digest';
 import { FileContents } from '../file-parts';
+import { replacePromptText } from '../prompt';
 import type { Steering } from '../steering';
 import type { ToolRun } from '../tools/tool-run';
 import { identifyConversation } from './conversation-id';
@@ -124,16 +125,19 @@ export class StepTranscript {
     const { speaker } = this;
     const { maxSteps, turn, attempt } = conversation;
     this.parts = { conversation, steering };
-    this.messages = this.files.toReferences(opening);
+    const current = this.files.toReferences(opening);
+    this.messages = this.files.toReferences(replacePromptText(opening, conversation.earlierPrompt));
     this.state = { ...this.state, maxSteps, left: maxSteps };
     if (attempt.step !== undefined && speaker !== undefined) {
       const { id, isOwn } = identifyConversation(conversation, speaker, this.messages);
       const opened = await attempt.step.attempt.calls.openForConversation();
       this.stored = { ...opened, id, reader: new TranscriptReader(opened.journal, this.context.artifacts) };
       const first = this.messages;
-      const end = await this.restore(this.stored, conversation, steering);
+      const end = await this.restore(this.stored, conversation, steering, [first, current]);
       this.imported = findImport(opened, isOwn, this.context.task, first, end);
       if (end >= 0) return true;
+      // Calls that are found by their requests keep the earlier prompt.
+      if (this.imported === undefined && !usesEarlierLayout()) this.messages = current;
     }
     const earlier = turn && this.imported ? await this.imported.readEarlierTurns(turn) : turn?.earlier;
     await this.setView({ opening: opening.length, ...omitUndefined({ earlier }) });
@@ -303,6 +307,7 @@ export class StepTranscript {
     stored: Stored,
     conversation: Conversation<unknown>,
     steering: Steering,
+    openings: readonly TranscriptMessage[][],
   ): Promise<number> {
     const { id, journal, reader } = stored;
     const { attempt, turn, settings, maxSteps } = conversation;
@@ -321,8 +326,9 @@ export class StepTranscript {
     const needsAll = turn !== undefined || readsSteps(settings);
     const messages = await reader.readMessages(changes, needsAll ? undefined : view);
     const isAnswered = (await this.readAnswer(key)) !== undefined;
+    const isSame = (opening: TranscriptMessage[]): boolean => this.hasOpening(view, messages, opening);
     // Before the first answer, nothing has happened. So a deployment can correct a prompt that the provider refuses.
-    if (!isAnswered && !changes.some(({ steps }) => steps) && !this.hasOpening(view, messages)) return -1;
+    if (!isAnswered && !changes.some(({ steps }) => steps) && !openings.some(isSame)) return -1;
 
     this.steps.push(...changes.flatMap(({ steps = [] }) => steps));
     this.restoreTools(stored, conversation.tools, changes, last.trust);
@@ -348,9 +354,13 @@ export class StepTranscript {
     }
   }
 
-  /** Returns true if a stored conversation began with the messages with which this attempt would begin it. */
-  private hasOpening({ earlier, opening }: View, messages: readonly TranscriptMessage[]): boolean {
-    return !earlier?.hasHidden && canonicalJson(messages.slice(0, opening)) === canonicalJson(this.messages);
+  /** Returns true if a stored conversation began with the messages in `expected`. */
+  private hasOpening(
+    { earlier, opening }: View,
+    messages: readonly TranscriptMessage[],
+    expected: readonly TranscriptMessage[],
+  ): boolean {
+    return !earlier?.hasHidden && canonicalJson(messages.slice(0, opening)) === canonicalJson(expected);
   }
 
   private restoreTools(

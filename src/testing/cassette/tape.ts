@@ -13,13 +13,17 @@ import { canonicalJson, isRecord } from '../../core/json';
 import { wellFormed } from '../../models/providers/well-formed';
 import { unicodeText } from '../../storage/text-file';
 import { type Difference, firstDifference, likeness } from './difference';
+import { convertDocuments } from './earlier-documents';
 import { withTodaysEffort } from './earlier-effort';
 import { differInStorage, withoutStoredItems } from './earlier-history';
+import { mapTexts, normalizeText, removeGeneratedGoal } from './earlier-texts';
 import { type Exchange, type RecordedReply, type RecordedRequest, fileSchema } from './exchange';
 import { omitUndefined } from '../../core/omit-undefined';
 
 interface Recording {
   readonly request: RecordedRequest;
+  /** The requests that match this recording, as results of `essentialOf`. */
+  readonly forms: readonly RecordedRequest[];
   /** Undefined until the reply is complete. */
   reply?: RecordedReply;
   /** True if the recording was already used, or is from this session. */
@@ -36,24 +40,14 @@ export interface Nearest {
 
 type Whole = Recording & { readonly reply: RecordedReply };
 
-/** Matches, in JSON, the generated goal with which prompts begin in cassettes of earlier versions. */
-const GENERATED_GOAL = /"Goal: [a-z][a-z0-9-]*(?:: (?:[^"\\]|\\[^n])*)?\\n\\n(?=Your part of it: )/g;
-
 export class Tape {
-  private readonly recordings: Recording[];
+  private readonly recordings: Recording[] = [];
   private grew = false;
 
   private constructor(
     private readonly path: string,
     private readonly ignore: readonly string[],
-    exchanges: readonly Exchange[],
-  ) {
-    this.recordings = exchanges.map(({ request, reply }) => ({
-      request: this.compared(request),
-      reply,
-      taken: false,
-    }));
-  }
+  ) {}
 
   /**
    * Reads the file. Throws if it is not a cassette. Throws if it does not exist, unless `mayBeMissing` is
@@ -64,13 +58,18 @@ export class Tape {
       if (error.code !== 'ENOENT') throw error;
       return undefined;
     });
-    if (bytes !== undefined) return new Tape(path, ignore, exchangesOf(unicodeText(bytes), path));
-    if (mayBeMissing) return new Tape(path, ignore, []);
-    throw new Error(`The cassette ${path} does not exist. Record it with CADRE_CASSETTES=record`);
+    if (bytes === undefined && !mayBeMissing)
+      throw new Error(`The cassette ${path} does not exist. Record it with CADRE_CASSETTES=record`);
+    const tape = new Tape(path, ignore);
+    for (const exchange of bytes === undefined ? [] : exchangesOf(unicodeText(bytes), path)) {
+      const request = tape.compared(exchange.request);
+      tape.recordings.push({ request, forms: await listForms(request), reply: exchange.reply, taken: false });
+    }
+    return tape;
   }
 
   static empty(path: string, ignore: readonly string[]): Tape {
-    return new Tape(path, ignore, []);
+    return new Tape(path, ignore);
   }
 
   get name(): string {
@@ -97,7 +96,8 @@ export class Tape {
 
   /** Reserves a position for `request`. Returns a function that sets the reply. */
   hold(request: RecordedRequest): (reply: RecordedReply) => void {
-    const recording: Recording = { request: this.compared(request), taken: true };
+    const stored = this.compared(request);
+    const recording: Recording = { request: stored, forms: [essentialOf(stored)], taken: true };
     this.recordings.push(recording);
     return (reply) => {
       recording.reply = reply;
@@ -144,12 +144,11 @@ export class Tape {
     const asked = essentialOf(this.compared(request));
     const [whole, withoutItems] = [asked, withoutStoredItems(asked)].map((form) => canonicalJson(form));
     return this.whole().filter((one) =>
-      [one.request, withTodaysEffort(one.request)].map(essentialOf).some((form) => {
+      one.forms.some((form) => {
         const [comparable, key] = differInStorage(form, asked)
           ? [withoutStoredItems(form), withoutItems]
           : [form, whole];
-        const recorded = canonicalJson(comparable);
-        return recorded === key || recorded.replace(GENERATED_GOAL, '"') === key;
+        return canonicalJson(comparable) === key;
       }),
     );
   }
@@ -173,13 +172,26 @@ function exchangesOf(text: string, path: string): Exchange[] {
   }
 }
 
-/** Removes the output limit, cache breakpoints, earlier reasoning and lone surrogates. They depend on budgets and on Cadre's version. */
+/** Returns a recorded request, and the requests that may be sent in its place today. */
+async function listForms(request: RecordedRequest): Promise<RecordedRequest[]> {
+  const forms = [
+    request,
+    withTodaysEffort(request),
+    { ...request, body: await convertDocuments(request.body) },
+  ].flatMap((form) => [form, mapTexts(form, removeGeneratedGoal)]);
+  return [...new Map(forms.map((form) => [canonicalJson(form), form])).values()].map(essentialOf);
+}
+
+/**
+ * Removes all that depends on budgets and on Cadre's version: the output limit, cache breakpoints, earlier reasoning,
+ * lone surrogates and earlier wordings.
+ */
 function essentialOf(request: RecordedRequest): RecordedRequest {
   const body = [...LIMITS, ...BREAKPOINTS, ...REASONING].reduce(
     (of: unknown, field) => without(of, field.split('.')),
     request.body,
   );
-  return { ...request, body: wellFormed(body) };
+  return { ...request, body: mapTexts(wellFormed(body), normalizeText) };
 }
 
 const LIMITS = ['max_tokens', 'max_completion_tokens', 'max_output_tokens'] as const;
