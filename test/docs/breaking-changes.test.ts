@@ -1,0 +1,31 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+const read = (path: string): string => readFileSync(join(__dirname, '../..', path), 'utf8');
+const changelog = read('CHANGELOG.md');
+const upgrading = read('docs/upgrading.md');
+
+/** Returns one column of the table under a heading, without links. */
+function readColumn(page: string, heading: string, column: number): (string | undefined)[] {
+  const section = page.split(`\n### ${heading}\n`)[1]?.split('\n#')[0] ?? '';
+  const rows = section.replace(/\[(.*?)\]\(.*?\)/g, '$1').match(/^\| .*/gm) ?? [];
+  return rows.slice(1).map((row) => row.split('|')[column]?.trim());
+}
+
+test('the changelog and the upgrade notes name the same breaking changes of 0.3.0', () => {
+  expect(readColumn(changelog, 'Breaking', 2)).toEqual(
+    readColumn(upgrading, 'Changes that can break a project', 1),
+  );
+});
+
+// Never raise these numbers. Make your change compatible instead.
+test('the lists of breaking changes do not grow', () => {
+  expect(readColumn(changelog, 'Breaking', 1)).toHaveLength(19);
+  expect(readColumn(upgrading, 'Check your project', 1)).toHaveLength(17);
+});
+
+test('no later version has such a list', () => {
+  expect(changelog.match(/^#+ .*\b(breaking|removed)\b.*/gim)).toEqual(['### Breaking']);
+  expect(upgrading.match(/^\| if you \|/gm)).toHaveLength(2);
+  expect(upgrading.match(/^#+ .*\bbreak(s|ing)?\b/gim)).toHaveLength(1);
+});
