@@ -1,12 +1,24 @@
-// Runs the tests of all artifact stores and ledgers on a real PostgreSQL.
+// Runs the tests of all artifact stores and ledgers on a real PostgreSQL, and searches its rows for plain text.
+import { randomUUID } from 'node:crypto';
 import { openArtifacts } from '../../src/storage/open-artifacts';
 import { openLedger } from '../../src/storage/open-ledger';
+import { openStreams } from '../../src/storage/streams/open-streams';
+import type { StreamStore } from '../../src/storage/streams/stream-store';
+import { MemoryArtifacts } from '../../src/testing/memory-artifacts';
 import { artifactStoreLaws } from '../support/artifact-store-laws';
+import { readDatabaseText } from '../support/database-text';
 import { NEW_KEY, OLD_KEY } from '../support/encryption';
 import { ledgerLaws } from '../support/ledger-laws';
 import { HAS_POSTGRES, PostgresServer } from '../support/postgres-server';
 import { TemporaryFolder } from '../support/temporary-folder';
 import type { Environment } from '../../src/storage/folders';
+
+type Write = (url: string, keys: Environment, text: string) => Promise<unknown>;
+
+async function appendLine(store: StreamStore, line: string): Promise<void> {
+  await store.append('ab', [line]);
+  await store.close();
+}
 
 (HAS_POSTGRES ? describe : describe.skip)('in PostgreSQL,', () => {
   const folder = TemporaryFolder.ofEachTest();
@@ -20,6 +32,35 @@ import type { Environment } from '../../src/storage/folders';
     address = `${await server.createDatabase()}?options=-c%20idle_session_timeout%3D300`;
   }, 600_000);
   afterAll(() => server.close());
+
+  test.each<[string, Write]>([
+    [
+      'an artifact',
+      (url, keys, text) => openArtifacts({ ...keys, CADRE_ARTIFACTS: url }).put(Buffer.from(text)),
+    ],
+    [
+      'a record',
+      (url, keys, text) =>
+        openArtifacts({ ...keys, CADRE_ARTIFACTS: url }).record(`notes/${randomUUID()}`, Buffer.from(text)),
+    ],
+    [
+      'live output',
+      (url, keys, text) =>
+        appendLine(openStreams(openArtifacts({ ...keys, CADRE_ARTIFACTS: url }), keys), text),
+    ],
+    [
+      'live output in CADRE_STREAMS',
+      (url, keys, text) =>
+        appendLine(openStreams(new MemoryArtifacts(), { ...keys, CADRE_STREAMS: url }), text),
+    ],
+  ])('%s is readable in the rows only if it was written without a key', async (_name, write) => {
+    const url = await server.createDatabase();
+    await write(url, {}, 'a text that is public');
+    await write(url, { CADRE_ENCRYPTION_KEYS: NEW_KEY }, 'a text that is secret');
+    const rows = await readDatabaseText(url);
+    expect(rows).toContain('is public');
+    expect(rows).not.toContain('is secret');
+  });
 
   describe.each([
     ['without a key,', '', ''],

@@ -16,8 +16,7 @@ import { modelOfFile } from '../../../models/scripted';
 import { until } from '../../../support/cli';
 import { startDevServer } from '../../../support/dev-server';
 import { storedText, withBase64 } from '../../../support/encryption';
-import { LONG, SKIPS_CI_TESTS } from '../../../support/long';
-import { CAN_INSTALL } from '../../../support/stack/install';
+import { HAS_POSTGRES } from '../../../support/postgres-server';
 import { HAS_REAL_S3, RealS3 } from '../../../support/real-s3';
 import { startDatabase } from '../../../support/shared-stores';
 import { bucketContents, redisContents } from '../../../support/stack/store-contents';
@@ -121,9 +120,9 @@ function setScript(): void {
 }
 
 const STORES = [
-  { name: 'a folder', runs: !SKIPS_CI_TESTS || !CAN_INSTALL },
-  { name: 'a bucket and Redis', runs: !SKIPS_CI_TESTS && HAS_REAL_S3 && hasRedis() },
-  { name: 'PostgreSQL', runs: LONG && CAN_INSTALL },
+  { name: 'a folder', runs: true },
+  { name: 'a bucket and Redis', runs: HAS_REAL_S3 && hasRedis() },
+  { name: 'PostgreSQL', runs: HAS_POSTGRES },
 ] as const;
 
 async function startTeam(store: (typeof STORES)[number]['name']) {

@@ -173,6 +173,26 @@ test('a half-deleted thread has no unfinished turn', async () => {
   expect(turns).toEqual([]);
 });
 
+test('a sender starts no turn while a deletion holds its thread', async () => {
+  await prepare(['held']);
+  const sender = await connectPausing(1);
+  const sending = send('held', 'new', sender.client);
+  await sender.paused;
+  let outcome: string | undefined;
+  await deleteWith('held', {
+    async before() {
+      sender.resume();
+      outcome ??= await Promise.race([sending.then(() => 'started'), sender.seesHold.then(() => 'waits')]);
+    },
+  });
+  expect(outcome).toBe('waits');
+  const turn = await sending;
+  await turn.result();
+  expect((await open('held').messages()).map(({ text }) => text)).toEqual(['new held.', 'done']);
+  await stage.settled(turn.id);
+  await stage.client.delete('held', { ledger });
+});
+
 longTest('the next deletion finds the message of a sender that gave up on a slow one', async () => {
   await prepare(['slow']);
   const sender = await connectPausing(1);

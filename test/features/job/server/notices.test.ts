@@ -13,7 +13,6 @@ import { pollUntil } from '../../../../src/util/waiting';
 import { PREBUILT_BUNDLE } from '../../../../src/workers/build-id';
 import { modelOfFile } from '../../../models/scripted';
 import { until } from '../../../support/cli';
-import { longTest } from '../../../support/long';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
 import { BrowserChat } from '../../thread/http/browser-chat';
 
@@ -61,7 +60,8 @@ function reply({ messages }: ScriptedRequest): ScriptedReply {
 }
 
 beforeAll(async () => {
-  cadre = await startServerCadre(defineTeam({ agents: [assistant] }).agents);
+  const settings = [{ key: 'history.transferProcessorEnsureCloseBeforeDelete', value: false, why: 'speed' }];
+  cadre = await startServerCadre(defineTeam({ agents: [assistant] }).agents, { settings });
   handler = chatHandler({
     client: () => cadre.client,
     authorize: () => ({ thread: id, agent: 'assistant', approver: 'ada', approvesAfterUntrusted: true }),
@@ -215,9 +215,12 @@ test('a delivery that fails after its claim adds no second notice', async () => 
   });
   ends.set(id, 'result');
   expect(await settle()).toHaveLength(1);
+  // A turn runs once even if it is queued twice, so only the claims show a duplicate.
+  const claims = new Claims(cadre.client.artifacts, threadKey(cadre.server.namespace, 'cadre', id));
+  expect(await claims.readLast()).toMatchObject({ number: 2 });
 });
 
-longTest("a deletion stops a notice's turn that waits for an approval", async () => {
+test("a deletion stops a notice's turn that waits for an approval", async () => {
   onNotice = call('pay');
   await startJob();
   ends.set(id, 'result');
@@ -226,7 +229,7 @@ longTest("a deletion stops a notice's turn that waits for an approval", async ()
   expect([await outline(), write.mock.calls]).toEqual([[], []]);
 });
 
-longTest('a delivery that a deletion overtakes leaves no record', async () => {
+test('a delivery that a deletion overtakes leaves no record', async () => {
   const { store } = cadre.client.task(await startJob());
   const deliver = jest.spyOn(NoticeDelivery.prototype, 'deliver');
   await new Promise((resolve, reject) => {

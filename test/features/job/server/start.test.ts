@@ -4,12 +4,12 @@ import { z } from 'zod';
 import { ApplicationFailure, defineAgent, defineTask, defineTeam, modelAgent } from '../../../../src';
 import type { ThreadJob, ThreadOptions } from '../../../../src/client';
 import { JobList } from '../../../../src/storage/thread/job-list';
+import { takeBackJob } from '../../../../src/features/job/worker/take-back-job';
 import { ThreadQueue } from '../../../../src/features/thread/client/thread-queue';
 import { jobOfTask } from '../../../../src/core/thread/job';
 import type { ScriptedReply, ScriptedRequest } from '../../../../src/testing/scripted-model';
 import { pollFor } from '../../../../src/util/waiting';
 import { modelOfFile } from '../../../models/scripted';
-import { longTest } from '../../../support/long';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
 import { idFolder } from '../../../../src/storage/owner-folder';
 
@@ -80,7 +80,8 @@ let onOtherMessage: string;
 let threads = 0;
 beforeAll(async () => {
   const { agents, tasks } = defineTeam({ agents: [desk], tasks: [trip, tour] });
-  cadre = await startServerCadre([...agents], { tasks });
+  const settings = [{ key: 'history.transferProcessorEnsureCloseBeforeDelete', value: false, why: 'speed' }];
+  cadre = await startServerCadre([...agents], { tasks, settings });
 });
 afterAll(() => cadre.close());
 beforeEach(() => {
@@ -131,6 +132,26 @@ test('a start that fails before and after its task has started makes one job', a
   const answer = await say('do book:hall');
   expect(JSON.parse(answer)).toEqual({ job: (await onlyJob('completed')).id });
   expect({ effects, starts }).toEqual({ effects: ['hall'], starts: 1 });
+});
+
+test('a job does not keep running if its undo overtakes its start', async () => {
+  const { client } = cadre;
+  const { start } = WorkflowClient.prototype as unknown as { start: (...args: unknown[]) => Promise<never> };
+  jest.spyOn(WorkflowClient.prototype, 'start').mockImplementation(async function (
+    this: unknown,
+    type,
+    options,
+  ) {
+    const key = jobOfTask(options.workflowId)?.key;
+    if (key === undefined) return start.call(this, type, options);
+    await takeBackJob(client, new JobList(client.artifacts, key), options.workflowId);
+    const handle = await start.call(this, type, options);
+    await booked();
+    return handle;
+  });
+  const { job } = JSON.parse(await say('do trip:oslo')) as { job: string };
+  expect(effects).toEqual(['oslo', 'cancel oslo']);
+  expect((await client.temporal.workflow.getHandle(job).describe()).status.name).not.toBe('RUNNING');
 });
 
 test.each(['book', 'trip'])(
@@ -236,29 +257,26 @@ test.each([
   expect(() => modelAgent({ ...withModel, name: 'other', agents })).toThrow(`agents[0].${option}`);
 });
 
-longTest('of twelve starts at once, ten run', async () => {
+test('of twelve starts at once, ten run', async () => {
   const answer = await say('do pay:a,b,c,d,e,f,g,h,i,j,k,l');
   expect(answer.match(/limit of 10 open jobs/g)).toHaveLength(2);
   expect(await thread().jobs()).toHaveLength(10);
 });
 
-longTest(
-  'prune keeps a thread with an open job, and its deletion stops and removes the job with its map',
-  async () => {
-    const { client } = cadre;
-    await say('do tour:oslo');
-    const job = await onlyJob('running');
-    await booked();
-    await expect(client.delete(job.id)).rejects.toThrow('is a job. Delete its thread');
-    const { refused, deletions } = await client.prune({ olderThan: 0 });
-    expect(refused).toContainEqual({ id, reason: `${job.id} has not ended` });
-    expect(deletions.filter((one) => jobOfTask(one.id))).toEqual([]);
-    await client.delete(id);
-    expect(effects).toEqual(['oslo', 'cancel oslo']);
-    await expect(job.describe()).rejects.toMatchObject({ type: 'TaskNotFound' });
-    expect([await thread().jobs(), await thread().messages()]).toEqual([[], []]);
-    const left: string[] = [];
-    for await (const { name } of client.artifacts.listRecords?.(idFolder(job.id)) ?? []) left.push(name);
-    expect(left).toEqual([]);
-  },
-);
+test('prune keeps a thread with an open job, and its deletion stops and removes the job with its map', async () => {
+  const { client } = cadre;
+  await say('do tour:oslo');
+  const job = await onlyJob('running');
+  await booked();
+  await expect(client.delete(job.id)).rejects.toThrow('is a job. Delete its thread');
+  const { refused, deletions } = await client.prune({ olderThan: 0 });
+  expect(refused).toContainEqual({ id, reason: `${job.id} has not ended` });
+  expect(deletions.filter((one) => jobOfTask(one.id))).toEqual([]);
+  await client.delete(id);
+  expect(effects).toEqual(['oslo', 'cancel oslo']);
+  await expect(job.describe()).rejects.toMatchObject({ type: 'TaskNotFound' });
+  expect([await thread().jobs(), await thread().messages()]).toEqual([[], []]);
+  const left: string[] = [];
+  for await (const { name } of client.artifacts.listRecords?.(idFolder(job.id)) ?? []) left.push(name);
+  expect(left).toEqual([]);
+});

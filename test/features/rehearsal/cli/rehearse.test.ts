@@ -13,7 +13,7 @@ import { Cli, type CliProcess, ROOT, until } from '../../../support/cli';
 import { type DevServer, startDevServer } from '../../../support/dev-server';
 import { NEW_KEY, storedText, withBase64 } from '../../../support/encryption';
 import { longTest } from '../../../support/long';
-import { describeSharedStores } from '../../../support/shared-stores';
+import { describeSharedStores, startDatabase } from '../../../support/shared-stores';
 import { TemporaryFolder } from '../../../support/temporary-folder';
 
 const CONFIG = `const { appendFileSync, readFileSync } = require('node:fs');
@@ -138,7 +138,7 @@ test('a rehearsal reports different writes, and uses nothing of the team', async
   expect(await readRehearsal(client, report.id)).toEqual(report);
 });
 
-longTest('a spent budget fails the gate, stays spent, and continues with a larger one', async () => {
+test('a spent budget fails the gate, stays spent, and continues with a larger one', async () => {
   const line = '--since 2d --max-changed 9 --budget calls=';
   const first = await rehearse(`${line}2`);
   expect(first).toMatchObject({ code: 1, compared: 2, pending: 4, stopped: { type: 'BudgetReached' } });
@@ -182,7 +182,7 @@ longTest('failed calls do not pass, and their messages stay out of the batch', a
   expect(storedText(join(artifacts, 'batches'))).not.toContain('order-b');
 });
 
-longTest('a judge cannot have an effect', async () => {
+test('a judge cannot have an effect', async () => {
   const report = await rehearse('--since 6d --budget money=5 --judge payer');
   expect([report.code, report.failed[0]?.summary, readEffects()]).toEqual([
     1,
@@ -191,40 +191,35 @@ longTest('a judge cannot have an effect', async () => {
   ]);
 });
 
-longTest(
-  'a thread that is erased during or after a rehearsal leaves no word, and prune removes the rest',
-  async () => {
-    const team = new CadreClient(client.temporal, { cadre: 'erased', artifacts: client.artifacts });
-    await recordChats(team, ['during', 'after']);
-    let erasure: Promise<unknown> | undefined;
-    beforeAnswer = (order) => (order === 'order-during' ? (erasure ??= team.delete('during')) : undefined);
-    const report = await rehearse(
-      '--cadre erased --since 1d --budget money=5 --judge grader --max-changed 9',
-    );
-    expect(report).toMatchObject({
-      code: 1,
-      compared: 2,
-      texts: { steps: 1 },
-      notRehearsed: [{ reason: 'dataMissing' }],
-    });
-    expect(report.text).toContain('The judge grader (openai/gpt-6-luna) will get');
-    expect(report.text).toContain('rude to order-after');
-    expect(report.text).not.toContain('\u001b');
-    await team.delete('after');
-    const left = [
-      storedText(artifacts),
-      await readHistories(report.id),
-      JSON.stringify(await readRehearsal(team, report.id)),
-    ];
-    expect(left.join().match(/order-(during|after)/g)).toBeNull();
-    expect(await team.prune({ olderThan: 0, remove: true })).toMatchObject({
-      deletions: [{ id: report.id }],
-      failed: [],
-      refused: [],
-    });
-    expect(storedText(artifacts).includes(report.id)).toBe(false);
-  },
-);
+test('a thread that is erased during or after a rehearsal leaves no word, and prune removes the rest', async () => {
+  const team = new CadreClient(client.temporal, { cadre: 'erased', artifacts: client.artifacts });
+  await recordChats(team, ['during', 'after']);
+  let erasure: Promise<unknown> | undefined;
+  beforeAnswer = (order) => (order === 'order-during' ? (erasure ??= team.delete('during')) : undefined);
+  const report = await rehearse('--cadre erased --since 1d --budget money=5 --judge grader --max-changed 9');
+  expect(report).toMatchObject({
+    code: 1,
+    compared: 2,
+    texts: { steps: 1 },
+    notRehearsed: [{ reason: 'dataMissing' }],
+  });
+  expect(report.text).toContain('The judge grader (openai/gpt-6-luna) will get');
+  expect(report.text).toContain('rude to order-after');
+  expect(report.text).not.toContain('\u001b');
+  await team.delete('after');
+  const left = [
+    storedText(artifacts),
+    await readHistories(report.id),
+    JSON.stringify(await readRehearsal(team, report.id)),
+  ];
+  expect(left.join().match(/order-(during|after)/g)).toBeNull();
+  expect(await team.prune({ olderThan: 0, remove: true })).toMatchObject({
+    deletions: [{ id: report.id }],
+    failed: [],
+    refused: [],
+  });
+  expect(storedText(artifacts).includes(report.id)).toBe(false);
+});
 
 longTest('the client rehearses one call, and refuses or fails what it cannot compare', async () => {
   const [turn] = await listRuns(client.temporal, 'cadre', 'WorkflowType = "task"');
@@ -259,7 +254,8 @@ longTest('the client rehearses one call, and refuses or fails what it cannot com
 });
 
 describeSharedStores((startStore) => {
-  longTest('the rows of an encrypted batch are rehearsed, and no answer is readable', async () => {
+  const define = startStore === startDatabase ? test : longTest;
+  define('the rows of an encrypted batch are rehearsed, and no answer is readable', async () => {
     const store = await startStore();
     try {
       const more = { ...store.environment, CADRE_ENCRYPTION_KEYS: NEW_KEY };

@@ -1,7 +1,7 @@
 // Imports and titles, with the AI SDK's chat, a real server, a worker and a strict model.
 import { type UIMessage, validateUIMessages } from 'ai';
 import { z } from 'zod';
-import { modelAgent } from '../../../../src';
+import { defineTeam, modelAgent } from '../../../../src';
 import { type ChatHandler, chatHandler } from '../../../../src/http';
 import { modelOfFile } from '../../../models/scripted';
 import { until } from '../../../support/cli';
@@ -22,7 +22,7 @@ let id: string;
 let chats = 0;
 
 beforeAll(async () => {
-  cadre = await startServerCadre(agents);
+  cadre = await startServerCadre(defineTeam({ agents }).agents);
 });
 afterAll(() => cadre.close());
 afterEach(() => jest.restoreAllMocks());
@@ -124,6 +124,16 @@ test('a write asks after an imported result, and another import waits behind tha
   await turn.cancel();
   await appending;
   expect(await texts()).toEqual(['', 'pay', '', 'u9']);
+});
+
+test('an imported result marks its thread as untrusted, so the question names the import', async () => {
+  await thread().append([answer]);
+  const turn = await thread().send('pay');
+  await until(
+    async () => (await thread().findWaitingTurn()) !== undefined || (await thread().openTurns()).length === 0,
+  );
+  expect(JSON.stringify(await turn.question('answer'))).toContain('imported without `trusted: true`');
+  await turn.cancel();
 });
 
 test('a write runs after a trusted import', async () => {
