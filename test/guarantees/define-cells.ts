@@ -11,7 +11,8 @@ const TIME_LIMIT = 8 * PATIENCE;
 
 function testOf(guarantee: Guarantee, path: PathId, isLongOnly: boolean): jest.It {
   const { host, inCi }: Path = PATHS[path];
-  const isInCi = inCi === 'all' || inCi.map(guaranteeNamed).includes(guarantee);
+  const isProofForThreads = path === 'thread' && guarantee.except?.run !== undefined;
+  const isInCi = inCi === 'all' || isProofForThreads || inCi.map(guaranteeNamed).includes(guarantee);
   const isSelected = isInCi && !isLongOnly ? !SKIPS_CI_TESTS : LONG;
   if (!isSelected || (host === 'lambda' && !HAS_CONTROLLER)) return test.concurrent.skip;
   return guarantee.broken?.[path] === undefined ? test.concurrent : test.concurrent.failing;

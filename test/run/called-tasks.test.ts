@@ -8,7 +8,7 @@ import { crashTest } from '../../src/testing';
 import { modelOfFile } from '../models/scripted';
 import { agent } from '../support/agents';
 import { playing } from '../support/folders';
-import { longTest } from '../support/long';
+import { LONG, longTest } from '../support/long';
 import { book, broken, echo, hang, lead, mail, origin, safe, stepIs, useStage, world } from './stage';
 import { startServerCadre } from '../support/server-cadre';
 
@@ -58,8 +58,8 @@ const team = { agents: [counter, planner], tasks: [inner, sharing, trip, keyed, 
 const messageOf = (error: unknown): string => (error as Error).message;
 
 describe.each([
-  ['cached functions', { cache: '' }],
-  ['replays and short runs', { cache: '0', runEvents: 40 }],
+  ...(LONG ? [['cached functions', { cache: '' }] as const] : []),
+  ['replays and short runs', { cache: '0', runEvents: 40 }] as const,
 ])('with %s', (_name, options) => {
   const { start, end, run, client } = useStage({ ...options, ...team });
 

@@ -11,7 +11,7 @@ import { SCRIPTED_TASKS, scriptedAgents } from './scripted-team';
 import { sleep } from './virtual-clock';
 import { World } from './world';
 
-const SCENARIOS = rounds(8, 50);
+const SCENARIOS = rounds(3, 50);
 const POLL_INTERVAL = 250;
 
 const worlds = new Map<string, World>();

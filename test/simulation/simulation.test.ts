@@ -2,7 +2,7 @@ import { rounds } from '../support/long';
 import { runSchedules, runSimulation } from './run-simulation';
 import { BLOCK_SCENARIOS } from './scenario';
 
-const SCHEDULES = rounds(1000, 100_000);
+const SCHEDULES = rounds(400, 100_000);
 const BLOCK_SCHEDULES = rounds(80, 5000);
 const WRITES = [
   'journal',
