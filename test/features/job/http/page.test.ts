@@ -115,7 +115,7 @@ test('only an approver of the same chat can answer the approval of a job', async
   const other = await open('another');
   await other.chat.sendMessage({ text: 'Research' });
   await until(() => other.seen.jobs.length === 1);
-  await expect(other.transport.respond('another', approval)).rejects.toThrow('no such job');
+  await expect(transport.respond('another', approval)).rejects.toThrow('no such job');
   await until(() => guest.seen.jobs.length === 1);
   expect(guest.seen.jobs).toMatchObject([{ status: 'waiting', parts: [{ data: 3 }], approvals: [] }]);
 });

@@ -254,8 +254,9 @@ longTest('the client rehearses one call, and refuses or fails what it cannot com
 });
 
 describeSharedStores((startStore) => {
-  const define = startStore === startDatabase ? test : longTest;
-  define('the rows of an encrypted batch are rehearsed, and no answer is readable', async () => {
+  // CI runs it on PostgreSQL only.
+  const it = startStore === startDatabase ? test : longTest;
+  it('the rows of an encrypted batch are rehearsed, and no answer is readable', async () => {
     const store = await startStore();
     try {
       const more = { ...store.environment, CADRE_ENCRYPTION_KEYS: NEW_KEY };
