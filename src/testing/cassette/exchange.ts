@@ -15,6 +15,8 @@ const bodySchema = z.discriminatedUnion('kind', [
 ]);
 
 const exchangeSchema = z.object({
+  /** Absent in recordings of 0.3.0 and earlier, which are compared less strictly. */
+  revision: z.int().optional(),
   request: z.object({
     provider: z.enum(CASSETTE_PROVIDERS),
     method: z.string(),

@@ -13,6 +13,7 @@ import { canonicalJson, isRecord } from '../../core/json';
 import { wellFormed } from '../../models/providers/well-formed';
 import { unicodeText } from '../../storage/text-file';
 import { type Difference, firstDifference, likeness } from './difference';
+import { unquoteArguments } from './earlier-arguments';
 import { convertDocuments } from './earlier-documents';
 import { withTodaysEffort } from './earlier-effort';
 import { differInStorage, withoutStoredItems } from './earlier-history';
@@ -20,7 +21,11 @@ import { mapTexts, normalizeText, removeGeneratedGoal } from './earlier-texts';
 import { type Exchange, type RecordedReply, type RecordedRequest, fileSchema } from './exchange';
 import { omitUndefined } from '../../core/omit-undefined';
 
+/** The `revision` of new recordings. */
+const REVISION = 1;
+
 interface Recording {
+  readonly revision?: Exchange['revision'];
   readonly request: RecordedRequest;
   /** The requests that match this recording, as results of `essentialOf`. */
   readonly forms: readonly RecordedRequest[];
@@ -63,7 +68,7 @@ export class Tape {
     const tape = new Tape(path, ignore);
     for (const exchange of bytes === undefined ? [] : exchangesOf(unicodeText(bytes), path)) {
       const request = tape.compared(exchange.request);
-      tape.recordings.push({ request, forms: await listForms(request), reply: exchange.reply, taken: false });
+      tape.recordings.push({ ...exchange, request, forms: await listForms(request), taken: false });
     }
     return tape;
   }
@@ -97,7 +102,12 @@ export class Tape {
   /** Reserves a position for `request`. Returns a function that sets the reply. */
   hold(request: RecordedRequest): (reply: RecordedReply) => void {
     const stored = this.compared(request);
-    const recording: Recording = { request: stored, forms: [essentialOf(stored)], taken: true };
+    const recording: Recording = {
+      revision: REVISION,
+      request: stored,
+      forms: [essentialOf(stored)],
+      taken: true,
+    };
     this.recordings.push(recording);
     return (reply) => {
       recording.reply = reply;
@@ -124,7 +134,7 @@ export class Tape {
 
   /** Writes the file atomically. Does nothing if there are no new recordings. */
   async write(): Promise<void> {
-    const exchanges = this.whole().map(({ request, reply }) => ({ request, reply }));
+    const exchanges = this.whole().map(({ revision, request, reply }) => ({ revision, request, reply }));
     if (!this.grew) return;
     const temporary = `${this.path}.${randomUUID()}.part`;
     await mkdir(dirname(this.path), { recursive: true });
@@ -141,6 +151,14 @@ export class Tape {
   }
 
   private same(request: RecordedRequest): Whole[] {
+    const found = this.findMatches(request);
+    if (found.length > 0 || request.provider !== 'compatible') return found;
+    // Versions up to 0.3.0 dropped a `reasoning_effort` in `providerOptions`, so their recordings lack it.
+    const body = without(request.body, ['reasoning_effort']);
+    return this.findMatches({ ...request, body }).filter(({ revision }) => revision === undefined);
+  }
+
+  private findMatches(request: RecordedRequest): Whole[] {
     const asked = essentialOf(this.compared(request));
     const [whole, withoutItems] = [asked, withoutStoredItems(asked)].map((form) => canonicalJson(form));
     return this.whole().filter((one) =>
@@ -178,7 +196,9 @@ async function listForms(request: RecordedRequest): Promise<RecordedRequest[]> {
     request,
     withTodaysEffort(request),
     { ...request, body: await convertDocuments(request.body) },
-  ].flatMap((form) => [form, mapTexts(form, removeGeneratedGoal)]);
+  ]
+    .flatMap((form) => [form, { ...form, body: unquoteArguments(form.body) }])
+    .flatMap((form) => [form, mapTexts(form, removeGeneratedGoal)]);
   return [...new Map(forms.map((form) => [canonicalJson(form), form])).values()].map(essentialOf);
 }
 
