@@ -6,7 +6,7 @@
 import { patched as temporalPatched } from '@temporalio/workflow';
 
 /** The folder of a release in `test/released`, or `unreleased`. */
-type Release = 'f890a82' | 'abab908d' | '9ef85176' | 'unreleased';
+type Release = 'f890a82' | 'abab908d' | '9ef85176' | 'b730a9a5' | 'unreleased';
 
 /** The first release with each patch. Its comment says how a history without the patch behaves. */
 const PATCHES = {
@@ -48,17 +48,17 @@ const PATCHES = {
   'vote-limit-restarts': '9ef85176',
 
   /** A thread is notified of the undo of a turn only at its end. */
-  'announce-undo': 'unreleased',
+  'announce-undo': 'b730a9a5',
   /** The task is not a background job. Only jobs record this patch. */
-  'job-wakes-thread': 'unreleased',
+  'job-wakes-thread': 'b730a9a5',
   /** A task that fails without a model call does not write its error to the memo. */
-  'memo-has-error': 'unreleased',
+  'memo-has-error': 'b730a9a5',
   /** A queue keeps the order of the joins, and does not check its holder. */
-  'queue-timers': 'unreleased',
+  'queue-timers': 'b730a9a5',
   /** A task releases its lock before it saves its knowledge. */
-  'saves-under-lock': 'unreleased',
+  'saves-under-lock': 'b730a9a5',
   /** The memo of a replica does not show its last write. */
-  'show-last-write': 'unreleased',
+  'show-last-write': 'b730a9a5',
 } as const satisfies Record<string, Release>;
 
 /** Calls Temporal's `patched`. It records a marker and returns true, except in the replay of a history without one. */

@@ -73,7 +73,7 @@ function commandsOf(cli, path) {
   );
 }
 
-/** The declarations without comments, private members and texts that may change. */
+/** The declarations without comments, private and protected members, and texts that may change. */
 function publicPart(code) {
   const source = parse('released.d.ts', code);
   const { transformed } = ts.transform(source, [(context) => (file) => visit(file, context)]);
@@ -149,7 +149,9 @@ function isIn(node, name) {
 function isPrivate(node) {
   const modifiers = ts.canHaveModifiers(node) ? (ts.getModifiers(node) ?? []) : [];
   return (
-    modifiers.some(({ kind }) => kind === ts.SyntaxKind.PrivateKeyword) ||
+    modifiers.some(
+      ({ kind }) => kind === ts.SyntaxKind.PrivateKeyword || kind === ts.SyntaxKind.ProtectedKeyword,
+    ) ||
     (node.name !== undefined && ts.isPrivateIdentifier(node.name))
   );
 }

@@ -4,9 +4,10 @@ import { join } from 'node:path';
 import first from './0.1.0/exports.json';
 import fourth from './9ef85176/exports.json';
 import third from './abab908d/exports.json';
+import fifth from './b730a9a5/exports.json';
 import second from './f890a82/exports.json';
 
-const RELEASES = { '0.1.0': first, f890a82: second, abab908d: third, '9ef85176': fourth };
+const RELEASES = { '0.1.0': first, f890a82: second, abab908d: third, '9ef85176': fourth, b730a9a5: fifth };
 
 const programs = Object.keys(RELEASES)
   .flatMap((release) => [release, `${release}/team`])
