@@ -107,8 +107,9 @@ export async function openAgent<Input, Output>(
     system: [...(asked?.paragraphs ?? []), ...facts],
     hasMarkedInstructions: holdsUntrusted(instructions ?? ''),
     maxSteps,
+    followsStepCount: 'agent' in definition && definition.maxSteps === undefined,
     ...omitUndefined({ stream }),
-    read: asked === undefined ? makeAnswerReader<Output>(settings) : (_answer, text) => asked.read(text),
+    read: asked === undefined ? readWithSdk<Output> : (_answer, text) => asked.read(text),
   };
   return { conversation, delegation, turn, workspace };
 }
@@ -144,23 +145,19 @@ export async function act<Input, Output>(
   return value;
 }
 
-/**
- * Returns the function that reads an answer if the definition has no `output`: with the agent's own output,
- * or as text.
- */
-function makeAnswerReader<Output>({
-  output,
-}: LoopSettings): (answer: Answer, text: string) => Promise<Reading<Output>> {
-  return async ({ response, usage, finishReason }, text) => {
-    if (output === undefined) {
-      return text.trim() === '' ? { problem: 'it was empty' } : { value: text as Output };
-    }
-    try {
-      return {
-        value: (await output.parseCompleteOutput({ text }, { response, usage, finishReason })) as Output,
-      };
-    } catch (error) {
-      return { problem: failureInfo(error).message };
-    }
-  };
+/** Reads an answer if the definition has no `output`: with the `output` of the AI SDK's agent, or as text. */
+async function readWithSdk<Output>(
+  { response, usage, finishReason }: Answer,
+  text: string,
+  output: LoopSettings['output'],
+): Promise<Reading<Output>> {
+  if (output === undefined)
+    return text.trim() === '' ? { problem: 'it was empty' } : { value: text as Output };
+  try {
+    return {
+      value: (await output.parseCompleteOutput({ text }, { response, usage, finishReason })) as Output,
+    };
+  } catch (error) {
+    return { problem: failureInfo(error).message };
+  }
 }

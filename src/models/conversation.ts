@@ -24,14 +24,13 @@ import {
   readAnswer,
   repairText,
 } from './loop/read-answer';
-import { SdkLoop } from './loop/sdk-loop';
+import { type LoopEnd, SdkLoop } from './loop/sdk-loop';
 import type { SummaryRequest } from './loop/summary';
 import type { Conversing, StepTranscript } from './loop/transcript';
 import { toMessages } from './prompt';
 import { Steering } from './steering';
 import { wholeText, withoutOpenCalls } from './tools/provider-tools';
 import { ToolRun } from './tools/tool-run';
-import type { Answer } from './loop/conversation-options';
 import { RefusedContent } from './thread/refused-content';
 
 const CONTINUE =
@@ -62,7 +61,7 @@ export async function converse<Value>(
     if (await steering.check({ isAgain: true })) await beginAsking(transcript, steering);
   }
   for (; ; await beginAsking(transcript, steering)) {
-    const answer = await loop.ask();
+    const { answer, output } = await loop.ask();
     const { state, messages } = transcript;
     if (delegation?.handsOver) {
       await saveTurn(conversation, withoutOpenCalls);
@@ -70,8 +69,7 @@ export async function converse<Value>(
     }
     if (steering.isDue) continue;
     // JSON is never split by a pause.
-    const added =
-      settings.output === undefined ? wholeText(messages.slice(lastAnswerAt(transcript))) : answer.text;
+    const added = output === undefined ? wholeText(messages.slice(lastAnswerAt(transcript))) : answer.text;
     const text = (state.before ?? '') + added;
     const fixed = settings.maxOutputTokens !== undefined;
     const reading = await readAnswer(answer, {
@@ -79,9 +77,10 @@ export async function converse<Value>(
       fixed,
       outputTokens: models.outputTokens,
       left: state.left,
-      read,
+      read: (last, whole) => read(last, whole, output),
     });
-    if (!('value' in reading)) sendBack(conversation, answer, { ...reading, text, isNew: models.hasSent });
+    if (!('value' in reading))
+      sendBack(conversation, { answer, output }, { ...reading, text, isNew: models.hasSent });
     else if (!(await steering.check({ isEnd: true }))) {
       await saveTurn(conversation);
       return reading.value;
@@ -111,8 +110,8 @@ function lastAnswerAt({ messages, state }: StepTranscript): number {
 
 /** Asks for a better answer, or throws ModelOutputInvalid. `isNew`: false if all calls came from their records. */
 function sendBack<Value>(
-  { context, transcript, settings, maxSteps }: Conversing<Value>,
-  answer: Answer,
+  { context, transcript, settings }: Conversing<Value>,
+  { answer, output }: Pick<LoopEnd, 'answer' | 'output'>,
   reading: Problem & { readonly text: string; readonly isNew: boolean },
 ): void {
   const { state } = transcript;
@@ -120,13 +119,13 @@ function sendBack<Value>(
   if (final === true || state.repairs === REPAIRS_MAXIMUM || state.left <= 0) {
     if (isNew || state.retries >= context.resolutions) throw invalidAnswerError(reading, state.repairs);
     // The step has failed with this answer before. A person retried it and wants a new one.
-    Object.assign(state, { retries: state.retries + 1, repairs: 0, left: maxSteps });
+    Object.assign(state, { retries: state.retries + 1, repairs: 0, left: state.maxSteps });
   }
   state.repairs += 1;
   context.decide({ type: 'answerSentBack', rationale: `An answer of the model was sent back: ${problem}` });
   const isCut = answer.finishReason === 'length';
   const isFixed = settings.maxOutputTokens !== undefined;
-  const continues = isCut && isFixed && settings.output === undefined && answer.text.trim() !== '';
+  const continues = isCut && isFixed && output === undefined && answer.text.trim() !== '';
   state.before = continues ? text : undefined;
   if (!continues && isBroken(answer)) transcript.cut(lastAnswerAt(transcript));
   if (isCut && !isFixed) state.doublings += 1;
@@ -173,6 +172,7 @@ function askForSummary<Value>(
     attempt: outer.attempt,
     tools: new ToolRun(context, outer.attempt),
     rights: () => ({}),
+    hasOwnLoop: true,
     loop: (settings) => new ToolLoopAgent(settings),
     settings: { model, instructions, ...omitUndefined({ providerOptions, headers }) },
     ...omitUndefined({ fallbacks: outer.fallbacks }),

@@ -94,6 +94,7 @@ export async function generate<Value>(
     attempt,
     tools: new ToolRun(context, attempt),
     rights: () => ({}),
+    hasOwnLoop: true,
     loop: (settings) => new ToolLoopAgent(settings),
     settings: {
       model: languageModel(model),

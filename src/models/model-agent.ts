@@ -16,6 +16,7 @@ import { isAgent, readDelegates } from './delegation/delegates';
 import type { OutputOf } from '../activities/tasks/step';
 import { markDefaultSandbox, markModelAgent, markWorkspace } from '../activities/model-agent-mark';
 import { checkNumber, makeAgentLoop, makeModelLoop } from './loop/loop-factory';
+import { DEFAULT_STEPS, STEPS_RANGE } from './loop/step-count';
 import type { Model } from './loop/conversation-options';
 import type { ModelAgentDefinition, WorkspaceField, WrappedAgentDefinition } from './model-definition';
 import type { ToolRights } from './tools/tool-types';
@@ -136,7 +137,7 @@ export function modelAgent<Input, Output, Name extends string>(
       readonly name: Name;
     },
 ): AnyAgent {
-  const { input, output, maxSteps = STEPS, stream, policy, workspace: option, ...rest } = definition;
+  const { input, output, maxSteps = DEFAULT_STEPS, stream, policy, workspace: option, ...rest } = definition;
   checkNumber(definition.name, 'maxSteps', maxSteps, STEPS_RANGE);
   if (stream !== undefined && typeof stream !== 'boolean')
     throw invalid(definition.name, 'stream', 'true or false', stream);
@@ -252,9 +253,6 @@ function readWorkspaceSetting(space: WorkspaceSettings): string {
   const rule = approval === NEVER_ASK ? '() => false' : String(approval);
   return `workspace: ${JSON.stringify(space)} ${String(space.from)} ${rule}`;
 }
-
-const STEPS = 20;
-const STEPS_RANGE = [1, 10_000] as const;
 
 /**
  * Throws ConfigInvalid if `output` is not the schema of an object, since some providers refuse other types.

@@ -40,6 +40,7 @@ import {
 } from '../providers/model-object';
 import { priceOf } from '../prices';
 import { openModel } from '../providers/providers';
+import { ToolRun } from '../tools/tool-run';
 import {
   type Choice,
   type ModelOrder,
@@ -68,8 +69,6 @@ interface Try extends ConversationModel {
   readonly abort: ((reason: Error) => void) | undefined;
 }
 
-/** Marks the models that this file makes. AI SDK 7 passes a proxy of them to its hooks. */
-const RECORDED = Symbol('recorded');
 /** Share of a call's time limit after which the next model gets the call. */
 const HANGS_AFTER = 0.9;
 /** Types of content that hold results of the provider's own tools, such as a web search. */
@@ -78,6 +77,8 @@ const LOOKED_UP: readonly string[] = ['tool-result', 'source'];
 export class ModelCalls {
   /** True after a call was sent, and not just read from its record. */
   hasSent = false;
+  /** True while a model has a call. */
+  isCalling = false;
   /** Name of the model that was called last. */
   latest: string;
   /** Number of messages that the next prompt must have. Undefined if a hook has changed them. */
@@ -87,7 +88,6 @@ export class ModelCalls {
   private readonly opened = new Map<LanguageModel, Promise<ConversationModel>>();
   /** The attempt of the step. Undefined outside a step, as in a decision of the leader. */
   private readonly attempt: StepAccess['attempt'] | undefined;
-  private isCalling = false;
 
   constructor(
     private readonly conversation: Conversing<unknown>,
@@ -100,11 +100,10 @@ export class ModelCalls {
 
   /** Returns the model that the AI SDK gets in place of `model`. */
   async wrap(model: LanguageModel): Promise<LanguageModelV3> {
-    if (typeof model === 'object' && Reflect.get(model, RECORDED) === this) return model as LanguageModelV3;
     const { settings, fallbacks = [] } = this.conversation;
     const candidates = [{ model }, ...(model === settings.model ? fallbacks : [])];
     const { model: raw } = await this.open(model);
-    const wrapper: LanguageModelV3 = {
+    return {
       specificationVersion: 'v3',
       provider: raw.provider,
       modelId: raw.modelId,
@@ -114,7 +113,21 @@ export class ModelCalls {
       doGenerate: (request) => (this.isCalling ? raw.doGenerate(request) : this.choose(candidates, request)),
       doStream: (request) => raw.doStream(request),
     };
-    return Object.assign(wrapper, { [RECORDED]: this });
+  }
+
+  /** Makes a call that is no step of the conversation, and that its readers do not see. `name` identifies its record. */
+  async askAside(name: string, model: LanguageModel, request: Request): Promise<Answer> {
+    const { context, attempt, transcript, settings } = this.conversation;
+    const aside: Conversing<unknown> = {
+      ...this.conversation,
+      transcript: transcript.forAside(name, context),
+      tools: new ToolRun(context, attempt),
+      settings: { model: settings.model },
+      stream: false,
+    };
+    const wrapper = await new ModelCalls(aside, this.order, { isPossible: false }).wrap(model);
+    const abortSignal = AbortSignal.any([context.signal, request.abortSignal ?? context.signal]);
+    return wrapper.doGenerate({ ...request, abortSignal });
   }
 
   /** 1. Asks one model after the other, until one answers. */

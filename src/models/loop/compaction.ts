@@ -19,6 +19,7 @@ import { withoutReasoning } from '../../storage/transcript/reasoning';
 import { truncateBytes } from '../cut-bytes';
 import { modelFacts } from '../model-facts';
 import { isRefusedRequest } from '../thread/refused-content';
+import { findFirstKept } from './changed-messages';
 import { KEPT, type Older, findOlder, sizeOf } from './older-messages';
 import { isRefusedAnswer } from './read-answer';
 import {
@@ -55,6 +56,8 @@ type Cause = 'nearly filled' | 'exceeded';
 export class Compaction {
   /** The model and the options for the provider, as the agent's `prepareCall` has set them. */
   route: Route;
+  /** Present if a hook has changed the messages of the last call. `length`: the number of the transcript's messages then. */
+  changed: { readonly messages: readonly ModelMessage[]; readonly length: number } | undefined;
   private readonly transcript: StepTranscript;
   private due: Older | undefined;
   /** The error of a summary that has failed since the model's last answer. */
@@ -190,11 +193,16 @@ export class Compaction {
     const { transcript } = this;
     const { messages, view, context } = transcript;
     const older = messages.slice(view.summary?.until ?? view.opening, until);
-    const text = asText('The assistant', [...transcript.earlier, ...older], true);
-    const task = truncateBytes(asText('The assistant', messages.slice(0, view.opening)), TASK_BYTES);
+    // A summary must not bring back a text that a hook has hidden from the model.
+    const changed = this.changed && [...this.changed.messages, ...messages.slice(this.changed.length)];
+    const shown = changed?.slice(0, findFirstKept(changed, messages.slice(until)));
+    const text = asText('The assistant', shown ?? [...transcript.earlier, ...older], true);
+    const task = shown
+      ? {}
+      : { task: truncateBytes(asText('The assistant', messages.slice(0, view.opening)), TASK_BYTES) };
     const summary = {
       text: await summarise(
-        { instructions: STEP_INSTRUCTIONS, task, earlier: view.summary?.text, text, length: text.length },
+        { instructions: STEP_INSTRUCTIONS, ...task, earlier: view.summary?.text, text, length: text.length },
         (instructions, prompt) => this.ask({ route: this.route, instructions, prompt }),
       ),
       ...(this.conversation.tools.trust.willRead ? ({ untrusted: true } as const) : {}),

@@ -76,13 +76,15 @@ export interface Conversation<Value> {
   readonly system: readonly string[];
   /** Maximum number of model calls. */
   readonly maxSteps: number;
+  /** True if a step count in `stopWhen` replaces `maxSteps`. */
+  readonly followsStepCount?: boolean;
   /**
    * Streams answers if true. Default: true for a model given by name. False for a model object, since its
    * middleware may only handle whole answers, and for a batch row, since no client can follow it.
    */
   readonly stream?: boolean;
-  /** Reads an answer. `text` is the whole text, even if it came in several parts. */
-  readonly read: (answer: Answer, text: string) => Promise<Reading<Value>> | Reading<Value>;
+  /** Reads an answer. `text` is the whole text, even if it came in several parts. `output`: the SDK's setting. */
+  readonly read: (answer: Answer, text: string, output?: Output) => Promise<Reading<Value>> | Reading<Value>;
 }
 
 export interface TurnHooks {
@@ -110,7 +112,11 @@ export interface TurnHooks {
 
 /** Returns true if a hook of the agent may read the steps of earlier attempts. */
 export function readsSteps(settings: LoopSettings): boolean {
-  return ['prepareCall', 'prepareStep', 'stopWhen', 'onFinish', 'onEnd'].some(
-    (hook) => Reflect.get(settings, hook) !== undefined,
+  const hasSearch = Object.values(settings.tools ?? {}).some((tool) => Reflect.get(tool, 'deferLoading'));
+  return (
+    hasSearch ||
+    Object.values(settings)
+      .flat()
+      .some((setting) => typeof setting === 'function')
   );
 }

@@ -7,12 +7,30 @@ export type Instructions = LoopSettings['instructions'];
 
 export function completeInstructions(
   instructions: Instructions,
+  ...sources: Parameters<typeof listParagraphs>
+): Instructions {
+  return withParagraphs(instructions, listParagraphs(...sources));
+}
+
+export function listParagraphs(
   { system, hasMarkedInstructions }: Pick<Conversation<unknown>, 'system' | 'hasMarkedInstructions'>,
   hasTools: boolean,
   messages: readonly ModelMessage[],
-): Instructions {
+): string[] {
   const hasMarks = hasTools || hasMarkedInstructions || holdsUntrusted(JSON.stringify(messages));
-  return withParagraphs(instructions, [...system, ...(hasMarks ? [UNTRUSTED_RULE] : [])]);
+  return [...system, ...(hasMarks ? [UNTRUSTED_RULE] : [])];
+}
+
+/** Adds the paragraphs that a hook has left out of its instructions. */
+export function withMissingParagraphs(
+  instructions: Instructions,
+  paragraphs: readonly string[],
+): Instructions {
+  const texts = [instructions ?? []].flat().map((one) => (typeof one === 'string' ? one : one.content));
+  return withParagraphs(
+    instructions,
+    paragraphs.filter((paragraph) => !texts.some((text) => text.includes(paragraph))),
+  );
 }
 
 /** `reason`: a result of `lastCallReason`. */
@@ -21,7 +39,7 @@ export function withLastCallRule(instructions: Instructions, reason: string): In
   return withParagraphs(instructions, [rule]);
 }
 
-function withParagraphs(instructions: Instructions, paragraphs: readonly string[]): Instructions {
+export function withParagraphs(instructions: Instructions, paragraphs: readonly string[]): Instructions {
   if (paragraphs.length === 0) return instructions;
   const more = paragraphs.join('\n\n');
   if (instructions === undefined) return more;

@@ -1,8 +1,10 @@
 /** The tool calls of one answer, with their places and with what earlier attempts have begun there. */
 import type { LanguageModelV3ToolCall } from '@ai-sdk/provider';
+import type { StepResult, ToolSet } from 'ai';
 import type { Call } from '../../activities/calls/call';
 import type { OpenedCalls, PlacedCall } from '../../activities/calls/placed-call';
-import { parseJson } from '../../core/json';
+import { canonicalJson, parseJson, valueAt } from '../../core/json';
+import { withoutMarks } from '../../util/untrusted';
 import type { BegunTool, FinishedDelegate, FinishedStep, ToolNames } from '../../storage/transcript/entries';
 
 /** A tool call in an answer that an earlier release has recorded. */
@@ -13,7 +15,14 @@ export interface ImportedCall {
   readonly refusal: string | undefined;
 }
 
+/** The recorded result of the agent's `repairToolCall`. It is empty if the hook has left the call alone. */
+export interface Repair {
+  readonly call?: Pick<LanguageModelV3ToolCall, 'toolName' | 'input'>;
+  readonly error?: string;
+}
+
 export class ToolSlot {
+  repair: Repair | undefined;
   /** Present if an earlier attempt of this release has begun the call. */
   readonly begun: BegunTool | undefined;
   /** Set when the call runs. */
@@ -26,7 +35,8 @@ export class ToolSlot {
 
   constructor(
     readonly place: string,
-    readonly call: LanguageModelV3ToolCall,
+    /** The call in the model's answer. */
+    readonly original: LanguageModelV3ToolCall,
     private readonly calls: OpenedCalls,
     imported: ImportedCall | undefined,
   ) {
@@ -37,11 +47,30 @@ export class ToolSlot {
     for (const key of [this.key, this.approvalKey]) if (key !== undefined) calls.keys.take(key, 'tool');
   }
 
+  /** The call after its repair. */
+  get call(): LanguageModelV3ToolCall {
+    return { ...this.original, ...this.repair?.call };
+  }
+
+  /** Earlier releases have not recorded repairs, but the entry of a begun call has its repaired name. */
+  async readRepair(): Promise<void> {
+    const { journal } = this.calls;
+    const key = journal.entryAt(`${this.place}/repair`)?.call;
+    const toolName = journal.entryAt(this.place)?.name ?? this.original.toolName;
+    if (key !== undefined) this.repair = (await journal.recall(key))?.result as Repair | undefined;
+    else if (toolName !== this.original.toolName)
+      this.repair = { call: { toolName, input: this.original.input } };
+  }
+
+  placeRepair(call: Call<Repair>): PlacedCall<Repair> {
+    return { ...call, placed: { place: `${this.place}/repair`, key: this.calls.keys.next(call) } };
+  }
+
   get hasBegun(): boolean {
     return this.key !== undefined;
   }
 
-  /** The input as the model sent it. */
+  /** The input as the model sent it, or as a hook has repaired it. */
   get sent(): unknown {
     const { input } = this.call;
     return input.trim() === '' ? {} : parseJson(input, input);
@@ -101,10 +130,16 @@ export class OpenStep {
     return slot;
   }
 
-  /** `at`: index of the step's first message. */
-  finish(at: number): FinishedStep {
-    const tools = this.slots.flatMap(({ names, call, keys }) =>
-      names === undefined ? [] : [{ ...names, toolCallId: call.toolCallId, keys }],
+  async readRepairs(): Promise<void> {
+    await Promise.all(this.slots.map((slot) => slot.readRepair()));
+  }
+
+  /** `at`: index of the step's first message. `forHooks`: the step, if hooks may read it in later attempts. */
+  finish(at: number, forHooks?: StepResult<ToolSet>): FinishedStep {
+    const tools = this.slots.flatMap(({ names, call: { toolCallId }, keys, delegate }) =>
+      names === undefined
+        ? []
+        : [{ ...names, toolCallId, keys, ...(delegate && forHooks && keepOutput(forHooks, toolCallId)) }],
     );
     const delegates = this.slots.flatMap(({ delegate }) => delegate ?? []);
     return {
@@ -112,6 +147,28 @@ export class OpenStep {
       at,
       ...(tools.length === 0 ? {} : { tools }),
       ...(delegates.length === 0 ? {} : { delegates }),
+      ...(forHooks && { model: forHooks.model }),
     };
   }
+}
+
+/** The task records a tool with `compensate`, but later attempts do not get its result. */
+function keepOutput(
+  { toolResults, response }: StepResult<ToolSet>,
+  toolCallId: string,
+): { readonly output?: unknown } {
+  const output: unknown = toolResults.find((result) => result.toolCallId === toolCallId)?.output;
+  const parts: unknown[] = [response.messages.at(-1)?.content].flat();
+  const shown = valueAt(
+    parts.find((part) => valueAt(part, ['toolCallId']) === toolCallId),
+    ['output', 'value'],
+  );
+  return output === undefined || canonicalJson(output) === canonicalJson(parseShown(shown) ?? null)
+    ? {}
+    : { output };
+}
+
+/** Returns the output of a tool, as far as the text that the model has read shows it. */
+export function parseShown(shown: unknown): unknown {
+  return typeof shown === 'string' ? parseJson(withoutMarks(shown), withoutMarks(shown)) : shown;
 }

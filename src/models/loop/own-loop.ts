@@ -12,9 +12,10 @@ import type { LanguageModelUsage, ModelMessage } from 'ai';
 import { omitUndefined } from '../../core/omit-undefined';
 import { aiSdk, aiSdkVersion } from '../ai-sdk';
 import type { Answer, Loop, LoopSettings } from './conversation-options';
+import { GLOBAL_INTEGRATIONS } from './sdk-telemetry';
 
 type Result = LanguageModelV3GenerateResult;
-/** The result of the `prepareCall` in `sdk-loop.ts`. */
+/** The result of the `prepareCall` in `loop-run.ts`. */
 type PreparedCall = Omit<LoopSettings, 'model'> & {
   readonly model: LanguageModelV3;
   readonly messages: ModelMessage[];
@@ -78,7 +79,7 @@ async function makeDirectRequest(call: PreparedCall): Promise<LanguageModelV3Cal
   if (typeof message.content !== 'string' || typeof instructions !== 'string') return undefined;
   if (!Object.keys(omitUndefined(call)).every((name) => DIRECT_SETTINGS.has(name))) return undefined;
   // `registerTelemetryIntegration` adds hooks to every loop.
-  if (Reflect.get(globalThis, 'AI_SDK_TELEMETRY_INTEGRATIONS') !== undefined) return undefined;
+  if (Reflect.get(globalThis, GLOBAL_INTEGRATIONS) !== undefined) return undefined;
   return {
     ...omitUndefined({ maxOutputTokens, temperature, responseFormat: await output?.responseFormat }),
     prompt: [

@@ -20,6 +20,7 @@ import { readExchanges } from '../../storage/thread/history-blocks';
 import {
   type FinishedStep,
   type LoopState,
+  type Summary,
   type TranscriptChange,
   type TranscriptFields,
   type TranscriptMessage,
@@ -42,7 +43,7 @@ import { CALLS_TO_FINISH } from './last-call';
 import { OpenStep } from './open-step';
 import { packSettings } from './request-settings';
 import { canonicalJson } from '../../core/json';
-import { type Conversation, readsSteps } from './conversation-options';
+import { type Answer, type Conversation, readsSteps } from './conversation-options';
 import type { StoredFolder } from '../../core/stored-folder';
 
 /** A conversation with its transcript. The loop gets all that it needs in this value. */
@@ -72,6 +73,8 @@ export class StepTranscript {
   state: LoopState = { maxSteps: 0, left: 0, askedAt: 0, answers: 0, repairs: 0, doublings: 0, retries: 0 };
   /** The latest answer. Undefined if the conversation is not stored. */
   step: OpenStep | undefined;
+  /** All summaries so far, in their order. */
+  private summaries: Summary[] = [];
   private stored: Stored | undefined;
   /** Present while an earlier release has recorded calls that the transcript lacks. */
   private imported: ConversationImport | undefined;
@@ -107,13 +110,31 @@ export class StepTranscript {
     return this.stored !== undefined && this.keepsChanges;
   }
 
-  /** Returns the transcript for the summary of `text`. Its calls count as those of this conversation. */
+  /** The id of the conversation in its step. Undefined if it is not stored. */
+  get id(): string | undefined {
+    return this.stored?.id;
+  }
+
+  /** Returns the transcript for the summary of `text`. */
   forSummary(text: string, context: AgentContext): StepTranscript {
+    return this.forAside(`summary-${digest(text, 12)}`, context);
+  }
+
+  /** Returns the transcript of an *aside*: calls that count as those of this conversation, but are none of its steps. */
+  forAside(name: string, context: AgentContext): StepTranscript {
     const inner = new StepTranscript(context);
     inner.keepsChanges = false;
-    inner.stored = this.stored && { ...this.stored, id: `${this.stored.id}/summary-${digest(text, 12)}` };
+    inner.stored = this.stored && { ...this.stored, id: `${this.stored.id}/${name}` };
     inner.imported = this.imported;
     return inner;
+  }
+
+  /** Returns the names with this prefix of the asides that have an answer, in their order. */
+  async listAnsweredAsides(prefix: string): Promise<string[]> {
+    const entries =
+      this.stored?.journal.begun.filter(({ place }) => place?.startsWith(`${this.id}/${prefix}`)) ?? [];
+    const answers = await Promise.all(entries.map(({ call }) => this.readAnswer(call)));
+    return entries.flatMap(({ place = '' }, index) => (answers[index] ? place.split('/').slice(1, 2) : []));
   }
 
   /** Reads the transcript, or begins it with `opening`. Returns true if an earlier attempt has begun it. */
@@ -164,8 +185,10 @@ export class StepTranscript {
     this.messages.length = length;
     this.saved.length = Math.min(this.saved.length, length);
     const { summary } = this.view;
-    if (summary !== undefined && summary.since > length)
+    if (summary !== undefined && summary.since > length) {
       this.view = { ...this.view, summary: { ...summary, since: length } };
+      this.summaries.push({ ...summary, since: length });
+    }
     this.moveOn();
   }
 
@@ -174,6 +197,7 @@ export class StepTranscript {
     else if (view.earlier !== this.view.earlier)
       this.exchanges = await readExchanges(this.context.artifacts, view.earlier.history);
     this.view = view;
+    if (view.summary !== undefined) this.summaries.push(view.summary);
     this.moveOn();
   }
 
@@ -183,9 +207,32 @@ export class StepTranscript {
   }
 
   /** Adds the messages of the latest answer and its tools. */
-  finishStep(messages: readonly ModelMessage[]): void {
-    if (this.step !== undefined) this.steps.push(this.step.finish(this.messages.length));
+  finishStep(messages: readonly ModelMessage[], forHooks?: Answer): void {
+    if (this.step !== undefined) this.steps.push(this.step.finish(this.messages.length, forHooks));
     this.add(...messages);
+  }
+
+  /** Returns the index of a step's first message. If its answer was cut from the transcript, that of the next step. */
+  startOfStep(number: number): number {
+    return this.steps.slice(number).reduce((least, { at }) => Math.min(least, at), this.messages.length);
+  }
+
+  /** Returns the answer of a finished step, and the results of its tools. */
+  messagesOfStep(number: number): ModelMessage[] {
+    const messages = this.messages.slice(this.startOfStep(number), this.startOfStep(number + 1));
+    return messages.filter(({ role }) => role !== 'user');
+  }
+
+  /** Returns the summary that applied when the transcript had `length` messages. */
+  summaryAt(length: number): Summary | undefined {
+    return this.summaries.findLast(({ since }) => since <= length);
+  }
+
+  /** A lower limit leaves the model one call for its answer. `isAnswered`: true if the next call has a record. */
+  setMaxSteps(maxSteps: number, isAnswered: boolean): void {
+    const { state } = this;
+    const least = Math.min(state.left, isAnswered ? CALLS_TO_FINISH : 1);
+    Object.assign(state, { maxSteps, left: Math.max(state.left + maxSteps - state.maxSteps, least) });
   }
 
   /** The messages of the thread's earlier turns. */
@@ -203,11 +250,17 @@ export class StepTranscript {
   readView(head?: readonly ModelMessage[]): Promise<ModelMessage[]> {
     if (head === undefined)
       return this.files.withContents(viewMessages(this.view, this.earlier, this.messages));
-    const { opening, summary } = this.view;
+    return this.files.withContents(this.viewAt(head, this.messages.length));
+  }
+
+  /** Returns the messages for the call that followed the first `length` ones. */
+  viewAt(head: readonly ModelMessage[], length: number): ModelMessage[] {
+    const { opening } = this.view;
+    const summary = this.summaryAt(length);
     const shift = head.length - opening;
     const shifted = summary && { ...summary, until: summary.until + shift, since: summary.since + shift };
     const view = { opening: head.length, ...omitUndefined({ summary: shifted }) };
-    return this.files.withContents(viewMessages(view, [], [...head, ...this.messages.slice(opening)]));
+    return viewMessages(view, [], [...head, ...this.messages.slice(opening, length)]);
   }
 
   /** Returns the step of the next call, if an earlier attempt has recorded its answer. */
@@ -335,11 +388,11 @@ export class StepTranscript {
     steering.restore(last.steering);
     for (const { decisions = [] } of changes) for (const one of decisions) this.attemptContext.decide(one);
     this.messages = messages;
+    this.summaries = changes.flatMap((change) => change.view?.summary ?? []);
     await this.setView(view);
-    // A lower `maxSteps` leaves the model one call for its answer.
-    const least = Math.min(last.state.left, isAnswered ? CALLS_TO_FINISH : 1);
-    const left = Math.max(last.state.left + maxSteps - last.state.maxSteps, least);
-    this.state = { ...last.state, maxSteps, left };
+    this.state = { ...last.state };
+    // Otherwise the limit is known only after `prepareCall`.
+    if (!conversation.followsStepCount) this.setMaxSteps(maxSteps, isAnswered);
     this.saved = { position: last.position, length: last.length, steps: this.steps.length, view };
     this.position = { number: last.position, key };
     return end;

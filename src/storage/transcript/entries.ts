@@ -102,6 +102,8 @@ export interface FinishedStep {
   readonly at: number;
   readonly tools?: readonly FinishedTool[];
   readonly delegates?: readonly FinishedDelegate[];
+  /** The model as the AI SDK names it to hooks. Absent if the agent can have none. */
+  readonly model?: { readonly provider: string; readonly modelId: string };
 }
 
 /** The names of a tool call. They number equal calls, so later calls depend on them. */
@@ -118,6 +120,8 @@ export interface FinishedTool extends ToolNames {
   readonly toolCallId: string;
   /** Keys of the call, and of its approval function. */
   readonly keys: readonly string[];
+  /** The output of a tool with `compensate`, for hooks. Absent if it follows from the text that the model has read. */
+  readonly output?: unknown;
 }
 
 /** The facts with which a later attempt continues a tool call in the same way. */
@@ -164,6 +168,8 @@ export interface LoopState {
   isTaskFull?: true | undefined;
   /** Present if the call offers no tools. */
   toolsEnded?: true | undefined;
+  /** Present if the agent's `prepareStep` has had nothing to pass on to later steps. */
+  isHookStateless?: true | undefined;
   /** Present if the last summary has failed. It counts the finished steps in `at`. */
   failedSummary?: FailedSummary | undefined;
 }

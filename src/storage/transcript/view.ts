@@ -21,9 +21,11 @@ export function viewMessages(
   ]);
 }
 
-function summaryText({ text, corrections, untrusted: isUntrusted }: Summary): string {
+export const SUMMARY_OPENING = 'Summary of your work so far. Continue from there:';
+
+export function summaryText({ text, corrections, untrusted: isUntrusted }: Summary): string {
   return [
-    `Summary of your work so far. Continue from there:\n${isUntrusted ? untrusted('summary', text) : text}`,
+    `${SUMMARY_OPENING}\n${isUntrusted ? untrusted('summary', text) : text}`,
     ...corrections.map((correction) => `During that work, the user said:\n${correction}`),
   ].join('\n\n');
 }

@@ -1,0 +1,63 @@
+/** Runs the agent's `prepareCall` on the first messages of the conversation. */
+import type { ModelMessage } from 'ai';
+import { CadreError } from '../../core/failures';
+import { omitUndefined } from '../../core/omit-undefined';
+import { toMessages } from '../prompt';
+import { isSameList } from './changed-messages';
+import type { LoopSettings } from './conversation-options';
+import type { HookModels } from './hook-models';
+import type { Conversing } from './transcript';
+
+export type CallOptions = Parameters<NonNullable<LoopSettings['prepareCall']>>[0];
+
+export interface PreparedCall {
+  readonly settings: LoopSettings;
+  /** The messages before the first answer. */
+  readonly head: ModelMessage[];
+  readonly isChanged: boolean;
+}
+
+/** `isAnswered`: true if the model has answered in this conversation. Throws ConfigInvalid. */
+export async function prepareCall(
+  { settings, tools }: Conversing<unknown>,
+  options: CallOptions,
+  models: HookModels,
+  isAnswered: boolean,
+): Promise<PreparedCall> {
+  const before = [...(options.messages ?? toMessages(options.prompt ?? []))];
+  if (settings.prepareCall === undefined) return { settings: options, head: before, isChanged: false };
+  // The text of a `prompt` function comes as one message. The hook may change it in either form.
+  const [only] = before;
+  const text =
+    before.length === 1 && only?.role === 'user' && typeof only.content === 'string'
+      ? only.content
+      : undefined;
+  const model = typeof options.model === 'string' ? options.model : await models.open(options.model);
+  const given = { ...options, model, ...omitUndefined({ prompt: text }) };
+  const returned = await models
+    .runHook({ name: 'call', isAnswered }, () => settings.prepareCall?.(given))
+    .catch((cause: unknown) => {
+      if (settings.callOptionsSchema === undefined || (cause as Error | undefined)?.name !== 'TypeError')
+        throw cause;
+      const problem = `\`prepareCall\` of agent "${tools.agent}" has failed without the \`options\` of \`callOptionsSchema\`, which Cadre does not pass`;
+      throw new CadreError(
+        'ConfigInvalid',
+        `${problem}. Give them defaults in the hook, or read the task's context in a function as \`instructions\``,
+        { cause },
+      );
+    });
+  const { prompt, messages, ...prepared } = returned ?? given;
+  const hasNewPrompt = prompt !== undefined && prompt !== text;
+  const hasNewMessages = messages !== undefined && !isSameList(messages, before);
+  if (hasNewPrompt && messages !== undefined && text === undefined)
+    throw new CadreError(
+      'ConfigInvalid',
+      `Expected \`prepareCall\` of agent "${tools.agent}" to return \`prompt\` or \`messages\`, got both. A chat, or a prompt with files or several messages, comes in \`messages\`: change those`,
+    );
+  const head = hasNewMessages ? messages : hasNewPrompt ? toMessages(prompt) : before;
+  return {
+    settings: { ...prepared, model: models.unwrap(prepared.model) },
+    head,
+    isChanged: head !== before,
+  };
+}

@@ -1,0 +1,188 @@
+/**
+ * Gives one run of the AI SDK's loop the state that it would have if it had made all steps of the conversation.
+ *
+ * 1. The earlier steps are rebuilt from their records, when a hook first needs them.
+ * 2. `prepareStep` passes contexts on to later steps, and in AI SDK 7 also instructions and messages. They can hold keys and
+ *    clients, so they are not stored. Instead, the hook runs again for each earlier step.
+ * 3. A hook that has had nothing to pass on does not run again.
+ */
+import type { ModelMessage, ToolSet } from 'ai';
+import { omitUndefined } from '../../core/omit-undefined';
+import type { Summary } from '../../storage/transcript/entries';
+import { joinMessages } from '../../storage/transcript/view';
+import { mapConcurrently } from '../../util/map-concurrently';
+import { applySummary, isSameList } from './changed-messages';
+import type { Answer, LoopSettings } from './conversation-options';
+import type { Instructions } from './instructions';
+import { rebuildStep } from './rebuild-step';
+import type { RunningSdk } from './silent-step';
+import type { StepTranscript } from './transcript';
+
+type SdkHook = NonNullable<LoopSettings['prepareStep']>;
+/** The argument and the result of `prepareStep` in both versions. */
+export type StepOptions = Parameters<SdkHook>[0] & { readonly instructions?: Instructions };
+export type Prepared = NonNullable<Awaited<ReturnType<SdkHook>>> & { readonly instructions?: Instructions };
+export type PrepareStep = (options: StepOptions) => Promise<Prepared>;
+
+const CONTEXTS = ['experimental_context', 'runtimeContext', 'toolsContext'];
+const READ_AT_ONCE = 16;
+
+export interface HistoryOptions {
+  readonly sdk: RunningSdk;
+  readonly transcript: StepTranscript;
+  /** The messages before the first answer, as `prepareCall` has left them. */
+  readonly head: ModelMessage[];
+  readonly tools: ToolSet;
+  /** The argument of the run's first `prepareStep`, which has the first contexts and instructions. */
+  readonly initial: StepOptions;
+  /** True if `prepareCall` may have made values in which the hook keeps state. */
+  readonly hasPrepareCall: boolean;
+}
+
+export class StepHistory {
+  /** Number of the steps before this run. */
+  readonly first: number;
+  private earlier: Promise<Answer[]> | undefined;
+  private readonly own: Answer[] = [];
+  private contexts: object;
+  private instructions: Instructions;
+  /** The messages that the hook has passed on, and the part of the transcript that they replace. */
+  private changed: { messages: ModelMessage[]; length: number; summary: Summary | undefined } | undefined;
+
+  constructor(private readonly options: HistoryOptions) {
+    this.first = options.transcript.steps.length;
+    this.contexts = pickContexts(options.initial);
+    this.instructions = options.initial.instructions;
+  }
+
+  /** Number of all finished steps. */
+  get length(): number {
+    return this.first + this.own.length;
+  }
+
+  async readSteps(): Promise<Answer[]> {
+    const { sdk, transcript, tools } = this.options;
+    this.earlier ??= mapConcurrently(
+      [...transcript.steps.keys()].slice(0, this.first),
+      READ_AT_ONCE,
+      async (number) => {
+        const step = await rebuildStep(sdk, transcript, number, tools);
+        return Object.assign(this.complete(step, number, number), pickContexts(this.options.initial));
+      },
+    );
+    return [...(await this.earlier), ...this.own];
+  }
+
+  add(step: Answer): void {
+    this.own.push(this.complete(step, this.length));
+  }
+
+  /** Returns a step as part of the whole conversation. `lacks`: the number of steps that its run has not made. */
+  complete(step: Answer, stepNumber: number, lacks = this.first): Answer {
+    if (lacks === 0) return step;
+    // In AI SDK 6, a step has the messages of all steps so far.
+    const before = this.options.sdk.isVersion7 ? [] : this.listResponses(lacks);
+    const response = { ...step.response, messages: [...before, ...step.response.messages] };
+    return Object.assign(Object.create(Reflect.getPrototypeOf(step)) as Answer, step, {
+      stepNumber,
+      response,
+    });
+  }
+
+  /** Runs the agent's hook for the next step. Returns its result, with all that earlier steps have passed on. */
+  async prepare(hook: PrepareStep, given: StepOptions): Promise<Prepared> {
+    const { transcript, head } = this.options;
+    const steps = await this.readSteps();
+    if (this.length === 0) transcript.state.isHookStateless = true;
+    if (this.own.length === 0 && !transcript.state.isHookStateless) {
+      for (const [number, step] of steps.entries()) {
+        const length = transcript.startOfStep(number);
+        await this.call(
+          hook,
+          { ...given, messages: transcript.viewAt(head, length) },
+          steps.slice(0, number),
+          length,
+        );
+        Object.assign(step, this.contexts);
+      }
+    }
+    return this.call(hook, given, steps, transcript.messages.length);
+  }
+
+  /** `length`: the number of the transcript's messages before the step. */
+  private async call(
+    hook: PrepareStep,
+    given: StepOptions,
+    steps: Answer[],
+    length: number,
+  ): Promise<Prepared> {
+    const { sdk, transcript, head, hasPrepareCall } = this.options;
+    const before = this.continueChanged(length) ?? given.messages;
+    const messages = [...before];
+    const ofVersion7 = sdk.isVersion7 && {
+      instructions: this.instructions,
+      initialMessages: head,
+      responseMessages: steps.flatMap(({ response }) => response.messages),
+    };
+    const said = await hook({
+      ...given,
+      ...this.contexts,
+      ...ofVersion7,
+      messages,
+      steps,
+      stepNumber: steps.length,
+    });
+    const after = said.messages ?? messages;
+    this.contexts = { ...this.contexts, ...pickContexts(said) };
+    if (sdk.isVersion7) {
+      this.instructions = said.instructions ?? said.system ?? this.instructions;
+      if (this.changed !== undefined || !isSameList(after, before))
+        this.changed = { messages: [...after], length, summary: transcript.summaryAt(length) };
+    }
+    const hasContext = Object.values(this.contexts).some((context) => !isEmptyObject(context));
+    if (
+      hasPrepareCall ||
+      hasContext ||
+      this.changed ||
+      this.instructions !== this.options.initial.instructions
+    )
+      transcript.state.isHookStateless = undefined;
+    return {
+      ...said,
+      ...this.contexts,
+      ...omitUndefined({ instructions: this.instructions }),
+      messages: after,
+    };
+  }
+
+  /** Returns the messages that the hook has passed on, with those that have come since. */
+  private continueChanged(length: number): ModelMessage[] | undefined {
+    const { changed } = this;
+    const { transcript } = this.options;
+    if (changed === undefined) return undefined;
+    const messages = joinMessages([
+      ...changed.messages,
+      ...transcript.messages.slice(changed.length, length),
+    ]);
+    const summary = transcript.summaryAt(length);
+    if (summary === undefined || summary.until === changed.summary?.until) return messages;
+    return applySummary(messages, summary, transcript.messages.slice(summary.until, length));
+  }
+
+  private listResponses(steps: number): ModelMessage[] {
+    const { transcript } = this.options;
+    const { messages, view } = transcript;
+    return messages.slice(view.opening, transcript.startOfStep(steps)).filter(({ role }) => role !== 'user');
+  }
+}
+
+function pickContexts(source: object): object {
+  return omitUndefined(
+    Object.fromEntries(CONTEXTS.map((name) => [name, Reflect.get(source, name) ?? undefined])),
+  );
+}
+
+/** AI SDK 7 uses `{}` for a context that is not set. */
+function isEmptyObject(value: unknown): boolean {
+  return (value as object).constructor?.name === 'Object' && Object.keys(value as object).length === 0;
+}
