@@ -101,6 +101,7 @@ export class LoopRun {
     this.interruption = new Interruption(conversation.tools);
     this.telemetry = new SdkTelemetry({
       readTotal: () => this.readAnswerSteps().then((steps) => steps && sumUsage(steps)),
+      reportOnce: (event, listen) => this.listeners.reportInAnswer(event, listen),
       isFailure: (error) => this.isFailure(error),
     });
     this.agent = conversation.loop(this.makeSettings());

@@ -53,9 +53,7 @@ export class RunListeners {
     const wrap =
       (name: (typeof names)[number]): Listener =>
       (event) =>
-        this.events.report(this.nameInAnswer(`${name} ${event.toolCallId}`), () =>
-          tool[name]?.(event as never),
-        );
+        this.reportInAnswer(`${name} ${event.toolCallId}`, () => tool[name]?.(event as never));
     return Object.fromEntries(names.map((name) => [name, wrap(name)]));
   }
 
@@ -70,21 +68,19 @@ export class RunListeners {
         return (event) =>
           events.report(`${name} ${run.history.length}`, async () => listen(await this.withSteps(event)));
       case 'onLanguageModelCallEnd':
-        return (event) => events.report(this.nameInAnswer(name), () => listen(event));
+        return (event) => this.reportInAnswer(name, () => listen(event));
       // This one reads no record, because the calls of an answer must start together and in their order.
       case 'onToolExecutionStart':
       case 'onToolCallStart':
         return (event) => this.hasBegun(event.toolCall.toolCallId) || listen(event);
       case 'onToolExecutionEnd':
       case 'onToolCallFinish':
-        return (event) =>
-          events.report(this.nameInAnswer(`${name} ${event.toolCall.toolCallId}`), () => listen(event));
+        return (event) => this.reportInAnswer(`${name} ${event.toolCall.toolCallId}`, () => listen(event));
       case 'onEnd':
       case 'onFinish':
         return async (event) => {
           const steps = await run.readAnswerSteps();
-          if (steps)
-            await events.report(this.nameInAnswer('onEnd'), () => listen(this.completeEnd(event, steps)));
+          if (steps) await this.reportInAnswer('onEnd', () => listen(this.completeEnd(event, steps)));
         };
       case 'onStepError':
         return async (event) => run.isFailure(event.error) && listen(await this.withSteps(event));
@@ -100,17 +96,15 @@ export class RunListeners {
     const listen = ((isVersion7 ? Reflect.get(settings, 'onStepEnd') : undefined) ??
       settings.onStepFinish) as typeof settings.onStepFinish;
     if (listen === undefined) return;
-    await this.events.report(this.nameInAnswer('onStepEnd'), () =>
-      listen(history.complete(step, history.length)),
-    );
+    await this.reportInAnswer('onStepEnd', () => listen(history.complete(step, history.length)));
   }
 
-  /** Names an event of the latest answer. Equal events get numbers, because some servers give several calls one id. */
-  private nameInAnswer(event: string): string {
+  /** Reports an event of the latest answer. Equal events get numbers, because some servers give several calls one id. */
+  reportInAnswer(event: string, listen: () => unknown): Promise<void> {
     const name = `${this.conversation.transcript.step?.place} ${event}`;
     const count = (this.counts.get(name) ?? 0) + 1;
     this.counts.set(name, count);
-    return `${name} ${count}`;
+    return this.events.report(`${name} ${count}`, listen);
   }
 
   /** Returns true if an earlier attempt has started the call. */

@@ -7,12 +7,15 @@ import type { LoopSettings } from './conversation-options';
 export const GLOBAL_INTEGRATIONS = 'AI_SDK_TELEMETRY_INTEGRATIONS';
 
 type Listener = (event: { readonly callId: string; readonly [field: string]: unknown }) => unknown;
-/** An integration of AI SDK 7. */
-type Integration = Partial<Record<'onStart' | 'onEnd' | 'onError' | 'onAbort', Listener>>;
+/** An integration of either version. */
+type Integration = Partial<
+  Record<'onStart' | 'onStepEnd' | 'onStepFinish' | 'onFinish' | 'onEnd' | 'onError' | 'onAbort', Listener>
+>;
 
 interface Run {
   /** Returns the usage of the whole answer, or undefined if another run continues it. */
   readonly readTotal: () => Promise<LanguageModelUsage | undefined>;
+  readonly reportOnce: (event: string, listen: () => unknown) => Promise<void>;
   readonly isFailure: (error: unknown) => boolean;
 }
 
@@ -25,12 +28,17 @@ export class SdkTelemetry {
   /** Returns the settings that replace the agent's. Version 6 reads only the second, and version 7 prefers the first. */
   wrap({ experimental_telemetry: older, ...settings }: Pick<LoopSettings, 'experimental_telemetry'>): object {
     const given = (Reflect.get(settings, 'telemetry') ?? older) as { integrations?: unknown } | undefined;
-    const all = [
-      given?.integrations ?? Reflect.get(globalThis, GLOBAL_INTEGRATIONS) ?? [],
-    ].flat() as Integration[];
+    const follow = (list: unknown): Integration[] =>
+      ([list ?? []].flat() as Integration[]).map((one, index) => this.follow(one, index));
+    // In version 7, these replace the registered integrations. Version 6 calls both.
+    const integrations = follow(given?.integrations ?? Reflect.get(globalThis, GLOBAL_INTEGRATIONS));
     return omitUndefined({
-      telemetry: all.length === 0 ? given : { ...given, integrations: all.map((one) => this.follow(one)) },
-      experimental_telemetry: older?.isEnabled ? { ...older, tracer: this.followSpans(older.tracer) } : older,
+      telemetry: integrations.length === 0 ? given : { ...given, integrations },
+      experimental_telemetry: older && {
+        ...older,
+        integrations: follow(older.integrations),
+        ...(older.isEnabled && { tracer: this.followSpans(older.tracer) }),
+      },
     });
   }
 
@@ -41,17 +49,27 @@ export class SdkTelemetry {
     await Promise.allSettled(ends.map(async (end) => end()));
   }
 
-  private follow(integration: Integration): Integration {
+  private follow(integration: Integration, index: number): Integration {
     const { open, run } = this;
+    const reportStep =
+      (name: keyof Integration): Listener =>
+      (event) =>
+        integration[name] && run.reportOnce(`telemetry ${index} ${name}`, () => integration[name]?.(event));
     const own: Integration = {
       onStart: (event) => {
         open.set(integration, () => integration.onAbort?.({ callId: event.callId, steps: [] }));
         return integration.onStart?.(event);
       },
+      onStepEnd: reportStep('onStepEnd'),
+      onStepFinish: reportStep('onStepFinish'),
       onEnd: async (event) => {
         const usage = await run.readTotal();
-        if (usage !== undefined && open.delete(integration))
+        if (usage && open.delete(integration))
           await integration.onEnd?.({ ...event, usage, totalUsage: usage });
+      },
+      onFinish: async (event) => {
+        const totalUsage = await run.readTotal();
+        if (totalUsage) await integration.onFinish?.({ ...event, totalUsage });
       },
       onError: (event) =>
         run.isFailure(event['error']) && open.delete(integration) && integration.onError?.(event),

@@ -1,0 +1,116 @@
+// A generated agent runs on the AI SDK alone, on Cadre, and on Cadre with an interruption at each step.
+import { ApplicationFailure } from '@temporalio/common';
+import { APICallError } from 'ai';
+import fc from 'fast-check';
+import { z } from 'zod';
+import { defineTask } from '../../../src/activities/tasks/define-task';
+import { defineTeam } from '../../../src/activities/team/define-team';
+import { modelAgent } from '../../../src/models/model-agent';
+import { storesOf } from '../../../src/testing/call-agent';
+import { callTask } from '../../../src/testing/call-task';
+import { cases } from '../../support/long';
+import { listDifferences, toComparable } from './intended';
+import { ALL_FEATURES, PROMPT, type Scenario, makeAgent, scenarios } from './scenario';
+
+const INTERRUPTIONS = [
+  'nothing',
+  'an outage',
+  'a failed attempt in each tool',
+  'approvals',
+  'tools with compensate',
+] as const;
+/** Outside a chat, a stop before the answer is a failure. */
+const NO_ANSWER = 'no answer';
+const NUMBERS = Array.from({ length: 12 }, (_, index) => index + 1);
+/** A question is named after the first equal call, and after its number among those. */
+const APPROVALS = Object.fromEntries(
+  NUMBERS.flatMap((call) => NUMBERS.map((nth) => [`${call}${nth === 1 ? '' : `-${nth}`}.approval`, 'yes'])),
+);
+
+async function runOnSdk(version: 6 | 7, scenario: Scenario): Promise<Record<string, unknown>> {
+  const { agent, trace } = makeAgent(version, scenario);
+  const result = await agent.generate({ prompt: PROMPT });
+  return { result: result.finishReason === 'stop' ? result.output : NO_ANSWER, ...toComparable(trace) };
+}
+
+async function runOnCadre(
+  version: 6 | 7,
+  scenario: Scenario,
+  interruption: (typeof INTERRUPTIONS)[number],
+): Promise<Record<string, unknown>> {
+  const failed = new Set<string>();
+  const { agent, trace } = makeAgent(version, scenario, (kind, call) => {
+    if (failed.has(call)) return;
+    failed.add(call);
+    if (kind === 'tool' && interruption === 'a failed attempt in each tool')
+      throw ApplicationFailure.retryable('Lost');
+    if (kind === 'model' && interruption === 'an outage')
+      throw new APICallError({ message: 'Down', url: '', requestBodyValues: {}, statusCode: 503 });
+  });
+  // Cadre refuses a changed context for a tool with `compensate`.
+  const canBeStep = (name: string): boolean =>
+    name !== 'search' && !(scenario.features.includes('context') && (version === 6 || name === 'pay'));
+  const rights = Object.keys(agent.tools).map((name) => [
+    name,
+    {
+      allowWritesAfterUntrusted: true,
+      approval: interruption === 'approvals',
+      ...(interruption === 'tools with compensate' && canBeStep(name) && { compensate: () => undefined }),
+    },
+  ]);
+  const desk = modelAgent({
+    name: 'desk',
+    description: 'Helps',
+    agent,
+    rights: Object.fromEntries(rights),
+    prompt: () => PROMPT,
+    policy: { retry: { maximumAttempts: 20 } },
+  });
+  const task = defineTask({
+    name: 'help',
+    description: 'Helps',
+    input: z.null(),
+    run: (_input, { call }) => call(desk, 'go'),
+  });
+  const { artifacts } = storesOf({});
+  const writes = jest.spyOn(artifacts, 'record');
+  const config = defineTeam({ agents: [desk], tasks: [task] });
+  const result: unknown = await callTask('help', null, {
+    config,
+    artifacts,
+    answers: APPROVALS,
+    full: true,
+  }).catch((error: Error) => {
+    if (/ended with tool calls|stopWhen/.test(error.message)) return NO_ANSWER;
+    throw error;
+  });
+  const stored = writes.mock.calls.map(([, content]) => Buffer.from(content).toString()).join();
+  expect([stored.includes('Step 1.'), stored.includes('secret-key')]).toEqual([true, false]);
+  return { result, ...toComparable(trace) };
+}
+
+const EVERYTHING: Scenario = {
+  features: ALL_FEATURES.filter((name) => name !== 'stopWhen' && name !== 'activeTools'),
+  answers: [
+    ['look', 'search', 'refund'],
+    ['pay', 'misspelt', 'shown'],
+    ['refund', 'invalid', 'search'],
+    ['fails', 'book'],
+  ],
+};
+
+describe.each([6, 7] as const)('AI SDK %i', (version) => {
+  test.each(INTERRUPTIONS)(
+    'requests, tool runs, events and the result are the same when interrupted by %s',
+    async (interruption) => {
+      const isSame = fc.asyncProperty(scenarios, async (scenario) => {
+        const [expected, got] = [
+          await runOnSdk(version, scenario),
+          await runOnCadre(version, scenario, interruption),
+        ];
+        expect(listDifferences(expected, got)).toEqual([]);
+      });
+      await fc.assert(isSame, { ...cases(12, 150), examples: [[EVERYTHING]], endOnFailure: true });
+    },
+  );
+});

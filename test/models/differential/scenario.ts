@@ -1,0 +1,226 @@
+/** Generates agents from the AI SDK's settings. Each one writes all that its model, tools and hooks see into a trace. */
+// oxlint-disable typescript/no-explicit-any -- the settings of the two versions have no common type.
+import fc from 'fast-check';
+import { z } from 'zod';
+import { loadSdk } from '../../support/sdk-versions';
+import { withoutIntended } from './intended';
+
+/** The calls that the model can make. */
+const CALLS = {
+  look: ['look', {}],
+  pay: ['pay', { on: '2026-01-02' }],
+  book: ['book', {}],
+  shown: ['shown', {}],
+  fails: ['fails', {}],
+  invalid: ['pay', { on: 5 }],
+  misspelt: ['LOOK', {}],
+  search: ['search', { query: 'refund' }],
+  refund: ['refund', {}],
+} as const;
+
+interface Kit {
+  readonly ai: any;
+  readonly is7: boolean;
+  readonly note: (kind: string, value: unknown) => void;
+  readonly model: (id: string) => object;
+}
+
+const mask = (messages: unknown): unknown => JSON.parse(JSON.stringify(messages).replaceAll('4111', '****'));
+const listen = ({ note }: Kit, ...names: string[]): object =>
+  Object.fromEntries(names.map((name) => [name, (event: unknown) => note(name, event)]));
+
+/** The results of several `prepareStep` are merged. */
+const FEATURES = {
+  sampling: () => ({
+    temperature: 0.2,
+    topP: 0.9,
+    topK: 3,
+    seed: 7,
+    stopSequences: ['END'],
+    presencePenalty: 0.1,
+    frequencyPenalty: 0.2,
+  }),
+  routing: () => ({ headers: { 'x-desk': 'one' }, providerOptions: { shop: { tier: 'low' } } }),
+  activeTools: () => ({ activeTools: ['look', 'pay', 'book', 'search', 'refund'] }),
+  order: ({ is7 }) => (is7 ? { toolOrder: ['pay', 'look'], toolCallConcurrency: 1, reasoning: 'low' } : {}),
+  output: ({ ai }) => ({ output: ai.Output.object({ schema: z.object({ isDone: z.boolean() }) }) }),
+  stopWhen: ({ ai, note }) => ({
+    stopWhen: [
+      ai.stepCountIs(4),
+      ({ steps }: any) => (
+        note('stopWhen', steps), steps.flatMap((step: any) => step.toolResults).length > 3
+      ),
+    ],
+  }),
+  listeners: (kit) =>
+    kit.is7
+      ? listen(
+          kit,
+          'onStart',
+          'onStepStart',
+          'onLanguageModelCallStart',
+          'onLanguageModelCallEnd',
+          'onToolExecutionStart',
+          'onToolExecutionEnd',
+          'onStepEnd',
+          'onEnd',
+        )
+      : listen(kit, 'onStepFinish', 'onFinish'),
+  telemetry: ({ note }) => ({
+    experimental_telemetry: {
+      isEnabled: true,
+      integrations: {
+        onStepFinish: ({ usage }: any) => note('telemetry', usage),
+        onEnd: ({ totalUsage }: any) => note('telemetry', totalUsage),
+      },
+    },
+  }),
+  repair: ({ note }) => ({
+    experimental_repairToolCall: ({ toolCall }: any) => {
+      note('repairToolCall', toolCall);
+      return {
+        ...toolCall,
+        toolName: toolCall.toolName.toLowerCase(),
+        input: toolCall.input.replace('5', '"2026-05-05"'),
+      };
+    },
+  }),
+  refine: ({ is7 }) =>
+    is7 ? { experimental_refineToolInput: { look: ({ limit }: any) => ({ limit: limit + 1 }) } } : {},
+  prepareCall: () => ({
+    prepareCall: (call: any) => ({ ...call, prompt: `Today: ${call.prompt}`, temperature: 1 }),
+  }),
+  context: ({ is7 }) => ({
+    prepareStep: ({ stepNumber, runtimeContext, experimental_context: context }: any) => {
+      if (stepNumber % 2 === 1) return {};
+      const next = { key: `secret-key ${(runtimeContext ?? context)?.key} ${stepNumber}` };
+      return is7 ? { runtimeContext: next, toolsContext: { pay: next } } : { experimental_context: next };
+    },
+  }),
+  instructions: () => ({
+    prepareStep: ({ stepNumber }: any) => (stepNumber === 1 ? { system: 'Be strict.' } : {}),
+  }),
+  messages: () => ({
+    prepareStep: ({ stepNumber, messages }: any) =>
+      [{ messages: mask(messages) }, {}, { messages: [messages[0], ...messages.slice(-2)] }][stepNumber],
+  }),
+  otherModel: ({ model }) => ({
+    prepareStep: ({ stepNumber }: any) => (stepNumber === 1 ? { model: model('large') } : {}),
+  }),
+  middleware: ({ ai }) => ({
+    prepareStep: ({ stepNumber, model }: any) =>
+      stepNumber === 2
+        ? {
+            model: ai.wrapLanguageModel({
+              model,
+              middleware: ai.defaultSettingsMiddleware({ settings: { seed: 1 } }),
+            }),
+          }
+        : {},
+  }),
+  asksModel: ({ ai }) => ({
+    prepareStep: async ({ model, stepNumber }: any) => {
+      if (stepNumber % 2 === 1) return {};
+      const { text } = await ai.generateText({ model, prompt: 'Rate the customer.', maxOutputTokens: 50 });
+      return { system: `Help. ${text}` };
+    },
+  }),
+} satisfies Record<string, (kit: Kit) => object>;
+
+export interface Scenario {
+  readonly features: readonly (keyof typeof FEATURES)[];
+  /** The calls of each answer before the last one. */
+  readonly answers: readonly (readonly (keyof typeof CALLS)[])[];
+}
+
+export const ALL_FEATURES = Object.keys(FEATURES) as (keyof typeof FEATURES)[];
+export const PROMPT = 'Pay with card 4111.';
+
+export const scenarios: fc.Arbitrary<Scenario> = fc.record({
+  features: fc.subarray(ALL_FEATURES),
+  answers: fc.array(
+    fc.subarray(Object.keys(CALLS) as (keyof typeof CALLS)[], { minLength: 1, maxLength: 3 }),
+    { minLength: 1, maxLength: 4 },
+  ),
+});
+
+/** `before` runs before each call of the model or a tool, and may throw. */
+export function makeAgent(
+  version: 6 | 7,
+  { features, answers }: Scenario,
+  before = (_kind: string, _call: string): void => undefined,
+) {
+  const ai = loadSdk(version);
+  const trace: Record<string, unknown[]> = {};
+  const note = (kind: string, value: unknown): void => void (trace[kind] ??= []).push(withoutIntended(value));
+  let [step, requests] = [0, 0];
+  const model = (modelId: string): object => ({
+    specificationVersion: version === 7 ? 'v4' : 'v3',
+    // For an unknown provider, Cadre would ask for a structured output through a tool.
+    provider: 'openai.chat',
+    modelId,
+    supportedUrls: {},
+    doGenerate: async (request: any) => {
+      before('model', String(requests));
+      note('requests', { modelId, ...request });
+      requests += 1;
+      const isAside = request.maxOutputTokens === 50;
+      const calls = (isAside ? [] : (answers[step++] ?? [])).map((name) => ({
+        type: 'tool-call',
+        toolCallId: `${name}-${step}`,
+        toolName: CALLS[name][0],
+        input: JSON.stringify(CALLS[name][1]),
+      }));
+      const text = isAside ? `Rating ${requests}.` : calls.length > 0 ? `Step ${step}.` : '{"isDone":true}';
+      const source = { type: 'source', sourceType: 'url', id: `s${step}`, url: 'https://example.com/' };
+      return {
+        content: [{ type: 'reasoning', text: 'Hm.' }, { type: 'text', text }, source, ...calls],
+        finishReason: { unified: calls.length > 0 ? 'tool-calls' : 'stop', raw: 'end' },
+        usage: {
+          inputTokens: { total: 10 * requests, noCache: 10 * requests },
+          outputTokens: { total: requests, text: requests },
+        },
+        response: { id: `r${requests}`, timestamp: new Date(requests), modelId },
+        warnings: [],
+      };
+    },
+  });
+  const tool = (run: (input: any) => unknown, more: object = {}): object => ({
+    inputSchema: z.object({}),
+    onInputAvailable: ({ toolCallId }: any) => note('onInputAvailable', toolCallId),
+    execute: (input: unknown, { toolCallId, context, experimental_context }: any) => {
+      before('tool', toolCallId);
+      note('tools', { toolCallId, input, context, experimental_context });
+      return run(input);
+    },
+    ...more,
+  });
+  const tools = {
+    look: tool(({ limit }) => ({ rows: limit }), {
+      inputSchema: z.object({ limit: z.number().default(10) }),
+      title: 'Look',
+    }),
+    pay: tool(({ on }) => `paid in ${on.getUTCFullYear()}`, {
+      inputSchema: z.object({ on: z.string().transform((day) => new Date(day)) }),
+    }),
+    book: tool(() => ({ booking: 7 })),
+    shown: tool(() => ({ hidden: 1 }), { toModelOutput: () => ({ type: 'text', value: 'a short form' }) }),
+    fails: tool(() => Promise.reject(new Error('Sold out'))),
+    refund: tool(() => 'refunded', {
+      description: 'Sends a refund',
+      ...(version === 7 && { deferLoading: true }),
+    }),
+    ...(version === 7 && { search: ai.toolSearch() }),
+  };
+  const parts: any[] = features.map((name) => FEATURES[name]({ ai, is7: version === 7, note, model }));
+  const hooks = parts.flatMap(({ prepareStep }) => prepareStep ?? []);
+  const prepareStep = async (options: any): Promise<unknown> => {
+    note('prepareStep', { ...options, model: options.model.modelId });
+    return Object.assign({}, ...(await Promise.all(hooks.map((hook) => hook(options)))));
+  };
+  const common = { model: model('small'), instructions: 'Help.', maxOutputTokens: 500, tools };
+  return {
+    agent: new ai.ToolLoopAgent(Object.assign(common, ...parts, hooks.length > 0 && { prepareStep })),
+    trace,
+  };
+}
