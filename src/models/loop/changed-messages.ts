@@ -2,7 +2,9 @@
 import type { ModelMessage } from 'ai';
 import type { Summary } from '../../storage/transcript/entries';
 import { afterSummary } from '../../storage/transcript/reasoning';
-import { SUMMARY_OPENING, summaryText } from '../../storage/transcript/view';
+import { summaryText } from '../../storage/transcript/view';
+
+const SUMMARY_OPENING = summaryText({ text: '', corrections: [], until: 0, since: 0 });
 
 /** Returns the index in `changed` from which messages stay. `kept`: the messages that stay in the transcript. */
 export function findFirstKept(changed: readonly ModelMessage[], kept: readonly ModelMessage[]): number {

@@ -40,10 +40,11 @@ export class HookEvents {
     const owner = ownerOfAction(idempotencyKey);
     const hash = digest(`${idempotencyKey} ${transcript.id} ${event}`, 32);
     const name = `${owner === undefined ? '' : `${ownerFolder(owner)}/`}events/${hash}`;
-    const warn = (error: unknown): undefined =>
-      void log.warn('The store has failed, so a hook of the agent may get an event twice', { event, error });
+    const warn = (error: unknown): void =>
+      log.warn('The store has failed, so a hook of the agent may get an event twice', { event, error });
     const mayBeKnown = transcript.steps.length <= (this.lastKnown ?? 0);
-    if (this.reported.has(event) || (mayBeKnown && (await artifacts.recall(name).catch(warn)))) return;
+    if (this.reported.has(event) || (mayBeKnown && (await artifacts.recall(name).catch(warn)) !== undefined))
+      return;
     await listen();
     this.reported.add(event);
     await artifacts.record(name, new Uint8Array()).catch(warn);

@@ -33,6 +33,6 @@ export class Interruption {
         if (this.tools.hasEnded) void setImmediate().then(() => this.running === 0 && this.interrupt?.());
       }
     };
-    return { ...tool, execute: watched } as AiTool;
+    return { ...tool, execute: watched };
   }
 }

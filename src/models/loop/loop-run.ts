@@ -385,9 +385,10 @@ export class LoopRun {
     this.takeLatest();
     if (this.continues) return undefined;
     // The SDK ignores the errors of listeners, so the event would be lost.
-    const steps = await this.history
-      .readSteps()
-      .catch((error: unknown) => void this.conversation.tools.end(error));
+    const steps = await this.history.readSteps().catch((error: unknown) => {
+      this.conversation.tools.end(error);
+      return undefined;
+    });
     return steps?.slice(-this.transcript.state.answers);
   }
 
@@ -399,10 +400,10 @@ export class LoopRun {
   }
 
   /** Calls the agent's `onError`. Like the SDK, it ignores the errors of that listener. */
-  async reportError(error: unknown): Promise<void> {
+  async reportError(failure: unknown): Promise<void> {
     const listen: unknown = Reflect.get(this.conversation.settings, 'onError');
-    if (typeof listen === 'function' && this.isFailure(error))
-      await Promise.allSettled([Promise.resolve().then((): unknown => listen({ error }))]);
+    if (typeof listen === 'function' && this.isFailure(failure))
+      await Promise.allSettled([Promise.resolve().then((): unknown => listen({ error: failure }))]);
   }
 }
 

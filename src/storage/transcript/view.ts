@@ -21,11 +21,9 @@ export function viewMessages(
   ]);
 }
 
-export const SUMMARY_OPENING = 'Summary of your work so far. Continue from there:';
-
 export function summaryText({ text, corrections, untrusted: isUntrusted }: Summary): string {
   return [
-    `${SUMMARY_OPENING}\n${isUntrusted ? untrusted('summary', text) : text}`,
+    `Summary of your work so far. Continue from there:\n${isUntrusted ? untrusted('summary', text) : text}`,
     ...corrections.map((correction) => `During that work, the user said:\n${correction}`),
   ].join('\n\n');
 }
