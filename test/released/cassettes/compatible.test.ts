@@ -43,7 +43,11 @@ test('a new cassette fails after an effort is added', async () => {
   const path = copyRecording();
   const model = await ScriptedModel.start(() => 'New.');
   process.env['CADRE_MODEL_URL'] = model.url;
-  await run(path, {}, 'record').finally(() => model.close());
+  try {
+    await run(path, {}, 'record');
+  } finally {
+    await model.close();
+  }
   expect(await run(path, {})).toBe('New.');
   await expect(run(path, RAW_EFFORT)).rejects.toThrow(MISS);
 });
