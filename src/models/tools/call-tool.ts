@@ -189,9 +189,10 @@ async function approveAndRun(
     if (call.browser)
       return { ...(await runInBrowser(tools, running, call.browser, context)), ...readChanges() };
     if (call.step !== undefined) return { step: true, ...readChanges() };
-    const output = (await call.run({ ...context, ...omitUndefined({ workspace }) }, request.input)) ?? null;
+    const output = await call.run({ ...context, ...omitUndefined({ workspace }) }, request.input);
+    const recorded = (await call.toRecord?.(output, request.input)) ?? { output: output ?? null };
     const learned = (await learning?.settle()) ?? [];
-    return { output, ...readChanges(), ...(learned.length > 0 && { knowledge: learned }) };
+    return { ...recorded, ...readChanges(), ...(learned.length > 0 && { knowledge: learned }) };
   } catch (error) {
     const endsAttempt =
       tools.context.signal.aborted || isCadreError(error) || error instanceof TemporalFailure;
@@ -252,6 +253,7 @@ function deliver(tools: ToolRun, { call, slot, position, learning }: RunningCall
   if (refusal !== undefined) throw new Error(refusal);
   const isTrusted = tools.isTrusted(toolCallId, rights);
   if (!isTrusted) tools.trust.reads(`the result of the tool ${name}`, position);
+  call.onRecord?.(ran);
   if (error === undefined) return output;
   const shown = truncateBytes(error, rights.maxResultBytes ?? RESULT_BYTES);
   throw new Error(isTrusted ? shown : untrusted(`tool ${name}`, shown));

@@ -7,6 +7,7 @@ import { CadreError } from '../../core/failures';
 import { isRecord } from '../../core/json';
 import { aiSdk } from '../ai-sdk';
 import { isBrowserTool } from './browser-tool';
+import { RETURNS_JSON } from './tool-output';
 import type { ToolCompensation } from './tool-step';
 import { omitUndefined } from '../../core/omit-undefined';
 import type { AiTool, ToolContext, ToolOptions, ToolRights } from './tool-types';
@@ -207,7 +208,7 @@ export function toAiTool(tool: ModelTool | SdkTool | BrowserTool): AiTool {
     return { description, inputSchema, ...omitUndefined({ outputSchema }) };
   }
   const execute = (given: unknown, { cadre }: ToolOptions): unknown => tool.run(given, cadre);
-  return { description, inputSchema, execute } as unknown as AiTool;
+  return { description, inputSchema, execute, [RETURNS_JSON]: true } as unknown as AiTool;
 }
 
 /** In AI SDK 7, a description may be a function, and the data of a file is wrapped in an object with its type. */
@@ -227,7 +228,7 @@ function asVersion6(tool: AiTool): AiTool {
   const convert =
     toModelOutput &&
     (async (options: Parameters<typeof toModelOutput>[0]) => {
-      const output = await toModelOutput(options);
+      const output = await toModelOutput.call(tool, options);
       return output.type === 'content' ? { ...output, value: output.value.map(toPart) } : output;
     });
   const text: unknown = typeof description === 'function' ? description({ context: undefined }) : description;

@@ -7,11 +7,11 @@ import { RESULT_BYTES, truncateBytes } from '../cut-bytes';
 import { describeOutput, isBrowserTool } from './browser-tool';
 import { callTool } from './call-tool';
 import type { SdkApprovals } from './sdk-approvals';
+import { readModelOutput, recordOutput } from './tool-output';
 import type { ToolRun } from './tool-run';
-import type { AiTool, ToolContext, ToolRights } from './tool-types';
+import type { AiTool, ModelOutput, RecordedOutput, ToolContext, ToolRights } from './tool-types';
 
 type ToModelOutput = NonNullable<AiTool['toModelOutput']>;
-type ModelOutput = Awaited<ReturnType<ToModelOutput>>;
 
 /**
  * Returns `tool` with its calls run and recorded by `tools`. Returns it unchanged if the provider runs it.
@@ -30,6 +30,12 @@ export function recordedTool(
   const browser = isBrowserTool(tool) ? describeOutput(tool) : undefined;
   if (browser !== undefined) tools.expectBrowser();
   else if (execute === undefined) return tool;
+  // Some servers give several calls one id.
+  const records: (RecordedOutput & { readonly toolCallId: string; readonly input: unknown })[] = [];
+  const findRecord = ({ toolCallId, input, output }: Parameters<ToModelOutput>[0]): RecordedOutput => {
+    const alike = records.filter((one) => one.toolCallId === toolCallId && one.output === output);
+    return alike.findLast((one) => one.input === input) ?? alike.at(-1) ?? {};
+  };
   return {
     ...tool,
     // The AI SDK would end its loop at a call that needs approval.
@@ -53,13 +59,16 @@ export function recordedTool(
         step,
         run: (context, input) =>
           lastOf(execute?.call(tool, input, { ...options, cadre: context }), context, toolCallId),
+        toRecord: (output, input) => recordOutput(tool, { toolCallId, input, output }),
+        onRecord: (record) => void records.push({ ...record, toolCallId, input: parsed }),
       });
     },
     toModelOutput: async (options: Parameters<ToModelOutput>[0]) => {
       const { maxResultBytes = RESULT_BYTES } = rights;
       const trusted = tools.isTrusted(options.toolCallId, rights);
       const origin = `tool ${name}`;
-      return withTexts(await toModelOutput(options), (text) => {
+      const output = readModelOutput(name, findRecord(options)) ?? (await toModelOutput.call(tool, options));
+      return withTexts(output, (text) => {
         const shown = truncateBytes(text, maxResultBytes);
         return trusted ? shown : untrusted(origin, shown);
       });

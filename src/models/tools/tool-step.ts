@@ -16,6 +16,7 @@ import { digest } from '../../util/digest';
 import { aiSdk } from '../ai-sdk';
 import { lastOf } from './recorded-tool';
 import { keepTypes } from './tool-names';
+import { recordOutput } from './tool-output';
 import type { AiTool, ToolRights, ToolStepInput, ToolStepOutput } from './tool-types';
 import { markBuiltIn } from '../../activities/built-in-mark';
 
@@ -72,11 +73,11 @@ export function makeToolAgent(
         experimental_context: toolContext,
       };
       try {
-        const output =
-          (await lastOf(tool.execute?.(await restore(given), options), context, toolCallId)) ?? null;
+        const input = await restore(given);
+        const output = await lastOf(tool.execute?.(input, options), context, toolCallId);
         const changed = [...files].filter(([path, version]) => known[path] !== version);
         return {
-          output,
+          ...(await recordOutput(tool, { toolCallId, input, output })),
           ...live?.readData(),
           ...(changed.length === 0 ? {} : { files: Object.fromEntries(changed) }),
         };

@@ -67,6 +67,20 @@ export interface ToolCall {
   readonly browser?: BrowserOutput | undefined;
   /** `input` differs from the call's if an earlier attempt has begun it. */
   readonly run: (context: ToolContext, input: unknown) => unknown;
+  /** Converts the result of `run` for the record. Default: the result itself, which must be JSON. */
+  readonly toRecord?: (output: unknown, input: unknown) => Promise<RecordedOutput>;
+  /** Receives the record before its output is returned, also in a retry. */
+  readonly onRecord?: (record: RecordedOutput) => void;
+}
+
+export type ModelOutput = Awaited<ReturnType<NonNullable<AiTool['toModelOutput']>>>;
+
+export interface RecordedOutput {
+  readonly output?: unknown;
+  /** The result of the tool's `toModelOutput`. Records of earlier releases have none. */
+  readonly modelOutput?: ModelOutput;
+  /** The message of its error, if `output` differs from the value that it needs. */
+  readonly modelOutputError?: string;
 }
 
 /** The expected output of a tool that runs in the browser. */
@@ -86,15 +100,15 @@ export interface ToolStepInput {
   readonly files?: Ran['files'];
 }
 
-export type ToolStepOutput = Pick<Ran, 'output' | 'files'> &
+export type ToolStepOutput = RecordedOutput &
+  Pick<Ran, 'files'> &
   Pick<StreamMark, 'data'> & {
     /** The tool's changes to the knowledge of its caller. */
     readonly storedKnowledge?: Stored<readonly Change[]>;
   };
 
 /** Record of a tool call. */
-export interface Ran extends SourceField {
-  readonly output?: unknown;
+export interface Ran extends SourceField, RecordedOutput {
   /** Message of the error that the tool threw. */
   readonly error?: string;
   /** Message for the model if a person refused the call. */

@@ -1,0 +1,68 @@
+/** Records the result of an AI SDK tool. `toModelOutput` runs before that, because JSON loses dates, bytes and classes. */
+import { failureInfo } from '../../core/failure-info';
+import { CadreError } from '../../core/failures';
+import { valueAt } from '../../core/json';
+import { asJson } from '../prompt-functions';
+import type { AiTool, ModelOutput, RecordedOutput } from './tool-types';
+
+/** Marks a tool with `run`. Its result must be JSON, while the AI SDK converts that of its own tools. */
+export const RETURNS_JSON = Symbol.for('cadre.returnsJson');
+
+/** Does not throw the errors of `toModelOutput`: the tool has run, so it needs its record. */
+export async function recordOutput(
+  tool: AiTool,
+  call: { readonly toolCallId: string; readonly input: unknown; readonly output: unknown },
+): Promise<RecordedOutput> {
+  if (RETURNS_JSON in tool) return { output: call.output ?? null };
+  const { output, isExact } = copyOutput(call.output);
+  if (tool.toModelOutput === undefined) return { output };
+  try {
+    const shown = await tool.toModelOutput(call);
+    const json = JSON.stringify(shown, shown.type === 'content' ? asJson : undefined);
+    return { output, modelOutput: JSON.parse(json) as ModelOutput };
+  } catch (error) {
+    // The function can be tried again on an exact copy.
+    return isExact ? { output } : { output, modelOutputError: failureInfo(error).message };
+  }
+}
+
+/** Returns undefined if `toModelOutput` must run on the recorded output. Throws AgentOutputInvalid. */
+export function readModelOutput(
+  name: string,
+  { modelOutput, modelOutputError }: RecordedOutput,
+): ModelOutput | undefined {
+  if (modelOutputError !== undefined)
+    throw new CadreError(
+      'AgentOutputInvalid',
+      `The tool ${name} has run, but its \`toModelOutput\` threw: ${modelOutputError}`,
+    );
+  if (modelOutput?.type !== 'content') return modelOutput;
+  const value = modelOutput.value.map((part) => {
+    // A file of AI SDK 7 has a URL object.
+    const url = valueAt(part, ['data', 'url']);
+    return typeof url === 'string' ? { ...part, data: { type: 'url', url: new URL(url) } } : part;
+  });
+  return { ...modelOutput, value } as ModelOutput;
+}
+
+/** Copies a value as `JSON.stringify` does. A bigint becomes a string, and a circular reference becomes null. */
+function copyOutput(value: unknown): { readonly output: unknown; readonly isExact: boolean } {
+  const parents: unknown[] = [];
+  let isExact = true;
+  const json = JSON.stringify(value ?? null, function (this: Record<string, unknown>, key, item: unknown) {
+    while (parents.length > 0 && parents.at(-1) !== this) parents.pop();
+    const isCircular = parents.includes(item);
+    isExact &&= !isCircular && item === this[key] && isPlain(item);
+    if (isCircular) return null;
+    if (typeof item === 'object' && item !== null) parents.push(item);
+    return typeof item === 'bigint' ? String(item) : item;
+  }) as string | undefined;
+  return { output: JSON.parse(json ?? 'null'), isExact };
+}
+
+function isPlain(value: unknown): boolean {
+  if (typeof value === 'number') return Number.isFinite(value);
+  if (typeof value !== 'object') return typeof value !== 'bigint' && typeof value !== 'function';
+  const prototype = value && Reflect.getPrototypeOf(value);
+  return prototype === null || Array.isArray(value) || Reflect.getPrototypeOf(prototype) === null;
+}
