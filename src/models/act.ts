@@ -4,6 +4,7 @@ import type { AgentContext } from '../activities/agent-context';
 import { readAttemptState } from '../activities/attempt/attempt-state';
 import { markParsed } from '../activities/attempt/parsed-values';
 import { failureInfo } from '../core/failure-info';
+import { valueAt } from '../core/json';
 import { omitUndefined } from '../core/omit-undefined';
 import { isWithWorkspace } from '../core/stored-folder';
 import { ANSWER_STEP } from '../core/thread/turn';
@@ -121,9 +122,14 @@ export async function act<Input, Output>(
 ): Promise<Output> {
   const { definition, returned } = agent;
   const { conversation, delegation, turn, workspace } = await openAgent(agent, input, context);
+  const mayWrite = (tool: string): boolean => {
+    const delegate = agent.delegates.get(tool);
+    if (delegate === undefined) return conversation.rights(tool).effect !== 'read';
+    return !delegate.isHandoff && (delegate.background === true || !isReadOnly(delegate.agent));
+  };
   let answer: Output;
   try {
-    answer = await (turn?.converse(conversation) ??
+    answer = await (turn?.converse(conversation, mayWrite) ??
       converse({
         ...conversation,
         prompt: await withHandedFiles(await buildPrompt(definition, input, context), context),
@@ -143,6 +149,19 @@ export async function act<Input, Output>(
   if (workspace !== undefined || (definition.output !== undefined && handsOver))
     markParsed(context, returned, value);
   return value;
+}
+
+/** Returns true for a model agent that has only tools and delegates that read. Other agents declare no effects. */
+function isReadOnly(agent: object): boolean {
+  const checked = readChecked(agent);
+  if (checked === undefined) return false;
+  const { definition, delegates, per, space } = checked;
+  if (per !== undefined || space !== undefined || Reflect.get(definition, 'mcp') !== undefined) return false;
+  const rights = ('agent' in definition ? definition.rights : definition.tools) ?? {};
+  return (
+    Object.values(rights).every((tool) => valueAt(tool, ['effect']) === 'read') &&
+    [...delegates.values()].every((delegate) => isReadOnly(delegate.agent))
+  );
 }
 
 /** Reads an answer if the definition has no `output`: with the `output` of the AI SDK's agent, or as text. */

@@ -10,6 +10,7 @@
 import type { ModelMessage } from 'ai';
 import type { AgentContext } from '../activities/agent-context';
 import { omitUndefined } from '../core/omit-undefined';
+import { STOP_REASONS } from '../core/thread/stop-reason';
 import { joinMessages } from '../storage/transcript/view';
 import { aiSdk } from './ai-sdk';
 import { ModelCalls } from './call/call-model';
@@ -32,6 +33,7 @@ import { Steering } from './steering';
 import { wholeText, withoutOpenCalls } from './tools/provider-tools';
 import { ToolRun } from './tools/tool-run';
 import { RefusedContent } from './thread/refused-content';
+import { type TurnEnding, closeMessages } from './thread/turn-ending';
 
 const CONTINUE =
   'Your last answer was cut off by the limit of its length. Continue it exactly where it ended, and repeat nothing of it.';
@@ -39,11 +41,12 @@ const CONTINUE =
 /**
  * Returns the value of the first usable answer. Throws ModelOutputInvalid after two repairs, or if the model
  * still calls tools when its steps are used up. Also throws the errors of models, and errors of
- * tools that end the attempt.
+ * tools that end the attempt. `ending`: present if the answer is a text for the user of a chat.
  */
 export async function converse<Value>(
   conversation: Conversing<Value>,
   order = new ModelOrder(),
+  ending?: TurnEnding,
 ): Promise<Value> {
   const { context, transcript, delegation, settings, read, turn } = conversation;
   const steering = new Steering(context);
@@ -61,7 +64,8 @@ export async function converse<Value>(
     if (await steering.check({ isAgain: true })) await beginAsking(transcript, steering);
   }
   for (; ; await beginAsking(transcript, steering)) {
-    const { answer, output } = await loop.ask();
+    const end = await loop.ask();
+    const { answer, output, isStopped } = end;
     const { state, messages } = transcript;
     if (delegation?.handsOver) {
       await saveTurn(conversation, withoutOpenCalls);
@@ -69,20 +73,30 @@ export async function converse<Value>(
     }
     if (steering.isDue) continue;
     // JSON is never split by a pause.
-    const added = output === undefined ? wholeText(messages.slice(lastAnswerAt(transcript))) : answer.text;
+    const added =
+      output === undefined && transcript.lastRole !== 'tool'
+        ? wholeText(messages.slice(lastAnswerAt(transcript)))
+        : answer.text;
     const text = (state.before ?? '') + added;
     const fixed = settings.maxOutputTokens !== undefined;
+    const reason = ending?.findReason(end, text);
     const reading = await readAnswer(answer, {
       text,
       fixed,
       outputTokens: models.outputTokens,
       left: state.left,
+      isStopped,
+      endsTurn: reason !== undefined,
       read: (last, whole) => read(last, whole, output),
     });
     if (!('value' in reading))
       sendBack(conversation, { answer, output }, { ...reading, text, isNew: models.hasSent });
     else if (!(await steering.check({ isEnd: true }))) {
-      await saveTurn(conversation);
+      if (ending && reason) {
+        ending.reason = reason;
+        context.decide({ type: 'turnEnded', rationale: STOP_REASONS[reason] });
+      }
+      await saveTurn(conversation, reason && closeMessages);
       return reading.value;
     }
   }

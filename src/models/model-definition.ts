@@ -45,7 +45,11 @@ interface Common<Input, Output>
    * twice. Then the step fails with ModelOutputInvalid.
    */
   readonly output?: StandardSchemaV1<unknown, Output>;
-  /** Maximum number of model calls per step, including repairs. Default 20; 1 to 10,000. */
+  /**
+   * Maximum number of model calls per step, including repairs. The last of several calls has no tools, so that the model
+   * answers. Default 20; 1 to 10,000. A higher step count in the `stopWhen` of a `ToolLoopAgent` replaces the default.
+   * `stopWhen` always applies, so it can end the loop earlier.
+   */
   readonly maxSteps?: number;
   /**
    * Streams the text to users who follow the task. Set it to false if they must not see the text

@@ -125,7 +125,9 @@ test('an agent that stops with a tool call has no answer, which is a failure', a
   const failing = callScripted(model, wrapped, {}, () => asks);
   await expect(failing).rejects.toMatchObject({
     type: 'ModelOutputInvalid',
-    message: 'The model ended with tool calls instead of an answer: weather',
+    message: expect.stringMatching(
+      /^The model ended with tool calls instead of an answer: weather.*`stopWhen`/,
+    ),
   });
 });
 

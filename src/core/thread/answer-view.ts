@@ -35,6 +35,7 @@ export class AnswerView {
   /** Characters so far, by type and answer. */
   private readonly lengths = new Map<string, number>();
   private transient: StreamedPart[] = [];
+  private hasApprovals = false;
 
   /** `approver`: present if the reader answers approvals, and therefore sees the calls of delegates that need one. */
   constructor(private readonly approver?: { readonly ofDelegates: boolean }) {}
@@ -72,7 +73,7 @@ export class AnswerView {
   }
 
   /** Makes the message agree with the recorded answer, and ends all its parts. */
-  finish(answer: Pick<ThreadMessage, 'parts' | 'failure'> | undefined): void {
+  finish(answer: Pick<ThreadMessage, 'parts' | 'failure' | 'stopReason'> | undefined): void {
     const groups = finishAnswer([...this.groups.values()], answer, (step) => !this.hidden.has(step));
     this.groups = new Map(groups.map((group, index) => [String(index), group]));
   }
@@ -111,7 +112,9 @@ export class AnswerView {
         return this.addPiece(step, item);
       case 'content': {
         const { kind, parts } = this.openGroup(item.id, step, 'pieces');
-        return kind === 'pieces' ? void parts.set(item.slot, item.part) : undefined;
+        return kind === 'pieces' && !this.isRepeated(step, item.part)
+          ? void parts.set(item.slot, item.part)
+          : undefined;
       }
       case 'answer':
         return this.addAnswer(step, item);
@@ -135,7 +138,7 @@ export class AnswerView {
           this.findOwner(step, item.id),
           item.toolCallId,
           item,
-          item.isDeferred ? '' : item.id,
+          item.isDeferred || this.findProviderCall(step, item.toolCallId) ? '' : item.id,
         );
     }
     return assertNever(item);
@@ -188,15 +191,32 @@ export class AnswerView {
       ...calls.map((call) => makeCall(call, UNKNOWN_TOOL)),
     ];
     const continues = answer.continues ?? (answer.parts === undefined && calls.length > 0);
-    const parts = new Map(all.map((part, index) => [String(index), part]));
+    const parts = new Map(
+      all.filter((part) => !this.isRepeated(step, part)).map((part, index) => [String(index), part]),
+    );
+    for (const [slot, part] of parts) if (isCall(part)) parts.set(slot, this.joinAsked(step, part));
+    // The page already shows a call for which a provider has asked.
+    const isAsked = [...parts.values()].some((part) => isCall(part) && part.approval);
     this.groups.set(id, {
       step,
       kind: 'answer',
       parts,
       continues,
-      isHeld: answer.isHeld === true && !continues,
+      isHeld: answer.isHeld === true && !continues && !isAsked,
     });
-    for (const [slot, part] of parts) if (isCall(part)) parts.set(slot, this.joinAsked(step, part));
+  }
+
+  /** OpenAI repeats an approved call in its next answer. The result belongs to the first part. */
+  private isRepeated(step: string, part: UiPart): boolean {
+    return isCall(part) && this.findProviderCall(step, part.toolCallId) !== undefined;
+  }
+
+  /** Returns the open call with this id, if its provider has asked for an approval. The agent's own tools have `mayAsk`. */
+  private findProviderCall(step: string, toolCallId: string): UiCall | undefined {
+    const open = this.hasApprovals ? this.changeCall(step, toolCallId, (call) => call) : undefined;
+    return open?.approval && open.type === 'dynamic-tool' && !open.mayAsk && !open.waitsFor
+      ? open
+      : undefined;
   }
 
   /** Joins a call of an answer with the part that its question has added before. */
@@ -232,6 +252,7 @@ export class AnswerView {
     for (const call of listBrowserCalls(event))
       this.addAsked(step, hash, makeCall(call, { waitsFor: 'browser' }), true);
     if (toolCallId === undefined && event.caller === undefined) return;
+    this.hasApprovals = true;
     const isShown = this.approver !== undefined && (event.caller === undefined || this.approver.ofDelegates);
     const tool = valueAt(about, ['tool']);
     const call = makeCall({

@@ -21,7 +21,7 @@ export interface PartGroup {
 /** `answer`: undefined if the turn never started. `speaks`: returns true for a step that answers the user. */
 export function finishAnswer(
   groups: readonly PartGroup[],
-  answer: Pick<ThreadMessage, 'parts' | 'failure'> | undefined,
+  answer: Pick<ThreadMessage, 'parts' | 'failure' | 'stopReason'> | undefined,
   speaks: (step: string) => boolean,
 ): PartGroup[] {
   const isComplete = answer !== undefined && answer.failure === undefined;
@@ -40,7 +40,7 @@ export function finishAnswer(
   for (const group of groups) group.isHeld = false;
   const speaking = groups.filter(({ step }) => speaks(step));
   const texts = recorded.flatMap((part) => (part.type === 'text' ? [part.text] : []));
-  const text = keepAcceptedTexts(speaking, texts);
+  const text = keepAcceptedTexts(speaking, answer.stopReason ? [...texts, ''] : texts);
   // A worker of an earlier release does not mark the calls of an agent that does not stream.
   const unseen = speaking.some(({ kind }) => kind === 'answer') ? [] : calls;
   const missing = toUiParts([...unseen, ...(text === '' ? [] : [{ type: 'text' as const, text }])]);

@@ -22,6 +22,11 @@ export interface ThreadMessage {
    * has the parts that were streamed until then.
    */
   readonly failure?: FailureInfo;
+  /**
+   * Present on the answer of a turn that completed without a final text. `stopWhen`: the agent's condition ended it.
+   * `file`: the model answered with a file alone. `silence`: the model had nothing to add to an earlier text or a write.
+   */
+  readonly stopReason?: 'stopWhen' | 'file' | 'silence';
   /** Present on the answer of a turn that the end of a background job has started. Such a turn has no user's message. */
   readonly notice?: Notice;
   /** The message as a chat page shows it. Present only with the option `ui`, and not in turns of earlier releases. */

@@ -166,6 +166,9 @@ export interface Reply {
   readonly scheduledAt?: number;
   /** Present if the page has got one text and nothing else. The end of the turn then need not read the stream. */
   readonly isOneText?: true;
+  readonly stopReason?: NonNullable<ThreadMessage['stopReason']>;
+  /** Present in the reply that an agent leaves for the next one at a handoff. True after a text, a file or a write. */
+  readonly hasResponded?: boolean;
 }
 
 export type TurnOutcome = { readonly output: Stored } | { readonly failure: FailureInfo };

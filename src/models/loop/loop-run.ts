@@ -12,7 +12,7 @@ import { isQuestionFailure } from '../../core/task/questions';
 import type { ModelCalls } from '../call/call-model';
 import { mergeProviderOptions } from '../providers/provider-options';
 import type { Steering } from '../steering';
-import { isPaused, providerToolNames, readUnfinished } from '../tools/provider-tools';
+import { isPaused, listApprovals, providerToolNames, readUnfinished } from '../tools/provider-tools';
 import { recordedTool } from '../tools/recorded-tool';
 import { SdkApprovals } from '../tools/sdk-approvals';
 import { checkToolSteps } from '../tools/tool-step';
@@ -34,6 +34,7 @@ import { Interruption } from './interruption';
 import { countSame, lastCallReason } from './last-call';
 import type { OpenStep } from './open-step';
 import { type CallOptions, type PreparedCall, prepareCall } from './prepare-call';
+import { answerApprovals } from './provider-approvals';
 import { recordRepairs } from './repair-calls';
 import { type ResumedTools, resumeTools } from './resumed-tools';
 import { RunListeners, sumUsage } from './run-listeners';
@@ -130,6 +131,7 @@ export class LoopRun {
     }
     this.latest = (await generating).steps.at(-1) as Answer;
     this.takeLatest();
+    await answerApprovals(this.conversation, this.latest, this.call.settings);
     return this.latest;
   }
 
@@ -343,7 +345,7 @@ export class LoopRun {
     conversation.tools.throwIfEnded();
     this.latest = step;
     this.takeLatest();
-    if (conversation.delegation?.handsOver) return true;
+    if (conversation.delegation?.handsOver || listApprovals(step).length > 0) return true;
     const steps = stops.length === 0 ? [] : await history.readSteps();
     const results = await Promise.all(stops.map(async (stop) => stop({ steps })));
     this.isStopped = history.length >= stepCount || results.some(Boolean);
@@ -370,7 +372,8 @@ export class LoopRun {
     state.unfinished = readUnfinished(step);
     state.toolsEnded = undefined;
     if (this.conversation.tools.isTaskFull) state.isTaskFull = true;
-    this.continues = isPaused(step) && state.left > 0;
+    const asks = listApprovals(step).length > 0 && !this.conversation.delegation?.handsOver;
+    this.continues = (asks || isPaused(step)) && state.left > 0;
     // Cadre's own loop has no hooks that could read its steps.
     const forHooks = this.conversation.hasOwnLoop ? undefined : step;
     transcript.finishStep(messages, forHooks);

@@ -4,7 +4,7 @@ import { CadreError } from '../../core/failures';
 import { oneLine } from '../../core/one-line';
 import { moreOutputTokens } from '../cost/output-tokens';
 import { REFUSAL } from '../output/refusal';
-import { isPaused, ownCalls } from '../tools/provider-tools';
+import { isPaused, listApprovals, ownCalls } from '../tools/provider-tools';
 import type { Answer, Conversation } from './conversation-options';
 
 /** Maximum number of times that an answer is sent back. */
@@ -27,12 +27,16 @@ interface Judged<Value> {
   readonly outputTokens: number;
   /** Number of model calls that are left. */
   readonly left: number;
+  /** True if the agent's `stopWhen` has ended the loop. */
+  readonly isStopped: boolean;
+  /** True if a chat turn may end with this answer, although it has no final text. */
+  readonly endsTurn: boolean;
   readonly read: Conversation<Value>['read'];
 }
 
 export async function readAnswer<Value>(
   answer: Answer,
-  { text, fixed, outputTokens, left, read }: Judged<Value>,
+  { text, fixed, outputTokens, left, isStopped, endsTurn, read }: Judged<Value>,
 ): Promise<{ readonly value: Value } | Problem> {
   const { finishReason, rawFinishReason } = answer;
   if (rawFinishReason === REFUSAL) {
@@ -59,13 +63,22 @@ export async function readAnswer<Value>(
       final: true,
     };
   }
+  const [request] = listApprovals(answer);
+  if (request !== undefined) {
+    const problem = `The provider asked for an approval of ${request.toolCall.toolName} when the model's steps (\`maxSteps\`) were used up`;
+    return { problem, final: true };
+  }
+  if (endsTurn) return { value: (text.trim() === '' ? '' : text) as Value };
   const isAnswer = finishReason !== 'tool-calls' && ownCalls(answer).length === 0;
   if (isAnswer) return read(answer, text);
   const names = [...new Set(answer.toolCalls.map(({ toolName }) => toolName))].join(', ');
+  const cause = isStopped
+    ? ". The agent's `stopWhen` ended the loop. Change it so that the model can answer after these calls"
+    : '';
   const problem =
     left <= 0
       ? `The model called tools until its steps (\`maxSteps\`) were used up, and gave no answer. Last it called ${names}`
-      : `The model ended with tool calls instead of an answer: ${names}`;
+      : `The model ended with tool calls instead of an answer: ${names}${cause}`;
   return { problem, final: true };
 }
 

@@ -28,8 +28,25 @@ export function withoutStorage(
   return withRequests(model, (options) => {
     const given = { ...options.providerOptions?.['openai'], ...options.providerOptions?.[name] };
     const isDecided = STORAGE_OPTIONS.some((option) => (given[option] ?? undefined) !== undefined);
-    return isDecided || needsStorage(options) ? options : withOptions(options, { store: false }, name);
+    return isDecided || needsStorage(options) || hasApprovals(options)
+      ? options
+      : withOptions(options, { store: false }, name);
   });
+}
+
+/** Returns true if OpenAI may ask for an approval, or gets one. An approval refers to a stored request. */
+function hasApprovals({ tools = [], prompt }: LanguageModelV3CallOptions): boolean {
+  return (
+    tools.some(
+      (tool) =>
+        tool.type === 'provider' &&
+        tool.id === 'openai.mcp' &&
+        (tool.args['requireApproval'] ?? 'never') !== 'never',
+    ) ||
+    prompt.some(
+      ({ role, content }) => role === 'tool' && content.some(({ type }) => type === 'tool-approval-response'),
+    )
+  );
 }
 
 export function hasStoredTools({ tools = [] }: LanguageModelV3CallOptions): boolean {

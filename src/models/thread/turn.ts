@@ -28,13 +28,18 @@ import type { TurnHooks } from '../loop/conversation-options';
 import type { ToolRights } from '../tools/tool-types';
 import type { StoredFolder } from '../../core/stored-folder';
 import { adoptFiles } from '../../storage/store-file';
+import { TurnEnding } from './turn-ending';
 
 interface Speaker<Input> {
   readonly name: string;
+  readonly output?: unknown;
   readonly prompt?: PromptFunction<Input>;
 }
 
 type Unprompted<Value> = Omit<Conversing<Value>, 'prompt'>;
+
+/** Names the reply that an agent leaves for the next one, which knows only the step of its caller. */
+const HANDOFF = 'handoff';
 
 export class Turn<Input> {
   private constructor(
@@ -66,13 +71,15 @@ export class Turn<Input> {
     return this.start.state.workspace?.version;
   }
 
-  async converse<Value>(given: Unprompted<Value>): Promise<Value> {
+  /** `mayWrite`: returns true for a tool or a delegate that may change the outside world. */
+  async converse<Value>(given: Unprompted<Value>, mayWrite: (tool: string) => boolean): Promise<Value> {
     const { context, start, records } = this;
     const { tools } = given;
     const { history, overflowed = false, refused = 0, refusedReplaced = 0, untrusted } = start.state;
     if (untrusted) tools.trust.readsAgent(start.state.untrustedOrigin ?? 'text of an earlier turn');
     const isHanded = context.step !== ANSWER_STEP;
     const hasEarlier = !isHanded && (history.summary !== undefined || history.blocks.length > 0);
+    const ending = await this.openEnding(given, mayWrite);
     const turn: TurnHooks = {
       earlier: hasEarlier
         ? { reader: this.speaker.name, history, ...omitUndefined({ untrusted }) }
@@ -93,8 +100,12 @@ export class Turn<Input> {
           untrusted: tools.trust.hasRead,
           scheduledAt,
           ...(messages.length === 2 && partWriterOf(context)?.isOneText && { isOneText: true as const }),
-          ...omitUndefined({ workspace, untrustedOrigin: tools.trust.cause }),
+          ...omitUndefined({ workspace, untrustedOrigin: tools.trust.cause, stopReason: ending?.reason }),
         };
+        if (ending && given.delegation?.handsOver) {
+          const note = { messages: [], untrusted: false, scheduledAt, hasResponded: ending.hasResponded };
+          await records.addReply(`${context.task}/${context.step}`, HANDOFF, note);
+        }
         return records.addReply(context.idempotencyKey, this.speaker.name, reply);
       },
       refused,
@@ -107,12 +118,25 @@ export class Turn<Input> {
     const prompt = isHanded
       ? toMessages(await withHandedFiles(await buildPrompt(this.speaker, this.input, context), context))
       : await this.newMessages();
-    return converse({
+    const conversation: Conversing<Value> = {
       ...given,
       rights: (tool) => askingRights(given.rights(tool), tools.trust),
       prompt,
       turn,
-    });
+    };
+    return converse(conversation, undefined, ending);
+  }
+
+  /** Returns undefined if the answer needs a text: it has a schema, or a delegate has handed over and its caller reads it. */
+  private async openEnding(
+    given: Unprompted<unknown>,
+    mayWrite: (tool: string) => boolean,
+  ): Promise<TurnEnding | undefined> {
+    const { task, step, caller } = this.context;
+    if (this.speaker.output !== undefined) return undefined;
+    if (step === ANSWER_STEP) return new TurnEnding(given, mayWrite, false);
+    const note = await this.records.lastReply(`${task}/${caller}`, HANDOFF);
+    return note && new TurnEnding(given, mayWrite, note.hasResponded === true);
   }
 
   /** Returns the user's message, or the result of `prompt` with the message's files. */

@@ -8,6 +8,14 @@ import { valueAt } from '../../core/json';
 import type { LoopState } from '../../storage/transcript/entries';
 
 type Step = StepResult<ToolSet>;
+export type ProviderApproval = Extract<Step['content'][number], { type: 'tool-approval-request' }>;
+
+/** Returns the requests for calls that the provider runs only after an approval. */
+export function listApprovals({ content }: Step): ProviderApproval[] {
+  return content
+    .filter((part) => part.type === 'tool-approval-request')
+    .filter(({ toolCall }) => toolCall.providerExecuted);
+}
 
 /** Returns true if the provider has paused its turn. */
 export function isPaused({ rawFinishReason }: Pick<Step, 'rawFinishReason'>): boolean {
@@ -34,8 +42,10 @@ export function withoutOpenCalls(messages: readonly ModelMessage[]): ModelMessag
   );
   return messages.map((message) => {
     if (message.role !== 'assistant' || typeof message.content === 'string') return message;
-    const content = message.content.filter(
-      (part) => part.type !== 'tool-call' || !part.providerExecuted || ended.includes(part.toolCallId),
+    const content = message.content.filter((part) =>
+      part.type === 'tool-approval-request' || (part.type === 'tool-call' && part.providerExecuted)
+        ? ended.includes(part.toolCallId)
+        : true,
     );
     return { ...message, content };
   });

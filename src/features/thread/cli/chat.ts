@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { isDaily } from '../../../core/budget/account';
 import { CadreError, inputInvalid } from '../../../core/failures';
 import { omitUndefined } from '../../../core/omit-undefined';
+import { STOP_REASONS } from '../../../core/thread/stop-reason';
 import { BUDGET_FLAG, BUDGET_HELP, budgetOf } from '../../../cli/options/budget-flag';
 import type { TaskHandle } from '../../../assembly/task-handle';
 import { ChatNotices, RECENT_MESSAGES, formatNoticeLine } from '../../job/cli/chat-notices';
@@ -95,9 +96,10 @@ async function chat(agent: string, flags: ChatFlags, output: Output): Promise<nu
       const thread = client.thread(id, options);
       output.line(`  thread  ${id}\n`);
       const earlier = await thread.messages({ limit: RECENT_MESSAGES });
-      for (const { role, text, notice } of earlier.slice(-EARLIER_MESSAGES_SHOWN)) {
+      for (const { role, text, notice, stopReason } of earlier.slice(-EARLIER_MESSAGES_SHOWN)) {
         if (notice) output.line(formatNoticeLine(notice));
-        output.line(role === 'user' ? `> ${text}` : `${text}\n`);
+        const lines = [text, stopReason && `  · ${STOP_REASONS[stopReason]}`].filter(Boolean);
+        output.line(role === 'user' ? `> ${text}` : `${lines.join('\n')}\n`);
       }
       const last = flags.replaces === 'last' ? earlier.findLast(({ role }) => role === 'user') : undefined;
       let sendOptions = omitUndefined({ replaces: last?.id ?? flags.replaces, undo });
@@ -127,7 +129,7 @@ async function chat(agent: string, flags: ChatFlags, output: Output): Promise<nu
             output.line(formatNoticeLine(notice));
             output.value({ turn: turn.id, notice });
           }
-          code = (await followTurn(turn, keyboard, output, signal, chatAdvice(id))) || code;
+          code = (await followTurn(thread, turn, keyboard, output, signal, chatAdvice(id))) || code;
         }
       } finally {
         keyboard.close();

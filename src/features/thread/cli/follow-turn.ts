@@ -10,11 +10,15 @@ import { writeQuestion } from '../../../cli/commands/answer';
 import { EXIT } from '../../../cli/exit';
 import type { Output } from '../../../cli/output';
 import { type Advise, reportError } from '../../../cli/report-error';
+import { omitUndefined } from '../../../core/omit-undefined';
+import { RECENT_MESSAGES } from '../../job/cli/chat-notices';
+import type { Thread } from '../client/thread';
 import type { Keyboard } from './keyboard';
 import { TurnLines } from './turn-lines';
 
 /** Returns an exit code. `EXIT.interrupted`: the turn continues without this command. */
 export async function followTurn(
+  thread: Pick<Thread, 'messages'>,
   turn: TaskHandle<unknown>,
   keyboard: Keyboard,
   output: Output,
@@ -38,8 +42,10 @@ export async function followTurn(
       keyboard.onInterrupt = cancel;
     }
     const result = await orAborted(turn.result(), signal);
-    lines.end(result);
-    output.value({ turn: turn.id, status: 'completed', answer: result });
+    const messages = await thread.messages({ limit: RECENT_MESSAGES });
+    const { stopReason } = messages.findLast(({ id }) => id === turn.id) ?? {};
+    lines.end(result, stopReason);
+    output.value({ turn: turn.id, status: 'completed', answer: result, ...omitUndefined({ stopReason }) });
     return EXIT.done;
   } catch (error) {
     lines.endLine();

@@ -1,5 +1,6 @@
 import { assertNever, shownJson } from '../../../core/json';
 import type { TaskPart } from '../../../core/streams/part';
+import { STOP_REASONS, type StopReason } from '../../../core/thread/stop-reason';
 import type { Output } from '../../../cli/output';
 import { displayAgent } from '../../../core/display-names';
 
@@ -47,9 +48,10 @@ export class TurnLines {
   }
 
   /** Prints the answer, unless it was streamed. */
-  end(answer: unknown): void {
+  end(answer: unknown, reason?: StopReason): void {
     const text = typeof answer === 'string' ? answer : JSON.stringify(answer);
-    if (this.last?.text.trim() !== text.trim()) this.text('', text);
+    if (text !== '' && this.last?.text.trim() !== text.trim()) this.text('', text);
+    if (reason !== undefined) this.note(STOP_REASONS[reason]);
     this.endLine();
     this.output.line();
   }

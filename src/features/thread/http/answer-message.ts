@@ -58,7 +58,15 @@ export class AnswerMessages {
     return { id: answer.id, role: 'assistant', parts, metadata: this.makeMetadata(answer) } as ChatMessage;
   }
 
-  makeMetadata({ turn, agent, parts, failure, notice, ui: { usage, at } = {} }: ThreadMessage): ChatMetadata {
+  makeMetadata({
+    turn,
+    agent,
+    parts,
+    failure,
+    notice,
+    stopReason,
+    ui: { usage, at } = {},
+  }: ThreadMessage): ChatMetadata {
     const status =
       failure === undefined ? 'completed' : failure.type === 'Cancelled' ? 'cancelled' : 'failed';
     const undone = parts.flatMap((part) => (part.type === 'tool' && part.undone ? [part.toolCallId] : []));
@@ -79,7 +87,13 @@ export class AnswerMessages {
       notice: _notice,
       ...own
     } = isRecord(given) ? given : {};
-    return { ...own, status, ...showNotice(notice), ...(undone.length === 0 ? {} : { undone }) };
+    return {
+      ...own,
+      status,
+      ...omitUndefined({ stopReason }),
+      ...showNotice(notice),
+      ...(undone.length === 0 ? {} : { undone }),
+    };
   }
 
   readonly showError = (call: UiCall): string => {

@@ -8,6 +8,8 @@ export interface ChatMetadata {
    * count, so call `resumeStream()`.
    */
   readonly status: 'running' | 'waiting' | 'outdated' | 'completed' | 'failed' | 'cancelled';
+  /** Present if the turn completed without a final text: at the agent's `stopWhen`, with a file alone, or with nothing to add. */
+  readonly stopReason?: 'stopWhen' | 'file' | 'silence';
   /** Ids of the tool calls whose effects were undone. Their parts keep their outputs. Absent if there are none. */
   readonly undone?: readonly string[];
   /** True while a running answer waits for a person other than the user, who answers in the inbox. */

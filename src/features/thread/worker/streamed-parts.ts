@@ -13,7 +13,7 @@ import type { TurnDependencies } from './dependencies';
 /** Rejects only during an outage of the artifact store: a thread must continue without its live output. */
 export async function readShownParts(
   id: string,
-  answer: Pick<ThreadMessage, 'parts' | 'failure'>,
+  answer: Pick<ThreadMessage, 'parts' | 'failure' | 'stopReason'>,
   { temporal, artifacts }: TurnDependencies,
 ): Promise<UiPart[] | undefined> {
   const taskLog = new TaskLog({ id, facts: (options) => readFacts(temporal, id, options) });

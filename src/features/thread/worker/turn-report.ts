@@ -20,6 +20,7 @@ import { earlierParts } from '../../../models/thread/earlier-parts';
 import { load } from '../../../storage/stored-values';
 import type { SaidInTurn } from '../../../storage/thread/said-texts';
 import type { TurnRecords } from '../../../storage/thread/thread-store';
+import { joinApprovedCalls } from './approved-calls';
 import type { TurnDependencies } from './dependencies';
 import { readShownParts } from './streamed-parts';
 import type { UiPart } from '../../../core/streams/ui-part';
@@ -68,6 +69,7 @@ export async function reportAnswer(
   const steps = speakingSteps(task, planStep(task, ANSWER_STEP));
   const exchange: Passage[] = [];
   let isOneText = typeof value === 'string' && task.plan?.steps.length === 1;
+  let stopReason: ThreadMessage['stopReason'];
   let isUntrusted = false;
   let untrustedOrigin: string | undefined;
   let workspace: StoredFolder | undefined;
@@ -76,7 +78,8 @@ export async function reportAnswer(
     const action = idempotencyKey({ root: rootOfStep(task, step.id), step: step.id, kind: 'act' });
     const reply = await records.lastReply(action, agent);
     const isTrusted = reply === undefined ? agents.get(agent)?.trusted === true : !reply.untrusted;
-    isOneText &&= reply?.isOneText === true;
+    stopReason = reply?.stopReason;
+    isOneText &&= reply?.isOneText === true && stopReason === undefined;
     isUntrusted ||= !isTrusted;
     untrustedOrigin ??= reply?.untrustedOrigin;
     workspace = (reply ? reply.workspace : await readReturnedFolder(task, step, artifacts)) ?? workspace;
@@ -92,12 +95,13 @@ export async function reportAnswer(
   const parts: MessagePart[] = [
     ...exchange.flatMap(({ messages }) =>
       earlierParts(
-        messages,
+        joinApprovedCalls(messages),
         said.map((one) => one.text),
       ),
     ),
-    { type: 'text', text },
   ];
+  // The text of a step that `stopWhen` has ended is already there, before its calls.
+  if (stopReason === undefined) parts.push({ type: 'text', text });
   const { undoneCalls = [] } = task.compensations ? await describeEffects(task, parts, artifacts) : {};
   const last = steps.length > 1 ? steps.at(-1) : undefined;
   return {
@@ -108,9 +112,11 @@ export async function reportAnswer(
       turn,
       text: joinTexts(parts),
       parts: markUndone(parts, undoneCalls),
-      ...omitUndefined({ agent: exchange.at(-1)?.agent }),
+      ...omitUndefined({ agent: exchange.at(-1)?.agent, stopReason }),
     },
-    shown: isOneText ? undefined : await readShownParts(turn, { parts }, dependencies),
+    shown: isOneText
+      ? undefined
+      : await readShownParts(turn, { parts, ...omitUndefined({ stopReason }) }, dependencies),
     exchange,
     workspace,
     handoff:

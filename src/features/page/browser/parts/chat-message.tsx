@@ -2,6 +2,7 @@ import type { JSX } from 'preact';
 import { displayMessage } from '../../../../core/display-names';
 import { type FailureInfo, fixFor } from '../../../../core/failures';
 import type { MessagePart, ThreadMessage } from '../../../../core/thread/message';
+import { STOP_REASONS } from '../../../../core/thread/stop-reason';
 import { taskPath } from '../data/route';
 import { Failure } from './failure';
 import { Link } from './link';
@@ -11,7 +12,7 @@ import { Value } from './value';
 
 /** One message of a thread. An answer links to the task of its turn. */
 export function ChatMessage({ message }: { readonly message: ThreadMessage }): JSX.Element {
-  const { role, agent = 'Agent', turn, parts, failure, ui, imported, notice } = message;
+  const { role, agent = 'Agent', turn, parts, failure, ui, imported, notice, stopReason } = message;
   return (
     <li class={role}>
       <p class="speaker">
@@ -38,6 +39,7 @@ export function ChatMessage({ message }: { readonly message: ThreadMessage }): J
         />
       ))}
       {ui?.metadata !== undefined && <Detail name="metadata" value={ui.metadata} />}
+      {stopReason && <p class="faint">{STOP_REASONS[stopReason]}.</p>}
       {failure !== undefined && <TurnFailure turn={turn} failure={failure} />}
     </li>
   );
