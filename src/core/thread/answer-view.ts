@@ -35,7 +35,8 @@ export class AnswerView {
   /** Characters so far, by type and answer. */
   private readonly lengths = new Map<string, number>();
   private transient: StreamedPart[] = [];
-  private hasApprovals = false;
+  /** Ids of the calls that have asked for an approval. */
+  private readonly approvals = new Set<string>();
 
   /** `approver`: present if the reader answers approvals, and therefore sees the calls of delegates that need one. */
   constructor(private readonly approver?: { readonly ofDelegates: boolean }) {}
@@ -213,10 +214,10 @@ export class AnswerView {
 
   /** Returns the open call with this id, if its provider has asked for an approval. The agent's own tools have `mayAsk`. */
   private findProviderCall(step: string, toolCallId: string): UiCall | undefined {
-    const open = this.hasApprovals ? this.changeCall(step, toolCallId, (call) => call) : undefined;
-    return open?.approval && open.type === 'dynamic-tool' && !open.mayAsk && !open.waitsFor
-      ? open
+    const open = this.approvals.has(toolCallId)
+      ? this.changeCall(step, toolCallId, (call) => call)
       : undefined;
+    return open?.type === 'dynamic-tool' && !open.mayAsk && !open.waitsFor ? open : undefined;
   }
 
   /** Joins a call of an answer with the part that its question has added before. */
@@ -252,7 +253,7 @@ export class AnswerView {
     for (const call of listBrowserCalls(event))
       this.addAsked(step, hash, makeCall(call, { waitsFor: 'browser' }), true);
     if (toolCallId === undefined && event.caller === undefined) return;
-    this.hasApprovals = true;
+    this.approvals.add(toolCallId ?? step);
     const isShown = this.approver !== undefined && (event.caller === undefined || this.approver.ofDelegates);
     const tool = valueAt(about, ['tool']);
     const call = makeCall({

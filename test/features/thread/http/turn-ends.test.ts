@@ -9,6 +9,7 @@ import { defineTeam, modelAgent } from '../../../../src';
 import { chatHandler } from '../../../../src/http';
 import { imitateHostedMcp } from '../../../models/tools/hosted-mcp';
 import { until } from '../../../support/cli';
+import { rounds } from '../../../support/long';
 import { loadSdk } from '../../../support/sdk-versions';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
 import { BrowserChat } from './browser-chat';
@@ -114,20 +115,22 @@ async function converse(agent: string, answers: string, approved = true) {
   return { chat, pages: [chat, reloaded], answer: (await cadre.client.thread(id).messages()).at(-1) };
 }
 
-test.each([
+const ENDS = [
   ['six', 'book,Paying. pay', 'stopWhen', 'Paying.'],
+  ['seven', 'picture', 'file', ''],
+  ['six', 'book,expert,', 'silence', ''],
+  ['six', 'look,,Repaired.', undefined, 'Repaired.'],
   ['seven', 'One. look,look,Three. look', 'stopWhen', 'One.\n\nThree.'],
   ['six', 'done', 'stopWhen', ''],
   ['six', 'picture', 'file', ''],
-  ['seven', 'picture', 'file', ''],
   ['seven', 'book,look,', 'silence', ''],
   ['six', 'Here. look,', 'silence', 'Here.'],
   ['six', 'writer,save,Saved.,', 'silence', ''],
-  ['six', 'book,expert,', 'silence', ''],
-  ['six', 'look,,Repaired.', undefined, 'Repaired.'],
   ['six', 'expert,,Repaired.', undefined, 'Repaired.'],
   ['six', 'reader,Over. expert,,Read.,,Repaired.', undefined, 'Repaired.'],
-])(
+] as const;
+
+test.each(ENDS.slice(0, rounds(4, ENDS.length)))(
   '%s completes "%s" with the reason %s, and the chat continues',
   async (agent, answers, stopReason, text) => {
     const { chat, pages, answer } = await converse(agent, answers);
