@@ -51,7 +51,7 @@ async function askPerson(
   { approvalId, toolCall }: ProviderApproval,
 ): Promise<ToolContent> {
   const { toolCallId, toolName } = toolCall;
-  const request = { tool: toolName, toolCallId, input: toolCall.input as unknown };
+  const request = { tool: toolName, toolCallId, input: toolCall.input };
   const use = {
     asker: `${digest(approvalId, 12)}-1`,
     first: tools.trust.countCall(),

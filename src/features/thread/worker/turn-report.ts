@@ -92,14 +92,12 @@ export async function reportAnswer(
     const content = isTrusted ? short : untrusted(`agent ${agent}`, short);
     exchange.push({ agent, messages: [...asked, { role: 'assistant', content }] });
   }
-  const parts: MessagePart[] = [
-    ...exchange.flatMap(({ messages }) =>
-      earlierParts(
-        joinApprovedCalls(messages),
-        said.map((one) => one.text),
-      ),
+  const parts: MessagePart[] = exchange.flatMap(({ messages }) =>
+    earlierParts(
+      joinApprovedCalls(messages),
+      said.map((one) => one.text),
     ),
-  ];
+  );
   // The text of a step that `stopWhen` has ended is already there, before its calls.
   if (stopReason === undefined) parts.push({ type: 'text', text });
   const { undoneCalls = [] } = task.compensations ? await describeEffects(task, parts, artifacts) : {};
