@@ -2,6 +2,7 @@
  * Finds the content of a thread's earlier turns that a provider refuses, such as an image after a move to a model
  * without images. A provider does not name that content, but a refused request costs nothing. So the request is sent
  * again without one suspect after the other, and the thread keeps the first version that is accepted.
+ * If the request is too large, the suspects are its oldest files.
  */
 import { isCadreError } from '../../core/failures';
 import { valueAt } from '../../core/json';
@@ -20,6 +21,9 @@ const HIDDEN_ANSWER =
 
 /** The statuses with which providers refuse content. The AI SDK refuses some files before it sends a request. */
 const REFUSING: readonly unknown[] = [400, 413, 415, 422, undefined];
+/** Refusals of the total size or number of files that do not have the status 413. */
+const TOO_LARGE =
+  /(?:request|payload|body|entity)(?: size)?(?: is)?[ _](?:too[ _](?:large|big)|exceed)|total .{0,20}(?:size|bytes)|too (?:many|much) (?:images|files|documents|media)|(?:maximum of|more than|at most) \d+ (?:image|file|document|PDF page)/i;
 /** Number of groups into which old turns are split, and of turns whose files are suspected one by one. */
 const GROUPS = 8;
 
@@ -30,7 +34,9 @@ interface Version {
 }
 
 export class RefusedContent {
-  private search: { readonly view: View; readonly versions: Iterator<Version, undefined> } | undefined;
+  private search:
+    | { readonly step: number; readonly view: View; readonly versions: Iterator<Version, undefined> }
+    | undefined;
 
   constructor(
     private readonly transcript: StepTranscript,
@@ -40,8 +46,18 @@ export class RefusedContent {
   /** Hides the next suspect after `error`. Returns false if the error has another cause, or no suspect is left. */
   async hideNext(error: unknown): Promise<boolean> {
     const { transcript, turn } = this;
-    if (turn === undefined || transcript.steps.length > 0 || !isRefusedRequest(error)) return false;
-    this.search ??= { view: transcript.view, versions: listVersions(transcript.exchanges, turn) };
+    if (turn === undefined || !isRefusedRequest(error)) return false;
+    const {
+      exchanges,
+      steps: { length: step },
+    } = transcript;
+    const isLarge = isTooLarge(error);
+    // After its first answer, the provider has accepted the earlier turns. Only their size can still matter.
+    if (step > 0 && !isLarge) return false;
+    if (this.search?.step !== step) {
+      const list = step > 0 ? hideOldestFiles(exchanges) : listVersions(exchanges, turn, isLarge);
+      this.search = { step, view: transcript.view, versions: list };
+    }
     const { view, versions } = this.search;
     const { value: version } = versions.next();
     if (version === undefined || view.earlier === undefined || view.summary !== undefined) return false;
@@ -60,6 +76,27 @@ export function isRefusedRequest(error: unknown): boolean {
   );
 }
 
+function isTooLarge(error: unknown): boolean {
+  return isCadreError(error) && (valueAt(error.details, ['status']) === 413 || TOO_LARGE.test(error.message));
+}
+
+/** Yields versions with ever fewer files. Each halves their bytes, which leaves room for the next turns. */
+function* hideOldestFiles(exchanges: readonly Exchange[]): Generator<Version, undefined> {
+  const kept = exchanges
+    .flat()
+    .flatMap(({ messages }) => messages)
+    .flatMap(({ content }): readonly unknown[] => (typeof content === 'string' ? [] : content))
+    .filter(isStoredFile);
+  const countBytes = (): number => kept.reduce((sum, { bytes }) => sum + bytes, 0);
+  const isHidden = (file: StoredFile): boolean => !kept.includes(file);
+  while (kept.length > 0) {
+    const half = countBytes() / 2;
+    do kept.shift();
+    while (kept.length > 1 && countBytes() > half);
+    yield { exchanges: exchanges.map((one) => hideFiles(one, isHidden, 'the request was too large')) };
+  }
+}
+
 /**
  * Yields the likeliest suspects first. `refused`: number of the last turns that were refused too. Text is suspected
  * only then, because the cause is usually the new message.
@@ -67,19 +104,26 @@ export function isRefusedRequest(error: unknown): boolean {
 function* listVersions(
   exchanges: readonly Exchange[],
   { refused, refusedReplaced }: TurnHooks,
+  isLarge: boolean,
 ): Generator<Version, undefined> {
   const change = (from: number, to: number, hide: (exchange: Exchange) => Exchange): Version => ({
     exchanges: exchanges.map((exchange, index) => (index >= from && index < to ? hide(exchange) : exchange)),
   });
   const all = exchanges.length;
   const old = Math.max(0, all - refused);
-  if (filesIn(exchanges.slice(old)).length > 0) yield change(old, all, (one) => hideFiles(one, () => true));
-  const withFiles = exchanges.slice(0, old).flatMap((one, index) => (filesIn(one).length > 0 ? [index] : []));
-  for (const index of withFiles.length > 1 ? withFiles.slice(-GROUPS).toReversed() : [])
-    yield change(index, index + 1, (one) => hideFiles(one, () => true));
-  const kinds = new Set(filesIn(exchanges.slice(0, old)).map(kindOf));
-  for (const kind of kinds) yield change(0, all, (one) => hideFiles(one, (file) => kindOf(file) === kind));
-  if (kinds.size > 1) yield change(0, all, (one) => hideFiles(one, () => true));
+  const withoutRefused = change(old, all, (one) => hideFiles(one, () => true));
+  if (filesIn(exchanges.slice(old)).length > 0) yield withoutRefused;
+  if (isLarge) yield* hideOldestFiles(withoutRefused.exchanges);
+  else {
+    const withFiles = exchanges
+      .slice(0, old)
+      .flatMap((one, index) => (filesIn(one).length > 0 ? [index] : []));
+    for (const index of withFiles.length > 1 ? withFiles.slice(-GROUPS).toReversed() : [])
+      yield change(index, index + 1, (one) => hideFiles(one, () => true));
+    const kinds = new Set(filesIn(exchanges.slice(0, old)).map(kindOf));
+    for (const kind of kinds) yield change(0, all, (one) => hideFiles(one, (file) => kindOf(file) === kind));
+    if (kinds.size > 1) yield change(0, all, (one) => hideFiles(one, () => true));
+  }
   if (old < all) yield change(old, all, (one) => changeMessages(one, hideUserMessage));
   if (refused + refusedReplaced < 2) return;
   const size = Math.ceil(old / GROUPS);
@@ -91,12 +135,16 @@ function kindOf({ mediaType }: StoredFile): string {
   return mediaType.replace(/^(image|audio|video|text)\/.*/, '$1');
 }
 
-function hideFiles(exchange: Exchange, isHidden: (file: StoredFile) => boolean): Exchange {
+function hideFiles(
+  exchange: Exchange,
+  isHidden: (file: StoredFile) => boolean,
+  reason = 'the provider refused it',
+): Exchange {
   const hide = (part: object): object =>
     isStoredFile(part) && isHidden(part)
       ? {
           type: 'text',
-          text: `[The file ${oneLine(part.name, 100)} is hidden, because the provider refused it]`,
+          text: `[The file ${oneLine(part.name, 100)} is hidden, because ${reason}]`,
         }
       : part;
   return changeMessages(exchange, (message) =>
