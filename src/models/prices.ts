@@ -171,7 +171,7 @@ function feesOf(searches: number, price: Price | undefined): number {
 }
 
 /** Rounds up to whole micro-dollars, after removing floating-point errors. */
-function wholeMicroUsd(microUsd: number): number {
+export function wholeMicroUsd(microUsd: number): number {
   return Math.ceil(Number(microUsd.toFixed(6)));
 }
 

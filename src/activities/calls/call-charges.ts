@@ -45,6 +45,10 @@ export class CallCharges {
     await Promise.allSettled(this.settling);
   }
 
+  hasBudget(entry: CallEntry): boolean {
+    return this.findCharge(entry) !== undefined;
+  }
+
   private findCharge({ payer }: CallEntry): Charge | undefined {
     return payer === undefined ? this.charge : this.payers.get(payer);
   }

@@ -5,6 +5,8 @@ import type { CallKeys } from './call-keys';
 
 /** A call of a conversation with a transcript. Its place identifies it, so its request may change. */
 export interface PlacedCall<Result> extends Call<Result> {
+  /** If true, `run` gets its reservation only if a budget applies. */
+  readonly hasOwnLimit?: true;
   readonly placed?: Placed | undefined;
 }
 

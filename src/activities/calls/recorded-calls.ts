@@ -249,13 +249,14 @@ export class AttemptCalls implements RecordedCalls {
     return standing;
   }
 
-  private async send<Result>(call: Call<Result>, entry: CallEntry): Promise<Result> {
+  private async send<Result>(call: PlacedCall<Result>, entry: CallEntry): Promise<Result> {
     const { signal } = this.options;
     // Nothing has been sent yet.
     if (signal.aborted) await this.markUnpaid(entry);
     signal.throwIfAborted();
     try {
-      return await call.run(entry.reserves);
+      const isFree = call.hasOwnLimit && !this.charges.hasBudget(entry);
+      return await call.run(isFree ? undefined : entry.reserves);
     } catch (error) {
       if (this.isUnpaid(call, error)) await this.markUnpaid(entry);
       throw error;

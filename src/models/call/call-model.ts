@@ -33,6 +33,7 @@ import type { Candidate } from '../loop/conversation-options';
 import type { Conversing } from '../loop/transcript';
 import {
   MODEL_OBJECTS,
+  hasMiddleware,
   isModelObject,
   isOwnModel,
   modelName,
@@ -40,6 +41,7 @@ import {
 } from '../providers/model-object';
 import { priceOf } from '../prices';
 import { openModel } from '../providers/providers';
+import { withSdkFiles } from '../providers/sdk-files';
 import { ToolRun } from '../tools/tool-run';
 import {
   type Choice,
@@ -52,6 +54,7 @@ import {
 } from './choose-model';
 import { priceCall } from './price-call';
 import { type OpenModel, receiveAnswer, sendCall } from './send-call';
+import { filterWarnings } from './warnings';
 
 type Answer = LanguageModelV3GenerateResult;
 type Request = LanguageModelV3CallOptions;
@@ -103,7 +106,7 @@ export class ModelCalls {
     const { settings, fallbacks = [] } = this.conversation;
     const candidates = [{ model }, ...(model === settings.model ? fallbacks : [])];
     const { model: raw } = await this.open(model);
-    return {
+    return withSdkFiles({
       specificationVersion: 'v3',
       provider: raw.provider,
       modelId: raw.modelId,
@@ -112,7 +115,7 @@ export class ModelCalls {
       // A hook may have wrapped this model in its own, whose call is already being recorded.
       doGenerate: (request) => (this.isCalling ? raw.doGenerate(request) : this.choose(candidates, request)),
       doStream: (request) => raw.doStream(request),
-    };
+    });
   }
 
   /** Makes a call that is no step of the conversation, and that its readers do not see. `name` identifies its record. */
@@ -189,14 +192,16 @@ export class ModelCalls {
     if (!tools.trust.hasRead && holdsUntrusted(priced.json))
       tools.trust.holds('text of others in its prompt');
     showToolResults(context, request.prompt);
-    const run: Call<Answer>['run'] = async (reserved) => this.send(model, priced.limitTo(reserved));
+    const run: Call<Answer>['run'] = async (reserved) =>
+      filterWarnings(await this.send(model, priced.limitTo(reserved)), request);
     const answer = receiveAnswer(
       await this.guardAndRecord(model, { ...priced.call, run }, request, system),
       context,
     );
     this.noteAnswer(answer);
     model.shortener.checkRead(model.name, request.prompt, answer.usage);
-    return answer;
+    // No hook reads them in Cadre's own loop, and the AI SDK would print them.
+    return this.conversation.hasOwnLoop ? { ...answer, warnings: [] } : answer;
   }
 
   /** 4 and 5. `context.calls` reserves, begins, runs and stores a call, or returns its record. */
@@ -316,6 +321,7 @@ export async function openForTask(
     name,
     model: await openLanguageModel(model),
     listed: priceOf(name),
+    hasMiddleware: hasMiddleware(model),
     stream: stream ?? streamByDefault(model, task),
   };
 }

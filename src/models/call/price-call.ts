@@ -1,9 +1,9 @@
 /** Computes the maximum cost of a model call before it is sent, and its actual cost afterwards. */
 import { Buffer } from 'node:buffer';
 import type { LanguageModelV3CallOptions, LanguageModelV3GenerateResult } from '@ai-sdk/provider';
-import type { Call } from '../../activities/calls/call';
+import type { PlacedCall } from '../../activities/calls/placed-call';
 import type { MaximumCost, Shortfall } from '../../core/budget/account';
-import { isRecord } from '../../core/json';
+import { isRecord, valueAt } from '../../core/json';
 import { MICRO, type ModelUsage } from '../../core/usage';
 import { promptMessage } from '../../storage/transcript/prompt-messages';
 import { chatTrace } from '../chat-trace';
@@ -14,7 +14,7 @@ import { billedSearches, reservedSearches } from '../cost/searches';
 import { type ServiceTier, reportedTier, requestedTier } from '../cost/service-tier';
 import { fileTokens } from '../file-tokens/file-tokens';
 import { type SplitPrompt, splitFiles } from '../file-tokens/split-files';
-import { type Tokens, dearestOutput, priceInTier, reserveFor, usageOf } from '../prices';
+import { type Tokens, dearestOutput, priceInTier, reserveFor, usageOf, wholeMicroUsd } from '../prices';
 import { cachesForAnHour } from '../providers/prompt-caching';
 
 export interface PricedModel {
@@ -22,11 +22,13 @@ export interface PricedModel {
   readonly name: string;
   /** Its price in the standard tier, if that is known. */
   readonly listed: Price | undefined;
+  /** True if middleware may set an output limit, which Cadre cannot read. */
+  readonly hasMiddleware?: boolean;
 }
 
 export interface PricedCall {
   /** The call for `context.calls`, without the function that sends it. */
-  readonly call: Omit<Call<LanguageModelV3GenerateResult>, 'run'>;
+  readonly call: Omit<PlacedCall<LanguageModelV3GenerateResult>, 'run'>;
   /** All messages as JSON, without files. */
   readonly json: string;
   /** Returns the request to send. Its answer cannot cost more than `reserved`. */
@@ -35,7 +37,7 @@ export interface PricedCall {
 
 /** `outputTokens`: the limit for a request that sets none. */
 export function priceCall(
-  { name, listed }: PricedModel,
+  { name, listed, hasMiddleware }: PricedModel,
   options: LanguageModelV3CallOptions,
   outputTokens: number,
 ): PricedCall {
@@ -53,12 +55,16 @@ export function priceCall(
       maxOutputTokens: options.maxOutputTokens ?? limitInKey(name, limit),
     },
     reserves: { ...reserveFor(most, price), ...(price === undefined ? { unpriced: true } : {}) },
+    ...(hasMiddleware && { hasOwnLimit: true }),
     reservesLess: (asked, short) => smallerReservation(asked, short, most, price),
     usageOf: (answer) => priceAnswer(answer, params, name, most, listed),
     trace: chatTrace(params),
     messages: () => params.prompt.map(promptMessage),
   };
-  return { call, json, limitTo: (reserved) => withReservedLimit(params, most, reserved) };
+  // A limit in the request overrides the middleware's default, so only a budget adds one.
+  const limitTo: PricedCall['limitTo'] = (reserved) =>
+    hasMiddleware && reserved === undefined ? options : withReservedLimit(params, most, reserved);
+  return { call, json, limitTo };
 }
 
 /** Returns the part of a request that identifies it. Headers are left out, since they contain secrets. */
@@ -172,7 +178,19 @@ function priceAnswer(
   const used = { ...countTokens(answer.usage, most), searches: billedSearches(name, params, answer) };
   // A server that reports no tier may have ignored the request for one, so no discount is assumed.
   const tier = reportedTier(answer.providerMetadata) ?? (most.tier === 'flex' ? 'standard' : most.tier);
-  return usageOf(name, used, priceInTier(name, listed, tier));
+  const usage = usageOf(name, used, priceInTier(name, listed, tier));
+  return listed === undefined ? withReportedCost(usage, answer) : usage;
+}
+
+/** Adds the cost that the AI Gateway reports. It reports 0 if the user's own key pays the model's provider. */
+function withReportedCost(
+  usage: ModelUsage,
+  { providerMetadata }: LanguageModelV3GenerateResult,
+): ModelUsage {
+  const dollars = Number(valueAt(providerMetadata, ['gateway', 'cost']));
+  const microUsd = validCount(wholeMicroUsd(dollars * MICRO));
+  const { unpriced: _unpriced, ...priced } = usage;
+  return microUsd ? { ...priced, microUsd } : usage;
 }
 
 /** Returns the tokens that the provider reports, or `most` if it reports none. */

@@ -22,8 +22,8 @@ export type SendContext = Pick<AgentContext, 'signal' | 'stream' | 'decide' | 'l
 
 export interface OpenModel extends PricedModel {
   readonly model: LanguageModelV3;
-  /** True: stream answers. Only streamed answers become parts of the task. `ifRequired`: see `createAsk`. */
-  readonly stream: boolean | 'ifRequired';
+  /** True: stream answers to the task's readers. A function gets the pieces instead. `ifRequired`: see `createAsk`. */
+  readonly stream: boolean | 'ifRequired' | OnPiece;
 }
 
 /** Returns the answer to record. Throws ModelRefused or ModelUnavailable. */
@@ -35,8 +35,17 @@ export async function sendCall(
 ): Promise<Answer> {
   const request = withSupportedEffort(withTextFiles(params, model.provider), name, model.provider);
   const send = async (onPiece?: OnPiece | 'ifRequired'): Promise<Answer> => {
+    let warnings: Answer['warnings'] | undefined;
+    const listen: typeof onPiece =
+      typeof onPiece === 'function'
+        ? (part) => {
+            if (part.type === 'stream-start') warnings = part.warnings;
+            onPiece(part);
+          }
+        : onPiece;
     try {
-      return toRecord(await createAsk(model, name, onPiece, context.log)(request));
+      const answer = await createAsk(model, name, listen, context.log)(request);
+      return toRecord({ ...answer, warnings: warnings ?? answer.warnings });
     } catch (error) {
       context.signal.throwIfAborted();
       throw modelFailure(error, name);
@@ -55,7 +64,7 @@ export function receiveAnswer(recorded: Answer, context: SendContext): Answer {
 }
 
 /** Returns an answer without headers and bodies. */
-function toRecord({ content, finishReason, usage, providerMetadata, response }: Answer): Answer {
+function toRecord({ content, finishReason, usage, providerMetadata, response, warnings }: Answer): Answer {
   const { id, timestamp, modelId } = response ?? {};
   const { raw: _raw, ...tokens } = billedUsage(usage);
   return {
@@ -64,6 +73,6 @@ function toRecord({ content, finishReason, usage, providerMetadata, response }: 
     usage: tokens,
     ...omitUndefined({ providerMetadata }),
     response: omitUndefined({ id, timestamp, modelId }),
-    warnings: [],
+    warnings,
   };
 }

@@ -17,12 +17,14 @@ const DOES_NOT = /\/(?:gpt-[34]|chatgpt|claude-(?:3|instant|2)|gemini-(?:1|2\.0|
 
 /** Returns the default limit for `model` (`provider/model`). */
 export function outputTokensFor(model: string): number {
-  return isReasoningModel(model) || isReasoningModel(baseModel(model).name) ? REASONING : OTHERS;
+  // The gateway spells two makers differently from OpenRouter.
+  const routed = model.replace(/^gateway\/([xz])ai\//, '$1-ai/').replace(/^gateway\//, '');
+  return isReasoningModel(routed) || isReasoningModel(baseModel(model).name) ? REASONING : OTHERS;
 }
 
 /**
- * Returns the value that replaces the default `limit` in the key of a record. Models on Bedrock, Vertex and
- * Azure used to start at 4,096 tokens, and running steps must find the records with that limit.
+ * Returns the value that replaces the default `limit` in the key of a record. Models on Bedrock, Vertex, Azure
+ * and the gateway used to start at 4,096 tokens, and running steps must find the records with that limit.
  */
 export function limitInKey(model: string, limit: number): number {
   const wasRaised = !isReasoningModel(model) && outputTokensFor(model) === REASONING;

@@ -9,6 +9,7 @@ export type ServiceTier = (typeof SERVICE_TIERS)[number] | 'standard';
 /** Keys of the options that a provider reads in addition to its own. */
 const OPTION_KEYS: Readonly<Record<string, readonly string[]>> = {
   azure: ['openai'],
+  gateway: ['openai', 'anthropic', 'google', 'vertex'],
   google: ['vertex'],
   vertex: ['anthropic', 'google'],
   googleVertex: ['anthropic', 'vertex', 'google'],

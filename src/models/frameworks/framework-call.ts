@@ -3,6 +3,7 @@ import type { LanguageModelV3CallOptions, LanguageModelV3GenerateResult } from '
 import type { AgentContext } from '../../activities/agent-context';
 import { priceCall } from '../call/price-call';
 import { type OpenModel, type SendContext, receiveAnswer, sendCall } from '../call/send-call';
+import { filterWarnings } from '../call/warnings';
 import { PromptShortener } from '../context-overflow';
 import { outputTokensFor } from '../cost/output-tokens';
 import { showToolResults } from '../live-answers';
@@ -25,7 +26,7 @@ export async function callForFramework(
       showToolResults(context, prompt);
       const recorded = await context.calls.run({
         ...call,
-        run: (reserved) => sendCall(model, limitTo(reserved), context),
+        run: async (reserved) => filterWarnings(await sendCall(model, limitTo(reserved), context), request),
       });
       shortener.checkRead(model.name, prompt, recorded.usage);
       return receiveAnswer(recorded, context);

@@ -2,6 +2,7 @@
 import type { LanguageModelV3, LanguageModelV3GenerateResult } from '@ai-sdk/provider';
 import type { ToolSet } from 'ai';
 import { aiSdk } from '../ai-sdk';
+import { withSdkFiles } from '../providers/sdk-files';
 import type { Answer, Loop } from './conversation-options';
 import { GLOBAL_INTEGRATIONS } from './sdk-telemetry';
 
@@ -22,14 +23,14 @@ export async function runSilentStep(
   sdk: RunningSdk,
   { answer, tools, settings }: SilentStep,
 ): Promise<Answer> {
-  const model: LanguageModelV3 = {
+  const model: LanguageModelV3 = withSdkFiles({
     specificationVersion: 'v3',
     provider: 'cadre',
     modelId: 'recorded',
     supportedUrls: {},
     doGenerate: () => Promise.resolve({ ...answer, warnings: [] }),
     doStream: () => Promise.reject(new Error('A recorded answer is not streamed')),
-  };
+  });
   const all = { ...settings, model, tools, stopWhen: (): boolean => true };
   const call = { prompt: 'recorded', abortSignal: new AbortController().signal };
   const { steps } = await (sdk.isVersion7

@@ -1,4 +1,4 @@
-/** Maps the names of models on Bedrock, Vertex, Azure and OpenRouter to the names that their makers use. */
+/** Maps the names of models on Bedrock, Vertex, Azure, OpenRouter and the AI Gateway to the names that their makers use. */
 
 export interface BaseModel {
   /** `provider/model` at the maker of the model. */
@@ -12,14 +12,14 @@ export type Cloud = (typeof CLOUDS)[number];
 
 /** First parts of the provider ids in the AI SDK packages of these hosts. */
 const HOSTED =
-  /^(amazon-bedrock|bedrock|bedrock-mantle|vertex|googleVertex|google-vertex|azure|openrouter)\/(.+)$/;
+  /^(amazon-bedrock|bedrock|bedrock-mantle|vertex|googleVertex|google-vertex|azure|openrouter|gateway)\/(.+)$/;
 /** A model on Bedrock: an optional ARN and region, the maker, the model and an optional version. */
 const BEDROCK = /^(?:arn:.*\/)?(?:([a-z-]+)\.)?(?:anthropic|openai)\.(.+?)(?:-v\d+(?::\d+)?)?$/;
 
 const MAKERS: readonly (readonly [maker: string, models: RegExp])[] = [
   ['anthropic', /^claude-/],
   ['google', /^gemini-/],
-  ['openai', /^(?:gpt-(?!oss)|o\d)/],
+  ['openai', /^(?:gpt-(?!oss)|o\d|text-embedding-(?:3|ada))/],
 ];
 
 /** Returns the model behind `name` (`provider/model`). Returns `name` itself if it is not a known hosted model. */
@@ -29,7 +29,7 @@ export function baseModel(name: string): BaseModel {
   const model = (onBedrock ?? id.replace(/^(?:anthropic|google|openai)\//, '')).replace(/@.*/, '');
   const [maker] = MAKERS.find(([, models]) => models.test(model)) ?? [];
   if (maker === undefined) return { name, markup: 1 };
-  // OpenRouter writes `claude-sonnet-4.5` for `claude-sonnet-4-5`.
+  // OpenRouter and the gateway write `claude-sonnet-4.5` for `claude-sonnet-4-5`.
   const spelled = maker === 'anthropic' ? model.replaceAll('.', '-') : model;
   return { name: `${maker}/${spelled}`, markup: markupOf(host, region, maker) };
 }

@@ -38,6 +38,15 @@ export function isOwnModel(model: string | object): boolean {
   return typeof model === 'string' || OWN_MODEL in model;
 }
 
+/** Marks the adapter of a model with middleware. */
+const MIDDLEWARE = Symbol.for('cadre.model-middleware');
+
+/** Returns true for a result of `wrapLanguageModel`. It has no mark, so this looks for a literal that minifiers keep. */
+export function hasMiddleware(model: string | object): boolean {
+  if (typeof model === 'string') return false;
+  return MIDDLEWARE in model || /\btype:\s*["'`]generate["'`]/.test(String(Reflect.get(model, 'doGenerate')));
+}
+
 /** Returns `model` with the interface of `ai` 6. Returns names unchanged. */
 export function languageModel<Name extends string>(model: Name | ModelObject): Name | LanguageModelV3 {
   return typeof model === 'object' && model.specificationVersion === 'v4'
@@ -57,6 +66,7 @@ function asVersion3(model: ModelObject): LanguageModelV3 {
     provider: model.provider,
     modelId: model.modelId,
     supportedUrls: model.supportedUrls,
+    ...(hasMiddleware(model) && { [MIDDLEWARE]: true }),
     doGenerate: async (options) => {
       const answer = (await model.doGenerate(optionsOf(options))) as LanguageModelV3GenerateResult;
       return {
@@ -126,6 +136,12 @@ function partOf(part: Exclude<LanguageModelV3Message['content'], string>[number]
       case 'file-url':
       case 'image-url':
         return { type: 'file', data: dataOf(new URL(one.url)), mediaType: mediaTypeOf(one) };
+      case 'file-id':
+      case 'image-file-id': {
+        const { fileId: reference, ...rest } = one;
+        if (typeof reference === 'string') return one;
+        return { ...rest, type: 'file', data: { type: 'reference', reference }, mediaType: mediaTypeOf(one) };
+      }
       default:
         return one;
     }
@@ -134,10 +150,12 @@ function partOf(part: Exclude<LanguageModelV3Message['content'], string>[number]
 }
 
 function mediaTypeOf(part: { readonly type: string; readonly mediaType?: string | undefined }): string {
-  return part.mediaType ?? (part.type === 'image-url' ? 'image' : 'application/octet-stream');
+  return part.mediaType ?? (part.type.startsWith('image') ? 'image' : 'application/octet-stream');
 }
 
 function dataOf(data: string | Uint8Array | URL): unknown {
+  // Version 3 has no form for references and inline text, so AI SDK 7 passes them on as they are.
+  if (typeof data === 'object' && 'type' in data) return data;
   return data instanceof URL ? { type: 'url', url: data } : { type: 'data', data };
 }
 

@@ -30,7 +30,9 @@ export function withPromptCaching(request: Request, provider: string, name: stri
   if (own === false) return plain;
   if (!CACHES.test(baseModel(name).name) || cacheOptionsOf(plain).length > 0) return request;
   if (own === undefined && !isContinued(request)) return request;
-  if (provider.endsWith('.messages')) {
+  if (provider === 'gateway' && request.providerOptions?.['gateway']?.['caching'] !== undefined)
+    return request;
+  if (provider.endsWith('.messages') || provider === 'gateway') {
     return own === undefined
       ? withBreakpoints(request, { anthropic: { cacheControl: { type: 'ephemeral' } } })
       : request;

@@ -117,7 +117,7 @@ function hostOptions(
       ? { openrouter: { reasoning: { effort } } }
       : undefined;
   }
-  if (effort === undefined || cloudOf(name) === undefined) return undefined;
+  if (effort === undefined || (cloudOf(name) === undefined && provider !== 'gateway')) return undefined;
   if (name.startsWith('amazon-bedrock/')) return converseOptions(given, base, effort);
   const isRefused = provider.endsWith('.chat') && tools.length > 0 && REFUSES_TOOLS_WITH_EFFORT.test(base);
   if (isRefused && effort !== 'none') return undefined;
