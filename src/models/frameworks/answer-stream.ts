@@ -9,7 +9,7 @@ export function answerStream(
   const parts: LanguageModelV3StreamPart[] = [
     { type: 'stream-start', warnings },
     { type: 'response-metadata', ...response },
-    ...content.flatMap(partsOf),
+    ...content.flatMap(toStreamParts),
     { type: 'finish', finishReason, usage, ...omitUndefined({ providerMetadata }) },
   ];
   return new ReadableStream({
@@ -20,7 +20,7 @@ export function answerStream(
   });
 }
 
-function partsOf(
+export function toStreamParts(
   part: LanguageModelV3GenerateResult['content'][number],
   index: number,
 ): LanguageModelV3StreamPart[] {

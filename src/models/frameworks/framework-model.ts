@@ -7,9 +7,21 @@ import type { RecordedCalls } from '../../activities/calls/call';
 import type { ModelScope } from '../../activities/attempt/attempt-models';
 import type { LanguageModelOption } from '../../activities/model-access';
 import { CadreError } from '../../core/failures';
-import { MODEL_OBJECTS, isModelObject, modelName, openModelObject } from '../providers/model-object';
+import {
+  MODEL_OBJECTS,
+  hasMiddleware,
+  isModelObject,
+  modelName,
+  openModelObject,
+} from '../providers/model-object';
 import { checkModelName, openModel, requireModel } from '../providers/providers';
 import { priceOf } from '../prices';
+import type { OpenModel } from '../call/send-call';
+import { filterWarnings } from '../call/warnings';
+import { withSdkFiles } from '../providers/sdk-files';
+import { isInsideToolStep } from '../tools/tool-context';
+import { isInsideTool } from '../tools/tool-questions';
+import { openLiveStream } from './live-stream';
 import { answerStream } from './answer-stream';
 import { callForFramework } from './framework-call';
 import { guardedCalls, requestSignal } from './guarded-calls';
@@ -19,6 +31,7 @@ import { isRecord } from '../../core/json';
 /**
  * Implements `context.model`. The text of a streamed call goes to the task's readers at once. The framework gets
  * the answer after it is recorded, so it never runs a tool for an answer that a retry could lose.
+ * Inside a tool, the caller gets the text at once, and the task's readers get nothing.
  */
 export function frameworkModel(
   option: LanguageModelOption | undefined,
@@ -29,32 +42,56 @@ export function frameworkModel(
   const model = checked(option ?? requireModel());
   const name = modelName(model);
   const opened = typeof model === 'string' ? openModel(model) : Promise.resolve(model);
+  const isOfTool = isToolRunning();
+  const isPrivate = (): boolean => isOfTool || isToolRunning();
   const request = async (
     options: LanguageModelV3CallOptions,
-    stream: boolean,
+    stream: OpenModel['stream'],
   ): Promise<LanguageModelV3GenerateResult> => {
     const signal = requestSignal(scope, options.abortSignal);
     const guarded = guardedCalls(scope, signal);
     const stable: RecordedCalls = {
       run: (call) => guarded.run({ ...call, request: stableRequest(call.request) }),
     };
-    const open = { name, model: await opened, listed: priceOf(name), stream };
-    return callForFramework(open, { ...options, abortSignal: signal }, { ...context, calls: stable, signal });
+    const open = {
+      name,
+      model: await opened,
+      listed: priceOf(name),
+      hasMiddleware: hasMiddleware(option ?? name),
+      stream,
+    };
+    const own = { ...context, calls: stable, signal, ...(isPrivate() && { stream: () => undefined }) };
+    return callForFramework(open, { ...options, abortSignal: signal }, own);
   };
   const answer: typeof request = (options, stream) =>
     calls.run(
       () => request(options, stream),
       () => options.abortSignal?.aborted === true,
     );
-  return {
+  const streamToTool = (options: LanguageModelV3CallOptions): ReturnType<typeof openLiveStream> => {
+    // Such an answer may come as a tool call, which replaces the text before it.
+    const mayChange = options.responseFormat?.type === 'json' && Boolean(options.tools?.length);
+    return openLiveStream((onPiece) =>
+      answer(options, (part) => {
+        if (!mayChange) onPiece(part.type === 'stream-start' ? filterWarnings(part, options) : part);
+      }),
+    );
+  };
+  return withSdkFiles({
     specificationVersion: 'v3',
     provider: typeof model === 'string' ? name.slice(0, name.indexOf('/')) : model.provider,
     modelId: name.slice(name.indexOf('/') + 1),
     // If the model cannot be opened, its first call reports the reason.
     supportedUrls: opened.then(({ supportedUrls }) => supportedUrls).catch(() => ({})),
     doGenerate: (options) => answer(options, false),
-    doStream: async (options) => ({ stream: answerStream(await answer(options, true)) }),
-  };
+    doStream: async (options) => ({
+      stream: isPrivate() ? await streamToTool(options) : answerStream(await answer(options, true)),
+    }),
+  });
+}
+
+function isToolRunning(): boolean {
+  return isInsideTool() || isInsideToolStep();
 }
 
 function checked(model: LanguageModelOption): string | LanguageModelV3 {

@@ -1,5 +1,17 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { CadreError } from '../../core/failures';
 import type { ToolContext, ToolOptions } from './tool-types';
+
+const TOOL_STEP = new AsyncLocalStorage<true>();
+
+/** Runs a tool with `compensate`, or its undo. Their model calls are private, like those of any other tool. */
+export function runInsideToolStep<Result>(run: () => Result): Result {
+  return TOOL_STEP.run(true, run);
+}
+
+export function isInsideToolStep(): boolean {
+  return TOOL_STEP.getStore() === true;
+}
 
 /**
  * Returns Cadre's context in a `tool()` of the AI SDK. `options` is the second argument of `execute`. Throws

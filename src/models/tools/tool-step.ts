@@ -15,6 +15,7 @@ import { omitUndefined } from '../../core/omit-undefined';
 import { digest } from '../../util/digest';
 import { aiSdk } from '../ai-sdk';
 import { lastOf } from './recorded-tool';
+import { runInsideToolStep } from './tool-context';
 import { keepTypes } from './tool-names';
 import { recordOutput } from './tool-output';
 import type { AiTool, ToolRights, ToolStepInput, ToolStepOutput } from './tool-types';
@@ -74,7 +75,9 @@ export function makeToolAgent(
       };
       try {
         const input = await restore(given);
-        const output = await lastOf(tool.execute?.(input, options), context, toolCallId);
+        const output = await runInsideToolStep(() =>
+          lastOf(tool.execute?.(input, options), context, toolCallId),
+        );
         const changed = [...files].filter(([path, version]) => known[path] !== version);
         return {
           ...(await recordOutput(tool, { toolCallId, input, output })),
@@ -88,9 +91,11 @@ export function makeToolAgent(
       }
     },
     compensate: async ({ input, output, ...undo }, context) =>
-      rights.compensate?.(
-        { ...undo, input: await restore(input), ...(output && { output: output.output }) },
-        context,
+      runInsideToolStep(async () =>
+        rights.compensate?.(
+          { ...undo, input: await restore(input), ...(output && { output: output.output }) },
+          context,
+        ),
       ),
   });
   return markToolAgent(markBuiltIn(agent, 'toolStep'));
