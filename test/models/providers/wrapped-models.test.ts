@@ -95,7 +95,7 @@ describe.each([6, 7] as const)('a model of AI SDK %i', (version) => {
       ...(version === 7 && { onWarning: listen }),
     };
     await runAgent(version, settings, stream);
-    expect(seen).toEqual(Array(version === 7 ? 2 : 1).fill([warnings[0]]));
+    expect(seen).toEqual(Array.from({ length: version === 7 ? 2 : 1 }, () => [warnings[0]]));
     await runAgent(version, { ...settings, maxOutputTokens: 70 }, stream);
     expect(seen.at(-1)).toEqual(warnings);
   });
