@@ -59,6 +59,9 @@ const PATCHES = {
   'saves-under-lock': 'b730a9a5',
   /** The memo of a replica does not show its last write. */
   'show-last-write': 'b730a9a5',
+
+  /** Calls of tasks with `queue` run in parallel within one task. */
+  'orders-queued-calls': 'unreleased',
 } as const satisfies Record<string, Release>;
 
 /** Calls Temporal's `patched`. It records a marker and returns true, except in the replay of a history without one. */

@@ -81,7 +81,12 @@ async function prepareTaskCall(step: Step, { agents, tasks }: CallDependencies):
     input: step.input,
     parses: true as const,
   }));
-  return { ...step, input, run: omitUndefined({ parses, sharesKnowledge: task.sharesKnowledge }) };
+  return {
+    ...step,
+    ...(task.queue && step.call && { call: { ...step.call, queued: true } }),
+    input,
+    run: omitUndefined({ parses, sharesKnowledge: task.sharesKnowledge }),
+  };
 }
 
 function unlistedTask(call: string, task: string): CadreError {

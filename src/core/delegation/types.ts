@@ -63,6 +63,10 @@ export interface CallOrigin {
   readonly spare?: true;
   /** Present if a spare call failed before its row was corrected. The call in its place gets its id and keys. */
   readonly correctable?: true;
+  /** Present if the called task has `queue`. Such calls run one at a time. */
+  readonly queued?: true;
+  /** Present if a fork asks before the call: the id of the original's completed step that it may repeat. */
+  readonly mayRepeat?: string;
 }
 
 export interface Wait {
@@ -127,6 +131,8 @@ export interface CallRecord {
   readonly wait?: Wait;
   readonly spare?: true;
   readonly correctable?: true;
+  /** Present if the call is spare and has completed. */
+  readonly reusable?: true;
   /** Absent while the call is open. */
   readonly result?: { readonly output: Stored } | { readonly failure: FailureInfo };
   /** Present if the result contains no untrusted text. */

@@ -31,6 +31,8 @@ export interface Driver {
   readonly within?: Step | undefined;
   /** False for histories of abab908d, in which a pivot that waits for approval stops its caller. Default: true. */
   readonly pivotYields?: boolean;
+  /** Returns false for histories in which calls of tasks with `queue` ran in parallel. Default: they are ordered. */
+  readonly ordersQueuedCalls?: () => boolean;
 }
 
 /** Returns the steps that `driver` is responsible for. */

@@ -12,6 +12,7 @@ import { type StackEntry, UndoOrder } from '../task/compensation-stack';
 import { type Step, stepNeeds } from '../task/plan';
 import { type TaskState, stepState } from '../task/state';
 import { type Ending, type Stop, endingOf, stopOf, type Driver, stepsOf } from './ending';
+import { findBlockedCalls } from './queued-calls';
 import { type StepAction, stepAction } from './step-action';
 import { isClosed, isDiscarded } from '../delegation/call-tree';
 
@@ -82,7 +83,14 @@ function stepActions(state: TaskState, driver: Driver): StepAction[] {
     const action = stepAction(state, step, reassigns, pivotYields);
     if (action !== undefined && listNeeds(step).every(isDone)) actions.push(action);
   }
-  return actions;
+  return withoutBlockedCalls(state, driver, actions);
+}
+
+function withoutBlockedCalls(state: TaskState, driver: Driver, actions: StepAction[]): StepAction[] {
+  if (!actions.some(({ step }) => step.call?.queued)) return actions;
+  const blocked = findBlockedCalls(state, driver.running);
+  if (blocked.size === 0 || driver.ordersQueuedCalls?.() === false) return actions;
+  return actions.filter(({ step }) => !blocked.has(step.id));
 }
 
 /** Steps never change, and finding their needs walks their whole input. */

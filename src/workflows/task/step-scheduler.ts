@@ -118,6 +118,7 @@ export class StepScheduler {
       running: this.running,
       reassigns: options.reassigns,
       within: options.within?.step,
+      ordersQueuedCalls: () => patched('orders-queued-calls'),
       get pivotYields() {
         return task.waitRules.pivotYields;
       },

@@ -1,4 +1,5 @@
 // The option `queue` without a real server.
+import { setTimeout } from 'node:timers/promises';
 import { z } from 'zod';
 import { defineConfig, defineTask } from '../../../../src';
 import { opaqueName } from '../../../../src/core/opaque-names';
@@ -95,6 +96,77 @@ test('crashTest runs a task that calls another one with its key', async () => {
   await expect(
     crashTest('outer', { key: 'k', name: 'a' }, { config, check: () => true }),
   ).resolves.toBeDefined();
+});
+
+describe('parallel calls of a task with `queue`', () => {
+  const pair = defineTask({
+    ...common,
+    name: 'pair',
+    async run({ name }, { call }) {
+      await call(write, name);
+      await call(write, name);
+      if (name === 'fails') throw new Error('No funds');
+    },
+  });
+  const nested = defineTask({
+    ...common,
+    name: 'nested',
+    run: ({ key }, { call }) => Promise.all(['b', 'c'].map((name) => call(pair, { key, name }))),
+  });
+  const indirect = defineTask({
+    name: 'indirect',
+    description: 'Calls',
+    input: common.input,
+    run: (input, { call }) => call(pair, input),
+  });
+
+  test.each([true, false])('run one at a time at each level (the caller has the key: %s)', async (hasKey) => {
+    const all = defineTask({
+      name: 'all',
+      description: 'Calls',
+      input: common.input,
+      ...(hasKey && { queue: common.queue }),
+      async run({ key }, { call }) {
+        await Promise.allSettled([
+          call(pair, { key, name: 'a' }),
+          call(nested, { key, name: '' }),
+          call(pair, { key, name: 'fails' }),
+          call(indirect, { key, name: 'd' }),
+        ]);
+      },
+    });
+    const tasks = [all, pair, nested, indirect];
+    await callTask('all', { key: 'k', name: '' }, { config: { agents: [write], tasks }, full: true });
+    expect(log.join(' ')).toBe('a a b b c c fails fails d d');
+  });
+
+  test('wait for the running step of a call that lost a race', async () => {
+    const race = defineTask({
+      name: 'race',
+      description: 'Gives up a call',
+      input: z.object({}),
+      run: (_, { call }) => Promise.race([call(pair, { key: 'k', name: 'slow' }), call(watch, null)]),
+    });
+    const watch = agent('watch', async () => (await until(() => log.length > 0), null));
+    const open = agent('open', async () => {
+      // Gives the next call time to start too early.
+      await setTimeout(200);
+      log.push('opened');
+      gates.open('slow');
+      return null;
+    });
+    const all = defineTask({
+      ...common,
+      name: 'all',
+      async run(input, { call }) {
+        await call(race, {});
+        await Promise.all([call(pair, input), call(open, null)]);
+      },
+    });
+    const team = { agents: [write, watch, open], tasks: [all, pair, race] };
+    await callTask('all', { key: 'k', name: 'next' }, { config: team, full: true });
+    expect(log).toEqual(['slow', 'opened', 'next', 'next']);
+  });
 });
 
 test('the check of a batch refuses the task', async () => {
