@@ -17,7 +17,7 @@ import { usageIn } from '../core/task/usage';
 import type { Undecided } from '../core/task/vote';
 import { duration } from './units';
 import { formatUsage } from './usage';
-import { someOf, formatWait } from '../core/delegation/call-format';
+import { someOf, formatRepeat, formatWait } from '../core/delegation/call-format';
 import { MESSAGES_MAXIMUM } from '../core/delegation/waits';
 import { displayAgent, displayMessage, displayStep } from '../core/display-names';
 
@@ -49,6 +49,8 @@ export class EventFormatter {
   private readonly decisions = new Map<string, Stored<readonly Decision[]>>();
   /** Steps whose outcome was reported with the vote. */
   private readonly votes = new Set<string>();
+  /** The steps of the original task that the calls of a fork may repeat, by call. */
+  private readonly repeats = new Map<string, string>();
 
   /** `every`: describe each event, not only progress. */
   constructor(
@@ -63,6 +65,8 @@ export class EventFormatter {
   of(event: LoggedTaskEvent): string | undefined {
     if (event.type === 'voteDecided') this.votes.add(event.step);
     if (event.type === 'decisionsRecorded') this.decisions.set(event.step, event.decisions);
+    if (event.type === 'stepSuspended')
+      for (const { id, call } of event.calls) if (call?.mayRepeat) this.repeats.set(id, call.mayRepeat);
     const text = this.every ? this.full(event) : this.brief(event);
     return text === undefined ? undefined : `${displayMessage(text)}${notesOf(event)}`;
   }
@@ -134,7 +138,7 @@ export class EventFormatter {
       case 'approvalRequested':
         return this.paint(
           'yellow',
-          `asks for approval of its input ${shortHash(event.hash)}${formatChoice(ANSWERS)}`,
+          `asks for approval of its input ${shortHash(event.hash)}${formatRepeat(this.repeats.get(event.step))}${formatChoice(ANSWERS)}`,
         );
       case 'approvalAnswered':
         return `${event.answer === 'yes' ? 'approved' : 'refused'}${byText(event.by)}${noteText(event.note)}`;

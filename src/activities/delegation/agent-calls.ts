@@ -19,6 +19,7 @@ import { CallMatcher } from './call-matcher';
 import { CallPromise } from './call-promise';
 import { codeChanged } from './code-changed';
 import { type CallDependencies, prepareCalls } from './prepare-calls';
+import { reuseToolSteps } from './reuse-tool-steps';
 import { countOf } from '../../core/count-of';
 import { canonicalJson } from '../../core/json';
 import { omitUndefined } from '../../core/omit-undefined';
@@ -190,7 +191,8 @@ export class AgentCalls {
     const at = Date.now();
     // The task keeps the first calls, so one without room must not displace an approved one.
     const rank = ({ call }: Step): number => (this.reserved.get(call?.place) === false ? 1 : 0);
-    const added = this.matcher.added.toSorted((a, b) => rank(a) - rank(b));
+    const sorted = this.matcher.added.toSorted((a, b) => rank(a) - rank(b));
+    const added = await reuseToolSteps(sorted, this.recorded, this.dependencies);
     return {
       ...(await prepareCalls(added, this.dependencies, () => INLINE_BYTES)),
       since: at,

@@ -25,10 +25,17 @@ export function formatWait({ message, until }: Wait, format: FormatTime = utc): 
   return until === undefined ? what : `${what} until ${format(until)}`;
 }
 
-/** Describes a suspended step, a running map, or a call that a fork has not repeated. Returns undefined for any other step. */
+/** Returns the reason for which a fork asks before a call. Empty without an `earlier` step. */
+export function formatRepeat(earlier: string | undefined): string {
+  return earlier === undefined ? '' : `, because it may repeat ${displayStep(earlier)} of the original task`;
+}
+
+/** Describes a suspended step, a running map, or a call that a fork has not matched. Returns undefined for any other step. */
 export function formatCallState(state: TaskState, step: Step, format?: FormatTime): string | undefined {
   const { kind } = stepState(state, step.id);
   if (step.call?.spare) return `${kind === 'completed' ? 'completed, ' : ''}not called again`;
+  if (step.call?.mayRepeat !== undefined && kind === 'awaitingApproval')
+    return `waits for approval${formatRepeat(step.call.mayRepeat)}`;
   if (step.map !== undefined && kind === 'scheduled' && isOpen(state.phase))
     return `runs the batch ${mapBatchId(step.map, { root: rootOfStep(state, step.id), step: step.id })}`;
   if (kind !== 'suspended') return undefined;

@@ -36,6 +36,7 @@ export function callRecord(state: TaskState, step: Step, reassigns: boolean): Ca
       correctable: call?.correctable,
       result,
     }),
+    ...(call?.spare && stepState(state, id).kind === 'completed' ? { reusable: true } : {}),
     ...(isTrusted(state, step, hasFailed) ? { trusted: true } : {}),
   };
 }

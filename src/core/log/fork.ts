@@ -3,18 +3,10 @@ import { CadreError, inputInvalid } from '../failures';
 import { type Budget, taskBudget } from '../budget/budget';
 import { isRecord, valueAt } from '../json';
 import { validatePlan, type Plan, declaredPlan } from '../task/plan';
-import {
-  type TaskState,
-  agentOf,
-  isUnwinding,
-  pivotPassed,
-  policyOf,
-  rootOfStep,
-  stepState,
-  planStep,
-} from '../task/state';
+import { type TaskState, isUnwinding, pivotPassed, rootOfStep, stepState, planStep } from '../task/state';
 import { withoutUndone } from './undone';
 import { omitUndefined } from '../omit-undefined';
+import { listUnmatchedCalls, mayHaveEffect } from '../delegation/repeated-calls';
 import { rewindCalls } from '../delegation/rewind';
 import { isClosed } from '../delegation/call-tree';
 import { mapBatchId } from '../delegation/map';
@@ -98,6 +90,7 @@ export function forkOf(
     ...omitUndefined({ budget: state.budget, mapped: state.mapped, untrusted: state.untrusted }),
     ...scopeOf(state),
     ...(state.queue && { queue: { key: state.queue.key } }),
+    ...(listUnmatchedCalls(changed).length > 0 && { guardsRepeats: true }),
     phase: { kind: 'running' },
     term: 0,
     ...omitUndefined({ plan, plannedBy, defined }),
@@ -117,7 +110,7 @@ export function forkOf(
   return {
     snapshot,
     shared,
-    sharedEffects: shared.filter((id) => mayHaveEffect(state, id)),
+    sharedEffects: shared.filter((id) => mayHaveEffect(state, planStep(state, id))),
     begunBefore: again.filter((id) => hasStarted(original, id) && !undone.has(id)),
     undone: again.filter((id) => undone.has(id) && stepState(original, id).kind === 'completed'),
     added: Object.keys(overrides).filter((path) => isAdded(path, original)),
@@ -147,18 +140,6 @@ export function forkedStep(state: TaskState, id: string): TaskState['steps'][str
   if (step.kind !== 'completed') return isClosed(state, id) ? step : { kind: 'waiting' };
   const { output, skipped } = step;
   return { kind: 'completed', output, ...omitUndefined({ skipped }) };
-}
-
-/** Returns true if the step may have had an effect: it is a pivot, or there is a way to undo it. */
-function mayHaveEffect(state: TaskState, id: string): boolean {
-  const step = state.plan?.steps.find((one) => one.id === id);
-  if (step?.agent === undefined || step.compensate === false) return step?.kind === 'pivot';
-  const agent = agentOf(state, step) ?? step.agent;
-  return (
-    step.kind !== undefined ||
-    step.compensate !== undefined ||
-    policyOf(state, agent)?.compensation !== undefined
-  );
 }
 
 /** A fork keeps the unread messages. The others may be sent to it again with their ids. */

@@ -1,3 +1,4 @@
+import { callStep } from '../delegation/call-tree';
 import { ANSWERS } from './approval';
 import type { AskedQuestion } from './questions';
 import { formatWaits, waitsFor } from '../breaker/refusal';
@@ -21,6 +22,7 @@ import {
 } from './state';
 import {
   formatCallState,
+  formatRepeat,
   formatIdle,
   inCallOrder,
   openWaits,
@@ -89,7 +91,13 @@ function compensationLines({ compensations = [] }: TaskState): string[] {
 /** A question or decision about a step that waits for a person. */
 export type Question =
   /** Asks if the step may run with the input of this hash. */
-  | { readonly kind: 'approval'; readonly step: string; readonly hash: string }
+  | {
+      readonly kind: 'approval';
+      readonly step: string;
+      readonly hash: string;
+      /** Present in a fork: the completed step of the original task that this one may repeat. */
+      readonly mayRepeat?: string;
+    }
   /** A question from the step's agent. */
   | ({ readonly kind: 'question'; readonly step: string; readonly until?: number } & AskedQuestion)
   /** Asks what to do with a step, or its compensation, that ran out of attempts. */
@@ -115,7 +123,10 @@ export function openQuestions(state: TaskState): Question[] {
     );
   }
   return Object.entries(state.steps).flatMap(([step, now]): Question[] => {
-    if (now.kind === 'awaitingApproval') return [{ kind: 'approval', step, hash: now.hash }];
+    if (now.kind === 'awaitingApproval') {
+      const mayRepeat = callStep(state, step)?.call?.mayRepeat;
+      return [{ kind: 'approval', step, hash: now.hash, ...(mayRepeat && { mayRepeat }) }];
+    }
     if (now.kind === 'asking') {
       const { attemptsUsed: _used, checkpoint: _kept, ...asked } = now;
       return [{ ...asked, kind: 'question', step }];
@@ -148,7 +159,7 @@ function formatParked(failure: FailureInfo): string {
 export function formatQuestion(id: string, question: Question): { text: string; command: string } {
   const { step } = question;
   if (question.kind === 'approval') {
-    const text = `${displayStep(step)} asks for approval of its input ${shortHash(question.hash)}${formatChoice(ANSWERS)}`;
+    const text = `${displayStep(step)} asks for approval of its input ${shortHash(question.hash)}${formatRepeat(question.mayRepeat)}${formatChoice(ANSWERS)}`;
     return { text, command: answerCommand(id, question) };
   }
   if (question.kind === 'question') {

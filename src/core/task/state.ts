@@ -141,6 +141,8 @@ export interface TaskState extends TaskScope, SaveState {
   readonly mapped?: Mapped;
   /** @internal Present if the input of a job may contain untrusted text: the step of its turn from which that came. */
   readonly untrusted?: string;
+  /** Present in a fork that asks a person before a call that may repeat a completed one of its original. */
+  readonly guardsRepeats?: true;
   /** In a fork, the batches of the original task whose completed rows it reuses, by step. */
   readonly forkedMaps?: Readonly<Record<string, string>>;
   /** Steps that may have had an effect: an attempt started and ended without an output. By step id. */

@@ -14,6 +14,7 @@ import { PERSON } from '../names';
 import { callStep, callersOf, callsOf } from '../delegation/call-tree';
 import { callsProblem, selectFittingCalls } from '../delegation/call-limits';
 import type { MapOutcome } from '../delegation/map';
+import { guardRepeatedCalls } from '../delegation/repeated-calls';
 import { countOf } from '../count-of';
 
 /** Returns the events of an attempt that returned: its step completes, or waits for its calls. */
@@ -35,7 +36,8 @@ export function suspensionEvent(
   usage: Pick<ActOutcome, 'usage'> = {},
 ): TaskEvent {
   const problem = callsProblem(state, step, suspension.calls);
-  if (problem === undefined) return { type: 'stepSuspended', step, ...suspension, ...usage };
+  const calls = guardRepeatedCalls(state, step, suspension.calls);
+  if (problem === undefined) return { type: 'stepSuspended', step, ...suspension, calls, ...usage };
   return failureEvent(state, step, { type: problem.type, message: problem.message, final: true, ...usage });
 }
 

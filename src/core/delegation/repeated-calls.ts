@@ -1,0 +1,50 @@
+/**
+ * Keeps a fork from repeating a completed call of its original. A model may word the same request differently, and only
+ * a person can tell that from a new request.
+ */
+import { PERSON } from '../names';
+import type { Step } from '../task/plan';
+import { type TaskState, agentOf, planStep, policyOf, stepState } from '../task/state';
+import { callersOf } from './call-tree';
+
+/** Returns the completed calls of agents that a fork has not made again. `added`: the calls that it makes now. */
+export function listUnmatchedCalls(state: TaskState, added: readonly Step[] = []): Step[] {
+  const matched = new Set(added.map(({ id }) => id));
+  const isSpare = ({ id, call }: Step): boolean => call?.spare === true && !matched.has(id);
+  return (state.plan?.steps ?? []).filter(
+    (step) =>
+      !(step.run ?? step.wait ?? step.vote) &&
+      step.agent !== PERSON &&
+      stepState(state, step.id).kind === 'completed' &&
+      [step, ...callersOf(state, step.id)].some(isSpare),
+  );
+}
+
+/** Returns the new calls of the step `by`, with an approval on each one that may repeat an unmatched call. */
+export function guardRepeatedCalls(state: TaskState, by: string, added: readonly Step[]): readonly Step[] {
+  const caller = state.guardsRepeats && planStep(state, by);
+  if (caller === undefined) return added;
+  const unmatched = listUnmatchedCalls(state, added);
+  const callers = [caller, ...callersOf(state, caller.id)];
+  return added.map((step) => {
+    if (step.vote !== undefined || step.run || step.wait || step.call === undefined) return step;
+    if (stepState(state, step.id).kind === 'completed') return step;
+    const earlier = unmatched.find(({ agent, map }) => agent === step.agent && map?.task === step.map?.task);
+    const isFromModel = [step, ...callers].some(({ call }) => call?.place !== undefined);
+    // The code of an agent may pass on a model's text too. A task's function gets only recorded results.
+    const mayVary = isFromModel || (callers.some(({ run }) => !run) && mayHaveEffect(state, earlier));
+    if (earlier === undefined || !mayVary) return step;
+    return { ...step, approval: step.approval ?? {}, call: { ...step.call, mayRepeat: earlier.id } };
+  });
+}
+
+/** Returns true if the step may have had an effect: it is a pivot, or there is a way to undo it. */
+export function mayHaveEffect(state: TaskState, step: Step | undefined): boolean {
+  if (step?.agent === undefined || step.compensate === false) return step?.kind === 'pivot';
+  const agent = agentOf(state, step) ?? step.agent;
+  return (
+    step.kind !== undefined ||
+    step.compensate !== undefined ||
+    policyOf(state, agent)?.compensation !== undefined
+  );
+}

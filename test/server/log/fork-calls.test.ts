@@ -1,0 +1,103 @@
+// Forks a model agent after its calls have paid. The model of the fork may repeat, reorder or reword them.
+import { randomUUID } from 'node:crypto';
+import { z } from 'zod';
+import { defineAgent, defineTask, defineTeam, modelAgent } from '../../../src';
+import { formatQuestion, openQuestions } from '../../../src/core/task/details';
+import type { ScriptedToolCall } from '../../../src/testing';
+import { modelOfFile } from '../../models/scripted';
+import { playing } from '../../support/folders';
+import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
+
+type Answers = (ScriptedToolCall | ScriptedToolCall[])[];
+
+const model = modelOfFile();
+let paid: string[] = [];
+const input = z.object({ note: z.string() });
+const pay = ({ note }: { note: string }) => (paid.push(note), `paid ${note}`);
+const common = { description: 'Pays', input, trusted: true, compensate: () => void paid.push('undo') };
+const payer = defineAgent({ ...common, name: 'payer', output: z.string(), act: pay });
+const twice = defineTask({
+  name: 'twice',
+  description: 'Pays twice',
+  input,
+  queue: () => 'key',
+  run: async (given, { call }) => [await call(payer, given), await call(payer, given)],
+});
+const chat = { description: 'Helps', model: 'openai/gpt-6-luna', trusted: true };
+const tools = {
+  refund: { ...common, input: input.extend({ id: z.string().default(randomUUID) }), run: pay },
+};
+const clerk = modelAgent({ ...chat, name: 'clerk', instructions: 'clerk', input, tools });
+const agents = [payer, twice, clerk].map((agent) => ({ agent, onFailure: 'return' as const }));
+const desk = modelAgent({ ...chat, name: 'desk', instructions: 'desk', agents, tools });
+const help = defineTask({
+  name: 'help',
+  description: 'Helps',
+  input: z.object({}),
+  run: (_, { call }) => call(desk, 'Pay'),
+});
+
+let cadre: ServerCadre;
+beforeAll(async () => {
+  const team = defineTeam({ agents: [desk], tasks: [help, twice] });
+  cadre = await startServerCadre(team.agents ?? [], { tasks: team.tasks ?? [] });
+});
+afterAll(() => cadre.close());
+
+const use = (name: string, note: string): ScriptedToolCall => ({ name, input: { note } });
+
+/** Runs a task to its end, and gives `answer` to each approval. `number`: the event of its last payment. */
+async function play(answers: Answers, start: () => Promise<{ id: string }>, answer = 'no') {
+  paid = [];
+  model.becomes(playing({ desk: answers, clerk: [use('refund', 'inner')] }));
+  const task = cadre.client.task((await start()).id);
+  const asked: string[] = [];
+  let number = 0;
+  for await (const event of task.events({ follow: true })) {
+    if (event.type === 'stepCompleted' && /refund|payer/.test(event.step)) ({ number } = event);
+    if (event.type !== 'approvalRequested') continue;
+    const questions = openQuestions((await task.describe()).state);
+    asked.push(...questions.map((question) => formatQuestion(task.id, question).text));
+    await task.answer(event.step, answer, { hash: event.hash });
+  }
+  await task.result();
+  return { id: task.id, number, asked, paid };
+}
+
+async function playFork(before: Answers, after: Answers, answer?: string) {
+  const { id, number } = await play(before, () => cadre.client.start('help', {}));
+  return play(after, () => cadre.client.fork(id, { at: { number } }), answer);
+}
+
+const QUESTION: unknown = expect.stringMatching(/because it may repeat .+ of the original task/);
+
+test('a fork reuses each completed call once, in any order, and then runs new calls', async () => {
+  const [small, large, delegate] = [use('refund', 'a'), use('refund', 'b'.repeat(2000)), use('payer', 'c')];
+  const fork = await playFork([delegate, [small, small], large], [large, small, [small, small, delegate]]);
+  expect(fork).toMatchObject({ paid: ['a'], asked: [] });
+  const results = model.calls.at(-1)?.request.messages.filter(({ role }) => role === 'tool');
+  expect(results?.map(({ text }) => /paid (.)/.exec(text)?.[1]).join('')).toBe('baaac');
+});
+
+test.each(['refund', 'payer', 'twice', 'clerk'])(
+  'a fork asks before a reworded call of %s pays',
+  async (name) => {
+    const fork = await playFork([use(name, 'late')], [use(name, 'delayed')]);
+    expect(fork).toMatchObject({ paid: [], asked: [QUESTION] });
+  },
+);
+
+test('an approved call runs, and calls of other agents do not ask', async () => {
+  const fork = await playFork([use('refund', 'a')], [use('payer', 'b'), use('refund', 'c')], 'yes');
+  expect(fork).toMatchObject({ paid: ['b', 'c'], asked: [QUESTION] });
+});
+
+test('calls of a task with `queue` in one answer run one at a time, also in a fork', async () => {
+  const calls = ['a', 'b', 'c', 'd'].map((note) => use('twice', note));
+  const original = await play([calls.slice(0, 2)], () => cadre.client.start('help', {}));
+  expect(original.paid.join('')).toBe('aabb');
+  const fork = await play([calls.toReversed()], () =>
+    cadre.client.fork(original.id, { at: { number: original.number } }),
+  );
+  expect(fork).toMatchObject({ paid: ['d', 'd', 'c', 'c'], asked: [] });
+});
