@@ -17,6 +17,7 @@ import { unquoteArguments } from './earlier-arguments';
 import { convertDocuments } from './earlier-documents';
 import { withTodaysEffort } from './earlier-effort';
 import { differInStorage, withoutStoredItems } from './earlier-history';
+import { removeUntrustedRule } from './earlier-instructions';
 import { mapTexts, normalizeText, removeGeneratedGoal } from './earlier-texts';
 import { type Exchange, type RecordedReply, type RecordedRequest, fileSchema } from './exchange';
 import { omitUndefined } from '../../core/omit-undefined';
@@ -152,10 +153,13 @@ export class Tape {
 
   private same(request: RecordedRequest): Whole[] {
     const found = this.findMatches(request);
-    if (found.length > 0 || request.provider !== 'compatible') return found;
+    if (found.some(({ taken }) => !taken)) return found;
     // Versions up to 0.3.0 dropped a `reasoning_effort` in `providerOptions`, so their recordings lack it.
-    const body = without(request.body, ['reasoning_effort']);
-    return this.findMatches({ ...request, body }).filter(({ revision }) => revision === undefined);
+    const dropped = request.provider === 'compatible' ? [without(request.body, ['reasoning_effort'])] : [];
+    const earlier = [...dropped, ...[request.body, ...dropped].map(removeUntrustedRule)]
+      .flatMap((body) => this.findMatches({ ...request, body }))
+      .filter(({ revision }) => revision === undefined);
+    return [...earlier, ...found];
   }
 
   private findMatches(request: RecordedRequest): Whole[] {
