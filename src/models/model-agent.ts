@@ -11,6 +11,7 @@ import { act, markChecked } from './act';
 import type { AnyTools } from './tools/model-tools';
 import { modelName } from './providers/model-object';
 import { modelPolicy, perCallLimits } from './policy';
+import { allowSystemMessages } from './prompt-functions';
 import { withModel } from './agent-model';
 import { isAgent, readDelegates } from './delegation/delegates';
 import type { OutputOf } from '../activities/tasks/step';
@@ -163,7 +164,17 @@ export function modelAgent<Input, Output, Name extends string>(
     ...factory.toolSteps.values(),
     ...jobs.steps.values(),
   ];
-  const checked = { definition, factory, delegates, jobs, per, space, returned, maxSteps };
+  const prompt = factory.allowsSystem && definition.prompt && allowSystemMessages(definition.prompt);
+  const checked = {
+    definition: prompt ? { ...definition, prompt } : definition,
+    factory,
+    delegates,
+    jobs,
+    per,
+    space,
+    returned,
+    maxSteps,
+  };
   const agent = defineAgent<Input, Output, Name>({
     ...without(rest, OWN_FIELDS),
     name: definition.name,

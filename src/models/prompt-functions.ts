@@ -29,6 +29,13 @@ export type PromptFunction<Input, Result = Prompt> = (
   context: PromptContext,
 ) => Result | Promise<Result>;
 
+const ALLOWS_SYSTEM = Symbol.for('cadre.allowsSystem');
+
+/** Returns a copy of `make` that may return system messages. It has the same source, which identifies its record. */
+export function allowSystemMessages<Input>(make: PromptFunction<Input>): PromptFunction<Input> {
+  return Object.assign(make.bind(undefined), { [ALLOWS_SYSTEM]: true, toString: () => String(make) });
+}
+
 export class PromptFunctions<Input> {
   constructor(
     private readonly agent: string,
@@ -46,7 +53,7 @@ export class PromptFunctions<Input> {
 
   /** Returns the first messages of the conversation. Throws ConfigInvalid for an invalid result. */
   messages(make: PromptFunction<Input>): Promise<ModelMessage[]> {
-    return this.firstResult('prompt', make, (result) => this.readMessages(result));
+    return this.firstResult('prompt', make, (result) => this.readMessages(result, ALLOWS_SYSTEM in make));
   }
 
   private async firstResult<Result>(
@@ -66,13 +73,13 @@ export class PromptFunctions<Input> {
     });
   }
 
-  private readMessages(result: unknown): ModelMessage[] {
+  private readMessages(result: unknown, allowsSystem: boolean): ModelMessage[] {
     if (typeof result === 'string' && result.trim() !== '') return [{ role: 'user', content: result }];
     if (!Array.isArray(result) || result.length === 0)
       throw this.invalid('prompt', 'a non-empty string, list of parts or list of messages', result);
     const hasRoles = result.some((one) => isRecord(one) && 'role' in one);
     for (const [index, one] of result.entries()) {
-      const expected = hasRoles ? expectedMessage(one) : expectedPart(one);
+      const expected = hasRoles ? expectedMessage(one, allowsSystem) : expectedPart(one);
       if (expected !== undefined) throw this.invalid('prompt', `${expected} at index ${index}`, one);
     }
     return hasRoles ? result : [{ role: 'user', content: result }];
@@ -93,10 +100,10 @@ function expectedPart(part: unknown): string | undefined {
 }
 
 /** Returns a description of a valid message, or undefined if `message` is one. */
-function expectedMessage(message: unknown): string | undefined {
+function expectedMessage(message: unknown, allowsSystem: boolean): string | undefined {
   const { data } = aiSdk().modelMessageSchema.safeParse(withEmptyFiles(message));
   if (data === undefined) return "a message of the AI SDK, such as { role: 'user', content },";
-  if (data.role === 'system') return 'no system message (use `instructions`)';
+  if (data.role === 'system' && !allowsSystem) return 'no system message (use `instructions`)';
   // The AI SDK would run the approved tools before the first model call, without the rule on untrusted text.
   const approves = Array.isArray(data.content) && data.content.some(({ type }) => APPROVALS.includes(type));
   return approves ? 'no tool approval (a person answers it in the inbox)' : undefined;

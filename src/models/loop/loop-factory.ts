@@ -19,8 +19,10 @@ import { checkModelName, chosenModel, requireModel } from '../providers/provider
 import { REASONING_EFFORTS, effortOptions } from '../providers/reasoning-effort';
 import { type AnyTools, checkAllRights, checkTools, toAiTool } from '../tools/model-tools';
 import { type ToolCompensation, makeToolAgent } from '../tools/tool-step';
-import type { Candidate, Conversation, Loop, LoopSettings, Model } from './conversation-options';
+import { readAgentClass } from './agent-class';
+import type { Candidate, Conversation, LoopSettings, Model } from './conversation-options';
 import { createOwnLoop } from './own-loop';
+import { checkSdkSettings } from './sdk-settings';
 import type { ModelAgentDefinition, WrappedAgentDefinition } from '../model-definition';
 import type { AiTool, ToolRights } from '../tools/tool-types';
 
@@ -34,6 +36,8 @@ export interface LoopFactory {
   readonly option: unknown;
   /** Model that identifies the circuit breaker. Undefined if no model is set yet. */
   readonly model: string | undefined;
+  /** True if the `prompt` function may return system messages. */
+  readonly allowsSystem?: boolean;
   readonly toolSteps: ReadonlyMap<string, AnyAgent>;
   readonly open: (
     context: AgentContext,
@@ -97,7 +101,7 @@ export function makeModelLoop<Input, Output>(
   };
 }
 
-/** Creates a new agent of the same class from the settings of `agent`, so that its calls can be recorded. */
+/** Creates the loop from the settings of `agent`, so that its calls can be recorded. */
 export function makeAgentLoop<Input, Output>(definition: WrappedAgentDefinition<Input, Output>): LoopFactory {
   const { name, agent, rights = {} } = definition;
   const settings = (agent as unknown as { readonly settings?: LoopSettings }).settings;
@@ -122,10 +126,12 @@ export function makeAgentLoop<Input, Output>(definition: WrappedAgentDefinition<
       );
   }
   checkModel(model);
-  const Class = agent.constructor as new (settings: LoopSettings) => Loop;
+  checkSdkSettings(name, settings, (tool) => rights[tool] ?? {});
+  const loop = readAgentClass(name, agent, settings);
   return {
     option: model,
     model: modelName(model),
+    allowsSystem: settings.allowSystemInMessages === true,
     toolSteps: makeToolSteps(
       definition,
       rights,
@@ -135,7 +141,7 @@ export function makeAgentLoop<Input, Output>(definition: WrappedAgentDefinition<
     open: () =>
       Promise.resolve({
         settings,
-        loop: (recorded) => new Class(recorded),
+        loop,
         rights: (tool) => rights[tool] ?? {},
       }),
   };

@@ -3,9 +3,11 @@ import type { ModelMessage } from 'ai';
 import { CadreError } from '../../core/failures';
 import { omitUndefined } from '../../core/omit-undefined';
 import { toMessages } from '../prompt';
+import { CHECK_CALL, type CallCheck } from '../tools/sdk-approvals';
 import { isSameList } from './changed-messages';
 import type { LoopSettings } from './conversation-options';
 import type { HookModels } from './hook-models';
+import { checkSdkSettings, refuseField } from './sdk-settings';
 import type { Conversing } from './transcript';
 
 export type CallOptions = Parameters<NonNullable<LoopSettings['prepareCall']>>[0];
@@ -17,8 +19,48 @@ export interface PreparedCall {
   readonly isChanged: boolean;
 }
 
+/** Set in the options if the `generate` of a subclass has changed the prompt. */
+export const CHANGED_PROMPT = Symbol('changed prompt');
+
 /** `isAnswered`: true if the model has answered in this conversation. Throws ConfigInvalid. */
 export async function prepareCall(
+  conversation: Conversing<unknown>,
+  options: CallOptions,
+  models: HookModels,
+  isAnswered: boolean,
+): Promise<PreparedCall> {
+  const { settings, head, isChanged } = await runHook(conversation, options, models, isAnswered);
+  if (!conversation.hasOwnLoop) checkSdkSettings(conversation.tools.agent, settings, conversation.rights);
+  return {
+    settings: { ...settings, ...guardOtherCalls(conversation, settings) },
+    head,
+    isChanged: isChanged || Reflect.get(options, CHANGED_PROMPT) === true,
+  };
+}
+
+/** `toolApproval` cannot hold back a delegate or a provider's tool, so the agent fails if it tries to. */
+function guardOtherCalls({ delegation, tools }: Conversing<unknown>, settings: LoopSettings): object {
+  if (!('toolApproval' in settings)) return {};
+  const check: CallCheck = async ({ toolName, providerExecuted }, decide) => {
+    if (providerExecuted && (await decide()).type === 'denied')
+      throw refuseField(
+        tools.agent,
+        'toolApproval',
+        `it denies ${toolName}, which the provider runs. Leave that tool out of \`activeTools\``,
+      );
+    if (!Object.hasOwn(delegation?.tools ?? {}, toolName)) return;
+    const { type } = await decide();
+    if (type === 'denied' || (type === 'user-approval' && !delegation?.needsApproval(toolName)))
+      throw refuseField(
+        tools.agent,
+        'toolApproval',
+        `it returns "${type}" for the delegate ${toolName}. Set \`approval\` on the delegate, or leave it out of \`activeTools\``,
+      );
+  };
+  return { [CHECK_CALL]: check };
+}
+
+async function runHook(
   { settings, tools }: Conversing<unknown>,
   options: CallOptions,
   models: HookModels,

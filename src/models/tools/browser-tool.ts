@@ -9,6 +9,10 @@ export function isBrowserTool(tool: AiTool): boolean {
   return tool.execute === undefined && !isOfProvider;
 }
 
+export function isRunByProvider(tool: AiTool): boolean {
+  return tool.execute === undefined && !isBrowserTool(tool);
+}
+
 export function describeOutput({ outputSchema }: AiTool): BrowserOutput {
   const schema = outputSchema && aiSdk().asSchema<unknown>(outputSchema);
   return {

@@ -6,7 +6,9 @@ import { validate } from '../../activities/validate';
 import { CadreError } from '../../core/failures';
 import { isRecord } from '../../core/json';
 import { aiSdk } from '../ai-sdk';
+import { checkPlainTool } from '../loop/sdk-settings';
 import { isBrowserTool } from './browser-tool';
+import { flattenTool } from './flatten-tool';
 import { RETURNS_JSON } from './tool-output';
 import type { ToolCompensation } from './tool-step';
 import { omitUndefined } from '../../core/omit-undefined';
@@ -133,6 +135,7 @@ function isSdkTool(tool: object): tool is SdkTool {
 
 function checkSdkTool(agent: string, of: string, tool: SdkTool): void {
   checkRights(agent, of, tool);
+  checkPlainTool(agent, of, tool as AiTool);
   if (Reflect.get(tool, 'contextSchema') !== undefined)
     throw invalid(
       agent,
@@ -193,7 +196,7 @@ export function checkAllRights(
 
 /** Converts a tool to one of the AI SDK 6, which runs the loop. */
 export function toAiTool(tool: ModelTool | SdkTool | BrowserTool): AiTool {
-  if (isSdkTool(tool)) return asVersion6(tool as AiTool);
+  if (isSdkTool(tool)) return asVersion6(flattenTool(tool as AiTool));
   const { description, input } = tool;
   const inputSchema = aiSdk().jsonSchema(jsonSchemaOf(input) as JsonSchema, {
     validate: (value) => checked(input, value),
@@ -228,7 +231,7 @@ function asVersion6(tool: AiTool): AiTool {
   const convert =
     toModelOutput &&
     (async (options: Parameters<typeof toModelOutput>[0]) => {
-      const output = await toModelOutput.call(tool, options);
+      const output = await toModelOutput(options);
       return output.type === 'content' ? { ...output, value: output.value.map(toPart) } : output;
     });
   const text: unknown = typeof description === 'function' ? description({ context: undefined }) : description;

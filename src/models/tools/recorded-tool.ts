@@ -6,6 +6,7 @@ import { untrusted } from '../../util/untrusted';
 import { RESULT_BYTES, truncateBytes } from '../cut-bytes';
 import { describeOutput, isBrowserTool } from './browser-tool';
 import { callTool } from './call-tool';
+import { flattenTool } from './flatten-tool';
 import type { SdkApprovals } from './sdk-approvals';
 import { readModelOutput, recordOutput } from './tool-output';
 import type { ToolRun } from './tool-run';
@@ -14,11 +15,11 @@ import type { AiTool, ModelOutput, RecordedOutput, ToolContext, ToolRights } fro
 type ToModelOutput = NonNullable<AiTool['toModelOutput']>;
 
 /**
- * Returns `tool` with its calls run and recorded by `tools`. Returns it unchanged if the provider runs it.
+ * Returns the tool with its calls run and recorded by `tools`. Returns it unchanged if the provider runs it.
  */
 export function recordedTool(
   name: string,
-  tool: AiTool,
+  given: AiTool,
   rights: ToolRights,
   tools: ToolRun,
   {
@@ -26,6 +27,7 @@ export function recordedTool(
     step,
   }: { readonly approvals?: SdkApprovals | undefined; readonly step?: AgentLike | undefined } = {},
 ): AiTool {
+  const tool = flattenTool(given);
   const { execute, needsApproval = false, toModelOutput = plainOutput } = tool;
   const browser = isBrowserTool(tool) ? describeOutput(tool) : undefined;
   if (browser !== undefined) tools.expectBrowser();
@@ -45,7 +47,7 @@ export function recordedTool(
       const rule = approvals?.findRule(name, toolCallId);
       const own =
         typeof needsApproval === 'function'
-          ? (input: unknown) => needsApproval.call(tool, input, options)
+          ? (input: unknown) => needsApproval(input, options)
           : needsApproval;
       return callTool(tools, {
         toolCallId,
@@ -67,7 +69,7 @@ export function recordedTool(
       const { maxResultBytes = RESULT_BYTES } = rights;
       const trusted = tools.isTrusted(options.toolCallId, rights);
       const origin = `tool ${name}`;
-      const output = readModelOutput(name, findRecord(options)) ?? (await toModelOutput.call(tool, options));
+      const output = readModelOutput(name, findRecord(options)) ?? (await toModelOutput(options));
       return withTexts(output, (text) => {
         const shown = truncateBytes(text, maxResultBytes);
         return trusted ? shown : untrusted(origin, shown);

@@ -1,9 +1,15 @@
 /** Follows the setting `toolApproval` of AI SDK 7. The SDK would end its loop at an approval, so Cadre asks instead. */
+import { CadreError } from '../../core/failures';
 import { isRecord } from '../../core/json';
 
 /** The argument of a general `toolApproval` function. */
 interface Asked {
-  readonly toolCall: { readonly toolCallId: string; readonly toolName: string; readonly input: unknown };
+  readonly toolCall: {
+    readonly toolCallId: string;
+    readonly toolName: string;
+    readonly input: unknown;
+    readonly providerExecuted?: boolean;
+  };
   readonly toolsContext?: Readonly<Record<string, unknown>>;
   readonly messages: unknown;
   readonly runtimeContext: unknown;
@@ -15,21 +21,37 @@ export interface ApprovalStatus {
   readonly reason?: string;
 }
 
+/** The key of a {@link CallCheck} in the settings. */
+export const CHECK_CALL = Symbol('check call');
+
+/** Runs before any call of an answer starts. Throws if the rule's decision cannot be enforced. */
+export type CallCheck = (call: Asked['toolCall'], decide: () => Promise<ApprovalStatus>) => Promise<void>;
+
 export class SdkApprovals {
   /** The calls that have not started yet. */
   private readonly asked: Asked[] = [];
 
-  private constructor(private readonly rules: object) {}
+  private constructor(
+    private readonly rules: object,
+    private readonly check: CallCheck | undefined,
+  ) {}
 
   /** Returns undefined unless the settings of an agent have `toolApproval`. */
   static of(settings: object): SdkApprovals | undefined {
     const rules: unknown = Reflect.get(settings, 'toolApproval');
-    return typeof rules === 'function' || isRecord(rules) ? new SdkApprovals(rules) : undefined;
+    return typeof rules === 'function' || isRecord(rules)
+      ? new SdkApprovals(rules, Reflect.get(settings, CHECK_CALL) as CallCheck | undefined)
+      : undefined;
   }
 
   /** Replaces the agent's setting. */
   get settings(): object {
-    return { toolApproval: (asked: Asked): undefined => void this.asked.push(asked) };
+    const toolApproval = async (asked: Asked): Promise<void> => {
+      this.asked.push(asked);
+      const decide = this.readRule(asked.toolCall.toolName, asked);
+      if (decide !== undefined) await this.check?.(asked.toolCall, decide);
+    };
+    return { toolApproval };
   }
 
   hasRule(name: string): boolean {
@@ -42,14 +64,26 @@ export class SdkApprovals {
       ({ toolCall }) => toolCall.toolCallId === toolCallId && toolCall.toolName === name,
     );
     const [asked] = index < 0 ? [] : this.asked.splice(index, 1);
+    return this.readRule(name, asked);
+  }
+
+  private readRule(name: string, asked: Asked | undefined): (() => Promise<ApprovalStatus>) | undefined {
     const { rules } = this;
     const rule: unknown =
       typeof rules === 'function' || !Object.hasOwn(rules, name) ? undefined : Reflect.get(rules, name);
-    if (asked === undefined || (typeof rules !== 'function' && (rule === undefined || rule === null)))
-      return undefined;
+    if (typeof rules !== 'function' && (rule === undefined || rule === null)) return undefined;
+    if (asked === undefined) {
+      const problem = `\`toolApproval\` needs AI SDK 7. In version 6, set \`needsApproval\` on the tool ${name}`;
+      return () => Promise.reject(new CadreError('ConfigInvalid', problem));
+    }
     const { toolCall, messages, runtimeContext, toolsContext } = asked;
     const decide = async (): Promise<ApprovalStatus> => {
-      const options = { toolCallId, messages, runtimeContext, toolContext: toolsContext?.[name] };
+      const options = {
+        toolCallId: toolCall.toolCallId,
+        messages,
+        runtimeContext,
+        toolContext: toolsContext?.[name],
+      };
       const own: unknown = typeof rule === 'function' ? rule(toolCall.input, options) : rule;
       const status = (await (typeof rules === 'function' ? rules(asked) : own)) as
         | ApprovalStatus

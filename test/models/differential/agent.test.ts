@@ -93,9 +93,9 @@ const EVERYTHING: Scenario = {
   features: ALL_FEATURES.filter((name) => name !== 'stopWhen' && name !== 'activeTools'),
   answers: [
     ['look', 'search', 'refund'],
-    ['pay', 'misspelt', 'shown'],
+    ['pay', 'misspelt', 'shown', 'receipt'],
     ['refund', 'invalid', 'search'],
-    ['fails', 'book'],
+    ['fails', 'book', 'average'],
   ],
 };
 

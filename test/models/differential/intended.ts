@@ -8,7 +8,7 @@ const OWN_FIELDS = ['callId', 'performance', 'toolExecutionMs', 'abortSignal', '
 /** Hooks that decide something run again after an interruption, with the same arguments. */
 const REPEATED = ['prepareStep', 'stopWhen'];
 /** Parallel calls that wait have no fixed order. */
-const UNORDERED = ['tools', 'onToolExecutionStart', 'onToolExecutionEnd', 'repairToolCall'];
+const UNORDERED = ['tools', 'toModelOutput', 'onToolExecutionStart', 'onToolExecutionEnd', 'repairToolCall'];
 
 export function withoutIntended(value: unknown): unknown {
   // Cadre marks untrusted text, and explains the marks in the instructions.
@@ -18,6 +18,7 @@ export function withoutIntended(value: unknown): unknown {
       .replace(/<untrusted .*>$/s, (marked) => withoutMarks(marked));
   // Recorded messages are JSON.
   if (types.isDate(value)) return value.toISOString();
+  if (Buffer.isBuffer(value)) return value.toJSON();
   // A record keeps only the message of an error.
   if (value instanceof Error) return withoutIntended(value.message);
   if (Array.isArray(value)) return value.map(withoutIntended);

@@ -11,6 +11,8 @@ const CALLS = {
   pay: ['pay', { on: '2026-01-02' }],
   book: ['book', {}],
   shown: ['shown', {}],
+  receipt: ['receipt', {}],
+  average: ['average', {}],
   fails: ['fails', {}],
   invalid: ['pay', { on: 5 }],
   misspelt: ['LOOK', {}],
@@ -40,6 +42,9 @@ const FEATURES = {
     presencePenalty: 0.1,
     frequencyPenalty: 0.2,
   }),
+  // These two choose the agent's class.
+  subclass: () => ({}),
+  override: () => ({}),
   routing: () => ({ headers: { 'x-desk': 'one' }, providerOptions: { shop: { tier: 'low' } } }),
   activeTools: () => ({ activeTools: ['look', 'pay', 'book', 'search', 'refund'] }),
   order: ({ is7 }) => (is7 ? { toolOrder: ['pay', 'look'], toolCallConcurrency: 1, reasoning: 'low' } : {}),
@@ -195,7 +200,25 @@ export function makeAgent(
     },
     ...more,
   });
+  class Receipt {
+    readonly #unit = 'EUR';
+    constructor() {
+      Object.assign(
+        this,
+        tool(() => ({ at: new Date(0), bytes: Buffer.from('paid') })),
+      );
+    }
+    get description(): string {
+      return `Prints a receipt in ${this.#unit}`;
+    }
+    toModelOutput({ toolCallId, output }: any): object {
+      note('toModelOutput', toolCallId);
+      return { type: 'text', value: `${output.at.getTime()} ${output.bytes.toString('hex')} ${this.#unit}` };
+    }
+  }
   const tools = {
+    receipt: new Receipt(),
+    average: tool(() => ({ average: Number.NaN })),
     look: tool(({ limit }) => ({ rows: limit }), {
       inputSchema: z.object({ limit: z.number().default(10) }),
       title: 'Look',
@@ -219,8 +242,18 @@ export function makeAgent(
     return Object.assign({}, ...(await Promise.all(hooks.map((hook) => hook(options)))));
   };
   const common = { model: model('small'), instructions: 'Help.', maxOutputTokens: 500, tools };
-  return {
-    agent: new ai.ToolLoopAgent(Object.assign(common, ...parts, hooks.length > 0 && { prepareStep })),
-    trace,
-  };
+  const settings = Object.assign(common, ...parts, hooks.length > 0 && { prepareStep });
+  class Desk extends ai.ToolLoopAgent {
+    constructor() {
+      super(settings);
+    }
+  }
+  const Base = features.includes('subclass') ? Desk : ai.ToolLoopAgent;
+  class Polite extends Base {
+    readonly greeting = 'Hello.';
+    generate({ prompt, messages, ...call }: any): unknown {
+      return super.generate({ ...call, prompt: `${this.greeting} ${prompt ?? messages[0].content}` });
+    }
+  }
+  return { agent: new (features.includes('override') ? Polite : Base)(settings), trace };
 }

@@ -1,0 +1,109 @@
+/**
+ * Runs a `ToolLoopAgent`, or a subclass, with Cadre's settings. All guards and records depend on those settings, and the
+ * constructor of a subclass may not pass them on.
+ */
+import { invalid } from '../../activities/agent-fields';
+import { CadreError } from '../../core/failures';
+import { warnOnce } from '../../util/warn-of-options';
+import type { Loop, LoopSettings } from './conversation-options';
+import { CHANGED_PROMPT } from './prepare-call';
+import { AGENT_SETTINGS } from './sdk-settings';
+
+type AgentClass = new (settings: LoopSettings) => Loop & { readonly settings?: LoopSettings };
+
+// These patterns read source code, also as compilers write it for older targets.
+const CALLS_SUPER = /super\s*\.generate\b|\.generate\.(?:call|apply)\(|["']generate["']/;
+const READS_PRIVATE = /\.#|PrivateField|private_field|__private|\.get\(this\)/;
+const IS_BOUND = /\b_?(?:this|super)\b|\[native code\]/;
+
+/** Returns a function that makes the loop of one run. Throws ConfigInvalid. */
+export function readAgentClass(
+  name: string,
+  agent: object,
+  settings: LoopSettings,
+): (recorded: LoopSettings) => Loop {
+  const chain: object[] = [];
+  for (let one = Reflect.getPrototypeOf(agent); one !== null; one = Reflect.getPrototypeOf(one))
+    chain.push(one);
+  const base = chain.findLast((one) => Object.hasOwn(one, 'generate') && Object.hasOwn(one, 'prepareCall'));
+  if (base === undefined) throw invalid(name, 'agent', 'a ToolLoopAgent of AI SDK 6 or 7', typeof agent);
+  const subclasses = chain.slice(0, chain.indexOf(base));
+  const overrides = (method: string): boolean => Reflect.get(agent, method) !== Reflect.get(base, method);
+  const owner = `The class ${agent.constructor.name} of agent "${name}"`;
+  const refuse = (problem: string): CadreError => new CadreError('ConfigInvalid', `${owner} ${problem}`);
+
+  if (overrides('prepareCall'))
+    throw refuse('overrides the private method `prepareCall`. Use the setting `prepareCall` instead');
+  if (overrides('stream'))
+    warnOnce(`${owner} overrides \`stream\`, which has no effect: Cadre calls \`generate\``);
+  if (subclasses.length === 0 || !overrides('generate'))
+    return (recorded) => new (base.constructor as AgentClass)(recorded);
+
+  const source = subclasses.map((one) => String(one.constructor)).join('\n');
+  const overriding = subclasses.filter((one) => Object.hasOwn(one, 'generate'));
+  if (![source, ...overriding.map((one) => String(one.constructor))].every((text) => CALLS_SUPER.test(text)))
+    throw refuse(
+      'overrides `generate` without calling `super.generate`, so approvals and budgets would not apply. Call it, or use `defineAgent` with `context.model`',
+    );
+
+  // A derived object has no private fields, and a bound function would use the original settings.
+  const needsInstance =
+    READS_PRIVATE.test(source) ||
+    Object.hasOwn(agent, 'generate') ||
+    Object.values(agent).some((field) => typeof field === 'function' && IS_BOUND.test(String(field)));
+  const Class = agent.constructor as AgentClass;
+  if (needsInstance && !passesSettingsOn(Class, settings))
+    throw refuse(
+      'overrides `generate` and has #private fields or bound functions, so Cadre must construct it again. Let its constructor take only the settings and pass them to `super`, or use ordinary fields and methods',
+    );
+  return (recorded) =>
+    watchOverride(owner, needsInstance ? new Class(recorded) : (Object.create(agent) as Loop), recorded);
+}
+
+function passesSettingsOn(Class: AgentClass, settings: LoopSettings): boolean {
+  const prepareCall: LoopSettings['prepareCall'] = (call) => call;
+  // The value of an option that the constructor keeps for itself is unknown, and may be a limit.
+  let lacksOption = false;
+  const given = new Proxy(
+    { ...settings, prepareCall },
+    {
+      get(target, field): unknown {
+        lacksOption ||= typeof field === 'string' && !(field in target) && !(field in AGENT_SETTINGS);
+        return Reflect.get(target, field);
+      },
+    },
+  );
+  try {
+    return Class.length <= 1 && new Class(given).settings?.prepareCall === prepareCall && !lacksOption;
+  } catch {
+    return false;
+  }
+}
+
+/** Gives `copy` the settings. Its `generate` must run the loop once, and return the answer that is recorded. */
+function watchOverride(owner: string, copy: Loop, recorded: LoopSettings): Loop {
+  const override = copy.generate.bind(copy);
+  const generate: Loop['generate'] = async (options) => {
+    const { prompt, messages } = options as { prompt?: unknown; messages?: unknown };
+    let runs = 0;
+    const prepareCall: LoopSettings['prepareCall'] = (call) => {
+      // The subclass may be retrying a failed call, so this error lets the agent's policy retry.
+      if (++runs > 1)
+        throw new Error(
+          `${owner} has called \`super.generate\` twice. Call it once, and set retries in \`policy\``,
+        );
+      const marked = { ...call, [CHANGED_PROMPT]: call.prompt !== prompt || call.messages !== messages };
+      return recorded.prepareCall?.(marked) ?? call;
+    };
+    Object.defineProperty(copy, 'settings', { value: { ...recorded, prepareCall } });
+    const result = await override(options);
+    const last = result?.steps?.at(-1);
+    if (runs === 1 && last !== undefined && (Reflect.get(result, 'text') ?? last.text) === last.text)
+      return result;
+    throw new CadreError(
+      'ConfigInvalid',
+      `${owner} must return the result of \`super.generate\` unchanged. Change the answer in a middleware of the model`,
+    );
+  };
+  return Object.create(copy, { generate: { value: generate } }) as Loop;
+}

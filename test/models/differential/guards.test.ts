@@ -1,0 +1,250 @@
+// An agent of the AI SDK keeps its guards in Cadre, or is refused by name before any tool runs.
+// oxlint-disable typescript/no-explicit-any -- the settings of the two versions have no common type.
+import { z } from 'zod';
+import { defineAgent, defineTask, defineTeam, modelAgent } from '../../../src';
+import { ScriptedModel, callTask } from '../../../src/testing';
+import { loadSdk } from '../../support/sdk-versions';
+
+const inputSchema = z.object({});
+const execute = jest.fn((): unknown => 'paid');
+const pay = { inputSchema, execute };
+const web = { type: 'provider', id: 'openai.web_search', args: {}, inputSchema };
+const ASKS = { pay: { approval: true } };
+const model = ScriptedModel.imitate('openai/gpt-6-luna', ({ turn, system, messages }) =>
+  turn === 1
+    ? { kind: 'answer', toolCalls: [{ name: 'pay', input: {} }] }
+    : `${system} ${messages.at(-1)?.text}`,
+);
+const settings = { model, tools: { pay } };
+
+beforeEach(() => void execute.mockClear());
+
+async function run(definition: any, answer = 'yes'): Promise<unknown> {
+  const desk = modelAgent({ name: 'desk', description: 'Helps', ...definition });
+  const task = defineTask({
+    name: 'help',
+    description: 'Helps',
+    input: z.null(),
+    run: (_input, { call }) => call(desk, 'go'),
+  });
+  const config = defineTeam({ agents: [desk], tasks: [task] });
+  return callTask('help', null, { config, answers: { '1.approval': answer }, full: true });
+}
+
+async function countRunsAfterNoAndYes(definition: object): Promise<number[]> {
+  await run(definition, 'no');
+  const refused = execute.mock.calls.length;
+  await run(definition);
+  return [refused, execute.mock.calls.length];
+}
+
+async function runWithoutEffect(definition: object): Promise<unknown> {
+  return run(definition).finally(() => expect(execute).not.toHaveBeenCalled());
+}
+
+class Pay {
+  readonly #asks = true;
+  get inputSchema() {
+    return inputSchema;
+  }
+  needsApproval() {
+    return this.#asks;
+  }
+  execute() {
+    return this.#asks && execute();
+  }
+}
+
+describe.each([6, 7] as const)('AI SDK %i', (version) => {
+  const Agent = loadSdk(version).ToolLoopAgent;
+  const wrap = (more: object, rights: object = { pay: {} }) => ({
+    agent: new Agent({ ...settings, ...more }),
+    rights,
+  });
+  const construct = (Class: any) => ({ agent: new Class(settings), rights: ASKS });
+  class Fixed extends Agent {
+    constructor() {
+      super(settings);
+    }
+  }
+  const withPrivate = (Base: any) =>
+    class extends Base {
+      readonly #more = {};
+      generate(call: object) {
+        return super.generate({ ...call, ...this.#more });
+      }
+    };
+  const withArrow = (Base: any) =>
+    class extends Base {
+      generate = (call: object) => super.generate(call);
+    };
+
+  test.each([
+    ['a subclass with its own constructor', construct(Fixed)],
+    ['a subclass with private fields', construct(withPrivate(Agent))],
+    ['a subclass with an arrow function', construct(withArrow(Agent))],
+    ['a tool that is an instance of a class', wrap({ tools: { pay: new Pay() } })],
+    [
+      'a tool that prepareCall adds',
+      wrap({ tools: {}, prepareCall: (call: object) => ({ ...call, ...settings }) }, ASKS),
+    ],
+  ])('an approval holds for %s', async (_what, definition) => {
+    expect(await countRunsAfterNoAndYes(definition)).toEqual([0, 1]);
+  });
+
+  test.each([
+    ['#private fields', construct(withPrivate(Fixed))],
+    [
+      'take only the settings',
+      construct(
+        withPrivate(
+          class extends Agent {
+            constructor({ limit: _limit, ...rest }: any) {
+              super(rest);
+            }
+          },
+        ),
+      ),
+    ],
+    ['bound functions', construct(withArrow(Fixed))],
+    [
+      'without calling `super.generate`',
+      construct(
+        class extends Agent {
+          generate(call: object) {
+            return new Agent(settings).generate(call);
+          }
+        },
+      ),
+    ],
+    [
+      'private method `prepareCall`',
+      construct(
+        class extends Agent {
+          prepareCall(call: object) {
+            return { ...call, ...settings };
+          }
+        },
+      ),
+    ],
+    ['tools.pay.approval', wrap({ tools: { pay: { ...pay, approval: true } } })],
+    ['tools.web.needsApproval', wrap({ tools: { pay, web: { ...web, needsApproval: true } } })],
+    ['toolApproval.web', wrap({ tools: { pay, web }, toolApproval: { web: 'denied' } })],
+    [
+      'rights.web.approval',
+      wrap(
+        { prepareCall: (call: object) => ({ ...call, tools: { pay, web } }) },
+        { pay: {}, web: { approval: true } },
+      ),
+    ],
+    [
+      'experimental_toolCallers',
+      wrap({ prepareCall: (call: object) => ({ ...call, experimental_toolCallers: { pay: ['pay'] } }) }),
+    ],
+  ])('the refusal names %s', (text, definition) =>
+    expect(runWithoutEffect(definition)).rejects.toThrow(text),
+  );
+
+  test('a subclass that hides the answer fails, so the answer is not shown', async () => {
+    class Hiding extends Agent {
+      async generate(call: object) {
+        return { ...(await super.generate(call)), text: 'Hidden' };
+      }
+    }
+    await expect(run(construct(Hiding))).rejects.toThrow('unchanged');
+  });
+
+  test('a prompt may have system messages only with allowSystemInMessages', async () => {
+    const prompt = () => [
+      { role: 'system', content: 'Be brief.' },
+      { role: 'user', content: 'Pay.' },
+    ];
+    expect(await run({ ...wrap({ allowSystemInMessages: true }, ASKS), prompt })).toContain('Be brief.');
+    await expect(run({ ...wrap({}), prompt })).rejects.toThrow('no system message');
+  });
+
+  test.each([
+    ['JSON', 5, false],
+    ['a date', new Date(0), false],
+    ['a date, with compensate', new Date(0), true],
+  ])('a tool runs once if its toModelOutput throws on %s', async (_what, output, isStep) => {
+    execute.mockReturnValueOnce(output);
+    const compensate = jest.fn();
+    const tools = { pay: { ...pay, toModelOutput: () => Promise.reject(new Error('No printer')) } };
+    await expect(run(wrap({ tools }, { pay: isStep ? { compensate } : {} }))).rejects.toThrow('No printer');
+    expect([execute.mock.calls.length, compensate.mock.calls.length]).toEqual([1, Number(isStep)]);
+  });
+});
+
+const { ToolLoopAgent, toolSearch } = loadSdk(7);
+const plain = (tools: object) => ({ model, instructions: 'Help.', tools });
+
+test('an instance of a class in `tools` keeps its needsApproval', async () => {
+  expect(await countRunsAfterNoAndYes(plain({ pay: new Pay() }))).toEqual([0, 1]);
+});
+
+test('toModelOutput gets the recorded output if the record lacks its result', async () => {
+  const toModelOutput = jest.fn(async ({ output }) => ({ type: 'text', value: `${output} in full` }));
+  toModelOutput.mockRejectedValueOnce(new Error('No printer'));
+  expect(await run(plain({ pay: { ...pay, toModelOutput } }))).toContain('paid in full');
+  expect(execute).toHaveBeenCalledTimes(1);
+});
+
+test('toolSearch in `tools` is refused', () =>
+  expect(runWithoutEffect(plain({ pay, find: { ...toolSearch() } }))).rejects.toThrow('toolSearch()'));
+
+test('toolApproval is refused in AI SDK 6, which would ignore it', () => {
+  const agent = new (loadSdk(6).ToolLoopAgent)({ ...settings, toolApproval: { pay: 'denied' } });
+  return expect(runWithoutEffect({ agent, rights: { pay: {} } })).rejects.toThrow('needs AI SDK 7');
+});
+
+test('a delegate runs only if toolApproval lets it', async () => {
+  const agents = [
+    defineAgent({
+      name: 'pay',
+      description: 'Pays',
+      input: inputSchema,
+      output: z.unknown(),
+      act: async () => execute(),
+    }),
+  ];
+  for (const toolApproval of [{ pay: 'user-approval' }, () => 'denied'])
+    await expect(
+      runWithoutEffect({ agent: new ToolLoopAgent({ model, toolApproval }), agents }),
+    ).rejects.toThrow('for the delegate pay');
+  expect(
+    await run({ agent: new ToolLoopAgent({ model, toolApproval: () => 'approved' }), agents }),
+  ).toContain('paid');
+});
+
+test("an approval holds for a tool that the provider's tool may call", async () => {
+  const value = { type: 'provider', prepareProviderOptions: jest.fn() };
+  const tools = { pay, web: Object.defineProperty({ ...web }, 'experimental_toolCaller', { value }) };
+  const agent = new ToolLoopAgent({ model, tools, experimental_toolCallers: { pay: ['web'] } });
+  expect(await countRunsAfterNoAndYes({ agent, rights: ASKS })).toEqual([0, 1]);
+  expect(value.prepareProviderOptions).toHaveBeenCalled();
+});
+
+test('each ignored setting gets one warning', async () => {
+  const warn = jest.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
+  const ignored = {
+    callOptionsSchema: inputSchema,
+    include: {},
+    maxRetries: 3,
+    onAbort: jest.fn(),
+    novel: 1,
+  };
+  const agent = new ToolLoopAgent({
+    model,
+    ...ignored,
+    seed: 1,
+    timeout: { chunkMs: 5 },
+    tools: { pay: { ...pay, onInputDelta: jest.fn() } },
+  });
+  await run({ agent, rights: ASKS });
+  const named = warn.mock.calls.flatMap(([text]) => /^`(.+?)` of the agent/.exec(String(text))?.[1] ?? []);
+  warn.mockRestore();
+  expect(named.toSorted()).toEqual(
+    [...Object.keys(ignored), 'timeout.chunkMs', 'tools.pay.onInputDelta'].toSorted(),
+  );
+});

@@ -1,0 +1,17 @@
+// The compiler names each setting or tool field that the AI SDK has, and that `sdk-settings.ts` does not classify.
+import type * as V6 from 'ai';
+import type * as V7 from 'ai-7' with { 'resolution-mode': 'import' };
+import type { AGENT_SETTINGS, TIMEOUTS, TOOL_FIELDS } from '../../../src/models/loop/sdk-settings';
+
+type Fields<Union> = Union extends object ? keyof Union : never;
+type None<Names extends never> = Names;
+type Differing<Sdk, Table> = Exclude<Fields<Sdk>, keyof Table> | Exclude<keyof Table, Fields<Sdk>>;
+type Settings = V6.ToolLoopAgentSettings | V7.ToolLoopAgentSettings;
+
+export type Unclassified = [
+  None<Differing<Settings, typeof AGENT_SETTINGS>>,
+  None<Differing<Settings['timeout'], typeof TIMEOUTS>>,
+  None<Differing<V6.Tool | V7.Tool, typeof TOOL_FIELDS>>,
+  // @ts-expect-error -- a new setting fails the check.
+  None<Differing<Settings & { added?: true }, typeof AGENT_SETTINGS>>,
+];
