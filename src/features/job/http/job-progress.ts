@@ -3,7 +3,7 @@ import type { PartsOptions } from '../../../client/streams/task-parts';
 import { isCadreError } from '../../../core/failures';
 import type { StreamedPart } from '../../../core/streams/ui-part';
 import { type Approver, listAsked, readApproval } from '../../thread/http/approvals';
-import type { ChatJob } from '../../thread/transport/job-feed';
+import type { ChatJob } from '../../thread/transport/protocol';
 
 /** The page gets the newest data parts. The counts of maps are dropped last. */
 const PARTS_MAXIMUM = 100;

@@ -1,11 +1,4 @@
-/**
- * The connection on which a page follows the jobs of its chat.
- *
- * 1. The stream of an answer tells the page when to open it, so a page without jobs makes no request.
- * 2. It ends when no job is open and all notices have their answers.
- * 3. Each event has a whole state, so a reconnect needs no cursor.
- */
-import { setTimeout as delay } from 'node:timers/promises';
+/** The background jobs of a chat, for its page. */
 import type { CadreClient } from '../../../assembly/cadre-client';
 import type { ThreadJob } from '../../../core/thread/job';
 import { isOpenJob } from '../../../core/thread/job-status';
@@ -14,9 +7,8 @@ import { mapConcurrently } from '../../../util/map-concurrently';
 import type { Reader } from '../../thread/http/answer-stream';
 import { answerApproval } from '../../thread/http/approvals';
 import type { Continuation } from '../../thread/http/continue-answer';
-import { type ChunkSource, JOBS_SIGNAL } from '../../thread/http/event-stream';
 import { Refusal } from '../../thread/http/refusal';
-import type { ChatJob, JobEvent } from '../../thread/transport/job-feed';
+import type { ChatJob } from '../../thread/transport/protocol';
 import { JobProgress } from './job-progress';
 
 export interface JobReader extends Reader {
@@ -35,53 +27,36 @@ interface Activity {
   readonly isBusy: boolean;
 }
 
-/** Range of the interval in ms between two reads. It grows while nothing changes. */
-const POLL_INTERVALS = [500, 3000] as const;
-/** Number of last messages in which the page may lack a notice. */
-const RECENT_MESSAGES = 50;
 const READS_AT_ONCE = 16;
 
-export async function* streamJobs(reader: JobReader, signal: AbortSignal): AsyncGenerator<JobEvent[]> {
-  const progress = new Map<string, JobProgress>();
-  const describe = async ({ id, name, task, status }: ThreadJob): Promise<ChatJob> => {
-    const own = progress.get(task) ?? new JobProgress(reader.client.task(task), signal);
-    progress.set(task, own);
-    const approvals = status === 'waiting' && reader.approver ? await own.readApprovals(reader.approver) : [];
+/** Reads the open jobs again and again for one connection. */
+export class JobWatch {
+  private readonly progress = new Map<string, JobProgress>();
+
+  constructor(
+    private readonly reader: JobReader,
+    private readonly signal: AbortSignal,
+  ) {}
+
+  async read(): Promise<{ readonly state: Activity; readonly jobs: ChatJob[] }> {
+    const state = await readState(this.reader);
+    return { state, jobs: await Promise.all(state.jobs.filter(isOpenJob).map((job) => this.describe(job))) };
+  }
+
+  private async describe({ id, name, task, status }: ThreadJob): Promise<ChatJob> {
+    const { client, approver } = this.reader;
+    const own = this.progress.get(task) ?? new JobProgress(client.task(task), this.signal);
+    this.progress.set(task, own);
+    const approvals = status === 'waiting' && approver ? await own.readApprovals(approver) : [];
     return { id, name, status: status as ChatJob['status'], parts: await own.readParts(), approvals };
-  };
-  const sent = { state: '', jobs: '' };
-  for (let wait: number = POLL_INTERVALS[0]; ; wait = Math.min(1.2 * wait, POLL_INTERVALS[1])) {
-    const state = await readState(reader);
-    const jobs = await Promise.all(state.jobs.filter(isOpenJob).map(describe));
-    const now = { state: JSON.stringify(state), jobs: JSON.stringify(jobs) };
-    if (now.state !== sent.state) yield [await readNotices(reader, state)];
-    if (now.jobs !== sent.jobs) yield [{ type: 'jobs', jobs }];
-    if (!state.isBusy) return yield [{ type: 'finish' }];
-    if (now.state !== sent.state || now.jobs !== sent.jobs) wait = POLL_INTERVALS[0];
-    Object.assign(sent, now);
-    await delay(wait, undefined, { signal });
   }
 }
 
-/** Adds the signal to open the connection to the stream of an answer, if the thread needs it. */
-export function withJobSignal(
-  reader: JobReader,
-  source: ChunkSource,
-  cause: 'resume' | 'edit' | 'other',
-): ChunkSource {
-  async function check(turn: unknown): Promise<(typeof JOBS_SIGNAL)[]> {
-    const { jobs, isBusy } = await readState(reader);
-    // A short job may have its answer already, and an edit has removed notices from the page.
-    return isBusy || jobs.some((job) => job.turn === turn || cause === 'edit') ? [JOBS_SIGNAL] : [];
-  }
-  return async function* (signal) {
-    let turn: unknown;
-    if (cause === 'resume') yield await check(undefined);
-    for await (const chunks of source(signal)) {
-      turn ??= Reflect.get(chunks[0] ?? {}, 'messageId');
-      yield chunks.some(({ type }) => type === 'finish') ? [...(await check(turn)), ...chunks] : chunks;
-    }
-  };
+/** Returns true if the page must watch the jobs after the answer of `turn`. */
+export async function hasJobNews(reader: JobReader, turn: unknown, isEdit: boolean): Promise<boolean> {
+  const { jobs, isBusy } = await readState(reader);
+  // A short job may have its answer already, and an edit has removed notices from the page.
+  return isBusy || jobs.some((job) => job.turn === turn || isEdit);
 }
 
 /** Does nothing unless the approval is an open one of this thread's jobs, and the user may answer it. Throws Refusal. */
@@ -114,10 +89,4 @@ async function readState({ thread, client: { artifacts } }: JobReader): Promise<
     running: sent[0]?.notice && turns[0],
     isBusy: pending + notices.length > 0,
   };
-}
-
-async function readNotices({ thread, answers }: JobReader, { running }: Activity): Promise<JobEvent> {
-  const messages = await thread.messages({ limit: RECENT_MESSAGES, ui: true });
-  const ended = messages.filter(({ notice }) => notice !== undefined).map((one) => answers.toMessage(one));
-  return { type: 'notices', order: messages.map(({ id }) => id), ended, running };
 }

@@ -15,6 +15,9 @@ import type { ArtifactStore } from '../../../storage/artifact-store';
 import { TurnRecords } from '../../../storage/thread/thread-store';
 import { Conversation } from './conversation';
 
+/** The start of a `request` that is unique to one click on a page. */
+export const PAGE_REQUEST = 'page:';
+
 export interface Replacement {
   readonly turn: string;
   readonly message: SentText;
@@ -49,6 +52,10 @@ export async function chooseReplacement(
   const { id, replaces } = given;
   const revisions = await readRevisions(artifacts, key, id);
   if (id !== replaces && revisions[0]) return revisions[0];
+  const repeated =
+    given.request?.startsWith(PAGE_REQUEST) &&
+    revisions.find(({ message }) => message.request === given.request);
+  if (repeated) return repeated;
   const turn = turnId(key, id, revisions.length);
   const conversation = new Conversation(artifacts, key);
   const replaced = await conversation.findTurn(queued, replaces);

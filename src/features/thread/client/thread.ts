@@ -18,7 +18,7 @@ import type { TaskFiles } from '../../workspace/client/task-files';
 import { readThreadFiles } from '../../workspace/client/thread-files';
 import { usesEarlierLayout } from '../../../storage/owner-folder';
 import { queueTurn } from './queue-turn';
-import { ThreadQueue } from './thread-queue';
+import { type QueueState, ThreadQueue } from './thread-queue';
 import { TurnHandle } from './turn-handle';
 import { Attachments } from './attachments';
 import { Conversation } from './conversation';
@@ -77,9 +77,21 @@ export interface Submission extends Pick<SentText, 'answers'>, ThreadSendOptions
   readonly text: string;
   /** Present if the message is refused while other turns than these and notices are unfinished. */
   readonly despite?: readonly string[];
+  /** Present if the message is refused when this many already wait. */
+  readonly waitingMaximum?: number;
+  /** Present if a replacement is refused unless the newest turn is one of these. */
+  readonly seen?: readonly string[];
   readonly ui?: SentText['ui'];
   /** Tells a repeated request for a revision from a new one. Absent: they differ only while the turn is unfinished. */
   readonly request?: string | undefined;
+}
+
+/** The end of a thread at one moment. */
+export interface ThreadSnapshot {
+  /** Large answers lack their `ui.parts`. */
+  readonly messages: readonly ThreadMessage[];
+  /** The unfinished turns, oldest first. */
+  readonly turns: readonly { readonly id: string; readonly sent: SentText | undefined }[];
 }
 
 /** Cost of the model calls of all ended turns and of the jobs, including summaries. */
@@ -208,7 +220,12 @@ export class Thread<Answer = string> {
     const ahead = turns.includes(turn) ? turns.slice(0, turns.indexOf(turn)) : turns;
     const notices = despite ? await this.filterNotices(ahead) : [];
     const isBlocking = (one: string): boolean => despite?.includes(one) === false && !notices.includes(one);
-    if (!turns.includes(turn) && turns.some(isBlocking)) throw threadIsBusy();
+    if (!turns.includes(turn)) {
+      // The claim follows the same read of the queue, so no turn can come in between.
+      if (given.seen && message.replaces !== undefined) await this.refuseUnseen(queued, given.seen);
+      if (turns.some(isBlocking)) throw threadIsBusy();
+      if (turns.length > (given.waitingMaximum ?? Infinity)) throw tooManyWait(turns.length - 1);
+    }
     await this.register(turn, upload);
     const sent = await this.recordsOf(turn).message.write(message);
     if (sent.imported) return this.answerImported(given, id);
@@ -226,6 +243,14 @@ export class Thread<Answer = string> {
     handle.noticesAhead = notices.map((one) => this.handleOf(one));
     if (sent.files.length > 0 && turns.length === 0 && !sent.undo) await handle.accepted();
     return handle;
+  }
+
+  private async refuseUnseen(queued: QueueState, seen: readonly string[]): Promise<void> {
+    const newest = queued.turns.at(-1) ?? (await this.conversation.messages(queued, 1))[0]?.id;
+    if (newest === undefined || seen.includes(newest)) return;
+    throw new CadreError('InputInvalid', 'The message would replace turns that its sender has not seen', {
+      details: { field: 'seen' },
+    });
   }
 
   /** Answers a message that an import has left unanswered at the end of the thread. Throws InputInvalid for others. */
@@ -250,14 +275,33 @@ export class Thread<Answer = string> {
   async messages(options: { readonly limit?: number; readonly ui?: boolean } = {}): Promise<ThreadMessage[]> {
     warnOfUnknown('thread.messages', options, { limit: true, ui: true });
     const { limit = Infinity } = options;
-    if (limit !== Infinity && !(Number.isInteger(limit) && limit > 0))
-      throw inputInvalid('`limit`', 'a whole number from 1', limit);
+    checkLimit(limit);
     const queued = await this.queue.readAndRepair();
     const stored = await this.conversation.messages(queued, limit);
     const messages = options.ui
       ? await this.conversation.withShownParts(stored)
       : stored.map(({ ui: _ui, ...message }) => message);
     return markUndoneCalls(this.client, this.transcript, queued.ended, messages);
+  }
+
+  /** @internal Repairs the thread, and returns its unfinished turns and at least the last `limit` messages. */
+  async open(limit: number): Promise<ThreadSnapshot> {
+    checkLimit(limit);
+    const queued = await this.queue.readAndRepair();
+    const [stored, turns] = await Promise.all([
+      this.conversation.messages(queued, limit + 2 * queued.turns.length),
+      Promise.all(queued.turns.map(async (id) => ({ id, sent: await this.recordsOf(id).message.read() }))),
+    ]);
+    return {
+      messages: await markUndoneCalls(this.client, this.transcript, queued.ended, stored),
+      // A turn may have ended between the two reads.
+      turns: turns.filter(({ id }) => !stored.some(({ role, turn }) => role === 'assistant' && turn === id)),
+    };
+  }
+
+  /** @internal */
+  withShownParts(messages: readonly ThreadMessage[]): Promise<ThreadMessage[]> {
+    return this.conversation.withShownParts(messages);
   }
 
   /** Returns the handles of the unfinished turns, the running one first. Needs no worker. */
@@ -316,10 +360,12 @@ export class Thread<Answer = string> {
     return ((await this.queue.claims.readFirst()) ?? (await this.transcript.entry(1).read())) === undefined;
   }
 
-  /** @internal Cancels the unfinished turns, except those of notices that still wait. */
-  async stop(): Promise<void> {
+  /** @internal Cancels the `named` turns if they are unfinished. Default: all, except those of notices that still wait. */
+  async stop(named?: readonly string[]): Promise<void> {
     const { turns } = await this.queue.readAndRepair();
-    const spared = await this.filterNotices(turns.slice(1));
+    const spared = named
+      ? turns.filter((turn) => !named.includes(turn))
+      : await this.filterNotices(turns.slice(1));
     for (const turn of turns.toReversed()) if (!spared.includes(turn)) await this.handleOf(turn).cancel();
   }
 
@@ -397,12 +443,23 @@ export class Thread<Answer = string> {
     return new TurnRecords(this.client.artifacts, turn);
   }
 
-  private handleOf(turn: string, runId?: string): TurnHandle<Answer> {
+  /** @internal `turn` must be a turn of this thread. */
+  handleOf(turn: string, runId?: string): TurnHandle<Answer> {
     return new TurnHandle(this.client.temporal, this.client.artifacts, this.queue, turn, runId);
   }
 }
 
 reportLostServer(Thread);
+
+function checkLimit(limit: number): void {
+  if (limit !== Infinity && !(Number.isInteger(limit) && limit > 0))
+    throw inputInvalid('`limit`', 'a whole number from 1', limit);
+}
+
+function tooManyWait(count: number): CadreError {
+  const message = `${count} messages are waiting already. Wait for their answers, or stop them`;
+  return new CadreError('MessageRefused', message, { details: { field: 'waiting' } });
+}
 
 function checkMessage(text: unknown, files: unknown): void {
   if (!Array.isArray(files) || files.length > FILES_MAXIMUM)

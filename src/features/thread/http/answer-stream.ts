@@ -11,17 +11,21 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { TaskHandle } from '../../../assembly/task-handle';
 import type { Thread } from '../client/thread';
 import type { PlacedChatEvent } from '../../../client/streams/chat-events';
+import { isCadreError } from '../../../core/failures';
 import type { UiCall, UiPart } from '../../../core/streams/ui-part';
 import { AnswerView, type AskedEvent } from '../../../core/thread/answer-view';
 import { listBrowserCalls } from '../../../core/thread/browser-calls';
 import type { ThreadMessage } from '../../../core/thread/message';
 import { TurnRecords } from '../../../storage/thread/thread-store';
+import type { PageState } from '../transport/protocol';
 import { type AnswerMessages, listParts, showNotice } from './answer-message';
 import { type Approver, readApproval } from './approvals';
 import { readOpenBrowserCalls } from './browser-calls';
-import type { ChatChunk, ChatMetadata } from './chat-message';
+import type { ChatChunk, ChatMessage, ChatMetadata } from './chat-message';
+import { type Chunk, toChunk } from './event-stream';
 import { MessageWriter } from './message-writer';
 import { OperatorWait } from './operator-wait';
+import { TransientParts } from './transient-parts';
 import { UndoProgress } from './undo-progress';
 
 /** The caller of the handler. */
@@ -30,6 +34,10 @@ export interface Reader {
   /** Present if the user answers approvals. Otherwise the stream waits until another person does. */
   readonly approver: Approver | undefined;
   readonly answers: AnswerMessages;
+  /** Present if the page uses `cadre/chat`. */
+  readonly page: PageState | undefined;
+  /** Converts messages of the thread for the page. */
+  readonly show: (messages: readonly ThreadMessage[]) => Promise<ChatMessage[]>;
 }
 
 export interface OpenAnswer extends Reader {
@@ -48,44 +56,55 @@ const SEARCH_LIMITS = [1, 200, Infinity];
 const POLL_MINIMUM = 50;
 const POLL_MAXIMUM = 2000;
 
-export async function* streamAnswer(answer: OpenAnswer, signal: AbortSignal): AsyncGenerator<ChatChunk[]> {
-  const { turn, approver, start, answers } = answer;
+export async function* streamAnswer(answer: OpenAnswer, signal: AbortSignal): AsyncGenerator<Chunk[]> {
+  const { turn, approver, start, answers, page } = answer;
   const view = new AnswerView(approver);
   const options = { approves: approver !== undefined, showError: answers.showError };
   const writer = new MessageWriter(options, typeof start === 'string' ? [] : start);
   writer.confirmOutputs();
   const sent = start === 'resume' ? await new TurnRecords(turn.store, turn.id).message.read() : undefined;
-  yield [beginning(turn.id, sent?.notice), ...writer.take()];
+  const opening = [beginning(turn.id, sent?.notice), ...writer.take()];
+  // The start of a resumed stream empties the answer, so a page that shows one gets it together with the parts.
+  if (start !== 'resume' || page?.pieces?.[0] !== turn.id) yield opening.splice(0);
+  const transient = new TransientParts(view, page, turn.id, start === 'resume');
   const undo = new UndoProgress(answer.thread, turn.id);
   /** The last question of each step. */
   const questions = new Map<string, AskedEvent>();
-  const operator = new OperatorWait(turn, answer.showsWait === true);
+  const operator = new OperatorWait(turn, answer.showsWait === true, page !== undefined);
   let isLive = start === 'new';
   for await (const event of readEvents(answer, signal)) {
     if (event.type === 'lost') return yield OUTDATED;
+    if (event.type === 'expired') {
+      const stored = yield* waitForAnswer(answer, undo, signal);
+      if (typeof start !== 'string' || stored === undefined) return yield OUTDATED;
+      return yield recordedAnswer(stored, answers);
+    }
     if (event.type === 'caughtUp') {
       isLive = true;
-      if (start === 'resume') view.takeTransient();
+      transient.catchUp();
     } else if (event.type === 'wait') operator.isWaiting = event.isWaiting;
     else {
       view.add(event);
+      transient.collect();
       undo.add(event);
       if (event.type === 'question') questions.set(event.step, event);
     }
     if (!isLive) continue;
     if (!writer.update(view.parts)) return yield OUTDATED;
     yield [
+      ...opening.splice(0),
       ...writer.take(),
-      ...(view.takeTransient() as ChatChunk[]),
+      ...transient.take(),
       ...(undo.isBehind ? await undo.read() : []),
     ];
     for (const question of undo.isCancelled ? [] : questions.values()) {
       if (!(await askPage(answer, question, view, writer))) continue;
       writer.endTexts();
-      return yield [...writer.take(), ...operator.end(), ...ending({ status: 'waiting' })];
+      const asked = page ? [toChunk({ type: 'asked', hashes: [question.hash] })] : [];
+      return yield [...asked, ...writer.take(), ...operator.end(), ...ending({ status: 'waiting' })];
     }
+    yield await operator.update(questions.size > 0);
     questions.clear();
-    yield await operator.update();
   }
   signal.throwIfAborted();
   yield operator.end();
@@ -123,20 +142,27 @@ function beginning(messageId: string, notice?: ThreadMessage['notice']): ChatChu
   return { type: 'start', messageId, messageMetadata: { status: 'running', ...showNotice(notice) } };
 }
 
-/** Yields all events. Unless the turn is new, `caughtUp` follows those that already exist. */
+/** Yields all events. Unless the turn is new, `caughtUp` follows those that already exist. `expired`: Temporal has removed the history. */
 async function* readEvents(
   { turn, start }: OpenAnswer,
   signal: AbortSignal,
-): AsyncGenerator<PlacedChatEvent | { readonly type: 'caughtUp' }> {
+): AsyncGenerator<PlacedChatEvent | { readonly type: 'caughtUp' } | { readonly type: 'expired' }> {
   let from: string | undefined;
-  if (start !== 'new') {
-    for await (const event of turn.chatEvents({ follow: false, signal })) {
-      from = event.cursor;
-      yield event;
+  try {
+    if (start !== 'new') {
+      for await (const event of turn.chatEvents({ follow: false, signal })) {
+        from = event.cursor;
+        yield event;
+      }
+      yield { type: 'caughtUp' };
     }
-    yield { type: 'caughtUp' };
+    yield* turn.chatEvents({ from, signal });
+  } catch (error) {
+    const isMissing = isCadreError(error) && error.type === 'TaskNotFound';
+    if (!isMissing || (await new TurnRecords(turn.store, turn.id).start.read())?.kind !== 'started')
+      throw error;
+    yield { type: 'expired' };
   }
-  yield* turn.chatEvents({ from, signal });
 }
 
 /** Gives the page a question that is open and is for its user. Returns true if it did. */

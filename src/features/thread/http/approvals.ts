@@ -2,8 +2,9 @@
 import type { TaskHandle } from '../../../assembly/task-handle';
 import { isCadreError } from '../../../core/failures';
 import { isRecord } from '../../../core/json';
-import type { TaskState } from '../../../core/task/state';
+import { type TaskState, isOpen } from '../../../core/task/state';
 import type { QuestionPart } from '../../../core/streams/part';
+import { TurnRecords } from '../../../storage/thread/thread-store';
 
 export interface Approver {
   readonly name: string;
@@ -11,6 +12,8 @@ export interface Approver {
   readonly ofDelegates: boolean;
   /** True if the user also approves writes that ask only because of untrusted text. */
   readonly afterUntrusted: boolean;
+  /** True if the user answers no other approvals. */
+  readonly onlyAfterUntrusted?: boolean;
 }
 
 export type Asked = Pick<QuestionPart, 'step' | 'hash'>;
@@ -23,7 +26,7 @@ export const DISMISSED =
 export async function readApproval(
   turn: Turn,
   { step, hash }: Asked,
-  { ofDelegates, afterUntrusted }: Approver,
+  { ofDelegates, afterUntrusted, onlyAfterUntrusted }: Approver,
 ): Promise<{ readonly tool: string; readonly input: unknown } | undefined> {
   const question = await turn.question(step).catch(unlessNotAsked);
   if (question?.hash !== hash) return undefined;
@@ -33,7 +36,7 @@ export async function readApproval(
   if (!question.name.endsWith('.approval') || !question.question.startsWith('May the tool '))
     return undefined;
   const { tool, input, untrusted } = isRecord(question.about) ? question.about : {};
-  if (untrusted !== undefined && !afterUntrusted) return undefined;
+  if (untrusted === undefined ? onlyAfterUntrusted : !afterUntrusted) return undefined;
   return { tool: String(tool), input };
 }
 
@@ -52,6 +55,13 @@ export async function answerApproval(
 /** Returns the open questions and approvals of a turn. */
 export function listAsked({ steps }: TaskState): Asked[] {
   return Object.entries(steps).flatMap(([step, now]) => ('hash' in now ? [{ step, hash: now.hash }] : []));
+}
+
+/** Like {@link listAsked}, without waiting for the start of the turn. */
+export async function listOpenQuestions(turn: TaskHandle<unknown>): Promise<Asked[]> {
+  if ((await new TurnRecords(turn.store, turn.id).start.read())?.kind !== 'started') return [];
+  const { state } = await turn.describe();
+  return isOpen(state.phase) ? listAsked(state) : [];
 }
 
 /** Refuses an approval, because the user has typed a message in its place. */

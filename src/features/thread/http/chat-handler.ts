@@ -4,19 +4,26 @@ import type { Thread, ThreadOptions } from '../client/thread';
 import { CadreError, isCadreError } from '../../../core/failures';
 import { shownJson } from '../../../core/json';
 import { omitUndefined } from '../../../core/omit-undefined';
+import { outageOf } from '../../../core/store-outage';
+import type { ThreadMessage } from '../../../core/thread/message';
+import { orLostServer } from '../../../client/connection/lost-server';
+import { failureInfo } from '../../../core/failure-info';
 import { warnOfUnknown } from '../../../util/warn-of-options';
-import { answerJob, streamJobs, withJobSignal } from '../../job/http/job-routes';
+import { answerJob } from '../../job/http/job-routes';
 import { AnswerMessages, type AnswerOptions } from './answer-message';
-import { OUTDATED, type Reader, recordedAnswer, streamAnswer } from './answer-stream';
+import { OUTDATED, type Reader } from './answer-stream';
 import type { ChatMessage } from './chat-message';
-import { readChatRequest } from './chat-request';
+import { type ChatRequest, readChatRequest } from './chat-request';
+import { findRunning } from './compare-page';
+import { resumeFrom, watchThread, withMoreSignal } from './follow-thread';
 import { type ChunkSource, eventStream } from './event-stream';
-import { type ChatFiles, checkFilesOption, linkFiles, serveFile } from './file-route';
+import { type ChatFiles, type FileLinker, checkFilesOption, linkFiles, serveFile } from './file-route';
 import { loadFiles } from './load-files';
 import { toPageMessage } from './page-message';
 import { Refusal } from './refusal';
 import { continueAnswer, reconnect } from './continue-answer';
 import { sendMessage } from './send-message';
+import { resumeWithoutPosition, sendWithoutPosition, streamJobs } from './without-position';
 
 /** The thread that a caller may use, and the settings of its turns. */
 export interface ChatAccess extends ThreadOptions {
@@ -89,6 +96,8 @@ interface AnyUIMessage {
 const MIB = 1024 * 1024;
 const HISTORY_LIMIT = 100;
 const UNAVAILABLE = 'The chat is not available. Try again later.';
+/** The status of an outage. `cadre/chat` repeats such a request, and shows no error. */
+const REPEAT = 503;
 const NO_STORE = { 'cache-control': 'no-store' };
 
 /**
@@ -154,14 +163,16 @@ export function createChatHandler(
     throw new CadreError('NoWorker', `${error.message}. ${hint}`, { details: error.details, cause: error });
   }
 
-  function refusalOf(error: unknown): Refusal {
+  function refusalOf(error: unknown, asked: ChatRequest | undefined): Refusal {
     if (error instanceof Refusal) return error;
     onError(error);
-    return new Refusal(500, describeError(error));
+    const isOutage =
+      outageOf(error) !== undefined || failureInfo(orLostServer(error)).type === 'ServerUnreachable';
+    return new Refusal(isOutage && asked?.page ? REPEAT : 500, describeError(error));
   }
 
-  async function run(request: Request): Promise<ChunkSource | Response | undefined> {
-    const asked = await readChatRequest(request, { maxMessageBytes, maxRequestBytes }, files);
+  async function run(request: Request, asked: ChatRequest): Promise<ChunkSource | Response | undefined> {
+    const { page } = asked;
     const replaces = asked.type === 'message' ? asked.replaces : undefined;
     const access = await authorize(request, {
       chatId: asked.chatId,
@@ -181,7 +192,8 @@ export function createChatHandler(
     const approver = name
       ? { name, ofDelegates: approvesDelegates === true, afterUntrusted: approvesAfterUntrusted === true }
       : undefined;
-    const reader = { thread, approver, answers, client: await connect() };
+    const show: Reader['show'] = (all) => showMessages(thread, all, files && linkFiles(files, asked.chatId));
+    const reader = { thread, approver, answers, page, show, client: await connect() };
     if (asked.hasEarlier && !hasWarnedOfEarlier) await warnIfEmpty(thread);
     if (asked.type === 'file') return serveFile(thread, asked);
     if (asked.type === 'message') {
@@ -191,30 +203,39 @@ export function createChatHandler(
         signal: request.signal,
       });
       const message = { ...asked, files: loaded, undo: (replaces !== undefined && undo) || false };
-      const answer = await sendMessage(reader, message).catch(rethrowWithTeam);
-      return withJobSignal(reader, answer, replaces === undefined ? 'other' : 'edit');
+      const sending = page?.position
+        ? sendMessage(reader, page, message)
+        : sendWithoutPosition(reader, message);
+      const answer = await sending.catch(rethrowWithTeam);
+      return withMoreSignal(reader, answer, replaces === undefined ? 'other' : 'edit');
     }
     // A notice has no message to answer again, so the page gets back what it has removed.
-    if (asked.type === 'regenerateNotice') return withJobSignal(reader, () => [OUTDATED], 'edit');
+    if (asked.type === 'regenerateNotice') return withMoreSignal(reader, () => [OUTDATED], 'edit');
     if (asked.type === 'jobs') return (signal) => streamJobs(reader, signal);
     if (asked.type === 'jobApproval') return answerJob(reader, asked.approval);
     if (asked.type === 'continuation')
-      return withJobSignal(reader, await continueAnswer(reader, asked), 'other');
-    if (asked.type === 'reconnect') return withJobSignal(reader, await reconnect(reader, asked), 'other');
-    if (asked.type === 'resume')
-      return resume(reader).then((answer) => answer && withJobSignal(reader, answer, 'resume'));
-    await thread.stop();
-    return undefined;
+      return withMoreSignal(reader, await continueAnswer(reader, asked), 'other');
+    if (asked.type === 'reconnect') return withMoreSignal(reader, await reconnect(reader, asked), 'other');
+    if (asked.type === 'stop')
+      return thread.stop(page?.stopped?.length ? page.stopped : undefined).then(() => undefined);
+    if (page?.watches) return (signal) => watchThread(reader, page, signal);
+    const answer = await (page?.position ? resumeFrom(reader, page) : resumeWithoutPosition(reader));
+    return answer && withMoreSignal(reader, answer, 'resume');
   }
 
   async function handle(request: Request): Promise<Response> {
+    let asked: ChatRequest | undefined;
     try {
-      const source = await run(request);
+      asked = await readChatRequest(request, { maxMessageBytes, maxRequestBytes }, files);
+      const source = await run(request, asked);
       if (source === undefined) return new Response(null, { status: 204, headers: NO_STORE });
       if (typeof source !== 'function') return source;
-      return eventStream(request, source, (error) => refusalOf(error).message);
+      return eventStream(request, source, (error) => {
+        const { message, status } = refusalOf(error, asked);
+        return status === REPEAT ? undefined : message;
+      });
     } catch (error) {
-      const { message, status } = refusalOf(error);
+      const { message, status } = refusalOf(error, asked);
       const allow = status === 405 ? 'GET, POST, DELETE' : undefined;
       return new Response(message, { status, headers: { ...NO_STORE, ...omitUndefined({ allow }) } });
     }
@@ -223,31 +244,26 @@ export function createChatHandler(
   const messages: ChatHandler['messages'] = async ({ thread }, given = {}) => {
     warnOfUnknown('chat.messages', given, { limit: true, chatId: true });
     const link = files && linkFiles(files, given.chatId);
-    const all = await (await threadOf(thread, {})).messages({
-      limit: given.limit ?? HISTORY_LIMIT,
-      ui: true,
-    });
-    // A resumed stream appends the running answer, so queued messages must not come before it.
-    const ended = all.findLastIndex(({ role, imported }) => role === 'assistant' || imported);
-    return all
-      .filter(({ turn }, index) => index <= ended || turn === all[ended + 1]?.turn)
-      .map((message) =>
-        message.role === 'user' ? toPageMessage(message, link) : answers.toMessage(message),
-      );
+    const opened = await threadOf(thread, {});
+    const { limit = HISTORY_LIMIT } = given;
+    const snapshot = await opened.open(limit);
+    // A resumed stream appends the running answer, so waiting messages must not come before it.
+    const running = findRunning(snapshot);
+    const waits = (turn: string): boolean => turn !== running && snapshot.turns.some(({ id }) => id === turn);
+    return showMessages(opened, snapshot.messages.filter(({ turn }) => !waits(turn)).slice(-limit), link);
   };
 
-  return Object.assign(handle, { messages });
-}
+  async function showMessages(
+    thread: Thread,
+    all: readonly ThreadMessage[],
+    link: FileLinker | undefined,
+  ): Promise<ChatMessage[]> {
+    return (await thread.withShownParts(all)).map((message) =>
+      message.role === 'user' ? toPageMessage(message, link) : answers.toMessage(message),
+    );
+  }
 
-/** Also repeats a finished answer, because it may have ended after the browser got its messages. */
-async function resume(reader: Reader): Promise<ChunkSource | undefined> {
-  const { thread, answers } = reader;
-  const [turn] = await thread.openTurns();
-  if (turn !== undefined) return (signal) => streamAnswer({ ...reader, turn, start: 'resume' }, signal);
-  const last = (await thread.messages({ limit: 2, ui: true })).findLast(
-    ({ role, imported }) => role === 'assistant' || imported,
-  );
-  return last === undefined || last.imported ? undefined : () => [recordedAnswer(last, answers)];
+  return Object.assign(handle, { messages });
 }
 
 function checkOptions(options: ChatHandlerOptions | undefined): void {

@@ -1,16 +1,19 @@
 /** Parses the requests of the AI SDK's default chat transport, and of `cadre/chat`. */
-import { isRecord, valueAt } from '../../../core/json';
+import { isRecord, parseJson, valueAt } from '../../../core/json';
 import type { StoredFile } from '../../../core/stored-file';
 import type { SentText } from '../../../core/thread/records';
 import { type ChatFiles, type FileAddress, parseFilePath } from './file-route';
 import { type PageContent, readPageContent } from './page-content';
 import { type BodyLimits, readBody } from './read-body';
 import { type Continuation, type Reconnect, readApprovalResponse, readContinuation } from './continue-answer';
+import { PROTOCOL, type PageState } from '../transport/protocol';
+import { readPageState } from './page-state';
 import { Refusal } from './refusal';
 
 export type ChatRequest = {
   readonly chatId: string;
   readonly body?: Fields;
+  readonly page?: PageState | undefined;
   /** True if the page has messages before the one that it sends. */
   readonly hasEarlier?: boolean;
 } & (
@@ -48,8 +51,10 @@ export async function readChatRequest(
   if (file) return { type: 'file', chatId: decodeChatId(file.chat), turn: file.turn, index: file.index };
   const [, followed] = /\/([^/]+)\/jobs$/.exec(new URL(request.url).pathname) ?? [];
   if (request.method === 'GET' && followed) return { type: 'jobs', chatId: decodeChatId(followed) };
-  if (request.method === 'GET') return { type: 'resume', chatId: chatIdOf(request.url) };
-  if (request.method === 'DELETE') return { type: 'stop', chatId: chatIdOf(request.url) };
+  if (request.method === 'GET' || request.method === 'DELETE') {
+    const page = readPageState(parseJson(new URL(request.url).searchParams.get(PROTOCOL) ?? '', null));
+    return { type: request.method === 'GET' ? 'resume' : 'stop', chatId: chatIdOf(request.url), page };
+  }
   if (request.method !== 'POST') throw new Refusal(405, 'Expected the method GET, POST or DELETE.');
   // Forms cannot send this type, and scripts of other sites need a CORS preflight for it.
   if (!/^application\/json\s*(;|$)/i.test(request.headers.get('content-type') ?? '')) {
@@ -57,10 +62,13 @@ export async function readChatRequest(
   }
   const { parsed, hasDropped } = await readBody(request, limits);
   const { messages, ...body } = isRecord(parsed) ? parsed : ({} as Fields);
+  const { [PROTOCOL]: state, ...ofApp } = body;
+  const page = readPageState(state);
   const hasEarlier = hasDropped || (typeof body['earlier'] === 'number' && body['earlier'] > 0);
   return {
     ...parsePost(body, Array.isArray(messages) ? messages.at(-1) : undefined, files),
-    body,
+    body: page ? ofApp : body,
+    page,
     hasEarlier,
   };
 }

@@ -1,10 +1,16 @@
 /** Sends chunks as server-sent events, in the format of the AI SDK's UI message stream. */
+import { PROTOCOL, type PageEvent } from '../transport/protocol';
 
-interface Chunk {
+export interface Chunk {
   readonly type: string;
 }
 
-/** Tells `cadre/chat` that the thread has jobs. It is sent as a comment, which other transports ignore. */
+/** Returns the chunk with an event for `cadre/chat`. It is sent as a comment. */
+export function toChunk(event: PageEvent): Chunk & { readonly event: PageEvent } {
+  return { type: PROTOCOL, event };
+}
+
+/** Tells the transport of 0.3.0 that the thread has jobs. It is sent as a comment, which other transports ignore. */
 export const JOBS_SIGNAL: Chunk = { type: 'jobs-signal' };
 
 /** Yields batches of chunks. `signal` aborts when the connection closes. */
@@ -21,11 +27,11 @@ const HEADERS = {
   'x-vercel-ai-ui-message-stream': 'v1',
 };
 
-/** Returns a response with the chunks of `source`. If it throws, the stream ends with the text of `describe`. */
+/** Returns a response with the chunks of `source`. If it throws, the stream ends with the text of `describe`, if it has one. */
 export function eventStream(
   request: Request,
   source: ChunkSource,
-  describe: (error: unknown) => string,
+  describe: (error: unknown) => string | undefined,
 ): Response {
   const closed = new AbortController();
   const batches = (async function* () {
@@ -47,10 +53,12 @@ export function eventStream(
       let last = '';
       try {
         for (let next = await batches.next(); !next.done; next = await batches.next()) {
-          if (next.value.length > 0) return controller.enqueue(Buffer.from(next.value.map(event).join('')));
+          if (next.value.length > 0)
+            return controller.enqueue(Buffer.from(next.value.map(formatChunk).join('')));
         }
       } catch (error) {
-        if (!closed.signal.aborted) last = event({ type: 'error', errorText: describe(error) });
+        const errorText = closed.signal.aborted ? undefined : describe(error);
+        if (errorText !== undefined) last = formatChunk({ type: 'error', errorText });
       }
       // Reading `request` here also keeps it alive. Node.js stops forwarding aborts to a collected request.
       request.signal.removeEventListener('abort', release);
@@ -63,6 +71,7 @@ export function eventStream(
   return new Response(body, { headers: HEADERS });
 }
 
-function event(chunk: object): string {
+function formatChunk(chunk: object): string {
+  if (Reflect.get(chunk, 'type') === PROTOCOL) return `: ${PROTOCOL} ${JSON.stringify(chunk)}\n`;
   return chunk === JOBS_SIGNAL ? ': jobs\n\n' : `data: ${JSON.stringify(chunk)}\n\n`;
 }

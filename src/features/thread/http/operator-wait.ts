@@ -1,6 +1,8 @@
 import type { TaskHandle } from '../../../assembly/task-handle';
 import { openQuestions } from '../../../core/task/details';
+import { listAsked } from './approvals';
 import type { ChatChunk } from './chat-message';
+import { type Chunk, toChunk } from './event-stream';
 
 /** Reports in the metadata of an answer whether its turn waits for an operator. */
 export class OperatorWait {
@@ -10,14 +12,21 @@ export class OperatorWait {
   constructor(
     private readonly turn: Pick<TaskHandle<unknown>, 'describe'>,
     private isShown: boolean,
+    /** True if the page wants to know which questions it shows. */
+    private readonly namesQuestions: boolean,
   ) {}
 
-  /** Call it when no question is for the page. */
-  async update(): Promise<ChatChunk[]> {
+  /** Call it when no question is for the page. `hasAsked`: true if a question has come since the last call. */
+  async update(hasAsked: boolean): Promise<Chunk[]> {
+    if (!this.isWaiting || (this.isShown && !hasAsked)) return this.show(this.isWaiting);
     // The question may have been for the page, and has its answer by now.
-    if (this.isWaiting && !this.isShown)
-      this.isWaiting = openQuestions((await this.turn.describe()).state).length > 0;
-    return this.show(this.isWaiting);
+    const { state } = await this.turn.describe();
+    this.isWaiting = openQuestions(state).length > 0;
+    const hashes = listAsked(state).map(({ hash }) => hash);
+    return [
+      ...(this.namesQuestions ? [toChunk({ type: 'asked', hashes })] : []),
+      ...this.show(this.isWaiting),
+    ];
   }
 
   end(): ChatChunk[] {

@@ -1,44 +1,133 @@
 /**
- * Sends the message of a chat, and streams its answer.
+ * Accepts the message of a page that follows its thread.
  *
- * `useChat` sends approvals only for its last message, so a second turn could block the first. A chat therefore has one
- * turn at a time. If that turn waits only for the user's own approval or browser, the message refuses those calls
- * and comes next. It also waits behind the turns of notices, and refuses such calls of theirs.
+ * 1. The message waits behind the unfinished turns. An edit is refused instead, because it would hide them while they work.
+ * 2. It refuses the calls that its page shows as waiting, unless a tool demands that the staff approve them.
+ * 3. The response has the answer if no other turn needs the page first. Otherwise the page gets it by following the thread.
  */
+import { setTimeout as delay } from 'node:timers/promises';
 import type { TaskHandle } from '../../../assembly/task-handle';
 import { isCadreError } from '../../../core/failures';
 import { valueAt } from '../../../core/json';
 import type { SentText } from '../../../core/thread/records';
-import type { ThreadSendOptions } from '../client/thread';
+import { TurnRecords } from '../../../storage/thread/thread-store';
+import { PAGE_REQUEST } from '../client/replacement';
+import type { Submission, ThreadSendOptions } from '../client/thread';
+import type { TurnHandle } from '../client/turn-handle';
+import type { PageState } from '../transport/protocol';
 import { type Reader, streamAnswer } from './answer-stream';
-import { type Approver, type Asked, dismissApproval, listAsked, readApproval } from './approvals';
+import { type Approver, type Asked, dismissApproval, listOpenQuestions, readApproval } from './approvals';
 import { dismissBrowserCalls, isBrowserQuestion } from './browser-calls';
 import type { UserMessage } from './chat-request';
-import type { ChunkSource } from './event-stream';
+import { comparePage } from './compare-page';
+import { type Chunk, type ChunkSource, toChunk } from './event-stream';
 import { Refusal } from './refusal';
+
+export type SentMessage = UserMessage & Pick<ThreadSendOptions, 'undo'>;
+
+/** The greatest number of messages that wait behind the running turn. */
+const WAITING_MAXIMUM = 10;
+/** Range of the interval in ms between two reads of a turn that is about to end. */
+const POLL_INTERVALS = [50, 2000] as const;
 
 export async function sendMessage(
   reader: Reader,
-  message: UserMessage & Pick<ThreadSendOptions, 'undo'>,
+  page: PageState,
+  message: SentMessage,
 ): Promise<ChunkSource> {
-  const { thread, approver } = reader;
-  const waiting = await thread.findWaitingTurn().catch(rethrowForUser);
-  const questions = waiting ? await listOwnQuestions(waiting, approver) : [];
-  const despite = waiting && questions.length > 0 ? [waiting.id] : [];
-  const turn = await thread
-    .submit({ ...message, despite, answers: listAnswered(approver) })
-    .catch(rethrowForUser);
-  const earlier = despite.length === 0 || waiting?.id === turn.id ? undefined : waiting;
-  if (earlier) for (const asked of questions) await dismiss(earlier, asked, approver);
-  const ahead = [...(earlier ? [earlier] : []), ...turn.noticesAhead.filter(({ id }) => id !== earlier?.id)];
+  const { thread } = reader;
+  const { shown = [], stopped = [], unread = [] } = page;
+  const refuser = toRefuser(reader.approver);
+  const [asking] = shown.length === 0 ? [] : await thread.openTurns();
+  const open = asking ? await listOpenQuestions(asking) : [];
+  const isOwn = await Promise.all(
+    open.map(async (asked) => asking && shown.includes(asked.hash) && isOwnQuestion(asking, asked, refuser)),
+  );
+  const refused = open.filter((_, index) => isOwn[index]);
+  const ending = asking && refused.length > 0 ? [...stopped, asking.id] : stopped;
+  const rule = message.replaces === undefined ? { waitingMaximum: WAITING_MAXIMUM } : { despite: ending };
+  const turn = await submit(reader, { ...message, ...rule });
   return async function* (signal) {
-    for (const other of ahead) {
-      // The model may ask again, and the user would not see that.
-      for await (const part of other.parts({ signal }))
-        if (part.type === 'question') await dismiss(other, part, approver);
-    }
-    if (message.files.length > 0) await turn.accepted(signal).catch(rethrowForUser);
-    yield* streamAnswer({ ...reader, turn, start: 'new' }, signal);
+    if (asking && asking.id !== turn.id) for (const asked of refused) await dismiss(asking, asked, refuser);
+    yield [toChunk({ type: 'accepted', turn: turn.id })];
+    if (ending.length > 0)
+      await waitForEnding(
+        reader,
+        ending.filter((one) => one !== turn.id),
+        refused,
+        signal,
+      );
+    const { event, turns } = await comparePage(reader, { ...page, unread: [...unread, turn.id] });
+    if (event.running !== turn.id) return yield [toChunk(event), toChunk({ type: 'end' })];
+    yield [toChunk(event)];
+    await passHiddenTurns(reader, turns, turn, signal);
+    return yield* streamAccepted(reader, turn, message, signal);
+  };
+}
+
+/** Puts a message into the thread's log. Throws Refusal. */
+export function submit({ thread, approver, page }: Reader, message: Submission): Promise<TurnHandle<string>> {
+  const submission = {
+    ...message,
+    answers: listAnswered(approver),
+    ...(page?.request !== undefined && { request: PAGE_REQUEST + page.request }),
+    ...(page?.seen?.length && { seen: page.seen }),
+  };
+  return thread.submit(submission).catch(rethrowForUser);
+}
+
+export async function* streamAccepted(
+  reader: Reader,
+  turn: TurnHandle<string>,
+  { files }: SentMessage,
+  signal: AbortSignal,
+): AsyncGenerator<Chunk[]> {
+  if (files.length > 0) await turn.accepted(signal).catch(rethrowForUser);
+  yield* streamAnswer({ ...reader, turn, start: 'new' }, signal);
+}
+
+/** Waits while the first turn is one that the page has stopped or refused, unless it has a new question. */
+async function waitForEnding(
+  { thread }: Reader,
+  ending: readonly string[],
+  refused: readonly Asked[],
+  signal: AbortSignal,
+): Promise<void> {
+  for (let wait: number = POLL_INTERVALS[0]; ; wait = Math.min(1.3 * wait, POLL_INTERVALS[1])) {
+    const [first] = await thread.openTurns();
+    if (first === undefined || !ending.includes(first.id)) return;
+    const open = await listOpenQuestions(first);
+    if (open.some(({ hash }) => refused.every((asked) => asked.hash !== hash))) return;
+    await delay(wait, undefined, { signal });
+  }
+}
+
+/** Waits for the turns that a page's edit has removed. No page can show their questions any more. */
+export async function passHiddenTurns(
+  { thread, approver }: Reader,
+  turns: readonly string[],
+  edit: TaskHandle<unknown>,
+  signal: AbortSignal,
+): Promise<void> {
+  const hidden = turns.slice(0, Math.max(0, turns.indexOf(edit.id)));
+  if (hidden.length === 0 || !(await new TurnRecords(edit.store, edit.id).message.read())?.answers) return;
+  for (const turn of hidden) await dismissUntilEnd(thread.handleOf(turn), toRefuser(approver), signal);
+}
+
+export async function dismissUntilEnd(
+  turn: TaskHandle<unknown>,
+  approver: Approver | undefined,
+  signal: AbortSignal,
+): Promise<void> {
+  for await (const part of turn.parts({ signal }))
+    if (part.type === 'question') await dismiss(turn, part, approver);
+}
+
+/** Every user may refuse a call that waits only because of untrusted text, even one who may not approve it. */
+function toRefuser(approver: Approver | undefined): Approver {
+  return {
+    ...(approver ?? { name: 'user', ofDelegates: false, onlyAfterUntrusted: true }),
+    afterUntrusted: true,
   };
 }
 
@@ -53,15 +142,18 @@ function listAnswered(approver: Approver | undefined): NonNullable<SentText['ans
   return (['browser', 'approval', 'untrusted', 'delegate'] as const).filter((kind) => may[kind]);
 }
 
-/** Returns the questions that wait for the user or the browser. Returns none if the turn also waits for another person. */
-async function listOwnQuestions(turn: TaskHandle<unknown>, approver: Approver | undefined): Promise<Asked[]> {
-  const open = listAsked((await turn.describe()).state);
-  const isOwn = async (asked: Asked): Promise<boolean> =>
-    (approver && (await readApproval(turn, asked, approver))) !== undefined || isBrowserQuestion(turn, asked);
-  return (await Promise.all(open.map(isOwn))).includes(false) ? [] : open;
+/** Returns true if a question waits for the user or the browser. */
+export async function isOwnQuestion(
+  turn: TaskHandle<unknown>,
+  asked: Asked,
+  approver: Approver | undefined,
+): Promise<boolean> {
+  return (
+    (approver && (await readApproval(turn, asked, approver))) !== undefined || isBrowserQuestion(turn, asked)
+  );
 }
 
-async function dismiss(
+export async function dismiss(
   turn: TaskHandle<unknown>,
   asked: Asked,
   approver: Approver | undefined,
@@ -73,10 +165,13 @@ async function dismiss(
 function rethrowForUser(error: unknown): never {
   if (!isCadreError(error)) throw error;
   if (error.type === 'InputTooLarge') throw new Refusal(413, 'The message or one of its files is too large.');
+  if (valueAt(error.details, ['field']) === 'waiting') throw new Refusal(409, `${error.message}.`);
   if (error.type === 'MessageRefused')
     throw new Refusal(409, 'The last answer is not finished. Wait for it, or stop it.');
   const field = error.type === 'InputInvalid' ? valueAt(error.details, ['field']) : undefined;
   if (field === 'files') throw new Refusal(415, `${error.message}.`);
+  if (field === 'seen')
+    throw new Refusal(409, 'The chat has newer messages, so nothing was changed. Read them first.');
   if (field === 'replaces') throw new Refusal(409, 'The chat has changed. Reload the page to see it.');
   throw field === 'owner' ? new Refusal(403, 'You have no access to this chat.') : error;
 }

@@ -1,4 +1,5 @@
 /** The requests of a page to the chat handler. */
+import { PROTOCOL, type PageState } from './protocol';
 
 type Resolvable<Value> = Value | (() => Value | PromiseLike<Value>);
 type HeaderFields = Record<string, string> | Headers;
@@ -32,10 +33,6 @@ const WAIT_RANGE = [100, 5000] as const;
 
 export class Connection {
   readonly signal: AbortSignal;
-  /** Resolves when the first POST has a response, or has failed. */
-  answered: Promise<unknown> | undefined;
-  /** Present once the user has stopped the turn. Resolves to false if that request fails. */
-  cancelled: Promise<boolean> | undefined;
   private readonly closed = new AbortController();
   /** Number of requests since the last one that has worked. */
   private failures = 0;
@@ -43,10 +40,9 @@ export class Connection {
   constructor(
     private readonly options: ChatTransportOptions,
     private readonly call: RequestOptions,
+    private readonly readState: () => PageState,
   ) {
     this.signal = this.closed.signal;
-    if (call.abortSignal?.aborted) this.close();
-    call.abortSignal?.addEventListener('abort', () => this.close(), { signal: this.signal });
   }
 
   close(): void {
@@ -54,19 +50,34 @@ export class Connection {
   }
 
   /** Sends the body of `useChat`. Throws the handler's refusal. */
-  post(fields: object): Promise<Response> {
+  async post(fields: object): Promise<Response> {
     const { chatId: id, body } = this.call;
-    const sending = resolve(this.options.body).then((common) =>
-      this.send(this.api, { method: 'POST', body: JSON.stringify({ ...common, ...body, id, ...fields }) }),
-    );
-    this.answered ??= sending.catch(() => undefined);
-    return sending;
+    const all = {
+      ...(await resolve(this.options.body)),
+      ...body,
+      id,
+      ...fields,
+      [PROTOCOL]: this.readState(),
+    };
+    return this.send(this.api, { method: 'POST', body: JSON.stringify(all) });
   }
 
-  /** Sends a request to `API/CHAT_ID/PATH`. Throws the handler's refusal. */
-  request(method: 'GET' | 'DELETE', path: string): Promise<Response> {
-    const url = this.api.replace(/\/?(?=\?|$)/, () => `/${encodeURIComponent(this.call.chatId)}/${path}`);
-    return this.send(url, { method });
+  /** Sends a request to `API/CHAT_ID/stream`. Throws the handler's refusal. */
+  request(method: 'GET' | 'DELETE'): Promise<Response> {
+    const url = this.api.replace(/\/?(?=\?|$)/, () => `/${encodeURIComponent(this.call.chatId)}/stream`);
+    const state = encodeURIComponent(JSON.stringify(this.readState()));
+    return this.send(`${url}${url.includes('?') ? '&' : '?'}${PROTOCOL}=${state}`, { method });
+  }
+
+  /** Sends the first request, and repeats it if it may be lost. The page shows an app's limit or the handler's own failure at once. */
+  async begin(send: () => Promise<Response>, tries?: number): Promise<Response> {
+    try {
+      return await send();
+    } catch (error) {
+      if (!isOutage(error) || [429, 500].includes(Number(Reflect.get(error as object, 'statusCode'))))
+        throw error;
+      return this.retry(send, tries);
+    }
   }
 
   noteProgress(): void {
@@ -85,6 +96,7 @@ export class Connection {
       const wait = Math.min(WAIT_RANGE[0] * 2 ** this.failures++, WAIT_RANGE[1]);
       await new Promise((done) => setTimeout(done, wait));
       this.signal.throwIfAborted();
+      this.call.abortSignal?.throwIfAborted();
       try {
         return await send();
       } catch (error) {
@@ -105,6 +117,7 @@ export class Connection {
     new Headers(this.call.headers).forEach((value, name) => headers.set(name, value));
     if (init.body !== undefined) headers.set('content-type', 'application/json');
     const credentials = (await resolve(this.options.credentials)) ?? 'same-origin';
+    this.signal.throwIfAborted();
     const response = await fetch(url, { ...init, headers, credentials, signal: this.signal });
     if (response.ok) return response;
     const { status: statusCode } = response;
@@ -115,7 +128,7 @@ export class Connection {
 }
 
 /** Returns true for a network error, and for a status with which hosts report an overload or a restart. */
-export function isOutage(error: unknown): boolean {
+function isOutage(error: unknown): boolean {
   const { name, statusCode = 0 } = (error ?? {}) as { name?: string; statusCode?: number };
   return name === 'TypeError' || statusCode >= 500 || statusCode === 429 || statusCode === 408;
 }

@@ -17,3 +17,9 @@ export function changeMessages(chat: FollowedChat, change: (messages: PageMessag
   if (chat.setMessages) chat.setMessages((messages) => change(messages) as typeof messages);
   else chat.messages = change(chat.messages);
 }
+
+export function readMessages(chat: FollowedChat): PageMessage[] {
+  let { messages } = chat;
+  chat.setMessages?.((current) => (messages = current));
+  return messages;
+}

@@ -1,3 +1,5 @@
+import { PROTOCOL, type PageEvent } from './protocol';
+
 /** A chunk of the UI message stream, or a part of a message. */
 export interface Chunk {
   readonly type: string;
@@ -25,9 +27,8 @@ export async function* readChunks({ body }: Response, signal: AbortSignal): Asyn
       const lines = [rest + first, ...later];
       rest = lines.pop() ?? '';
       for (const line of lines) {
-        if (line === ': jobs') yield { type: 'jobs-signal' };
-        if (!line.startsWith('data: {')) continue;
-        const chunk = parseChunk(line.slice('data: '.length));
+        if (!line.startsWith('data: {') && !line.startsWith(`: ${PROTOCOL} {`)) continue;
+        const chunk = parseChunk(line.slice(line.indexOf('{')));
         if (chunk === undefined) return;
         yield chunk;
       }
@@ -36,6 +37,11 @@ export async function* readChunks({ body }: Response, signal: AbortSignal): Asyn
     signal.removeEventListener('abort', close);
     close();
   }
+}
+
+/** Returns undefined for a chunk of the AI SDK. */
+export function readEvent(chunk: Chunk): PageEvent | undefined {
+  return chunk.type === PROTOCOL ? (chunk['event'] as PageEvent) : undefined;
 }
 
 /** A host that cuts a stream may append its own text to half an event. */
