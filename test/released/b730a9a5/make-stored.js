@@ -114,6 +114,7 @@ async function storeDeletion(site, thread) {
 async function storeWaitingAgents(site) {
   for (const [name, agent, guest] of [
     ['complain', 'clerk', 'clerk-asks'],
+    ['ring', 'desk', 'desk-asks'],
     ['leave', 'porter', 'porter-asks'],
     ['leave', 'porter', 'cancelled-asks'],
   ]) {

@@ -163,10 +163,12 @@ describe.each(SELECTED)('%s', (store) => {
       expect(results.problems('cost of a thread', await thread.cost())).toEqual([]);
     });
 
-    // The clerk is a model agent, and the porter is a ToolLoopAgent. Their prompts have an empty line "Your part of it:".
+    // The clerk is a model agent, the desk calls the `act` of one, and the porter is a ToolLoopAgent.
+    // Their prompts have an empty line "Your part of it:".
     test.each([
       ['clerk', 'hangs', 'note'],
       ['clerk', 'asks', 'refund'],
+      ['desk', 'asks', 'refund'],
       ['porter', 'hangs', 'note'],
       ['porter', 'asks', 'refund'],
     ])('the conversation %s-%s continues, and repeats no recorded call', async (agent, state, tool) => {

@@ -143,3 +143,20 @@ export const porter = modelAgent({
     refund: { ...TRUSTED, effect: 'write' },
   },
 });
+
+const inner = modelAgent({
+  name: 'inner',
+  description: 'Works at the desk',
+  model: GPT,
+  instructions: 'You are the desk.',
+  tools: { bill, reserve: write('reserve'), refund },
+});
+
+/** If other code calls `act`, the id of the conversation contains a hash of its prompt. */
+export const desk = defineAgent({
+  name: 'desk',
+  description: 'Runs a model agent in its own step',
+  input: z.string(),
+  output: z.string(),
+  act: (text, context) => inner.act(text, context),
+});

@@ -1,6 +1,6 @@
 import { defineTask } from 'cadre';
 import { z } from 'zod';
-import { book, charge, clerk, porter } from './agents';
+import { book, charge, clerk, desk, porter } from './agents';
 
 const input = z.object({ guest: z.string() });
 
@@ -9,6 +9,13 @@ export const complain = defineTask({
   description: 'Passes a guest to the clerk',
   input,
   run: ({ guest }, { call }) => call(clerk, `guest:${guest}`),
+});
+
+export const ring = defineTask({
+  name: 'ring',
+  description: 'Passes a guest to the desk',
+  input,
+  run: ({ guest }, { call }) => call(desk, `guest:${guest}`),
 });
 
 export const leave = defineTask({
