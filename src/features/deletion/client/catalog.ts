@@ -1,20 +1,6 @@
-/** Finds the workflow runs of a team. It decodes no memos, so an unreadable one cannot hide a run. */
 import type { Client } from '@temporalio/client';
-import type { temporal } from '@temporalio/proto';
 import { taskQueue } from '../../../core/names';
-import { unlessNotFound } from '../../../client/connection/grpc-status';
-
-export interface Run {
-  readonly id: string;
-  readonly runId: string;
-  readonly type: string;
-  readonly queue: string;
-  readonly startedAt: number;
-  /** Absent while the run is open. */
-  readonly endedAt?: number;
-  /** True if Cadre's client started it. */
-  readonly hasGoal: boolean;
-}
+import { type Run, listRuns } from '../../../client/workflow-runs';
 
 /** After this many searches, one list of all runs is cheaper: a server answers about 10 searches per second. */
 const SEARCHES_MAXIMUM = 20;
@@ -22,27 +8,6 @@ const SEARCHES_MAXIMUM = 20;
 /** Returns the id without the endings of rows, resumes and forks. */
 export function baseId(id: string): string {
   return id.replace(/(?:\.row-\d+|\.resume|\.fork-\d+)+$/, '');
-}
-
-/** Returns the latest run with this id, in any team. Unlike lists, the answer is up to date. */
-export async function describeRun(client: Client, id: string, runId = ''): Promise<Run | undefined> {
-  const request = { namespace: client.options.namespace, execution: { workflowId: id, runId } };
-  const found = await client.workflowService.describeWorkflowExecution(request).catch(unlessNotFound);
-  if (!found?.workflowExecutionInfo) return undefined;
-  return { ...runOf(found.workflowExecutionInfo), queue: found.executionConfig?.taskQueue?.name ?? '' };
-}
-
-export async function listRuns(client: Client, queue: string, condition?: string): Promise<Run[]> {
-  const query = `TaskQueue = "${queue}"${condition === undefined ? '' : ` AND ${condition}`}`;
-  const runs: Run[] = [];
-  let nextPageToken: Uint8Array = new Uint8Array();
-  do {
-    const request = { namespace: client.options.namespace, query, pageSize: 1000, nextPageToken };
-    const page = await client.workflowService.listWorkflowExecutions(request);
-    runs.push(...page.executions.map(runOf));
-    ({ nextPageToken } = page);
-  } while (nextPageToken.length > 0);
-  return runs;
 }
 
 /** The server's list of a team's runs, which is about a second behind. */
@@ -103,23 +68,4 @@ function firstFrom(byStart: readonly Run[], time: number): number {
     else high = middle;
   }
   return low;
-}
-
-function runOf(info: temporal.api.workflow.v1.IWorkflowExecutionInfo): Run {
-  return {
-    id: info.execution?.workflowId ?? '',
-    runId: info.execution?.runId ?? '',
-    type: info.type?.name ?? '',
-    queue: info.taskQueue ?? '',
-    startedAt: timeOf(info.startTime ?? {}),
-    ...(info.closeTime ? { endedAt: timeOf(info.closeTime) } : {}),
-    hasGoal: Boolean(info.memo?.fields?.['goal']),
-  };
-}
-
-function timeOf({
-  seconds,
-  nanos,
-}: NonNullable<temporal.api.workflow.v1.IWorkflowExecutionInfo['startTime']>): number {
-  return Number(seconds ?? 0) * 1000 + Math.floor((nanos ?? 0) / 1e6);
 }

@@ -5,14 +5,14 @@ import { warnOfUnknown } from '../../../util/warn-of-options';
 import type { BatchClient } from '../../batch/client/batch-index';
 import { judgeBatches } from '../../evaluation/client/judge-batches';
 import { ThreadQueue } from '../../thread/client/thread-queue';
-import { describeRun } from './catalog';
+import { describeRun } from '../../../client/workflow-runs';
 import { reasonOfRefusal } from './refusal';
 import { Removal } from './remove';
 import type { DeleteOptions, Deletion } from './report';
 import { type Inventory, Surveyor } from './survey';
 import { withStores } from './with-stores';
 import { stopJobs } from '../../job/client/stop-jobs';
-import { deleteRehearsal } from '../../rehearsal/client/delete-rehearsal';
+import { deleteRehearsal } from './delete-rehearsal';
 import { RehearsalRecords } from '../../rehearsal/client/rehearsal-records';
 
 const ID_MAXIMUM_LENGTH = 1000;

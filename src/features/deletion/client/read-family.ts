@@ -23,9 +23,9 @@ import { type HistoryEvent, factsOf } from '../../../client/history/history-deco
 import { readRun } from '../../../client/history/history-reader';
 import { SerializationContexts } from '../../../client/history/serialization-contexts';
 import { TemporalLocks } from '../../../client/saga/locks';
-import { type Run, describeRun } from './catalog';
+import { type Run, describeRun } from '../../../client/workflow-runs';
 import { Footprint } from './footprint';
-import { isHold } from './hold';
+import { isHold } from '../../../client/deletion-hold';
 import { refusal } from './refusal';
 import { owningId } from '../../../storage/copies/copies';
 import { batchOfMapWorkflow } from '../../../core/delegation/map';

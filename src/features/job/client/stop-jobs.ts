@@ -5,7 +5,7 @@ import { JobList } from '../../../storage/thread/job-list';
 import { TurnRecords } from '../../../storage/thread/thread-store';
 import { pollUntil } from '../../../util/waiting';
 import { type ThreadClient, isRunning } from '../../thread/client/thread-client';
-import { findLatestTask, readJobs } from './read-jobs';
+import { findLatestTask, readJobs } from '../../thread/client/read-jobs';
 
 export const END_WAIT = { interval: 250, timeLimit: 60_000 };
 

@@ -7,7 +7,7 @@ import { isTurn, turnOfTask } from '../../../core/thread/turn-of-task';
 import { JobList } from '../../../storage/thread/job-list';
 import { TurnRecords } from '../../../storage/thread/thread-store';
 import type { TurnDependencies } from '../../thread/worker/dependencies';
-import { readJobs } from '../client/read-jobs';
+import { readJobs } from '../../thread/client/read-jobs';
 import { cancelJob } from '../client/stop-jobs';
 import { startJob } from './start-job';
 import { takeBackJob } from './take-back-job';

@@ -14,7 +14,7 @@ import { JobList } from '../../../storage/thread/job-list';
 import type { ThreadClient } from '../../thread/client/thread-client';
 import { ThreadQueue } from '../../thread/client/thread-queue';
 import type { TurnDependencies } from '../../thread/worker/dependencies';
-import { readJobs } from '../client/read-jobs';
+import { readJobs } from '../../thread/client/read-jobs';
 import { takeBackJob } from './take-back-job';
 
 const OPEN_JOBS_MAXIMUM = 10;

@@ -11,8 +11,8 @@ import { pollUntil } from '../../../util/waiting';
 import { type ThreadClient, isRunning } from '../../thread/client/thread-client';
 import { undoRefused } from '../../undo/client/refusal';
 import { hasStepsToUndo, startUndo } from '../../undo/client/task-undo';
-import { keepJobUsage } from '../client/job-usage';
-import { findLatestTask } from '../client/read-jobs';
+import { keepJobUsage } from '../../thread/client/job-usage';
+import { findLatestTask } from '../../thread/client/read-jobs';
 import { END_WAIT, cancelJob } from '../client/stop-jobs';
 
 /** Throws UndoRefused. Also fails after a minute, which frees the worker's slot until the retry. */

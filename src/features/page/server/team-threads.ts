@@ -20,7 +20,7 @@ import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import { Titles } from '../../../storage/thread/titles';
 import { cellOf } from '../../../format/field';
 import type { ThreadChat, ThreadName, ThreadPage, ThreadSummary } from '../api';
-import { readJobUsage } from '../../job/client/job-usage';
+import { readJobUsage } from '../../thread/client/job-usage';
 
 /** Maximum number of workflow runs that the list reads. Each turn is one of them. */
 const RUNS_MAXIMUM = 5000;

@@ -7,7 +7,7 @@ import { breakersQueue, budgetId, taskQueue } from '../../../core/names';
 import { ClosedAccounts } from '../../../storage/closed-accounts';
 import type { BatchClient } from '../../batch/client/batch-index';
 import { openBatch } from '../../batch/client/start-batch';
-import { describeRun, listRuns } from '../../deletion/client/catalog';
+import { describeRun, listRuns } from '../../../client/workflow-runs';
 import { REHEARSAL_PREFIX, RehearsalRecords } from './rehearsal-records';
 
 const RUNNING = 'ExecutionStatus = "Running"';

@@ -11,7 +11,7 @@ import type { BatchClient } from '../../batch/client/batch-index';
 import { inputOfRun } from '../../batch/client/batch-workflow';
 import { RowOrder } from '../../batch/client/row-order';
 import { readRanges } from '../../batch/storage/stored-range';
-import { describeRun } from '../../deletion/client/catalog';
+import { describeRun } from '../../../client/workflow-runs';
 import type { CallRecords } from '../call/call-records';
 import type { RecordedCall } from '../call/types';
 import { READS_AT_ONCE } from '../client/answer-store';

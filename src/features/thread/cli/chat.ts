@@ -6,7 +6,7 @@ import { omitUndefined } from '../../../core/omit-undefined';
 import { STOP_REASONS } from '../../../core/thread/stop-reason';
 import { BUDGET_FLAG, BUDGET_HELP, budgetOf } from '../../../cli/options/budget-flag';
 import type { TaskHandle } from '../../../assembly/task-handle';
-import { ChatNotices, RECENT_MESSAGES, formatNoticeLine } from '../../job/cli/chat-notices';
+import { ChatNotices, RECENT_MESSAGES, formatNoticeLine } from './chat-notices';
 import { Keyboard } from './keyboard';
 import { followTurn } from './follow-turn';
 import { type CommonFlags, withCommonOptions } from '../../../cli/options/connection-options';

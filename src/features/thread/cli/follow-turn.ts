@@ -11,7 +11,7 @@ import { EXIT } from '../../../cli/exit';
 import type { Output } from '../../../cli/output';
 import { type Advise, reportError } from '../../../cli/report-error';
 import { omitUndefined } from '../../../core/omit-undefined';
-import { RECENT_MESSAGES } from '../../job/cli/chat-notices';
+import { RECENT_MESSAGES } from './chat-notices';
 import type { Thread } from '../client/thread';
 import type { Keyboard } from './keyboard';
 import { TurnLines } from './turn-lines';

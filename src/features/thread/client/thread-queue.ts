@@ -17,7 +17,7 @@ import { Imports } from '../../../storage/thread/imports';
 import { TurnRecords } from '../../../storage/thread/thread-store';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { pollFor, pollUntil } from '../../../util/waiting';
-import { endFinishedHold } from '../../deletion/client/hold';
+import { endFinishedHold } from '../../../client/deletion-hold';
 import { EarlierQueue } from './earlier-queue';
 import { type ThreadClient, isRunning } from './thread-client';
 

@@ -35,8 +35,8 @@ import { appendMessages } from './append-messages';
 import { readImported } from './read-imported';
 import { Titles } from '../../../storage/thread/titles';
 import { toRecord } from '../../../storage/record-list';
-import { readJobUsage } from '../../job/client/job-usage';
-import { type JobState, listJobs } from '../../job/client/read-jobs';
+import { readJobUsage } from './job-usage';
+import { type JobState, listJobs } from './read-jobs';
 import type { ThreadJob } from '../../../core/thread/job';
 
 /** Options of `client.thread`. They apply to the messages that this object sends. */

@@ -13,7 +13,7 @@ import type { TurnInput } from '../../../core/thread/turn-task';
 import { totalOf } from '../../../core/usage';
 import { ClosedAccounts } from '../../../storage/closed-accounts';
 import type { ThreadClient } from './thread-client';
-import { readJobUsage } from '../../job/client/job-usage';
+import { readJobUsage } from './job-usage';
 
 const GOAL_MAXIMUM_LENGTH = 200;
 

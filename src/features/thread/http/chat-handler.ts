@@ -9,7 +9,7 @@ import type { ThreadMessage } from '../../../core/thread/message';
 import { orLostServer } from '../../../client/connection/lost-server';
 import { failureInfo } from '../../../core/failure-info';
 import { warnOfUnknown } from '../../../util/warn-of-options';
-import { answerJob } from '../../job/http/job-routes';
+import { answerJob } from './job-routes';
 import { AnswerMessages, type AnswerOptions } from './answer-message';
 import { OUTDATED, type Reader } from './answer-stream';
 import type { ChatMessage } from './chat-message';

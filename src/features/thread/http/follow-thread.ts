@@ -1,6 +1,6 @@
 /** The responses to a page that follows its thread from a position. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { JobWatch, type JobReader, hasJobNews } from '../../job/http/job-routes';
+import { JobWatch, type JobReader, hasJobNews } from './job-routes';
 import type { PageState } from '../transport/protocol';
 import { type Reader, recordedAnswer, streamAnswer } from './answer-stream';
 import { listOpenQuestions } from './approvals';

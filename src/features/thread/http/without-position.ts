@@ -1,6 +1,6 @@
 /** Serves pages that name no position: `DefaultChatTransport`, the transport of 0.3.0, and a chat that is not followed. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { type JobReader, JobWatch } from '../../job/http/job-routes';
+import { type JobReader, JobWatch } from './job-routes';
 import { type Reader, recordedAnswer, streamAnswer } from './answer-stream';
 import { listAsked } from './approvals';
 import { type Chunk, type ChunkSource, toChunk } from './event-stream';

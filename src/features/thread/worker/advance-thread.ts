@@ -2,7 +2,7 @@
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { type ClaimId, DROPPED } from '../../../core/thread/turn-task';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
-import { NoticeDelivery } from '../../job/worker/deliver-notices';
+import { NoticeDelivery } from './deliver-notices';
 import { isRunning } from '../client/thread-client';
 import { startTurn } from '../client/start-turn';
 import { ThreadQueue } from '../client/thread-queue';

@@ -16,7 +16,7 @@ import {
   WITHDRAWN,
 } from '../../../core/thread/turn-task';
 import { TurnRecords } from '../../../storage/thread/thread-store';
-import { wakeThreadOf } from '../../job/worker/deliver-notices';
+import { wakeThreadOf } from './deliver-notices';
 import { ThreadQueue } from '../client/thread-queue';
 import { advanceThread } from './advance-thread';
 import { beginTurn } from './begin-turn';

@@ -1,6 +1,6 @@
 // Kills a deletion after each of its writes. Each repeat gets one write further, so one set of data meets every kill.
 import { CadreClient } from '../../../../src/assembly/cadre-client';
-import { type Run, describeRun, listRuns } from '../../../../src/features/deletion/client/catalog';
+import { type Run, describeRun, listRuns } from '../../../../src/client/workflow-runs';
 import { MemoryLedger } from '../../../../src/storage/memory-ledger';
 import { until } from '../../../support/cli';
 import { longTest } from '../../../support/long';

@@ -1,6 +1,6 @@
 /** Deletions that must work with every store. Each test leaves no records. */
 import { CadreClient } from '../../../../src/assembly/cadre-client';
-import { type Run, describeRun, listRuns } from '../../../../src/features/deletion/client/catalog';
+import { type Run, describeRun, listRuns } from '../../../../src/client/workflow-runs';
 import type { EffectLedger } from '../../../../src/storage/effect-ledger';
 import { until } from '../../../support/cli';
 import { longTest } from '../../../support/long';

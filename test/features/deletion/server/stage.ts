@@ -9,7 +9,7 @@ import { markModelAgent } from '../../../../src/activities/model-agent-mark';
 import { person } from '../../../../src/activities/person';
 import { CadreClient } from '../../../../src/assembly/cadre-client';
 import { connect } from '../../../../src/client/connection/connection';
-import { describeRun, listRuns } from '../../../../src/features/deletion/client/catalog';
+import { describeRun, listRuns } from '../../../../src/client/workflow-runs';
 import type { EffectLedger } from '../../../../src/storage/effect-ledger';
 import { PostgresArtifactStore } from '../../../../src/storage/postgres/postgres-artifact-store';
 import type { TemporalExtensions } from '../../../../src/storage/temporal-extensions';

@@ -2,7 +2,7 @@
 import type { Client } from '@temporalio/client';
 import { CadreClient } from '../../../../src/assembly/cadre-client';
 import { connect } from '../../../../src/client/connection/connection';
-import { listRuns } from '../../../../src/features/deletion/client/catalog';
+import { listRuns } from '../../../../src/client/workflow-runs';
 import { MemoryLedger } from '../../../../src/storage/memory-ledger';
 import { until } from '../../../support/cli';
 import { LONG, longTest } from '../../../support/long';

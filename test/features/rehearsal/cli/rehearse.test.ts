@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { CadreClient, type Rehearsal } from '../../../../src/client';
 import { livePollers } from '../../../../src/client/deployment/queue';
-import { listRuns } from '../../../../src/features/deletion/client/catalog';
+import { listRuns } from '../../../../src/client/workflow-runs';
 import { readRehearsal } from '../../../../src/features/rehearsal/client/read-rehearsal';
 import { FileArtifactStore } from '../../../../src/storage/artifact-store';
 import { type Script, ScriptedModel } from '../../../../src/testing/scripted-model';

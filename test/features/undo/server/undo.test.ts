@@ -7,7 +7,7 @@ import { person } from '../../../../src/activities/person';
 import { defineTask } from '../../../../src/activities/tasks/define-task';
 import type { CadreClient } from '../../../../src/assembly/cadre-client';
 import { CadreWorker } from '../../../../src/assembly/cadre-worker';
-import { describeRun } from '../../../../src/features/deletion/client/catalog';
+import { describeRun } from '../../../../src/client/workflow-runs';
 import { type PageServer, servePage } from '../../../../src/features/page/server/serve-page';
 import { TeamApi } from '../../../../src/features/page/server/team-api';
 import { FileLedger } from '../../../../src/storage/file-ledger';

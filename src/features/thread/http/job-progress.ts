@@ -2,8 +2,8 @@ import type { TaskHandle } from '../../../assembly/task-handle';
 import type { PartsOptions } from '../../../client/streams/task-parts';
 import { isCadreError } from '../../../core/failures';
 import type { StreamedPart } from '../../../core/streams/ui-part';
-import { type Approver, listAsked, readApproval } from '../../thread/http/approvals';
-import type { ChatJob } from '../../thread/transport/protocol';
+import { type Approver, listAsked, readApproval } from './approvals';
+import type { ChatJob } from '../transport/protocol';
 
 /** The page gets the newest data parts. The counts of maps are dropped last. */
 const PARTS_MAXIMUM = 100;

@@ -2,7 +2,7 @@
 import type { TaskHandle } from '../../../assembly/task-handle';
 import type { Notice } from '../../../core/thread/job';
 import { pause } from '../../../util/waiting';
-import type { Thread } from '../../thread/client/thread';
+import type { Thread } from '../client/thread';
 
 const CHECK_INTERVAL = 1000;
 /** Number of the last messages among which a notice may be new. */

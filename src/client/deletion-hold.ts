@@ -4,9 +4,9 @@
  * interrupted deletion leaves its hold, and the next one takes it over.
  */
 import { type Client, WorkflowExecutionAlreadyStartedError } from '@temporalio/client';
-import { unlessNotFound } from '../../../client/connection/grpc-status';
-import type { ArtifactStore } from '../../../storage/artifact-store';
-import { type Run, describeRun } from './catalog';
+import { unlessNotFound } from './connection/grpc-status';
+import type { ArtifactStore } from '../storage/artifact-store';
+import { type Run, describeRun } from './workflow-runs';
 
 const HOLD_WORKFLOW = 'cadreDeletion';
 const HOLD_MEMO = 'deletion';

@@ -1,13 +1,13 @@
 import type { BatchClient } from '../../batch/client/batch-index';
-import { refusal } from '../../deletion/client/refusal';
-import { Removal, type Stores } from '../../deletion/client/remove';
-import type { Deletion } from '../../deletion/client/report';
-import { Surveyor } from '../../deletion/client/survey';
-import { listRuns } from '../../deletion/client/catalog';
+import { refusal } from './refusal';
+import { Removal, type Stores } from './remove';
+import type { Deletion } from './report';
+import { Surveyor } from './survey';
+import { listRuns } from '../../../client/workflow-runs';
 import { taskQueue } from '../../../core/names';
-import { AnswerStore } from './answer-store';
-import { RehearsalRecords, makePrivateClient } from './rehearsal-records';
-import { isRunning, stopWorkflows } from './stop-workflows';
+import { AnswerStore } from '../../rehearsal/client/answer-store';
+import { RehearsalRecords, makePrivateClient } from '../../rehearsal/client/rehearsal-records';
+import { isRunning, stopWorkflows } from '../../rehearsal/client/stop-workflows';
 
 /** Returns the report of a deletion that has not run. Throws DeletionRefused. */
 export async function previewRehearsalDeletion(client: BatchClient, id: string): Promise<Deletion> {

@@ -4,11 +4,11 @@ import type { ThreadJob } from '../../../core/thread/job';
 import { isOpenJob } from '../../../core/thread/job-status';
 import { TurnRecords } from '../../../storage/thread/thread-store';
 import { mapConcurrently } from '../../../util/map-concurrently';
-import type { Reader } from '../../thread/http/answer-stream';
-import { answerApproval } from '../../thread/http/approvals';
-import type { Continuation } from '../../thread/http/continue-answer';
-import { Refusal } from '../../thread/http/refusal';
-import type { ChatJob } from '../../thread/transport/protocol';
+import type { Reader } from './answer-stream';
+import { answerApproval } from './approvals';
+import type { Continuation } from './continue-answer';
+import { Refusal } from './refusal';
+import type { ChatJob } from '../transport/protocol';
 import { JobProgress } from './job-progress';
 
 export interface JobReader extends Reader {

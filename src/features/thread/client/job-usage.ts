@@ -7,7 +7,7 @@ import { resumeId } from '../../../core/names';
 import type { ThreadState } from '../../../core/thread/records';
 import { JobList } from '../../../storage/thread/job-list';
 import { mapConcurrently } from '../../../util/map-concurrently';
-import type { ThreadClient } from '../../thread/client/thread-client';
+import type { ThreadClient } from './thread-client';
 import { findLatestTask } from './read-jobs';
 
 type Usage = ThreadState['usage'];

@@ -16,9 +16,9 @@ import { JobList } from '../../../storage/thread/job-list';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { pollUntil } from '../../../util/waiting';
-import { isRunning } from '../../thread/client/thread-client';
-import { ThreadQueue } from '../../thread/client/thread-queue';
-import type { TurnDependencies } from '../../thread/worker/dependencies';
+import { isRunning } from '../client/thread-client';
+import { ThreadQueue } from '../client/thread-queue';
+import type { TurnDependencies } from './dependencies';
 import { keepJobUsage } from '../client/job-usage';
 import { type JobEnd, readNotice } from './read-notice';
 

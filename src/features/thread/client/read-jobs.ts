@@ -8,8 +8,8 @@ import { isOpenJob } from '../../../core/thread/job-status';
 import { JobList } from '../../../storage/thread/job-list';
 import { TurnRecords } from '../../../storage/thread/thread-store';
 import { mapConcurrently } from '../../../util/map-concurrently';
-import { type ThreadClient, isRunning } from '../../thread/client/thread-client';
-import type { ThreadQueue } from '../../thread/client/thread-queue';
+import { type ThreadClient, isRunning } from './thread-client';
+import type { ThreadQueue } from './thread-queue';
 
 const READS_AT_ONCE = 8;
 
