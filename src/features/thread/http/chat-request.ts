@@ -52,7 +52,11 @@ export async function readChatRequest(
   const [, followed] = /\/([^/]+)\/jobs$/.exec(new URL(request.url).pathname) ?? [];
   if (request.method === 'GET' && followed) return { type: 'jobs', chatId: decodeChatId(followed) };
   if (request.method === 'GET' || request.method === 'DELETE') {
-    const page = readPageState(parseJson(new URL(request.url).searchParams.get(PROTOCOL) ?? '', null));
+    const header = request.headers.get(PROTOCOL);
+    const query = new URLSearchParams(
+      header === null ? new URL(request.url).search : `${PROTOCOL}=${header}`,
+    );
+    const page = readPageState(parseJson(query.get(PROTOCOL) ?? '', null));
     return { type: request.method === 'GET' ? 'resume' : 'stop', chatId: chatIdOf(request.url), page };
   }
   if (request.method !== 'POST') throw new Refusal(405, 'Expected the method GET, POST or DELETE.');

@@ -11,10 +11,11 @@ import { passHiddenTurns } from './send-message';
 /** Range of the interval in ms between two reads. It grows while nothing changes. */
 const POLL_INTERVALS = [500, 3000] as const;
 
-/** Sends what the page lacks, and then the running answer, or the last one. */
-export async function resumeFrom(reader: Reader, page: PageState): Promise<ChunkSource> {
+/** Sends what the page lacks, and then the running answer, or the last one. Returns undefined if both are empty. */
+export async function resumeFrom(reader: Reader, page: PageState): Promise<ChunkSource | undefined> {
   const { thread, answers } = reader;
   const { event, turns, last } = await comparePage(reader, page);
+  if (!last && !event.running && !page.position?.length && !page.unread?.length) return undefined;
   return async function* (signal) {
     yield [toChunk(event)];
     if (event.running !== undefined) {

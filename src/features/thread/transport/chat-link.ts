@@ -147,6 +147,7 @@ export class ChatLink {
     const first = await this.begin(exchange, call).catch((error: unknown) =>
       isAbort(error) ? undefined : Promise.reject(error),
     );
+    if (first === undefined && !exchange.leaves) this.follower?.noteNoAnswer();
     if (first === undefined) return null;
     exchange.isActive = true;
     // Some releases of the SDK append a resumed stream to the last answer, so that one must be empty.

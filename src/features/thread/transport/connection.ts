@@ -66,6 +66,12 @@ export class Connection {
   request(method: 'GET' | 'DELETE'): Promise<Response> {
     const url = this.api.replace(/\/?(?=\?|$)/, () => `/${encodeURIComponent(this.call.chatId)}/stream`);
     const state = encodeURIComponent(JSON.stringify(this.readState()));
+    // Apps may route by the end of the URL, so a header is safer. But another origin would have to allow that header.
+    const { location } = globalThis as {
+      readonly location?: { readonly href: string; readonly origin: string };
+    };
+    if (!location || !/^(\w+:)?\/\//.test(url) || new URL(url, location.href).origin === location.origin)
+      return this.send(url, { method, headers: { [PROTOCOL]: state } });
     return this.send(`${url}${url.includes('?') ? '&' : '?'}${PROTOCOL}=${state}`, { method });
   }
 
@@ -114,7 +120,8 @@ export class Connection {
   private async send(url: string, init: RequestInit): Promise<Response> {
     const { fetch = globalThis.fetch } = this.options;
     const headers = new Headers(await resolve(this.options.headers));
-    new Headers(this.call.headers).forEach((value, name) => headers.set(name, value));
+    for (const more of [this.call.headers, init.headers])
+      new Headers(more).forEach((value, name) => headers.set(name, value));
     if (init.body !== undefined) headers.set('content-type', 'application/json');
     const credentials = (await resolve(this.options.credentials)) ?? 'same-origin';
     this.signal.throwIfAborted();

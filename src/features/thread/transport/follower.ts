@@ -122,6 +122,12 @@ export class Follower {
     return hasMoved;
   }
 
+  /** An empty thread sends no event to a resume. The page may still show a first message that was withdrawn. */
+  noteNoAnswer(): void {
+    this.hasCompared = true;
+    this.isBehind ||= readMessages(this.chat).length > 0;
+  }
+
   /** Tells the app which messages wait. `stored`: those that the thread has. */
   reportWaiting(stored = this.waiting): void {
     const { chat, memory, onWaiting } = this.options;

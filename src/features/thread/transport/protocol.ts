@@ -4,7 +4,7 @@
  */
 import type { PageMessage } from './followed-chat';
 
-/** The name of the page's state in a body or a query, and the start of the comments that carry a {@link PageEvent}. */
+/** The name of the page's state in a body, a header or a query, and the start of the comments that carry a {@link PageEvent}. */
 export const PROTOCOL = 'cadre';
 /** The greatest number of answers in a position. */
 export const POSITION_MAXIMUM = 50;

@@ -53,7 +53,10 @@ async function open(id: string, access: Partial<ChatAccess> = { approver: 'ada' 
   const seen = { jobs: [] as ChatJob[], feeds: 0 };
   const transport = chatTransport({
     api: 'http://app.test/api/chat',
-    fetch: (url, init) => ((seen.feeds += Number(url.endsWith('/jobs'))), handler(new Request(url, init))),
+    fetch: (url, init) => (
+      (seen.feeds += Number(new Headers(init.headers).get('cadre')?.includes('watches') ?? 0)),
+      handler(new Request(url, init))
+    ),
   });
   const chat = new BrowserChat(handler, { id, transport, messages: await handler.messages({ thread: id }) });
   stops.push(transport.follow(chat, { onJobs: (jobs) => (seen.jobs = jobs) }));
