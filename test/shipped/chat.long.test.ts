@@ -383,14 +383,42 @@ async function typeDuringApproval(page: Page): Promise<void> {
   await send(page, 'Refund my order.');
   await button(page, 'Approve').waitFor();
   await send(page, 'Wait. Is a refund free?');
-  await page.locator('[data-status=waiting]').nth(1).waitFor();
-  expect((await toolStates(page)).slice(-2)).toEqual(['No longer waiting', 'Needs your approval']);
+  await page.locator('[data-status=completed] ~ [data-status=waiting]').waitFor();
+  expect((await toolStates(page)).slice(-2)).toEqual(['Denied', 'Needs your approval']);
   expect(await button(page, 'Approve').count()).toBe(1);
   await screenshot(page, 'typed');
   expect(refunds()).toBe('');
   await button(page, 'Approve').click();
-  await page.locator('[data-status=completed]').waitFor();
+  await page.locator('[data-status=completed]').nth(1).waitFor();
   expect(refunds()).toBe('A-17 120\n');
+}
+
+async function useTwoTabs(first: Page): Promise<void> {
+  const second = await first.context().newPage();
+  await load(second, () => second.goto(first.url()));
+  const paused = gate.pauseAfter('for Friday');
+  await send(second, 'Deliver it on Friday.');
+  await second.getByText('for Friday').waitFor();
+  await send(second, 'And another one on Monday.');
+  await second.locator('.waiting').waitFor();
+  await screenshot(second, 'waiting');
+  (await paused).release();
+  await second.getByText(booked('Monday')).waitFor();
+  await button(second, 'Retry').waitFor();
+
+  // A real click would give the tab the focus, and it would catch up first.
+  await button(first, 'Retry').dispatchEvent('click');
+  await first.getByText('The chat has newer messages').waitFor();
+  await first.getByText(booked('Monday')).waitFor();
+  expect([await texts(first), bookings()]).toEqual([await texts(second), ['booked Friday', 'booked Monday']]);
+  await screenshot(first, 'caught-up');
+
+  await send(first, 'Deliver one on Tuesday.');
+  await first.locator('[data-status=completed]').nth(3).waitFor();
+  await second.evaluate("window.dispatchEvent(new Event('focus'))");
+  await second.getByText(booked('Tuesday')).waitFor();
+  expect(await texts(second)).toEqual(await texts(first));
+  await second.close();
 }
 
 browserTest('a user edits, retries, stops and deletes chats, and an undo survives SIGKILL', async () => {
@@ -430,6 +458,14 @@ browserTest('a user edits, retries, stops and deletes chats, and an undo survive
   await load(page, () => chatItems(page).getByRole('link').click());
   expect((await texts(page))[0]).toBe('Deliver it on Tuesday.');
   expect(refunds()).toBe('A-17 120\n');
+});
+
+browserTest('two tabs agree, a message waits for an answer, and an old Retry cancels nothing', async () => {
+  await startSeparately();
+  const page = await open();
+  await send(page, 'Where is my order?');
+  await button(page, 'Retry').waitFor();
+  await useTwoTabs(page);
 });
 
 /** Holds the reviews after `count`. Returns the function that releases them. */

@@ -14,6 +14,8 @@ import { findNode24, hasNode24 } from '../support/node-24';
 const PATIENCE = 120_000;
 jest.setTimeout(5 * PATIENCE);
 const PACKAGES = ['ai@7', 'ai6@npm:ai@6', '@ai-sdk/anthropic@latest', '@ai-sdk/react@latest', 'zod@4'];
+/** The oldest releases whose chats Cadre supports. */
+const OLDEST = ['oldest6@npm:ai@6.0.325', 'oldest7@npm:ai@7.0.15'];
 const REACT = [
   'react@19',
   'react-test-renderer@19',
@@ -51,7 +53,7 @@ const CALLS = [
       '--fetch-retries=4',
       '--fetch-timeout=120000',
     ];
-    await project.install('npm', 'install', ...flags, tarball, ...PACKAGES, ...REACT);
+    await project.install('npm', 'install', ...flags, tarball, ...PACKAGES, ...OLDEST, ...REACT);
     cpSync(join(__dirname, 'sdk7'), folder.path, { recursive: true });
     server = await startDevServer();
     model = await ScriptedModel.start(
@@ -197,6 +199,12 @@ modelAgent({ ...common, instructions: 'Help.', tools: { t: { description: 't', i
         expect.objectContaining({ type: 'text', text: 'Refunded.' }),
       ]),
     );
+    expect(notes()).toEqual(['look A', 'refund A']);
+  });
+
+  test.each(['oldest6', 'ai6', 'oldest7', 'ai'])('two pages of %s follow one thread', async (sdk) => {
+    const { code, stderr } = await cli.spawn(node, ['follow.mjs', sdk]).ended;
+    expect([code, code === 0 ? '' : stderr]).toEqual([0, '']);
     expect(notes()).toEqual(['look A', 'refund A']);
   });
 

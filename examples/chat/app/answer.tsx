@@ -7,8 +7,7 @@ import {
 import type { ChatMessage } from 'cadre/http';
 import type { ReactNode } from 'react';
 
-/** Only the last message can be approved, so the others have no such function. */
-type Respond = ChatAddToolApproveResponseFunction | undefined;
+type Respond = ChatAddToolApproveResponseFunction;
 
 const STATES: Record<ToolUIPart['state'], string> = {
   'input-streaming': 'Running',
@@ -56,17 +55,16 @@ function Tool({
   isUndone: boolean;
   respond: Respond;
 }): ReactNode {
-  const isClosed = part.state === 'approval-requested' && respond === undefined;
   const isJob = part.type === 'tool-read-reviews' && part.state === 'output-available';
   const state = isJob ? 'Started' : STATES[part.state];
-  const label = isUndone ? 'Undone' : isClosed ? 'No longer waiting' : state;
+  const label = isUndone ? 'Undone' : state;
   return (
     <div className="tool" data-label={label}>
       <code>
         {getToolName(part)}({JSON.stringify(part.input)})
       </code>
       <span>{label}</span>
-      {part.state === 'approval-requested' && respond && (
+      {part.state === 'approval-requested' && (
         <div>
           <button className="primary" onClick={() => void respond({ id: part.approval.id, approved: true })}>
             Approve

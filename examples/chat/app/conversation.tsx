@@ -7,7 +7,7 @@ import { useRouter } from 'next/navigation';
 import { type ReactNode, useEffect, useState } from 'react';
 import { Answer } from './answer';
 import { Job } from './job';
-import { UserMessage } from './user-message';
+import { UserMessage, WaitingMessage } from './user-message';
 
 const transport = chatTransport();
 
@@ -23,13 +23,14 @@ export function Conversation({ id, history }: { id: string; history: ChatMessage
     onFinish: ({ isAbort }) => isAbort || router.refresh(),
   });
   const [jobs, setJobs] = useState<ChatJob[]>([]);
-  useEffect(() => transport.follow(chat, { onJobs: setJobs }), [chat.id]);
+  const [waiting, setWaiting] = useState<ChatMessage[]>([]);
+  useEffect(() => transport.follow(chat, { onJobs: setJobs, onWaiting: setWaiting }), [chat.id]);
   const { messages, status, error, sendMessage, regenerate, addToolApprovalResponse } = chat;
   const last = messages.at(-1);
   const answer = last?.metadata?.status;
   const isConnected = status === 'submitted' || status === 'streaming';
   const isRunning = isConnected || answer === 'running';
-  const isOpen = isRunning || answer === 'waiting';
+  const isOpen = isRunning || answer === 'waiting' || waiting.length > 0;
 
   return (
     <>
@@ -49,15 +50,14 @@ export function Conversation({ id, history }: { id: string; history: ChatMessage
                 edit={(text) => void sendMessage({ text, messageId: message.id })}
               />
             ) : (
-              <Answer
-                key={message.id}
-                message={message}
-                respond={message === last ? addToolApprovalResponse : undefined}
-              />
+              <Answer key={message.id} message={message} respond={addToolApprovalResponse} />
             ),
           )}
           {error && answer !== 'failed' && <p className="notice">{error.message}</p>}
           {last?.metadata?.waitsForOperator && <p className="notice">Our staff will check this first.</p>}
+          {waiting.map((message) => (
+            <WaitingMessage key={message.id} message={message} />
+          ))}
           {last && !isOpen && !last.metadata?.notice && (
             <button className="quiet retry" onClick={() => void regenerate({ messageId: last.id })}>
               Retry
@@ -75,10 +75,8 @@ export function Conversation({ id, history }: { id: string; history: ChatMessage
             Stop
           </button>
         )}
-        {/* A message during an approval denies that call. */}
-        <button className="primary" disabled={isRunning}>
-          Send
-        </button>
+        {/* A message waits for the running answer. During an approval, it denies that call. */}
+        <button className="primary">Send</button>
       </form>
     </>
   );

@@ -9,7 +9,7 @@ interface Props {
 
 export function UserMessage({ message, disabled, edit }: Props): ReactNode {
   const [isEditing, setEditing] = useState(false);
-  const text = message.parts.map((part) => (part.type === 'text' ? part.text : '')).join('');
+  const text = readText(message);
 
   const save = (form: FormData): void => {
     setEditing(false);
@@ -34,4 +34,17 @@ export function UserMessage({ message, disabled, edit }: Props): ReactNode {
       <p className="text">{text}</p>
     </article>
   );
+}
+
+export function WaitingMessage({ message }: { message: ChatMessage }): ReactNode {
+  return (
+    <article className="user waiting">
+      <small>Waiting</small>
+      <p>{readText(message)}</p>
+    </article>
+  );
+}
+
+function readText({ parts }: ChatMessage): string {
+  return parts.map((part) => (part.type === 'text' ? part.text : '')).join('');
 }

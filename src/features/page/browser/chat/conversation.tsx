@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { valueAt } from '../../../../core/json';
-import type { ChatJob } from '../../../thread/transport/job-feed';
+import type { ChatJob } from '../../../thread/transport/protocol';
 import type { ChatAgent } from '../../chat-api';
 import { call } from '../data/call';
 import { jsonProblem } from '../data/json-problem';
@@ -15,7 +15,7 @@ import { Link } from '../parts/link';
 import { ParkedUndos, ThreadQuestions } from '../parts/thread-questions';
 import { Composer } from './composer';
 import { LiveMessage } from './live-message';
-import { type OpenChat, transport } from './open-chat';
+import { type Message, type OpenChat, readText, transport } from './open-chat';
 import { type Draft, EMPTY_DRAFT, type TurnSettings, sendDraft, toDraft } from './send-draft';
 
 const QUESTIONS_INTERVAL = 1500;
@@ -36,11 +36,12 @@ export function Conversation({
   problem,
 }: ConversationProps): JSX.Element {
   const [jobs, setJobs] = useState<readonly ChatJob[]>([]);
+  const [waiting, setWaiting] = useState<readonly Message[]>([]);
   const [draft, setDraft] = useState(EMPTY_DRAFT);
   const [refusal, setRefusal] = useState<Error>();
   const scroller = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
-    const unfollow = transport.follow(chat, { onJobs: setJobs });
+    const unfollow = transport.follow(chat, { onJobs: setJobs, onWaiting: setWaiting });
     if (chat.messages.length > 0) void chat.resumeStream();
     return () => {
       unfollow();
@@ -51,8 +52,9 @@ export function Conversation({
   const { id, messages, lastMessage: last, error } = chat;
   const { status, waitsForOperator = false } = last?.metadata ?? {};
   const isBusy = chat.status === 'submitted' || chat.status === 'streaming';
-  const isOpen = isBusy || status === 'waiting' || status === 'running';
-  const canSend = !isBusy && problem === undefined && agent.obstacle === undefined;
+  const isOpen = isBusy || status === 'waiting' || status === 'running' || waiting.length > 0;
+  const canSend =
+    !(isBusy && draft.replaces !== undefined) && problem === undefined && agent.obstacle === undefined;
   const mayAsk = isBusy || jobs.length > 0;
   const { value: questions = [], reload } = usePolled(
     async () => (mayAsk ? call('chatQuestions', { id }) : []),
@@ -113,7 +115,12 @@ export function Conversation({
               );
             })}
           </ol>
-          {isBusy && last?.role === 'user' && <Sending />}
+          {isBusy && (last?.role === 'user' || last?.parts.length === 0) && <Sending />}
+          {waiting.map((message) => (
+            <p key={message.id} class="faint" role="status">
+              Waiting for its turn: {visibleText(readText(message))}
+            </p>
+          ))}
           {jobs.map((job) => (
             <p key={job.id} class="faint">
               The job <Link to={taskPath(job.id)}>{job.name}</Link> is {job.status}.
@@ -168,7 +175,9 @@ function Sending(): JSX.Element {
   }, []);
   return (
     <p class="faint" role="status">
-      {isSlow ? "The turn has not started yet. Check the worker's terminal for an error." : 'Sending…'}
+      {isSlow
+        ? "There is no answer yet. If that lasts, check the worker's terminal for an error."
+        : 'Waiting for the answer…'}
     </p>
   );
 }

@@ -1,6 +1,5 @@
 import type { FileUIPart } from 'ai';
 import { omitUndefined } from '../../../../core/omit-undefined';
-import { call } from '../data/call';
 import { type Chat, type Message, readText } from './open-chat';
 
 export interface Draft {
@@ -46,19 +45,9 @@ export async function sendDraft(
     );
     await chat.regenerate({ messageId: replaces, body: settings });
   }
-  const { error, id } = chat;
-  // A new message refuses the calls for which the previous answer has waited.
-  const dismissed = before.findLast((one) => one.metadata?.status === 'waiting');
-  const isRefused = error !== undefined && chat.lastMessage?.role === 'user';
-  if (!isRefused && dismissed === undefined) return undefined;
-  const stored = (await call('chatHistory', { id }).catch(() => undefined))?.messages;
-  if (!isRefused) {
-    const ended = stored?.find((one) => one.id === dismissed?.id);
-    chat.messages = chat.messages.map((one) => (one.id === ended?.id ? ended : one));
-    return undefined;
-  }
-  chat.messages = stored ?? before;
+  const { error } = chat;
+  if (error === undefined || chat.lastMessage?.role !== 'user') return undefined;
+  chat.messages = before;
   chat.clearError();
-  if (stored?.at(-1)?.role === 'user') void chat.resumeStream();
   return error;
 }
