@@ -19,6 +19,11 @@ export interface Delegate extends Pick<AgentCallOptions, 'approval' | 'policy' |
    * a thread, the call fails with CallInvalid. Excludes `onFailure`. Default false.
    */
   readonly background?: boolean;
+  /**
+   * Lets the model start this job without a question after it has read untrusted text. If all jobs of the agent have it,
+   * the model may also cancel them. Needs `background`. Default false.
+   */
+  readonly allowWritesAfterUntrusted?: boolean;
 }
 
 /** Delegates by the names of their tools. */
@@ -34,8 +39,9 @@ const FIELDS = [
   'policy',
   'trusted',
   'background',
+  'allowWritesAfterUntrusted',
 ] satisfies (keyof Delegate)[];
-const TASK_FIELDS = ['agent', 'onFailure', 'trusted', 'background'] satisfies (keyof Delegate)[];
+const TASK_FIELDS = FIELDS.filter((field) => field !== 'approval' && field !== 'policy');
 const TOOL_NAME_LENGTH = 64;
 
 /** Throws ConfigInvalid or PolicyInvalid. `tools`: the names of the agent's other tools. */
@@ -84,9 +90,15 @@ function readDelegate(name: string, field: string, given: unknown): Delegate {
   if (isTask(agent) && agent.run === undefined)
     throw invalid(name, field, 'a task with a function `run`', agent.name);
   refuseUnknown(name, field, given, isTask(agent) ? TASK_FIELDS : FIELDS);
-  const { onFailure = 'fail', background = false } = given;
+  const { onFailure = 'fail', background = false, allowWritesAfterUntrusted: isExempt } = given;
   if (typeof background !== 'boolean')
     throw invalid(name, `${field}.background`, 'true or false', background);
+  if (isExempt !== undefined && (!background || typeof isExempt !== 'boolean')) {
+    const expected = background
+      ? 'true or false'
+      : 'left out without `background`: set it on the tools that write';
+    throw invalid(name, `${field}.allowWritesAfterUntrusted`, expected, isExempt);
+  }
   if (background) checkJob(name, field, given);
   if (onFailure !== 'fail' && onFailure !== 'return')
     throw invalid(name, `${field}.onFailure`, "'fail' or 'return'", onFailure);

@@ -61,14 +61,20 @@ export class JobTools {
     if (!isTurn(context.task)) return { tools: makeStarts((name) => outsideThread(this.owner, name)) };
     const sent = await new TurnRecords(context.artifacts, context.task).message.read();
     if (sent?.notice) return { tools: { ...makeStarts(afterNotice), ...makeControls() } };
-    return { tools: { ...makeStarts(), ...makeControls() }, steps: this.steps };
+    const areExempt = this.jobs.every(([, job]) => job.allowWritesAfterUntrusted);
+    const exempt = areExempt ? this.jobs.map(([, { agent }]) => agent.name) : undefined;
+    return { tools: { ...makeStarts(), ...makeControls(exempt) }, steps: this.steps };
   }
 }
 
-function makeStartTool({ agent, approval, policy, trusted }: Delegate, workspace?: Workspace): SdkTool {
+function makeStartTool(
+  { agent, approval, policy, trusted, allowWritesAfterUntrusted }: Delegate,
+  workspace?: Workspace,
+): SdkTool {
   return {
     description: `${agent.description}\nRuns as a background job, and returns its id at once. A notice in a later turn reports its end, so do not wait for it.`,
     inputSchema: toolInput(agent, false, workspace).inputSchema,
+    ...omitUndefined({ allowWritesAfterUntrusted }),
     trusted: true,
     execute: async (given, { cadre: context }: ToolOptions) => ({
       job: await accessOf(context).start(context, {
@@ -81,7 +87,8 @@ function makeStartTool({ agent, approval, policy, trusted }: Delegate, workspace
   };
 }
 
-function makeControls(): Record<string, SdkTool> {
+/** `exempt`: if present, the trust rule skips cancellations, and only jobs with these names can be cancelled. */
+function makeControls(exempt?: readonly string[]): Record<string, SdkTool> {
   const { jsonSchema } = aiSdk();
   return {
     [LIST_JOBS]: {
@@ -102,8 +109,13 @@ function makeControls(): Record<string, SdkTool> {
         required: ['job'],
       }),
       trusted: true,
+      ...(exempt && { allowWritesAfterUntrusted: true }),
       execute: async (given, { cadre: context }: ToolOptions) => {
-        const job = await accessOf(context).cancel(context, String(valueAt(given, ['job'])));
+        const id = String(valueAt(given, ['job']));
+        const listed = exempt && (await accessOf(context).list(context)).find((one) => one.id === id);
+        if (listed && !exempt?.includes(listed.name))
+          throw new Error(`The job ${listed.name} belongs to another agent, so you cannot cancel it.`);
+        const job = exempt && !listed ? undefined : await accessOf(context).cancel(context, id);
         if (job === undefined)
           throw new Error(`Expected \`job\` to be the id of a job of this conversation. Call ${LIST_JOBS}.`);
         if (!isOpenJob(job)) throw new Error(`The job has already ended. Its status is ${job.status}.`);

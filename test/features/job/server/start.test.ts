@@ -61,6 +61,15 @@ const desk = modelAgent({
   },
 });
 
+const exempt = { agent: trip, background: true, allowWritesAfterUntrusted: true };
+const reader = {
+  ...withModel,
+  prompt: (text: unknown) => String(text),
+  tools: { read: { ...common, effect: 'read' as const, run: () => 'A page' } },
+};
+const free = modelAgent({ ...reader, name: 'free', agents: [exempt] });
+const mixed = modelAgent({ ...reader, name: 'mixed', agents: [exempt, { agent: book, background: true }] });
+
 /** Makes the calls of a message such as "do read:x trip:a,b": words in order, and lists at once. */
 function reply({ messages }: ScriptedRequest): ScriptedReply {
   const index = messages.findLastIndex(({ role }) => role === 'user');
@@ -79,7 +88,7 @@ let id: string;
 let onOtherMessage: string;
 let threads = 0;
 beforeAll(async () => {
-  const { agents, tasks } = defineTeam({ agents: [desk], tasks: [trip, tour] });
+  const { agents, tasks } = defineTeam({ agents: [desk, free, mixed], tasks: [trip, tour] });
   const settings = [{ key: 'history.transferProcessorEnsureCloseBeforeDelete', value: false, why: 'speed' }];
   cadre = await startServerCadre([...agents], { tasks, settings });
 });
@@ -166,6 +175,32 @@ test.each(['book', 'trip'])(
     expect(await (await onlyJob('completed')).result()).toMatchObject({ isTrusted: false });
   },
 );
+
+describe('allowWritesAfterUntrusted', () => {
+  test('a job starts and is cancelled without a question', async () => {
+    await say('do read:x trip:hall', { agent: 'free' });
+    const job = await onlyJob('running');
+    expect(await say(`do cancel_job:${job.id}`, { agent: 'free' })).toContain('is requested');
+    await onlyJob('cancelled');
+  });
+
+  test('the job of another agent is not cancelled', async () => {
+    await say('do pay:bill');
+    const job = await onlyJob('waiting');
+    expect(await say(`do read:x cancel_job:${job.id}`, { agent: 'free' })).toContain('another agent');
+  });
+
+  test.each(['book', 'cancel_job'])('%s asks if only another job has the option', async (tool) => {
+    const turn = await thread({ agent: 'mixed' }).send(`do read:x ${tool}:hall`);
+    const question = await waitFor(() => turn.question('answer').catch(() => undefined), Boolean);
+    expect(question).toMatchObject({ about: { tool } });
+  });
+
+  test('it is refused without `background`', () => {
+    const agents = [{ ...exempt, background: false }];
+    expect(() => modelAgent({ ...reader, name: 'wrong', agents })).toThrow(/AfterUntrusted.*background/);
+  });
+});
 
 test('a job with `approval` waits for a person after its turn has ended', async () => {
   await say('do pay:bill');
