@@ -10,7 +10,7 @@ export type BrowserResult =
   | { readonly error: string }
   | { readonly refusal: string };
 
-const RESULT_MAXIMUM_BYTES = 1024 * 1024;
+export const RESULT_MAXIMUM_BYTES = 1024 * 1024;
 
 export class BrowserResults {
   private readonly folder: string;
@@ -40,6 +40,18 @@ export class BrowserResults {
     const content = Buffer.from(digest(canonicalJson({ input })));
     const name = `${this.folder}/part-${digest(canonicalJson(part), 32)}`;
     return content.equals(await this.artifacts.record(name, content));
+  }
+
+  /** Gives one run of an approved call to `holder`. Returns false if another holder has it. Runs count from 0. */
+  async claimRun(key: string, run: number, holder: string): Promise<boolean> {
+    const content = Buffer.from(digest(holder));
+    return content.equals(await this.artifacts.record(`${this.folder}/run-${key}-${run}`, content));
+  }
+
+  async countRuns(key: string): Promise<number> {
+    let count = 0;
+    while (await this.artifacts.recall(`${this.folder}/run-${key}-${count}`)) count += 1;
+    return count;
   }
 
   async removeAll(): Promise<void> {

@@ -26,6 +26,10 @@ import type { ThreadMessage } from './message';
 
 export type AskedEvent = Extract<ChatEvent, { readonly type: 'question' }>;
 
+export function formatApprovalId({ hash, step }: AskedEvent): string {
+  return `${hash}:${step}`;
+}
+
 export class AnswerView {
   private groups = new Map<string, PartGroup>();
   /** The caller of each step that does not answer the user. */
@@ -37,6 +41,8 @@ export class AnswerView {
   private transient: StreamedPart[] = [];
   /** Ids of the calls that have asked for an approval. */
   private readonly approvals = new Set<string>();
+  /** The last approval that each step has asked for. */
+  private readonly lastApprovals = new Map<string, AskedEvent>();
 
   /** `approver`: present if the reader answers approvals, and therefore sees the calls of delegates that need one. */
   constructor(private readonly approver?: { readonly ofDelegates: boolean }) {}
@@ -96,6 +102,16 @@ export class AnswerView {
       }
     }
     return undefined;
+  }
+
+  /** Returns the last approval of a step, if it is about `call`. */
+  findApproval(step: string, call: UiCall): AskedEvent | undefined {
+    const asked = this.lastApprovals.get(step);
+    if (call.approval) return asked;
+    // A call lacks its approval if its agent does not stream and the reader approves nothing.
+    const subject = ['toolCallId', 'tool', 'input'].map((field) => valueAt(asked?.about, [field]) ?? null);
+    const own = [call.toolCallId, toolNameOf(call), call.input ?? null];
+    return canonicalJson(subject) === canonicalJson(own) ? asked : undefined;
   }
 
   /** A delegate's call that the page shows is in two groups: its answer and its question. */
@@ -253,6 +269,7 @@ export class AnswerView {
     for (const call of listBrowserCalls(event))
       this.addAsked(step, hash, makeCall(call, { waitsFor: 'browser' }), true);
     if (toolCallId === undefined && event.caller === undefined) return;
+    this.lastApprovals.set(step, event);
     this.approvals.add(toolCallId ?? step);
     const isShown = this.approver !== undefined && (event.caller === undefined || this.approver.ofDelegates);
     const tool = valueAt(about, ['tool']);
@@ -261,7 +278,7 @@ export class AnswerView {
       tool: typeof tool === 'string' ? tool : agent,
       input: valueAt(about, ['input']),
     });
-    this.addAsked(caller, hash, { ...call, approval: { id: `${hash}:${step}` } }, isShown);
+    this.addAsked(caller, hash, { ...call, approval: { id: formatApprovalId(event) } }, isShown);
   }
 
   /** Notes that a question is about `call`. Adds the call if its agent has not streamed it. */

@@ -12,15 +12,14 @@ import type { TaskHandle } from '../../../assembly/task-handle';
 import type { Thread } from '../client/thread';
 import type { PlacedChatEvent } from '../../../client/streams/chat-events';
 import { isCadreError } from '../../../core/failures';
-import type { UiCall, UiPart } from '../../../core/streams/ui-part';
+import type { UiPart } from '../../../core/streams/ui-part';
 import { AnswerView, type AskedEvent } from '../../../core/thread/answer-view';
-import { listBrowserCalls } from '../../../core/thread/browser-calls';
 import type { ThreadMessage } from '../../../core/thread/message';
 import { TurnRecords } from '../../../storage/thread/thread-store';
 import type { PageState } from '../transport/protocol';
 import { type AnswerMessages, listParts, showNotice } from './answer-message';
-import { type Approver, readApproval } from './approvals';
-import { readOpenBrowserCalls } from './browser-calls';
+import type { Approver } from './approvals';
+import { askPage } from './ask-page';
 import type { ChatChunk, ChatMessage, ChatMetadata } from './chat-message';
 import { type Chunk, toChunk } from './event-stream';
 import { MessageWriter } from './message-writer';
@@ -163,26 +162,6 @@ async function* readEvents(
       throw error;
     yield { type: 'expired' };
   }
-}
-
-/** Gives the page a question that is open and is for its user. Returns true if it did. */
-async function askPage(
-  { turn, approver }: OpenAnswer,
-  question: AskedEvent,
-  view: AnswerView,
-  writer: MessageWriter,
-): Promise<boolean> {
-  const { step, caller = step, toolCallId = step } = question;
-  const find = (id: string): UiCall | undefined => view.changeCall(caller, id, (call) => call);
-  if (listBrowserCalls(question).length > 0) {
-    const calls = (await readOpenBrowserCalls(turn, question)).flatMap((open) => find(open.toolCallId) ?? []);
-    for (const call of calls) writer.run(call);
-    return calls.length > 0;
-  }
-  const call = find(toolCallId);
-  if (!approver || !call?.approval || !(await readApproval(turn, question, approver))) return false;
-  writer.ask(call, call.approval.id);
-  return true;
 }
 
 /** Waits until the transcript has the answer. The parts of a cancelled turn end before its steps are undone. */

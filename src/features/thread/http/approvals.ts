@@ -1,7 +1,7 @@
 /** The approvals that the user of a chat may answer. */
 import type { TaskHandle } from '../../../assembly/task-handle';
 import { isCadreError } from '../../../core/failures';
-import { isRecord } from '../../../core/json';
+import { isRecord, valueAt } from '../../../core/json';
 import { type TaskState, isOpen } from '../../../core/task/state';
 import type { QuestionPart } from '../../../core/streams/part';
 import { TurnRecords } from '../../../storage/thread/thread-store';
@@ -26,18 +26,22 @@ export const DISMISSED =
 export async function readApproval(
   turn: Turn,
   { step, hash }: Asked,
-  { ofDelegates, afterUntrusted, onlyAfterUntrusted }: Approver,
+  approver: Approver,
 ): Promise<{ readonly tool: string; readonly input: unknown } | undefined> {
   const question = await turn.question(step).catch(unlessNotAsked);
   if (question?.hash !== hash) return undefined;
   if (question.kind === 'approval')
-    return ofDelegates ? { tool: question.agent, input: question.input } : undefined;
+    return approver.ofDelegates ? { tool: question.agent, input: question.input } : undefined;
   // A tool may give its own question the same name, and that question is not for the user.
   if (!question.name.endsWith('.approval') || !question.question.startsWith('May the tool '))
     return undefined;
-  const { tool, input, untrusted } = isRecord(question.about) ? question.about : {};
-  if (untrusted === undefined ? onlyAfterUntrusted : !afterUntrusted) return undefined;
-  return { tool: String(tool), input };
+  const { tool, input } = isRecord(question.about) ? question.about : {};
+  return mayApprove(approver, question.about) ? { tool: String(tool), input } : undefined;
+}
+
+/** Returns true if the user may answer the approval of a tool with this `about`. */
+export function mayApprove({ afterUntrusted, onlyAfterUntrusted }: Approver, about: unknown): boolean {
+  return valueAt(about, ['untrusted']) === undefined ? !onlyAfterUntrusted : afterUntrusted;
 }
 
 /** Does nothing if the approval is not the user's, or if another tab or person has answered first. */

@@ -3,7 +3,10 @@
  *
  * 1. Each result is stored first, and the first one counts. A call with a result is not open any more.
  * 2. Whoever finds that all calls of a question have results answers it. So a reload completes an interrupted request.
+ * 3. Each approval permits one run, which one page claims. Any other page needs a new approval.
  */
+import { randomUUID } from 'node:crypto';
+import { setTimeout as delay } from 'node:timers/promises';
 import type { TaskHandle } from '../../../assembly/task-handle';
 import { questionOf } from '../../../client/task/step-question';
 import { isCadreError } from '../../../core/failures';
@@ -31,10 +34,52 @@ interface OpenQuestion extends Asked {
   readonly results: BrowserResults;
 }
 
-/** Returns the calls of a question that the browser must run now. Continues the turn if all have results. */
-export async function readOpenBrowserCalls(turn: Turn, asked: Asked): Promise<BrowserCall[]> {
+/** A page that wants to run an approved call. */
+export interface Claimant {
+  /** Absent if its transport sends none. */
+  readonly id: string | undefined;
+  /** The id of the call's first approval. */
+  readonly approvalId: string;
+  /** The user's responses on which the page has not acted yet, by the id of the approval. */
+  readonly responses: ReadonlyMap<unknown, boolean>;
+}
+
+export type RunClaim =
+  | { readonly kind: 'granted' | 'closed' }
+  | { readonly kind: 'taken'; readonly approvalId: string };
+
+/** Time in ms for which other pages leave the first run to the page that has approved it. */
+const HEAD_START = 1000;
+const OUTCOME_UNKNOWN =
+  'A page received this call and has not reported a result, so the tool may have run. The user chose not to run it again.';
+
+/** Continues the turn if all calls of a question have results. Returns the calls that have none. */
+export async function settleBrowserCalls(turn: Turn, asked: Asked): Promise<BrowserCall[]> {
   const [question] = await listQuestions(turn, asked);
   return question === undefined ? [] : (await closeIfComplete(turn, question, undefined)).map(toBrowserCall);
+}
+
+/** Claims a run of an approved call, which is alone in its question. Ends the call if the user has refused another run. */
+export async function claimApprovedCall(turn: Turn, asked: Asked, page: Claimant): Promise<RunClaim> {
+  const [question] = await listQuestions(turn, asked);
+  const key = question?.calls[0]?.key;
+  if (question === undefined || key === undefined) return { kind: 'closed' };
+  const { results } = question;
+  const nameApproval = (run: number): string => (run === 0 ? page.approvalId : `again-${run}:${key}`);
+  const count = await results.countRuns(key);
+  let run = count;
+  while (run > 0 && !page.responses.has(nameApproval(run))) run -= 1;
+  const isApproved = page.responses.get(nameApproval(run)) === true;
+  if (count === 0 && !isApproved) await delay(HEAD_START);
+  // A page that still shows its response has not got the call, so it may repeat its claim after a lost response.
+  const holder = (isApproved ? page.id : undefined) ?? randomUUID();
+  let isGranted = false;
+  if (run > 0 && !isApproved) await results.write(key, { error: OUTCOME_UNKNOWN });
+  else isGranted = await results.claimRun(key, run, holder);
+  if ((await finishWriting(turn, question, undefined)).length === 0) return { kind: 'closed' };
+  return isGranted
+    ? { kind: 'granted' }
+    : { kind: 'taken', approvalId: nameApproval(await results.countRuns(key)) };
 }
 
 export async function isBrowserQuestion(turn: Turn, asked: Asked): Promise<boolean> {
@@ -73,10 +118,14 @@ export async function answerBrowserCalls(
 export async function dismissBrowserCalls(turn: Turn, asked: Asked, by: string | undefined): Promise<void> {
   const [question] = await listQuestions(turn, asked);
   if (question === undefined) return;
-  for (const { key, tool } of question.calls)
-    await question.results.write(key, {
-      refusal: `A person refused this call of the tool ${tool}: ${DISMISSED}`,
-    });
+  for (const { key, tool } of question.calls) {
+    const refusal = `A person refused this call of the tool ${tool}: ${DISMISSED}`;
+    const mayHaveRun = (await question.results.countRuns(key)) > 0;
+    await question.results.write(
+      key,
+      mayHaveRun ? { error: `${OUTCOME_UNKNOWN} ${DISMISSED}` } : { refusal },
+    );
+  }
   await finishWriting(turn, question, by);
 }
 
@@ -94,15 +143,20 @@ async function listQuestions(turn: Turn, only?: Asked): Promise<OpenQuestion[]> 
   return found.filter(({ calls }) => calls.length > 0);
 }
 
-/** A turn that has ended meanwhile needs no results, and its deletion may have missed them. */
-async function finishWriting(turn: Turn, question: OpenQuestion, by: string | undefined): Promise<void> {
+/** Returns the calls that are still open. A turn that has ended meanwhile needs no results, and its deletion may have missed them. */
+async function finishWriting(
+  turn: Turn,
+  question: OpenQuestion,
+  by: string | undefined,
+): Promise<AskedCall[]> {
   const task = await turn.describe().catch((error: unknown) => {
     if (isCadreError(error) && error.type === 'TaskNotFound') return undefined;
     throw error;
   });
   if (task?.state.root === question.root && isOpen(task.state.phase))
-    await closeIfComplete(turn, question, by);
-  else await question.results.removeAll();
+    return closeIfComplete(turn, question, by);
+  await question.results.removeAll();
+  return [];
 }
 
 /** Returns the calls without a result. Answers the question if there are none. */

@@ -6,6 +6,7 @@ import { type ChatFiles, type FileAddress, parseFilePath } from './file-route';
 import { type PageContent, readPageContent } from './page-content';
 import { type BodyLimits, readBody } from './read-body';
 import { type Continuation, type Reconnect, readApprovalResponse, readContinuation } from './continue-answer';
+import { makeSizeError } from '../transport/outline';
 import { PROTOCOL, type PageState } from '../transport/protocol';
 import { readPageState } from './page-state';
 import { Refusal } from './refusal';
@@ -89,7 +90,7 @@ function parsePost(body: Fields, last: unknown, files: ChatFiles | undefined): C
   }
   const chatId = checkId(body['id'], '`id`');
   const id = checkId(last['id'], "the message's `id`");
-  const parts = last['parts'].filter(isRecord);
+  const parts = last['parts'].filter(isRecord).map(failIfTooLarge);
   if (body['trigger'] === 'reconnect') {
     const showsWait = valueAt(last, ['metadata', 'waitsForOperator']) === true;
     return { chatId, type: 'reconnect', turn: id, parts, showsWait };
@@ -111,6 +112,14 @@ function parsePost(body: Fields, last: unknown, files: ChatFiles | undefined): C
   // A regeneration may name the answer that it replaces.
   const name = regenerates ? (named === id ? undefined : named) : 'edit';
   return { ...message, replaces: id, request: name };
+}
+
+/** Turns the result of a browser tool into an error if {@link readBody} has dropped it. */
+function failIfTooLarge(part: Fields): Fields {
+  const { omittedBytes, providerExecuted } = part;
+  return typeof omittedBytes === 'number' && providerExecuted !== true
+    ? { ...part, ...makeSizeError(omittedBytes) }
+    : part;
 }
 
 function chatIdOf(url: string): string {

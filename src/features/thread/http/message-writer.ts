@@ -9,7 +9,7 @@
  * 4. A chunk changes the last call with its id, and `addToolOutput` changes all. Providers may reuse ids, so a call gets
  *    another id if either would change the wrong call.
  */
-import { canonicalJson } from '../../../core/json';
+import { canonicalJson, valueAt } from '../../../core/json';
 import { omitUndefined } from '../../../core/omit-undefined';
 import {
   type UiCall,
@@ -52,6 +52,8 @@ export function toOriginalId(pageId: string): string {
 }
 
 export class MessageWriter {
+  /** The user's responses that the page showed at its request, by the id of the approval. */
+  readonly responses = new Map<unknown, boolean>();
   private readonly chunks: object[] = [];
   private readonly shown = new Map<string, Shown>();
   private step = 0;
@@ -68,6 +70,11 @@ export class MessageWriter {
       const { state = '', providerExecuted } = part as { state?: string; providerExecuted?: unknown };
       const runsInBrowser = isCall(part) && providerExecuted !== true;
       const id = isCall(part) ? part.toolCallId : undefined;
+      if (state === 'approval-responded')
+        this.responses.set(
+          valueAt(part, ['approval', 'id']),
+          valueAt(part, ['approval', 'approved']) === true,
+        );
       this.isStepEmpty = part.type === 'step-start';
       if (this.isStepEmpty) this.step += 1;
       else
@@ -115,6 +122,19 @@ export class MessageWriter {
     if (shown.state === 'input-streaming') this.writeInput(shown, true);
     this.chunks.push({ type: 'tool-approval-request', toolCallId: shown.id, approvalId });
     shown.state = 'approval-requested';
+  }
+
+  /** Requests the approval of another run, in the part that the call already has. */
+  askAgain(call: UiCall, approvalId: string): void {
+    const { shown } = this.findShown(call);
+    if (shown?.state === 'approval-responded') shown.state = 'approval-requested';
+    this.ask(call, approvalId);
+  }
+
+  /** Returns true if the page has already got this call to run. */
+  isRunning(call: UiCall): boolean {
+    const { shown } = this.findShown(call);
+    return shown?.runsInBrowser === true && shown.state === 'input-available';
   }
 
   /** Lets the page run an open call of a browser tool. */
@@ -241,14 +261,18 @@ export class MessageWriter {
 
   /** Returns the part of the last step through which the page can answer `call`. `isAlone`: see rule 2. */
   private focus(call: UiCall, isAlone: boolean): Shown {
-    const [key = ''] = [...this.parts].find(([, part]) => part === call) ?? [];
-    const shown = this.shown.get(nameCopy(key)) ?? this.shown.get(key);
+    const { key, shown } = this.findShown(call);
     const isBlocked = isAlone && this.listOpenCalls().some((other) => other !== shown);
     const isAnswered = isAlone && shown?.state === 'approval-responded';
     if (shown?.step === this.step && !isBlocked && !isAnswered && !hasEnded(shown.part as UiCall))
       return shown;
     if (isBlocked) this.startStep();
     return shown === undefined ? this.addCall(key, call) : this.addCall(nameCopy(key), toCopy(call));
+  }
+
+  private findShown(call: UiCall): { readonly key: string; readonly shown: Shown | undefined } {
+    const [key = ''] = [...this.parts].find(([, part]) => part === call) ?? [];
+    return { key, shown: this.shown.get(nameCopy(key)) ?? this.shown.get(key) };
   }
 
   private addCall(key: string, call: UiCall): Shown {

@@ -5,6 +5,8 @@ type Part = { type: string } & Record<string, unknown>;
 
 /** Length of JSON from which the content of a part stays out of requests. */
 const CONTENT_MAXIMUM = 2048;
+/** The handler stores no larger result of a browser tool, and a host in front of it may refuse the whole request. */
+const RESULT_MAXIMUM_BYTES = 1024 * 1024;
 const CALL_STATES: Readonly<Record<string, string>> = {
   'tool-input-start': 'input-streaming',
   'tool-input-available': 'input-available',
@@ -13,6 +15,12 @@ const CALL_STATES: Readonly<Record<string, string>> = {
   'tool-output-error': 'output-error',
   'tool-output-denied': 'output-denied',
 };
+
+/** Returns the fields that turn a browser tool's result of this size into its error. */
+export function makeSizeError(bytes: number): Record<string, unknown> {
+  const errorText = `The result is too large, with ${bytes} bytes of JSON. It must fit into a request, and have at most ${RESULT_MAXIMUM_BYTES} bytes. The tool has run. Ask for less.`;
+  return { state: 'output-error', output: undefined, errorText };
+}
 
 export class Outline {
   /** The id of the answer. Undefined until a stream has started. */
@@ -25,6 +33,17 @@ export class Outline {
     this.parts = parts.map((part) => ({ ...part }) as Part);
     // A new response cannot continue the texts of the last one.
     for (const part of this.parts) if (part['state'] === 'streaming') part['state'] = 'done';
+    while (this.dropLargestResult(RESULT_MAXIMUM_BYTES));
+  }
+
+  /** Replaces the largest result of a browser tool by an error. Returns false if none has more than `limit` bytes. */
+  dropLargestResult(limit = CONTENT_MAXIMUM): boolean {
+    const sizes = this.parts.map(({ providerExecuted, output, errorText }) =>
+      providerExecuted === true ? 0 : new TextEncoder().encode(JSON.stringify(output ?? errorText)).length,
+    );
+    const bytes = Math.max(...sizes);
+    if (bytes > limit) Object.assign(this.parts[sizes.indexOf(bytes)] as Part, makeSizeError(bytes));
+    return bytes > limit;
   }
 
   /** Returns the parts without the large content that the handler has sent. */

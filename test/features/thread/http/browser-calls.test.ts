@@ -5,7 +5,7 @@ import { modelAgent } from '../../../../src';
 import type { TaskHandle } from '../../../../src/assembly/task-handle';
 import type { QuestionPart } from '../../../../src/core/streams/part';
 import { type BrowserCall, readBrowserError } from '../../../../src/core/thread/browser-calls';
-import { answerBrowserCalls, readOpenBrowserCalls } from '../../../../src/features/thread/http/browser-calls';
+import { answerBrowserCalls, settleBrowserCalls } from '../../../../src/features/thread/http/browser-calls';
 import { chatHandler } from '../../../../src/http';
 import { idFolder } from '../../../../src/storage/owner-folder';
 import type { ScriptedReply } from '../../../../src/testing/scripted-model';
@@ -67,7 +67,7 @@ async function start(answers: string[][], agent = 'support') {
   const next = async (): Promise<{ asked: QuestionPart; calls: BrowserCall[] }> => {
     for await (const part of turn.parts({ from })) {
       from = part.cursor;
-      if (part.type === 'question') return { asked: part, calls: await readOpenBrowserCalls(turn, part) };
+      if (part.type === 'question') return { asked: part, calls: await settleBrowserCalls(turn, part) };
     }
     throw new Error(`The turn has ended with ${await turn.result()}`);
   };
@@ -109,11 +109,11 @@ test('an answered call never opens again, and a reload completes an interrupted 
   const { turn, calls, asked } = await start([['locate', 'locate']]);
   await reply(turn, calls, { providerExecuted: true });
   await reply(turn, calls.slice(0, 1), { output: { city: 'x'.repeat(50_000) } });
-  expect(await readOpenBrowserCalls(turn, asked)).toEqual(calls.slice(1));
+  expect(await settleBrowserCalls(turn, asked)).toEqual(calls.slice(1));
   await reply(turn, calls.slice(0, 1));
   jest.spyOn(turn, 'answer').mockRejectedValueOnce(new Error('died'));
   await expect(reply(turn, calls)).rejects.toThrow('died');
-  expect(await readOpenBrowserCalls(turn, asked)).toEqual([]);
+  expect(await settleBrowserCalls(turn, asked)).toEqual([]);
   expect(await readLastPrompt(turn)).toMatch(/x{50000}.*Oslo/);
   await reply(turn, calls);
 });
