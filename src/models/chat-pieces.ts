@@ -3,7 +3,7 @@ import { Buffer } from 'node:buffer';
 import type { LanguageModelV3StreamPart } from '@ai-sdk/provider';
 import type { PartWriter } from '../activities/part-writer';
 import { readOutcome, toUiPart } from '../core/streams/items';
-import { type ToolTraits, type UiCall, endCall } from '../core/streams/ui-part';
+import { type ToolTraits, type UiCall, type UiPart, endCall } from '../core/streams/ui-part';
 
 /** Returns the traits of a tool that the model may call. */
 export type DescribeTool = (name: string) => ToolTraits;
@@ -14,6 +14,10 @@ export class ChatPieces {
   private readonly slots = new Map<string, string>();
   /** The latest version of each call. */
   private readonly calls = new Map<string, UiCall>();
+  /** True if the last part is a text without a word yet. It gets its place with its first word. */
+  private awaitsWord = false;
+  /** The sources and files that wait behind that text, such as its citations. */
+  private readonly held: UiPart[] = [];
 
   constructor(
     private readonly writer: PartWriter,
@@ -28,13 +32,17 @@ export class ChatPieces {
     switch (part.type) {
       case 'text-start':
       case 'reasoning-start':
+        this.release();
+        this.awaitsWord = true;
         return void this.slots.delete(kind + part.id);
       case 'text-delta':
       case 'reasoning-delta':
-        return writer.piece(kind, id, part.delta, { slot: this.findSlot(kind + part.id) });
+        writer.piece(kind, id, part.delta, { slot: this.findSlot(kind + part.id) });
+        return part.delta === '' ? undefined : this.release();
       case 'text-end':
       case 'reasoning-end':
         writer.piece(kind, id, '', { slot: this.findSlot(kind + part.id), isLast: true });
+        this.release();
         return void this.slots.delete(kind + part.id);
       case 'tool-input-start': {
         const call = toUiPart(
@@ -58,12 +66,19 @@ export class ChatPieces {
       case 'file':
       case 'source': {
         const shown = toUiPart(withoutBytes(part), undefined);
-        return shown && writer.content(id, String(this.count++), shown);
+        if (shown) this.held.push(shown);
+        return this.awaitsWord ? undefined : this.release();
       }
     }
   }
 
+  private release(): void {
+    this.awaitsWord = false;
+    for (const part of this.held.splice(0)) this.writer.content(this.id, String(this.count++), part);
+  }
+
   private showCall(call: UiCall): void {
+    this.release();
     this.calls.set(call.toolCallId, call);
     this.writer.content(this.id, this.findSlot(`call${call.toolCallId}`), call);
   }

@@ -2,7 +2,7 @@
  * Makes the message of a turn from its output. The chat handler shows the result live, and the worker stores it when the
  * turn ends, so the history is what was streamed.
  *
- * 1. The parts of one answer of a model form a group. The whole answer replaces its pieces.
+ * 1. The parts of one answer of a model form a group. The whole answer replaces its pieces, and keeps their order.
  * 2. Delegates answer their caller. The message has only their data parts, and the calls for which they ask the page.
  * 3. Items may come twice, from an attempt and from its records.
  */
@@ -209,7 +209,9 @@ export class AnswerView {
     ];
     const continues = answer.continues ?? (answer.parts === undefined && calls.length > 0);
     const parts = new Map(
-      all.filter((part) => !this.isRepeated(step, part)).map((part, index) => [String(index), part]),
+      sortAsStreamed(all, this.groups.get(id))
+        .filter((part) => !this.isRepeated(step, part))
+        .map((part, index) => [String(index), part]),
     );
     for (const [slot, part] of parts) if (isCall(part)) parts.set(slot, this.joinAsked(step, part));
     // The page already shows a call for which a provider has asked.
@@ -301,6 +303,22 @@ export class AnswerView {
     this.groups.set(id, group);
     return group;
   }
+}
+
+/** A record orders texts by their start, but a page has placed each at its first word, and cannot move it. */
+function sortAsStreamed(parts: readonly UiPart[], pieces: PartGroup | undefined): readonly UiPart[] {
+  const rest = [...parts];
+  const streamed: UiPart[] = [];
+  for (const piece of pieces?.parts.values() ?? []) {
+    const index = rest.findIndex((part) => isPieceOf(piece, part));
+    if (index >= 0) streamed.push(...rest.splice(index, 1));
+  }
+  return [...streamed, ...rest];
+}
+
+function isPieceOf(piece: UiPart, part: UiPart): boolean {
+  if (isCall(piece) && isCall(part)) return piece.toolCallId === part.toolCallId;
+  return piece.type === part.type;
 }
 
 function isSameCall(one: UiCall, other: UiCall): boolean {
