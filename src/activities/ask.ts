@@ -2,6 +2,7 @@
 import type { Duration } from '@temporalio/common';
 import { NAME_MAXIMUM_LENGTH } from '../core/task/approval';
 import { type QuestionFailure, questionHash } from '../core/task/questions';
+import { makePurposeField } from '../core/task/question-purpose';
 import { CadreError, fieldError } from '../core/failures';
 import { isRecord, jsonBytes } from '../core/json';
 import type { HandedBack } from '../core/handed-back';
@@ -69,7 +70,7 @@ export interface AskOptions {
   /** Ends the attempt with this error, even if the agent catches it. */
   readonly end: (asked: CadreError) => void;
   /** Receives a question that has no answer yet. */
-  readonly onAsked?: (question: Question) => void;
+  readonly onAsked?: (question: Question & Pick<QuestionFailure, 'purpose'>) => void;
 }
 
 /** Makes the `ask` function of one attempt. */
@@ -88,8 +89,10 @@ export function makeAsk({ answers, artifacts, kept, end, onAsked }: AskOptions):
       return { answer, by, note, at };
     }
     const storedAnswers = answers.areLarge ? await answers.store() : undefined;
+    const purpose = makePurposeField(candidate);
     const details: QuestionFailure = {
       ...question,
+      ...purpose,
       ...(about === undefined ? {} : { about: await store(artifacts, about, ABOUT_INLINE_BYTES) }),
       hash,
       ...omitUndefined({ answerWithin, storedAnswers }),
@@ -100,7 +103,7 @@ export function makeAsk({ answers, artifacts, kept, end, onAsked }: AskOptions):
       `Waiting for the answer of a person: ${question.question}`,
       { details },
     );
-    onAsked?.({ ...question, about });
+    onAsked?.({ ...question, ...purpose, about });
     end(asked);
     throw asked;
   };

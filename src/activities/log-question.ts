@@ -1,6 +1,7 @@
 /** Logs that a turn waits for an operator. Its user sees only a running answer, so the developer needs this hint. */
 import { valueAt } from '../core/json';
-import { listBrowserCalls } from '../core/thread/browser-calls';
+import { readPurpose } from '../core/task/question-purpose';
+import type { AskedQuestion } from '../core/task/questions';
 import type { SentText } from '../core/thread/records';
 import { isTurn } from '../core/thread/turn-of-task';
 import { TurnRecords } from '../storage/thread/thread-store';
@@ -21,11 +22,12 @@ const ACCESS: Partial<Record<Kind, string>> = {
 /** Call it when an attempt ends with a new question. */
 export function logQuestion(
   source: Source,
-  asked: Pick<Question, 'name' | 'question' | 'about'>,
+  asked: Pick<Question, 'name' | 'question' | 'about'> & Pick<AskedQuestion, 'purpose'>,
 ): Promise<void> {
-  const { name, question, about } = asked;
-  if (listBrowserCalls(asked).length > 0) return logWait(source, 'browser', question);
-  if (name.endsWith('.approval') && question.startsWith('May the tool '))
+  const { question, about } = asked;
+  const purpose = readPurpose(asked);
+  if (purpose === 'browserCalls') return logWait(source, 'browser', question);
+  if (purpose === 'toolApproval')
     return logWait(source, valueAt(about, ['untrusted']) === undefined ? 'approval' : 'untrusted', question);
   return logWait(source, 'question', hidesContent() ? 'Its agent asks a question.' : question);
 }

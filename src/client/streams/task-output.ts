@@ -11,6 +11,7 @@ import type { StepPart } from '../../core/streams/part';
 import { openQuestions } from '../../core/task/details';
 import { TaskFold } from '../../core/task/fold';
 import type { LoggedTaskEvent } from '../../core/task/projection';
+import { readPurpose } from '../../core/task/question-purpose';
 import type { AskedQuestion } from '../../core/task/questions';
 import { agentOf, mustComplete, planStep, rootOfStep } from '../../core/task/state';
 import { type ModelUsage, totalOf } from '../../core/usage';
@@ -255,11 +256,13 @@ export class TaskOutput {
     return this.of(step, [{ type: 'question', question, options: ['yes', 'no'], hash, ...call, ...details }]);
   }
 
-  private async ask({ step, name, question, options, hash, about }: Question): Promise<SourcedPart[]> {
-    const isApproval = name.endsWith('.approval') && about !== undefined;
+  private async ask(asked: Question): Promise<SourcedPart[]> {
+    const { step, name, question, options, hash, about } = asked;
+    const purpose = readPurpose(asked);
+    const isApproval = purpose === 'toolApproval' && about !== undefined;
     const subject = about && (isApproval || this.isChat) ? await load(this.artifacts, about) : undefined;
     const toolCallId = isApproval ? this.callOf(step, subject) : undefined;
-    const details = this.isChat && { name, about: subject };
+    const details = this.isChat && { name, purpose, about: subject };
     return this.of(step, [
       { type: 'question', question, hash, ...omitUndefined({ options, toolCallId }), ...details },
     ]);

@@ -1,4 +1,5 @@
 /** The format in which attempts write their live output. Readers turn it into the parts of `part.ts`. */
+import type { QuestionPurpose } from '../task/questions';
 import type { EnvelopeKind } from '../envelope';
 import { isRecord, parseJson } from '../json';
 import type { QuestionPart, StepPart } from './part';
@@ -76,7 +77,7 @@ export interface WaitChange {
 export type ChatEvent =
   | (ItemBatch & { readonly step: string })
   | StepPart
-  | (QuestionPart & { readonly name: string; readonly about?: unknown });
+  | (QuestionPart & { readonly name: string; readonly purpose?: QuestionPurpose; readonly about?: unknown });
 
 /** A whole answer of a model, after it was recorded. Every attempt that uses the record writes it again. */
 export interface AnswerItem extends Readonly<Record<TextKind, string>> {

@@ -8,6 +8,8 @@ import { isRecord } from '../json';
 import type { Stored } from '../stored';
 import type { HandedBack } from '../handed-back';
 
+export type QuestionPurpose = NonNullable<AskedQuestion['purpose']>;
+
 /** A question as events and states store it. */
 export interface AskedQuestion {
   /** Unique among the questions of the step. */
@@ -19,6 +21,8 @@ export interface AskedQuestion {
   readonly about?: Stored;
   /** People who may answer. Absent if anyone may. */
   readonly from?: readonly string[];
+  /** Marks the questions that Cadre asks for a tool call. It is not part of the hash. */
+  readonly purpose?: 'toolApproval' | 'browserCalls' | 'other';
   /** See {@link questionHash}. */
   readonly hash: string;
 }

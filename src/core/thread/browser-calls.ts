@@ -1,5 +1,7 @@
 /** The question with which a step waits for tools that run in the browser. Steps may be waiting, so its form must not change. */
 import { valueAt } from '../json';
+import { readPurpose, withPurpose } from '../task/question-purpose';
+import type { AskedQuestion } from '../task/questions';
 
 export interface BrowserCall {
   readonly toolCallId: string;
@@ -15,17 +17,13 @@ export interface AskedCall extends BrowserCall {
   readonly key: string;
 }
 
-interface Question {
-  readonly name: string;
-  readonly question: string;
+interface Question extends Pick<AskedQuestion, 'name' | 'question' | 'purpose'> {
   readonly about?: unknown;
 }
 
 /** The answer that closes the question when all results are in the store. */
 export const RESULTS_STORED = '(sent by the chat)';
 
-/** The names of a tool's own questions contain a dot. */
-const NAME = /^browser-\d+$/;
 const OPENING = 'The model waits for the browser to run ';
 const REPORTED = 'The browser reported an error: ';
 
@@ -35,15 +33,17 @@ export function makeBrowserQuestion(position: number, calls: readonly AskedCall[
     calls.length === 1
       ? `the tool ${calls[0]?.tool}. What is its output? Answer with JSON.`
       : `${calls.length} tool calls. What are their outputs? Answer with a JSON array, in the order of the calls.`;
-  return { name: `browser-${position}`, question: OPENING + request, about: { calls } };
+  return withPurpose('browserCalls', {
+    name: `browser-${position}`,
+    question: OPENING + request,
+    about: { calls },
+  });
 }
 
 /** Returns no calls for any other question. */
-export function listAskedCalls({ name, question, about }: Question): AskedCall[] {
-  const calls = valueAt(about, ['calls']);
-  return NAME.test(name) && question.startsWith(OPENING) && Array.isArray(calls)
-    ? (calls as AskedCall[])
-    : [];
+export function listAskedCalls(question: Question): AskedCall[] {
+  const calls = valueAt(question.about, ['calls']);
+  return readPurpose(question) === 'browserCalls' && Array.isArray(calls) ? (calls as AskedCall[]) : [];
 }
 
 /** Returns the calls as the page gets them, and none for any other question. */

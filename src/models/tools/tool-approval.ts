@@ -2,6 +2,7 @@
 import type { AgentContext } from '../../activities/agent-context';
 import { CadreError, isCadreError } from '../../core/failures';
 import { parseJson, shownJson } from '../../core/json';
+import { withPurpose } from '../../core/task/question-purpose';
 
 /** Rule for the calls of a tool that need approval: all, none, or those for which a function returns true. */
 export type ToolApproval<Input = unknown> =
@@ -130,13 +131,15 @@ async function refusalOf(
   about: unknown,
   answerWithin?: typeof ANSWER_WITHIN,
 ): Promise<string | undefined> {
-  const { answer, note } = await ask({
-    name: 'approval',
-    question: `May the tool ${tool} run with this input?${warning}`,
-    options: ['yes', 'no'],
-    about,
-    ...(answerWithin && { answerWithin }),
-  });
+  const { answer, note } = await ask(
+    withPurpose('toolApproval', {
+      name: 'approval',
+      question: `May the tool ${tool} run with this input?${warning}`,
+      options: ['yes', 'no'],
+      about,
+      ...(answerWithin && { answerWithin }),
+    }),
+  );
   if (answer === 'yes') return undefined;
   const rationale = `A person refused this call of the tool ${tool}${note === '' ? '' : `: ${note}`}`;
   decide({ type: 'toolRefused', rationale });

@@ -86,6 +86,7 @@ test('the question names the tool, the call and the input that the tool gets', a
   expect(questions).toMatchObject([
     {
       name: '1.approval',
+      purpose: 'toolApproval',
       question: 'May the tool pay run with this input?',
       options: ['yes', 'no'],
       about: { value: { tool: 'pay', toolCallId: 'call_a', input: { usd: 40 } } },

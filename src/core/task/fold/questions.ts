@@ -58,12 +58,12 @@ function waitsAgain(state: TaskState, { step }: { readonly step: string }, put: 
 
 function asked(state: TaskState, event: TaskEvent & { type: 'questionAsked' }, put: Put): TaskState {
   // Copy only these fields: an event from the log has more fields than its type.
-  const { step, name, question, options, about, from, hash, until } = event;
+  const { step, name, question, options, about, from, purpose, hash, until } = event;
   const asking = {
     kind: 'asking' as const,
     name,
     question,
-    ...omitUndefined({ options, about, from }),
+    ...omitUndefined({ options, about, from, purpose }),
     hash,
     ...omitUndefined({ until }),
     ...handedBackOf(event),

@@ -2,6 +2,7 @@
 import type { TaskHandle } from '../../../assembly/task-handle';
 import { isCadreError } from '../../../core/failures';
 import { isRecord, valueAt } from '../../../core/json';
+import { readPurpose } from '../../../core/task/question-purpose';
 import { type TaskState, isOpen } from '../../../core/task/state';
 import type { QuestionPart } from '../../../core/streams/part';
 import { TurnRecords } from '../../../storage/thread/thread-store';
@@ -32,9 +33,7 @@ export async function readApproval(
   if (question?.hash !== hash) return undefined;
   if (question.kind === 'approval')
     return approver.ofDelegates ? { tool: question.agent, input: question.input } : undefined;
-  // A tool may give its own question the same name, and that question is not for the user.
-  if (!question.name.endsWith('.approval') || !question.question.startsWith('May the tool '))
-    return undefined;
+  if (readPurpose(question) !== 'toolApproval') return undefined;
   const { tool, input } = isRecord(question.about) ? question.about : {};
   return mayApprove(approver, question.about) ? { tool: String(tool), input } : undefined;
 }

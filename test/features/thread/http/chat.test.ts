@@ -28,7 +28,12 @@ const support = modelAgent({
     refund: {
       ...tool,
       run: (input, { ask }) =>
-        ask({ name: 'approval', question: 'Does a manager agree?', options: ['yes', 'no'], about: input }),
+        ask({
+          name: 'approval',
+          question: 'May the tool pay run with this input?',
+          options: ['yes', 'no'],
+          about: input,
+        }),
     },
     broken: { ...tool, effect: 'read', run: () => Promise.reject(new Error('secret')) },
   },
