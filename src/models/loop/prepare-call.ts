@@ -39,9 +39,12 @@ export async function prepareCall(
 }
 
 /** `toolApproval` cannot hold back a delegate or a provider's tool, so the agent fails if it tries to. */
-function guardOtherCalls({ delegation, tools }: Conversing<unknown>, settings: LoopSettings): object {
+function guardOtherCalls(
+  { delegation, tools, transcript }: Conversing<unknown>,
+  settings: LoopSettings,
+): object {
   if (!('toolApproval' in settings)) return {};
-  const check: CallCheck = async ({ toolName, providerExecuted }, decide) => {
+  const check: CallCheck = async ({ toolCallId, toolName, providerExecuted }, decide) => {
     if (providerExecuted && (await decide()).type === 'denied')
       throw refuseField(
         tools.agent,
@@ -49,6 +52,11 @@ function guardOtherCalls({ delegation, tools }: Conversing<unknown>, settings: L
         `it denies ${toolName}, which the provider runs. Leave that tool out of \`activeTools\``,
       );
     if (!Object.hasOwn(delegation?.tools ?? {}, toolName)) return;
+    const slot = transcript.step?.slots.find(
+      ({ call }) => call.toolCallId === toolCallId && call.toolName === toolName,
+    );
+    // The rule may answer differently once the delegate has done its work.
+    if (slot !== undefined && delegation?.makeResumed(slot) !== undefined) return;
     const { type } = await decide();
     if (type === 'denied' || (type === 'user-approval' && !delegation?.needsApproval(toolName)))
       throw refuseField(

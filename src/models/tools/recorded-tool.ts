@@ -55,7 +55,9 @@ export function recordedTool(
         rights,
         browser,
         input: parsed,
-        approval: rule === undefined ? own : async () => (await rule()).type === 'user-approval',
+        // This result is recorded before the denial. After a crash between the two, it must not let the call run.
+        approval:
+          rule === undefined ? own : async () => ['user-approval', 'denied'].includes((await rule()).type),
         denial:
           rule && (() => rule().then(({ type, reason = '' }) => (type === 'denied' ? reason : undefined))),
         step,

@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import { defineAgent, defineTask, defineTeam, modelAgent } from '../../../src';
 import { ScriptedModel, callTask } from '../../../src/testing';
+import { MemoryArtifacts } from '../../../src/testing/memory-artifacts';
 import { loadSdk } from '../../support/sdk-versions';
 
 const inputSchema = z.object({});
@@ -19,7 +20,7 @@ const settings = { model, tools: { pay } };
 
 beforeEach(() => void execute.mockClear());
 
-async function run(definition: any, answer = 'yes'): Promise<unknown> {
+async function run(definition: any, answer = 'yes', artifacts = new MemoryArtifacts()): Promise<unknown> {
   const desk = modelAgent({ name: 'desk', description: 'Helps', ...definition });
   const task = defineTask({
     name: 'help',
@@ -28,7 +29,7 @@ async function run(definition: any, answer = 'yes'): Promise<unknown> {
     run: (_input, { call }) => call(desk, 'go'),
   });
   const config = defineTeam({ agents: [desk], tasks: [task] });
-  return callTask('help', null, { config, answers: { '1.approval': answer }, full: true });
+  return callTask('help', null, { config, artifacts, answers: { '1.approval': answer }, full: true });
 }
 
 async function countRunsAfterNoAndYes(definition: object): Promise<number[]> {
@@ -215,6 +216,28 @@ test('a delegate runs only if toolApproval lets it', async () => {
   expect(
     await run({ agent: new ToolLoopAgent({ model, toolApproval: () => 'approved' }), agents }),
   ).toContain('paid');
+});
+
+test('toolApproval does not judge a delegate again after it has run', async () => {
+  const act = async () => execute();
+  const agents = [
+    defineAgent({ name: 'pay', description: 'Pays', input: inputSchema, output: z.unknown(), act }),
+  ];
+  const toolApproval = () => (execute.mock.calls.length === 0 ? 'approved' : 'denied');
+  expect(await run({ agent: new ToolLoopAgent({ model, toolApproval }), agents })).toContain('paid');
+});
+
+test('a call whose denial was lost does not run if toolApproval then wants a person', async () => {
+  const artifacts = new MemoryArtifacts();
+  const record = artifacts.record.bind(artifacts);
+  let status = 'denied';
+  artifacts.record = async (name, content) => {
+    if (!Buffer.from(content).includes('A rule of the agent refused')) return record(name, content);
+    status = 'user-approval';
+    throw new Error('The disk is full');
+  };
+  const agent = new ToolLoopAgent({ ...settings, toolApproval: () => status });
+  expect(await run({ agent, rights: { pay: {} } }, 'no', artifacts)).toContain('A person refused');
 });
 
 test("an approval holds for a tool that the provider's tool may call", async () => {
