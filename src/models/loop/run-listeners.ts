@@ -1,6 +1,7 @@
 /** Wraps the agent's listeners for one run of the loop, so that they see one conversation without interruptions. */
 import type { LanguageModelUsage } from 'ai';
 import { isRecord } from '../../core/json';
+import { hashJson } from '../../util/hash-json';
 import type { AiTool } from '../tools/tool-types';
 import type { Answer } from './conversation-options';
 import type { HookEvents } from './hook-events';
@@ -67,6 +68,11 @@ export class RunListeners {
       case 'onLanguageModelCallStart':
         return (event) =>
           events.report(`${name} ${run.history.length}`, async () => listen(await this.withSteps(event)));
+      case 'onWarning':
+        return (event) =>
+          events.report(`${name} ${this.conversation.transcript.steps.length} ${hashJson(event)}`, () =>
+            listen(event),
+          );
       case 'onLanguageModelCallEnd':
         return (event) => this.reportInAnswer(name, () => listen(event));
       // This one reads no record, because the calls of an answer must start together and in their order.

@@ -8,7 +8,8 @@ import { defineTeam } from '../../../src/activities/team/define-team';
 import { modelAgent } from '../../../src/models/model-agent';
 import { storesOf } from '../../../src/testing/call-agent';
 import { callTask } from '../../../src/testing/call-task';
-import { cases } from '../../support/long';
+import { crashTest } from '../../../src/testing/crash-test/crash-test';
+import { LONG, cases } from '../../support/long';
 import { listDifferences, toComparable } from './intended';
 import { ALL_FEATURES, PROMPT, type Scenario, makeAgent, scenarios } from './scenario';
 
@@ -33,20 +34,12 @@ async function runOnSdk(version: 6 | 7, scenario: Scenario): Promise<Record<stri
   return { result: result.finishReason === 'stop' ? result.output : NO_ANSWER, ...toComparable(trace) };
 }
 
-async function runOnCadre(
+function makeTeam(
+  agent: ReturnType<typeof makeAgent>['agent'],
   version: 6 | 7,
   scenario: Scenario,
   interruption: (typeof INTERRUPTIONS)[number],
-): Promise<Record<string, unknown>> {
-  const failed = new Set<string>();
-  const { agent, trace } = makeAgent(version, scenario, (kind, call) => {
-    if (failed.has(call)) return;
-    failed.add(call);
-    if (kind === 'tool' && interruption === 'a failed attempt in each tool')
-      throw ApplicationFailure.retryable('Lost');
-    if (kind === 'model' && interruption === 'an outage')
-      throw new APICallError({ message: 'Down', url: '', requestBodyValues: {}, statusCode: 503 });
-  });
+) {
   // Cadre refuses a changed context for a tool with `compensate`.
   const canBeStep = (name: string): boolean =>
     name !== 'search' && !(scenario.features.includes('context') && (version === 6 || name === 'pay'));
@@ -72,9 +65,26 @@ async function runOnCadre(
     input: z.null(),
     run: (_input, { call }) => call(desk, 'go'),
   });
+  return defineTeam({ agents: [desk], tasks: [task] });
+}
+
+async function runOnCadre(
+  version: 6 | 7,
+  scenario: Scenario,
+  interruption: (typeof INTERRUPTIONS)[number],
+): Promise<Record<string, unknown>> {
+  const failed = new Set<string>();
+  const { agent, trace } = makeAgent(version, scenario, (kind, call) => {
+    if (failed.has(call)) return;
+    failed.add(call);
+    if (kind === 'tool' && interruption === 'a failed attempt in each tool')
+      throw ApplicationFailure.retryable('Lost');
+    if (kind === 'model' && interruption === 'an outage')
+      throw new APICallError({ message: 'Down', url: '', requestBodyValues: {}, statusCode: 503 });
+  });
   const { artifacts } = storesOf({});
   const writes = jest.spyOn(artifacts, 'record');
-  const config = defineTeam({ agents: [desk], tasks: [task] });
+  const config = makeTeam(agent, version, scenario, interruption);
   const result: unknown = await callTask('help', null, {
     config,
     artifacts,
@@ -113,4 +123,35 @@ describe.each([6, 7] as const)('AI SDK %i', (version) => {
       await fc.assert(isSame, { ...cases(12, 150), examples: [[EVERYTHING]], endOnFailure: true });
     },
   );
+
+  test('a crash at any write changes no request, and loses no tool run and no event', async () => {
+    const scenario: Scenario = LONG
+      ? EVERYTHING
+      : { features: ['context', 'messages', 'asksModel', 'repair'], answers: [['invalid']] };
+    const { result, requests, ...events } = await runOnSdk(version, scenario);
+    const { agent, trace } = makeAgent(version, scenario);
+    // A crash may repeat the tool or the listener that was running.
+    const listDistinct = (all: object): unknown =>
+      Object.fromEntries(
+        Object.entries(all).map(([kind, list]: [string, unknown[]]) => [
+          kind,
+          [...new Set(list.map((event) => JSON.stringify(event)))]
+            .toSorted()
+            .map((text): unknown => JSON.parse(text)),
+        ]),
+      );
+    const { passed } = await crashTest('help', null, {
+      config: makeTeam(agent, version, scenario, 'nothing'),
+      // All schedules share the model's answers, so a changed request would be an additional one.
+      reset: () => Object.keys(events).forEach((kind) => (trace[kind] = [])),
+      check: (end) => {
+        if (/fail@|cancel@/.test(end.schedule)) return;
+        const { requests: sent, ...seen } = toComparable(trace);
+        expect(
+          listDifferences([result, requests, listDistinct(events)], [end.result, sent, listDistinct(seen)]),
+        ).toEqual([]);
+      },
+    });
+    expect(passed).toBeGreaterThan(20);
+  }, 300_000);
 });

@@ -5,6 +5,8 @@ import { z } from 'zod';
 import { loadSdk } from '../../support/sdk-versions';
 import { withoutIntended } from './intended';
 
+Reflect.set(globalThis, 'AI_SDK_LOG_WARNINGS', false);
+
 /** The calls that the model can make. */
 const CALLS = {
   look: ['look', {}],
@@ -69,6 +71,7 @@ const FEATURES = {
           'onToolExecutionEnd',
           'onStepEnd',
           'onEnd',
+          'onWarning',
         )
       : listen(kit, 'onStepFinish', 'onFinish'),
   telemetry: ({ note }) => ({
@@ -186,7 +189,7 @@ export function makeAgent(
           outputTokens: { total: requests, text: requests },
         },
         response: { id: `r${requests}`, timestamp: new Date(requests), modelId },
-        warnings: [],
+        warnings: [{ type: 'other', message: `Warning ${requests}` }],
       };
     },
   });
