@@ -78,19 +78,19 @@ export async function converse<Value>(
         ? wholeText(messages.slice(lastAnswerAt(transcript)))
         : answer.text;
     const text = (state.before ?? '') + added;
-    const fixed = settings.maxOutputTokens !== undefined;
+    const fixed = models.fixedLimit !== undefined || settings.maxOutputTokens !== undefined;
     const reason = ending?.findReason(end, text);
     const reading = await readAnswer(answer, {
       text,
       fixed,
-      outputTokens: models.outputTokens,
+      outputTokens: models.fixedLimit ?? models.outputTokens,
       left: state.left,
       isStopped,
       endsTurn: reason !== undefined,
       read: (last, whole) => read(last, whole, output),
     });
     if (!('value' in reading))
-      sendBack(conversation, { answer, output }, { ...reading, text, isNew: models.hasSent });
+      sendBack(conversation, { answer, output }, { ...reading, text, isFixed: fixed, isNew: models.hasSent });
     else if (!(await steering.check({ isEnd: true }))) {
       if (ending && reason) {
         ending.reason = reason;
@@ -124,12 +124,12 @@ function lastAnswerAt({ messages, state }: StepTranscript): number {
 
 /** Asks for a better answer, or throws ModelOutputInvalid. `isNew`: false if all calls came from their records. */
 function sendBack<Value>(
-  { context, transcript, settings }: Conversing<Value>,
+  { context, transcript }: Conversing<Value>,
   { answer, output }: Pick<LoopEnd, 'answer' | 'output'>,
-  reading: Problem & { readonly text: string; readonly isNew: boolean },
+  reading: Problem & { readonly text: string; readonly isFixed: boolean; readonly isNew: boolean },
 ): void {
   const { state } = transcript;
-  const { problem, final, text, isNew } = reading;
+  const { problem, final, text, isFixed, isNew } = reading;
   if (final === true || state.repairs === REPAIRS_MAXIMUM || state.left <= 0) {
     if (isNew || state.retries >= context.resolutions) throw invalidAnswerError(reading, state.repairs);
     // The step has failed with this answer before. A person retried it and wants a new one.
@@ -138,7 +138,6 @@ function sendBack<Value>(
   state.repairs += 1;
   context.decide({ type: 'answerSentBack', rationale: `An answer of the model was sent back: ${problem}` });
   const isCut = answer.finishReason === 'length';
-  const isFixed = settings.maxOutputTokens !== undefined;
   const continues = isCut && isFixed && output === undefined && answer.text.trim() !== '';
   state.before = continues ? text : undefined;
   if (!continues && isBroken(answer)) transcript.cut(lastAnswerAt(transcript));

@@ -28,7 +28,7 @@ export async function streamed(
   onPiece: OnPiece,
 ): Promise<LanguageModelV3GenerateResult> {
   const asked = { ...withWholeInputs(model, options), includeRawChunks: true };
-  const { stream, response } = await model.doStream(asked);
+  const { stream, request, response } = await model.doStream(asked);
   if (response?.headers?.['content-type']?.startsWith('application/json') === true) {
     await stream.cancel();
     throw new NotStreamedError();
@@ -44,7 +44,7 @@ export async function streamed(
       onPiece({ ...part, type: 'text-delta' });
     else if (part.type !== 'tool-call' || part.toolName !== answerTool) onPiece(part);
   }
-  return answer.whole();
+  return { ...answer.whole(), ...omitUndefined({ request }) };
 }
 
 /** Error for a server that returned JSON instead of a stream. The call may have been charged. */

@@ -52,6 +52,7 @@ import {
   pickError,
   withOrigin,
 } from './choose-model';
+import { readMiddlewareLimit } from './middleware-limit';
 import { priceCall } from './price-call';
 import { type OpenModel, receiveAnswer, sendCall } from './send-call';
 import { filterWarnings } from './warnings';
@@ -84,6 +85,8 @@ export class ModelCalls {
   isCalling = false;
   /** Name of the model that was called last. */
   latest: string;
+  /** The output limit of the latest answer, if the agent, a hook or middleware has set it. */
+  fixedLimit: number | undefined;
   /** Number of messages that the next prompt must have. Undefined if a hook has changed them. */
   viewLength: number | undefined;
   /** Describes the tools of the next call. */
@@ -186,8 +189,13 @@ export class ModelCalls {
 
   /** 3. Prices the call and passes it on. `system`: the instructions, if the other messages are those of the transcript. */
   private async call(model: Try, request: Request, system: string[] | undefined): Promise<Answer> {
-    const { context, tools } = this.conversation;
-    const priced = priceCall(model, request, this.outputTokens);
+    const { context, tools, transcript } = this.conversation;
+    // A limit is raised only if no middleware has set it.
+    const priced = priceCall(
+      transcript.state.doublings > 0 ? { ...model, hasMiddleware: false } : model,
+      request,
+      this.outputTokens,
+    );
     tools.beforeCall();
     if (!tools.trust.hasRead && holdsUntrusted(priced.json))
       tools.trust.holds('text of others in its prompt');
@@ -199,6 +207,7 @@ export class ModelCalls {
       context,
     );
     this.noteAnswer(answer);
+    this.fixedLimit = request.maxOutputTokens ?? readMiddlewareLimit(answer);
     model.shortener.checkRead(model.name, request.prompt, answer.usage);
     // No hook reads them in Cadre's own loop, and the AI SDK would print them.
     return this.conversation.hasOwnLoop ? { ...answer, warnings: [] } : answer;

@@ -15,6 +15,7 @@ import { logDroppedReasoning } from '../providers/bound-reasoning';
 import { withSupportedEffort } from '../providers/supported-effort';
 import { withTextFiles } from '../providers/text-files';
 import type { OnPiece } from '../streamed';
+import { noteMiddlewareLimit } from './middleware-limit';
 import type { PricedModel } from './price-call';
 
 type Answer = LanguageModelV3GenerateResult;
@@ -45,7 +46,8 @@ export async function sendCall(
         : onPiece;
     try {
       const answer = await createAsk(model, name, listen, context.log)(request);
-      return toRecord({ ...answer, warnings: warnings ?? answer.warnings });
+      const noted = params.maxOutputTokens === undefined ? noteMiddlewareLimit(answer) : answer;
+      return toRecord({ ...noted, warnings: warnings ?? answer.warnings });
     } catch (error) {
       context.signal.throwIfAborted();
       throw modelFailure(error, name);

@@ -49,7 +49,7 @@ function makeModel(fields: object = {}, provider = 'openai'): LanguageModelV3 {
   };
 }
 
-function runAgent(version: 6 | 7, settings: object, stream = false): Promise<unknown> {
+function runAgent(version: 6 | 7, settings: object, stream = false): Promise<{ output: unknown }> {
   const agent = new (loadSdk(version).ToolLoopAgent)(settings);
   return callAgent(modelAgent({ name: 'desk', description: 'Helps', agent, stream }), 'Hi');
 }
@@ -72,6 +72,29 @@ describe.each([6, 7] as const)('a model of AI SDK %i', (version) => {
     await runAgent(version, { model: limitTo(500), maxOutputTokens: 70 });
     expect(sent.maxOutputTokens).toBe(70);
   });
+
+  it.each([
+    ['its middleware', { maxOutputTokens: 500 }, {}, ['Fine.Fine.', 500]],
+    ['prepareCall', {}, { maxOutputTokens: 70 }, ['Fine.Fine.', 70]],
+    ['its provider', {}, {}, ['Fine.', 64_000]],
+  ])(
+    'does not repeat a request that was cut off at the limit of %s',
+    async (_, settings, ofCall, expected) => {
+      const { wrapLanguageModel, defaultSettingsMiddleware } = loadSdk(version);
+      const reasons = ['length', 'stop'];
+      const doGenerate: LanguageModelV3['doGenerate'] = (options) => {
+        const request = { body: { max_tokens: options.maxOutputTokens } };
+        return makeModel({ request, finishReason: { unified: reasons.shift() } }).doGenerate(options);
+      };
+      const middleware = defaultSettingsMiddleware({ settings });
+      const model = wrapLanguageModel({ model: { ...makeModel(), doGenerate }, middleware });
+      const { output } = await runAgent(version, {
+        model,
+        prepareCall: (call: object) => ({ ...call, ...ofCall }),
+      });
+      expect([output, sent.maxOutputTokens]).toEqual(expected);
+    },
+  );
 
   it('cannot exceed its reservation in a budget', async () => {
     const log = { debug: ignore, info: ignore, warn: ignore, error: ignore };
