@@ -78,6 +78,7 @@ export function runStep(
           : await loadInputToUndo(envelope, request, undoes, stored);
       const checked = await (undoes === undefined ? checkInput : parseRecordedInput)(agent, input);
       readAttemptState(attempt.context).input = { parsed: checked, recorded: input };
+      readAttemptState(attempt.context).restarted = answers && request.restarted;
       const acting = actOn(agent, checked, attempt);
       onStart();
       return delegation?.untilSuspended(acting) ?? acting;

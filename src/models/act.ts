@@ -16,13 +16,14 @@ import { withHandedFiles } from './handed-files';
 import type { Answer, LoopSettings, Reading } from './loop/conversation-options';
 import type { LoopFactory } from './loop/loop-factory';
 import { type Conversing, StepTranscript } from './loop/transcript';
-import { describeMemory, makeMemoryTools } from './memory/user-memory';
+import { MEMORY_TOOLS, describeMemory, makeMemoryTools } from './memory/user-memory';
 import type { ModelAgentDefinition, WrappedAgentDefinition } from './model-definition';
 import { structured } from './output/structured';
 import { buildEarlierPrompt, buildPrompt } from './prompt';
 import { PromptFunctions } from './prompt-functions';
 import { Turn } from './thread/turn';
 import { addTools } from './tools/add-tools';
+import { listUsedTools } from './tools/forked-writes';
 import { ToolRun } from './tools/tool-run';
 import type { WorkspaceSettings } from './workspace/options';
 import { Workspace } from './workspace/workspace';
@@ -82,6 +83,10 @@ export async function openAgent<Input, Output>(
   const inherited = context.workspace ?? turn?.workspace;
   const workspace = space && (await Workspace.open(name, space, input, transcript.context, inherited));
   const tools = new ToolRun(transcript.context, attempt, name, workspace);
+  if (attempt.restarted !== undefined) {
+    const used = await listUsedTools(context.artifacts, attempt.restarted);
+    tools.usedBeforeFork = used.filter((tool) => per === undefined || !MEMORY_TOOLS.includes(tool));
+  }
   const ofJobs = await jobs.open(context, workspace);
   const withJobs = ofJobs ? addTools(opened, ofJobs.tools, 'background jobs') : opened;
   const own = workspace?.addTools(withJobs) ?? withJobs;

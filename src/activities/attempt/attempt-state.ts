@@ -3,6 +3,7 @@
  * context, so a user's `{ ...context }` keeps it.
  */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
+import type { RestartedAgent } from '../../core/task/activity-payloads';
 import type { AgentContext } from '../agent-context';
 import type { AttemptScope } from './scope';
 import type { AgentCalls } from '../delegation/agent-calls';
@@ -25,6 +26,8 @@ export interface AttemptState {
   readonly asksBeforeWrites?: true;
   /** The input of `act`, and the same as the task has recorded it. A deployment may parse it differently. */
   input?: { readonly parsed: unknown; readonly recorded: unknown };
+  /** Present in a fork: the work of the original task that this step may repeat. */
+  restarted?: readonly RestartedAgent[] | undefined;
   /** The ids of the conversations so far. */
   conversations?: Set<string>;
   /** The values that each schema has produced. */

@@ -51,9 +51,11 @@ export function actRequest(
   const called = agentCallRecords(state, id, reassigns, logged?.count);
   const knowledgeOf = callerKnowledge(state, step);
   const learned = listLatestLearned(state, knowledgeOf?.step ?? id);
+  const restarted = state.restarted?.filter((one) => one.step === id || one.agent === agent) ?? [];
   return {
     ...stepInputs(state, step),
     inlineMaximum: chooseInlineMaximum(state, step, inlineMaximum),
+    ...(restarted.length === 0 ? {} : { restarted }),
     ...(called.length === 0 ? {} : { called }),
     ...(isUndoable(state, { step: id, agent }) ? { undoable: true } : {}),
     ...resolutionsField(state, id),

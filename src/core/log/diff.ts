@@ -253,6 +253,8 @@ function common(state: TaskState, known: ReadonlySet<string>): Record<string, un
     root: _root,
     deadline: _deadline,
     attempted: _attempted,
+    guardsRepeats: _guardsRepeats,
+    restarted: _restarted,
     term: _term,
     learning: _learning,
     ...rest

@@ -3,7 +3,17 @@ import { CadreError, inputInvalid } from '../failures';
 import { type Budget, taskBudget } from '../budget/budget';
 import { isRecord, valueAt } from '../json';
 import { validatePlan, type Plan, declaredPlan } from '../task/plan';
-import { type TaskState, isUnwinding, pivotPassed, rootOfStep, stepState, planStep } from '../task/state';
+import {
+  type TaskState,
+  actorOf,
+  isUnwinding,
+  pivotPassed,
+  policyOf,
+  rootOfStep,
+  stepState,
+  planStep,
+} from '../task/state';
+import { idempotencyKey } from '../envelope';
 import { withoutUndone } from './undone';
 import { omitUndefined } from '../omit-undefined';
 import { listUnmatchedCalls, mayHaveEffect } from '../delegation/repeated-calls';
@@ -100,6 +110,7 @@ export function forkOf(
       assignments: changed.assignments,
       calls: changed.calls,
       forkedMaps: findForkedMaps(original, changed),
+      restarted: listRestarted(original, changed, undone),
       mailbox: forkedMailbox(changed),
     }),
   };
@@ -115,6 +126,24 @@ export function forkOf(
     undone: again.filter((id) => undone.has(id) && stepState(original, id).kind === 'completed'),
     added: Object.keys(overrides).filter((path) => isAdded(path, original)),
   };
+}
+
+/** Returns the model agents that had started and run again, unless their own compensation has undone their work. */
+function listRestarted(
+  original: TaskState,
+  fork: TaskState,
+  undone: ReadonlySet<string>,
+): TaskState['restarted'] {
+  const own = (original.plan?.steps ?? []).flatMap((planned) => {
+    const [step, agent] = [planned.id, actorOf(original, planned)];
+    const isModel = policyOf(original, agent)?.steerable === true;
+    const isUndone = undone.has(step) && mayHaveEffect(original, planned);
+    if (!isModel || isUndone || !hasStarted(original, step) || stepState(fork, step).kind === 'completed')
+      return [];
+    return [{ step, agent, action: idempotencyKey({ root: rootOfStep(original, step), step, kind: 'act' }) }];
+  });
+  const all = [...(original.restarted ?? []), ...own];
+  return all.length === 0 ? undefined : all;
 }
 
 /** Returns the batches of the maps that had started and run again. */

@@ -34,6 +34,13 @@ export interface StepInputs extends TaskGoal {
   readonly outputs: Readonly<Record<string, Stored>>;
 }
 
+/** A model agent that had started in the original of a fork. `action`: its idempotency key there. */
+export interface RestartedAgent {
+  readonly step: string;
+  readonly agent: string;
+  readonly action: string;
+}
+
 /** Second argument of an agent's activity. */
 export interface ActRequest extends StepInputs {
   /**
@@ -69,6 +76,8 @@ export interface ActRequest extends StepInputs {
   readonly called?: readonly CallRecord[];
   /** The calls before those in `called`. Default: none. */
   readonly logged?: Logged;
+  /** @internal Present in a fork: the work of the original task that this step may repeat. */
+  readonly restarted?: readonly RestartedAgent[];
   /** Present if the calls of a model are at or near a limit. */
   readonly room?: CallRoom;
   /** Present if the task shares knowledge: the latest steps whose changes this one sees. */

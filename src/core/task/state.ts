@@ -1,6 +1,7 @@
 /**
  * The state of a task and functions that read it. The workflow, the log and the user interfaces share them.
  */
+import type { RestartedAgent } from './activity-payloads';
 import type { AskedQuestion, GivenAnswer } from './questions';
 import type { Refusal } from '../breaker/refusal';
 import type { TaskBudget } from '../budget/budget';
@@ -143,6 +144,8 @@ export interface TaskState extends TaskScope, SaveState {
   readonly untrusted?: string;
   /** Present in a fork that asks a person before a call that may repeat a completed one of its original. */
   readonly guardsRepeats?: true;
+  /** @internal In a fork, the model agents that start their conversations again. */
+  readonly restarted?: readonly RestartedAgent[];
   /** In a fork, the batches of the original task whose completed rows it reuses, by step. */
   readonly forkedMaps?: Readonly<Record<string, string>>;
   /** Steps that may have had an effect: an attempt started and ended without an output. By step id. */

@@ -26,7 +26,7 @@ interface Fact {
   readonly isTrusted: boolean;
 }
 
-const MEMORY_TOOLS = ['remember', 'recall', 'forget'];
+export const MEMORY_TOOLS = ['remember', 'recall', 'forget'];
 const FACT_MAXIMUM_LENGTH = 1000;
 /** Largest memory that is part of the instructions, in characters. */
 const PROMPT_MAXIMUM_LENGTH = 4000;

@@ -27,6 +27,7 @@ import { isQuestionFailure } from '../../core/task/questions';
 import { load } from '../../storage/stored-values';
 import { untrusted } from '../../util/untrusted';
 import { RESULT_BYTES, truncateBytes } from '../cut-bytes';
+import { warnOfRepeat } from './forked-writes';
 import { type PlannedCall, planCall } from './plan-call';
 import { runInBrowser } from './run-in-browser';
 import {
@@ -121,8 +122,9 @@ async function approve(
   running.stopWorking();
   await tools.waitForOthers();
   await tools.browser?.waitForBrowser();
-  if (use.cause !== undefined) return approveAfterUntrusted(context, request, use.cause);
-  if (use.hasApproval) return approveCall(context, request, running.isAfterUntrusted);
+  const asking = use.mayRepeat ? { ...context, ask: warnOfRepeat(context.ask) } : context;
+  if (use.cause !== undefined) return approveAfterUntrusted(asking, request, use.cause);
+  if (use.hasApproval || use.mayRepeat) return approveCall(asking, request, running.isAfterUntrusted);
   await approveWrite(context, call.name, running.sent);
   return undefined;
 }

@@ -8,7 +8,6 @@ import type { ToolApproval, ToolApprovalRequest } from './tool-approval';
 import { keepTypes } from './tool-names';
 import type { ToolRun } from './tool-run';
 import type { ToolCall } from './tool-types';
-import type { ConversationTrust } from './trust';
 
 export interface PlannedCall {
   readonly call: ToolCall;
@@ -38,7 +37,7 @@ export function planCall(tools: ToolRun, call: ToolCall): PlannedCall | { readon
   const begun = slot?.begun;
   const input =
     begun === undefined ? call.input : keepTypes('input' in begun ? begun.input : slot?.sent, call.input);
-  const { rules, terms, isRestricted } = planApproval(call, input, slot, trust);
+  const { rules, terms, isRestricted } = planApproval(call, input, slot, tools);
   const { known } = trust.state;
   const canAsk = terms.hasApproval === true || terms.cause !== undefined;
   if (isRestricted && !canAsk && known !== undefined && !slot?.hasBegun) return { refusedAfter: known };
@@ -67,15 +66,16 @@ interface PlannedApproval {
 }
 
 function planApproval(
-  { rights, approval = false }: ToolCall,
+  { name, rights, approval = false }: ToolCall,
   input: unknown,
   slot: ToolSlot | undefined,
-  trust: ConversationTrust,
+  { trust, usedBeforeFork }: ToolRun,
 ): PlannedApproval {
   const { effect = 'write', allowWritesAfterUntrusted = false, trusted = false } = rights;
   const own = [rights.approval ?? false, approval].filter((rule) => rule !== false);
   const isRestricted = effect === 'write' && !allowWritesAfterUntrusted && trust.hasRead;
-  const today = isRestricted ? [true] : own;
+  const mayRepeat = effect === 'write' && usedBeforeFork.includes(name);
+  const today = isRestricted || mayRepeat ? [true] : own;
   if (slot?.begun?.asks !== undefined) {
     // The function's first result is recorded. Without a record, a person decides.
     const rules = slot.begun.asks === 'always' ? [true] : own.length > 0 ? today : [() => true];
@@ -87,6 +87,7 @@ function planApproval(
     asks: today.length === 0 ? undefined : today.includes(true) ? ('always' as const) : ('byRule' as const),
     hasApproval: flag(own.length > 0),
     cause: isRestricted && !own.includes(true) ? trust.cause : undefined,
+    mayRepeat: flag(mayRepeat),
     exclusive: flag(effect === 'write' || own.length > 0),
     trusted: flag(trusted),
   });

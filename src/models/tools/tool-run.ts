@@ -41,6 +41,8 @@ export class ToolRun {
   readonly namer: ToolNamer;
   /** Unparsed inputs of the calls in the model's latest answer, by the provider's id. */
   sentInputs = new Map<string, string>();
+  /** In a fork, the tools that the agent has run in the original task. */
+  usedBeforeFork: readonly string[] = [];
   /** True once a call was refused because the task has no room for more steps. */
   isTaskFull = false;
   /** The order of the latest answer's calls. Present if the conversation has browser tools. */

@@ -25,6 +25,8 @@ const twice = defineTask({
 });
 const chat = { description: 'Helps', model: 'openai/gpt-6-luna', trusted: true };
 const tools = {
+  wire: { description: 'Pays', input, trusted: true, run: pay },
+  look: { description: 'Reads', input, trusted: true, effect: 'read' as const, run: pay },
   refund: { ...common, input: input.extend({ id: z.string().default(randomUUID) }), run: pay },
 };
 const clerk = modelAgent({ ...chat, name: 'clerk', instructions: 'clerk', input, tools });
@@ -55,7 +57,7 @@ async function play(answers: Answers, start: () => Promise<{ id: string }>, answ
   let number = 0;
   for await (const event of task.events({ follow: true })) {
     if (event.type === 'stepCompleted' && /refund|payer/.test(event.step)) ({ number } = event);
-    if (event.type !== 'approvalRequested') continue;
+    if (event.type !== 'approvalRequested' && event.type !== 'questionAsked') continue;
     const questions = openQuestions((await task.describe()).state);
     asked.push(...questions.map((question) => formatQuestion(task.id, question).text));
     await task.answer(event.step, answer, { hash: event.hash });
@@ -87,9 +89,22 @@ test.each(['refund', 'payer', 'twice', 'clerk'])(
   },
 );
 
+test('a fork asks before it repeats a write without `compensate`, and so does a fork of that fork', async () => {
+  const asked = [expect.stringMatching(/tool wire .* may repeat a call of the original task/)];
+  const answers = [use('look', 'read'), use('wire', 'a'), use('payer', 'b')];
+  const { id, ...fork } = await playFork(answers, answers);
+  expect(fork).toMatchObject({ paid: ['read'], asked });
+  const again = await play(answers, () => cadre.client.fork(id, { at: { number: 1 } }), 'yes');
+  expect(again).toMatchObject({ paid: ['read', 'a'], asked });
+});
+
 test('an approved call runs, and calls of other agents do not ask', async () => {
-  const fork = await playFork([use('refund', 'a')], [use('payer', 'b'), use('refund', 'c')], 'yes');
-  expect(fork).toMatchObject({ paid: ['b', 'c'], asked: [QUESTION] });
+  const fork = await playFork(
+    [use('refund', 'a')],
+    [use('wire', 'w'), use('payer', 'b'), use('refund', 'c')],
+    'yes',
+  );
+  expect(fork).toMatchObject({ paid: ['w', 'b', 'c'], asked: [QUESTION] });
 });
 
 test('calls of a task with `queue` in one answer run one at a time, also in a fork', async () => {
