@@ -1,7 +1,7 @@
 // Drives examples/chat in Chromium. The example and Cadre come from the packed package.
 import { existsSync, readFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
-import type { Locator, Page } from 'playwright-core';
+import type { Browser, Locator, Page } from 'playwright-core';
 import { supportScript } from '../../examples/chat/script';
 import { cacheFolder } from '../../src/storage/folders';
 import { ScriptedModel } from '../../src/testing/scripted-model';
@@ -394,7 +394,10 @@ async function typeDuringApproval(page: Page): Promise<void> {
 }
 
 async function useTwoTabs(first: Page): Promise<void> {
-  const second = await first.context().newPage();
+  const second = await (first.context().browser() as Browser).newPage({
+    storageState: await first.context().storageState(),
+  });
+  second.setDefaultTimeout(PATIENCE);
   await load(second, () => second.goto(first.url()));
   const paused = gate.pauseAfter('for Friday');
   await send(second, 'Deliver it on Friday.');
