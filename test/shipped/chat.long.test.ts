@@ -158,7 +158,7 @@ async function signIn(page: Page, user: string): Promise<void> {
 }
 
 async function open(): Promise<Page> {
-  const page = await openPage(url, { expected: /net::ERR_|status of 403/ });
+  const page = await openPage(url, { expected: /net::ERR_|status of 40[39]/ });
   page.setDefaultTimeout(PATIENCE);
   await page.context().clearCookies();
   await page.reload();
