@@ -62,6 +62,8 @@ const PATCHES = {
 
   /** Calls of tasks with `queue` run in parallel within one task. */
   'orders-queued-calls': 'unreleased',
+  /** The resume of a terminated turn undoes its steps without notifying the thread. */
+  'reports-resumed-undo': 'unreleased',
 } as const satisfies Record<string, Release>;
 
 /** Calls Temporal's `patched`. It records a marker and returns true, except in the replay of a history without one. */

@@ -113,7 +113,7 @@ export class Transcript {
     return undefined;
   }
 
-  /** Notes that the completed `turn` was undone. */
+  /** Notes that the ended `turn` was undone. */
   async addUndone(turn: string): Promise<void> {
     for (let number = 1; (await this.undone(number).write(turn)) !== turn; ) number += 1;
   }
@@ -204,7 +204,7 @@ export class TurnRecords {
   /** The history after the turn has summarised it, or has hidden the parts that a provider refuses. */
   readonly summarised: JsonRecord<History>;
   readonly end: JsonRecord<TurnOutcome>;
-  /** Present if the turn was undone after it had completed. */
+  /** Present if the turn was undone after its task had ended. */
   readonly undone: JsonRecord<TurnEffects>;
   /** The answer as its page shows it. Absent if it is one text. */
   readonly shown: JsonRecord<readonly UiPart[]>;

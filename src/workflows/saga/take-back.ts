@@ -1,13 +1,10 @@
 /** Undoes a task that had completed. Like any undo, it cannot be cancelled. */
-import { CancellationScope, proxyLocalActivities, sleep } from '@temporalio/workflow';
-import { TURN_UNDONE_ACTIVITY } from '../../core/names';
+import { CancellationScope, sleep } from '@temporalio/workflow';
 import type { Resume } from '../../core/resume';
 import { resultEvents } from '../../core/task/local-decisions';
 import { safeToResumeAt } from '../../core/task/saga-resume';
 import type { TaskResult, TaskState } from '../../core/task/state';
 import { UNDO_REQUESTED, completedEvent, countUndone } from '../../core/task/take-back';
-import type { TurnUndone } from '../../core/thread/turn';
-import { isTurn } from '../../core/thread/turn-of-task';
 import { hasSaves, selectAll } from '../../core/task/saves';
 import { takeBackSaves } from '../knowledge/remembering';
 import type { HumanInput } from '../task/human-input';
@@ -15,7 +12,7 @@ import type { QueuePlace } from '../task/queue-place';
 import type { TaskRecord } from '../task/task-record';
 import { claimLock, giveLockBack } from './claim';
 import { unwind } from './unwinding';
-import { patched } from '../patches';
+import { notifyThread } from './notify-thread';
 
 export function takeBack(
   task: TaskRecord,
@@ -45,16 +42,3 @@ export function waitForTerminated(resume: Resume<TaskState>): Promise<void> | un
   return wait > 0 ? CancellationScope.nonCancellable(() => sleep(wait, { summary })) : undefined;
 }
 
-async function notifyThread(
-  { root, compensations = [], savesUndone }: TaskState,
-  isStart = false,
-): Promise<void> {
-  const [turn = ''] = root.split('/');
-  if (!isTurn(turn) || (isStart && !patched('announce-undo'))) return;
-  const { [TURN_UNDONE_ACTIVITY]: notify } = proxyLocalActivities<{ [TURN_UNDONE_ACTIVITY]: TurnUndone }>({
-    startToCloseTimeout: '1 minute',
-    retry: { initialInterval: 100, maximumInterval: '30 seconds' },
-    localRetryThreshold: '1 second',
-  });
-  await notify({ turn, compensations, savesUndone, isStart });
-}

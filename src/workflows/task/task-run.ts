@@ -66,6 +66,7 @@ import { isClosed } from '../../core/delegation/call-tree';
 import { outcomeOfError, startEndHook } from '../hooks/end-hook';
 import type { StoredOutcome } from '../../core/hook-request';
 import { takeBack, waitForTerminated } from '../saga/take-back';
+import { notifyThread, undoesResumedTurn } from '../saga/notify-thread';
 import { wakeThread } from './wake-thread';
 import { patched } from '../patches';
 
@@ -150,6 +151,8 @@ export class TaskRun {
     if (this.row?.returnsToBatch(error)) return endOf(this.task, await this.row.returnToBatch());
     const isOverdue = (this.isOverdue || this.state.cancellation === 'timeLimit') && isCancellation(error);
     const reason = isOverdue ? timeLimitReached(this.state) : error;
+    const isAnnounced = undoesResumedTurn(this.state);
+    if (isAnnounced) await CancellationScope.nonCancellable(() => notifyThread(this.state, true));
     await unwind(this.task, this.humanInput, failureInfo(reason));
     const keepsLock = savesUnderLock(this.state);
     if (this.state.locked && !keepsLock) await giveLockBack(this.task);
@@ -157,6 +160,7 @@ export class TaskRun {
     if (keepsLock) await giveLockBack(this.task);
     await this.row?.reportEnd();
     if (this.state.queue) await this.queue.leave();
+    if (isAnnounced) await CancellationScope.nonCancellable(() => notifyThread(this.state));
     const failure = endOf(this.task, reason);
     await this.endHook(() => outcomeOfError(failure));
     if (this.turn !== undefined) await this.turn.close();

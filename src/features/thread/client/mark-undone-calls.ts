@@ -7,7 +7,7 @@ import { readEffects } from './turn-effects';
 const READS_AT_ONCE = 16;
 
 /**
- * Marks the calls of completed turns that were undone, also by an undo that has not ended. `ended`: a lower bound for
+ * Marks the calls of ended turns that were undone, also by an undo that has not ended. `ended`: a lower bound for
  * the number of ended turns.
  */
 export async function markUndoneCalls(
@@ -30,7 +30,6 @@ export async function markUndoneCalls(
   });
 }
 
-/** The answer of a failed turn already has its marks. */
-function mayBeUndone({ parts, failure }: ThreadMessage): boolean {
-  return failure === undefined && parts.some(({ type }) => type === 'tool');
+function mayBeUndone({ parts }: ThreadMessage): boolean {
+  return parts.some((part) => part.type === 'tool' && !part.undone);
 }

@@ -1,4 +1,4 @@
-/** Records the start and the end of a completed turn's undo, so that its messages show it and later turns mention it. */
+/** Records the start and the end of an ended turn's undo, so that its messages show it and later turns mention it. */
 import { lastState } from '../../../client/task/last-state';
 import { describeResumes } from '../../../client/task/undo-status';
 import type { UndoRequest } from '../../../core/thread/records';
@@ -6,6 +6,7 @@ import type { TurnUndone } from '../../../core/thread/turn';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import { describeEffects, readAnswerParts } from '../client/turn-effects';
 import type { TurnDependencies } from './dependencies';
+import { endTurn } from './end-turn';
 import { continueRequest } from './undo-turns';
 
 export function turnUndoneActivity(dependencies: TurnDependencies): TurnUndone {
@@ -23,6 +24,8 @@ export function turnUndoneActivity(dependencies: TurnDependencies): TurnUndone {
       if (!isKnown) await transcript.addUndoRequest({ turns: [turn] }, undoRequestsSeen);
       return;
     }
+    // A terminated turn has no entry until its thread is opened, and the entry names its calls.
+    if (await records.isOpen()) await endTurn(turn, dependencies);
     const undo = (await describeResumes(temporal, turn)).at(-1)?.workflowId ?? turn;
     const state = {
       ...(await lastState(temporal, undo)),

@@ -213,3 +213,19 @@ longTest('an edit in a chat undoes 20 turns, including one that an earlier edit 
   await chat.sendMessage({ text: 'book:hall', messageId: 'edited' });
   expect(effects).toEqual([...names, ...names.map((name) => `cancel ${name}`).toReversed(), 'hall']);
 });
+
+test.each(['before', 'after'])(
+  'the undo of a terminated turn reaches the history and the model, if the chat is opened %s it',
+  async (when) => {
+    const turn = await thread().send('book:hall mail:ada pay:rent');
+    await until(async () => (await turn.describe()).state.phase.kind === 'awaitingAnswer');
+    const { workflow } = cadre.client.temporal;
+    await workflow.getHandle(turn.id).terminate();
+    if (when === 'before') expect(await listMarked()).toEqual([]);
+    await until(async () => JSON.stringify(await cadre.client.sweepSagas()).includes(turn.id));
+    await expect(workflow.getHandle(`${turn.id}.resume`).result()).rejects.toThrow('failed');
+    expect([effects, await listMarked()]).toEqual([['hall', 'cancel hall'], ['hall']]);
+    expect(await readNote()).toEqual(['undone hall']);
+    expect(await readNote()).toEqual([]);
+  },
+);
