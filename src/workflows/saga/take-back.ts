@@ -41,4 +41,3 @@ export function waitForTerminated(resume: Resume<TaskState>): Promise<void> | un
   const summary = 'time limit of what was running at the terminate';
   return wait > 0 ? CancellationScope.nonCancellable(() => sleep(wait, { summary })) : undefined;
 }
-

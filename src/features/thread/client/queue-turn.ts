@@ -5,16 +5,14 @@
  * one of them sees the other.
  */
 import { callerSpan } from '../../../client/caller-span';
-import { readRun } from '../../../client/history/history-reader';
 import { omitUndefined } from '../../../core/omit-undefined';
 import type { SentText } from '../../../core/thread/records';
 import { type QueuedTurn, QUEUE_MAXIMUM, threadIsFull } from '../../../core/thread/turn';
 import type { ClaimId } from '../../../core/thread/turn-task';
 import { Transcript } from '../../../storage/thread/thread-store';
-import { startTurn } from './start-turn';
+import { type Dispatch, dispatchTurn } from './dispatch-turn';
 import type { ThreadClient } from './thread-client';
 import type { QueueState, ThreadQueue } from './thread-queue';
-import { waitForWorker } from './wait-for-worker';
 
 export interface SentTurn {
   readonly request: QueuedTurn;
@@ -23,17 +21,14 @@ export interface SentTurn {
   readonly queued: QueueState;
 }
 
-/**
- * Returns `again` if another sender or a deletion came in between. `runId` is present if this call has started the
- * task. Throws MessageRefused and NoWorker.
- */
+/** Returns `again` if another sender or a deletion came in between. Throws MessageRefused. */
 export async function queueTurn(
   client: ThreadClient,
   queue: ThreadQueue,
   { request, sent, queued }: SentTurn,
-): Promise<{ readonly runId?: string | undefined } | 'again'> {
+): Promise<Dispatch | 'again'> {
   const { turn } = request;
-  if (queued.turns.includes(turn)) return leaveToWorker(client, queue);
+  if (queued.turns.includes(turn)) return dispatchTurn(client, queue, { turn, sent });
   if (queued.turns.length >= QUEUE_MAXIMUM) throw threadIsFull();
   const claim = await queue.claims.add(queued.last, (number) => ({
     items: [...queued.items, { turn, claim: number }],
@@ -43,11 +38,7 @@ export async function queueTurn(
   if (claim.request?.turn !== turn) return 'again';
 
   const transcript = new Transcript(client.artifacts, queue.key);
-  const [isIntact, state] = await Promise.all([
-    hasSurvivedDeletions(queue, transcript, claim, turn),
-    claim.items.length === 1 ? transcript.state(claim.ended) : undefined,
-  ]);
-  if (!isIntact) {
+  if (!(await hasSurvivedDeletions(queue, transcript, claim, turn))) {
     try {
       await queue.readAfterDeletion(turn);
     } finally {
@@ -56,18 +47,7 @@ export async function queueTurn(
     }
     return 'again';
   }
-  if (state === undefined) return leaveToWorker(client, queue);
-
-  const runId = await startTurn(client, { key: queue.key, claim, request: claim.request, sent, state });
-  await waitForWorker(client.temporal, async () => {
-    for await (const event of readRun(
-      client.temporal,
-      { workflowId: turn, runId: runId ?? '' },
-      { follow: true },
-    ))
-      if (event.workflowTaskCompletedEventAttributes) return;
-  });
-  return { runId };
+  return dispatchTurn(client, queue, { turn, sent, claim });
 }
 
 /** Returns false if a deletion runs, or if a whole one has passed since the sender read the queue. */
@@ -80,12 +60,4 @@ export async function hasSurvivedDeletions(
   if ((await queue.earlier.read()).isHeld) return false;
   const [first, isListed] = await Promise.all([queue.claims.readFirst(), transcript.hasTurn(turn)]);
   return isListed && first?.epoch === epoch;
-}
-
-async function leaveToWorker({ temporal }: ThreadClient, queue: ThreadQueue): Promise<object> {
-  await queue.wake();
-  await waitForWorker(temporal, () =>
-    temporal.workflow.getHandle(queue.workflowId).query('__temporal_workflow_metadata'),
-  );
-  return {};
 }

@@ -17,6 +17,8 @@ import type { TaskHandle } from '../../../assembly/task-handle';
 import type { TaskFiles } from '../../workspace/client/task-files';
 import { readThreadFiles } from '../../workspace/client/thread-files';
 import { usesEarlierLayout } from '../../../storage/owner-folder';
+import { repeatRefusal } from './dispatch-turn';
+import { confirmDispatch, watchDispatch } from './wait-for-worker';
 import { queueTurn } from './queue-turn';
 import { type QueueState, ThreadQueue } from './thread-queue';
 import { TurnHandle } from './turn-handle';
@@ -82,6 +84,8 @@ export interface Submission extends Pick<SentText, 'answers'>, ThreadSendOptions
   /** Present if a replacement is refused unless the newest turn is one of these. */
   readonly seen?: readonly string[];
   readonly ui?: SentText['ui'];
+  /** Present if the claim accepts the message, without a wait for a worker. Receives NoWorker and outages. */
+  readonly onDelay?: (error: unknown) => void;
   /** Tells a repeated request for a revision from a new one. Absent: they differ only while the turn is unfinished. */
   readonly request?: string | undefined;
 }
@@ -215,7 +219,10 @@ export class Thread<Answer = string> {
         : await chooseReplacement({ artifacts, key: this.key, queued }, { ...made, replaces });
     // A random id cannot repeat an earlier message.
     const isNew = given.id === undefined && replaces === undefined;
-    if (!isNew && !(await this.recordsOf(turn).isOpen())) return this.handleOf(turn);
+    if (!isNew && !(await this.recordsOf(turn).isOpen())) {
+      await repeatRefusal(this.recordsOf(turn));
+      return this.handleOf(turn);
+    }
     const { turns } = queued;
     const ahead = turns.includes(turn) ? turns.slice(0, turns.indexOf(turn)) : turns;
     const notices = despite ? await this.filterNotices(ahead) : [];
@@ -241,6 +248,11 @@ export class Thread<Answer = string> {
     if (outcome === 'again') return outcome;
     const handle = this.handleOf(turn, outcome?.runId);
     handle.noticesAhead = notices.map((one) => this.handleOf(one));
+    if (given.onDelay) {
+      watchDispatch(this.client, turn, outcome ?? {}, given.onDelay);
+      return handle;
+    }
+    await confirmDispatch(this.client.temporal, outcome ?? {});
     if (sent.files.length > 0 && turns.length === 0 && !sent.undo) await handle.accepted();
     return handle;
   }

@@ -157,10 +157,10 @@ export function createChatHandler(
   }
 
   /** Adds the name of the team to NoWorker, because a client for another team is a common cause. */
-  async function rethrowWithTeam(error: unknown): Promise<never> {
-    if (!isCadreError(error) || error.type !== 'NoWorker') throw error;
-    const hint = `The handler uses the team "${(await connecting)?.cadre}". If your team has another name, set \`client\` of chatHandler`;
-    throw new CadreError('NoWorker', `${error.message}. ${hint}`, { details: error.details, cause: error });
+  function addTeamHint(error: unknown, team: string): unknown {
+    if (!isCadreError(error) || error.type !== 'NoWorker') return error;
+    const hint = `The handler uses the team "${team}". If your team has another name, set \`client\` of chatHandler`;
+    return new CadreError('NoWorker', `${error.message}. ${hint}`, { details: error.details, cause: error });
   }
 
   function refusalOf(error: unknown, asked: ChatRequest | undefined): Refusal {
@@ -202,11 +202,13 @@ export function createChatHandler(
         maxMessageBytes,
         signal: request.signal,
       });
-      const message = { ...asked, files: loaded, undo: (replaces !== undefined && undo) || false };
+      const { cadre } = reader.client;
+      const onDelay = (error: unknown): void => onError(addTeamHint(error, cadre));
+      const message = { ...asked, onDelay, files: loaded, undo: (replaces !== undefined && undo) || false };
       const sending = page?.position
         ? sendMessage(reader, page, message)
         : sendWithoutPosition(reader, message);
-      const answer = await sending.catch(rethrowWithTeam);
+      const answer = await sending.catch((error: unknown) => Promise.reject(addTeamHint(error, cadre)));
       return withMoreSignal(reader, answer, replaces === undefined ? 'other' : 'edit');
     }
     // A notice has no message to answer again, so the page gets back what it has removed.

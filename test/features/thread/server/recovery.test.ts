@@ -7,6 +7,7 @@ import { unlessNotFound } from '../../../../src/client/connection/grpc-status';
 import type { Thread } from '../../../../src/features/thread/client/thread';
 import { nextTurnWorkflowId, threadKey, turnId } from '../../../../src/core/thread/turn';
 import { beginEarlierTurn } from '../../../../src/features/thread/worker/earlier-thread';
+import { chatHandler } from '../../../../src/http';
 import { TurnRecords } from '../../../../src/storage/thread/thread-store';
 import { until } from '../../../support/cli';
 import { longTest } from '../../../support/long';
@@ -27,6 +28,8 @@ const echo = defineAgent({
   },
   compensate: ({ input }) => void effects.push(`undo ${input}`),
 });
+
+const LOST = Object.assign(new Error('died'), { code: 14 });
 
 let cadre: ServerCadre;
 beforeAll(async () => {
@@ -68,7 +71,7 @@ test.each([
   ['the next message', (thread: Thread) => thread.send('two', { id: 'two' })],
 ])('after a sender has died between its claim and the start, %s starts the turn', async (_name, touch) => {
   const thread = open();
-  jest.spyOn(cadre.client.temporal.workflow, 'start').mockRejectedValueOnce(new Error('died'));
+  jest.spyOn(cadre.client.temporal.workflow, 'start').mockRejectedValueOnce(LOST);
   await expect(thread.send('one', { id: 'one' })).rejects.toThrow('died');
   await touch(thread);
   await until(() => effects.includes('one'));
@@ -77,6 +80,66 @@ test.each([
     ['one', 'one!', 'two', 'two!'],
     ['one', 'two'],
   ]);
+});
+
+test.each(['start', 'signalWithStart'] as const)(
+  'a message whose %s is refused never runs, and is refused again',
+  async (call) => {
+    const thread = open();
+    const ahead = call === 'start' ? undefined : await thread.send('wait');
+    jest.spyOn(cadre.client.temporal.workflow, call).mockRejectedValueOnce(new Error('Over quota'));
+    for (const _try of [1, 2]) await expect(thread.send('one', { id: 'one' })).rejects.toThrow('Over quota');
+    if (ahead) await approve(ahead);
+    await (await thread.send('two')).result();
+    expect([...effects, ...(await read(thread))]).not.toContain('one');
+  },
+);
+
+test('a message that has begun before its start is refused counts as accepted', async () => {
+  const thread = open();
+  jest.spyOn(cadre.client.temporal.workflow, 'start').mockImplementationOnce(async () => {
+    await until(async () => (await read(thread)).includes('one!'));
+    throw new Error('Over quota');
+  });
+  expect(await (await thread.send('one')).result()).toBe('one!');
+});
+
+function post(client: CadreClient, onError: (error: unknown) => void): Promise<Response> {
+  const chat = chatHandler({
+    client: () => client,
+    authorize: () => ({ thread: open().id, agent: 'echo' }),
+    onError,
+  });
+  const body = JSON.stringify({
+    id: 'chat',
+    messages: [{ id: 'one', role: 'user', parts: [{ type: 'text', text: 'one' }] }],
+  });
+  return chat(
+    new Request('http://host/api/chat', {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body,
+    }),
+  );
+}
+
+test("a page's message is accepted and answered if its start fails in an outage", async () => {
+  const onError = jest.fn();
+  jest.spyOn(cadre.client.temporal.workflow, 'start').mockRejectedValueOnce(LOST);
+  expect(await (await post(cadre.client, onError)).text()).toContain('one!');
+  expect(onError.mock.calls).toEqual([[LOST]]);
+});
+
+test("a page's message is accepted without a worker, and onError names the team", async () => {
+  const { temporal, artifacts } = cadre.client;
+  const errors: unknown[] = [];
+  const response = await post(new CadreClient(temporal, { artifacts, cadre: 'idle' }), (error) =>
+    errors.push(error),
+  );
+  expect(response.status).toBe(200);
+  await until(() => errors.length > 0);
+  expect(errors).toMatchObject([{ type: 'NoWorker', message: expect.stringContaining('team "idle"') }]);
+  await response.body?.cancel();
 });
 
 test('a terminated turn enters the transcript', async () => {
@@ -173,7 +236,7 @@ test.each([0, 1])(
 test('without a worker, many reads of a turn that has no task send one signal', async () => {
   const { temporal, artifacts } = cadre.client;
   const thread = new CadreClient(temporal, { cadre: 'idle', artifacts }).thread('read', { agent: 'echo' });
-  jest.spyOn(temporal.workflow, 'start').mockRejectedValueOnce(new Error('died'));
+  jest.spyOn(temporal.workflow, 'start').mockRejectedValueOnce(LOST);
   await expect(thread.send('one')).rejects.toThrow('died');
   const signals = jest.spyOn(temporal.workflow, 'signalWithStart');
   for (let count = 0; count < 3; count += 1) expect(await read(thread)).toEqual(['one']);

@@ -1,0 +1,70 @@
+/**
+ * Hands a claimed turn to the workers.
+ *
+ * 1. After an outage the turn stays in the queue, and the next client that opens the thread starts it.
+ * 2. Any other error, such as that of an interceptor, is a refusal. It counts only if the sender withdraws the turn before it begins.
+ */
+import { GRPC_STATUS, hasStatus } from '../../../client/connection/grpc-status';
+import { failureInfo } from '../../../core/failure-info';
+import { outageOf } from '../../../core/store-outage';
+import type { SentText } from '../../../core/thread/records';
+import type { Claim } from '../../../storage/thread/claims';
+import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
+import { startTurn } from './start-turn';
+import type { ThreadClient } from './thread-client';
+import type { ThreadQueue } from './thread-queue';
+
+export interface Dispatch {
+  /** The workflow that needs a worker: the turn's task, or `cadreNextTurn`. */
+  readonly workflowId?: string;
+  /** Present if the sender has started the task. */
+  readonly runId?: string | undefined;
+  /** The error that has delayed the start. */
+  readonly outage?: unknown;
+}
+
+const TRANSIENT = ['cancelled', 'deadlineExceeded', 'resourceExhausted', 'internal', 'unavailable'] as const;
+
+/** `claim` is absent if an earlier request has queued the turn. Throws the error of a refusal. */
+export async function dispatchTurn(
+  client: ThreadClient,
+  queue: ThreadQueue,
+  {
+    turn,
+    sent,
+    claim,
+  }: { readonly turn: string; readonly sent: SentText; readonly claim?: Claim | undefined },
+): Promise<Dispatch> {
+  const { key } = queue;
+  try {
+    if (claim?.request === undefined || claim.items.length > 1) {
+      await queue.wake();
+      return { workflowId: queue.workflowId };
+    }
+    const state = await new Transcript(client.artifacts, key).state(claim.ended);
+    return {
+      workflowId: turn,
+      runId: await startTurn(client, { key, claim, request: claim.request, sent, state }),
+    };
+  } catch (error) {
+    if (isOutage(error)) return { outage: error };
+    if (claim === undefined) return {};
+    const refusal = { type: 'MessageRefused', message: failureInfo(error).message };
+    if ((await new TurnRecords(client.artifacts, turn).withdraw(refusal)).kind === 'started') return {};
+    // The interceptor may refuse this signal too. Later turns then start at the queue's next check.
+    await queue.remove(turn).catch(() => undefined);
+    throw error;
+  }
+}
+
+/** Throws if the start of the turn was refused. Only the message of the first error is stored. */
+export async function repeatRefusal(records: TurnRecords): Promise<void> {
+  const start = await records.start.read();
+  if (start?.kind === 'withdrawn' && start.refusal?.type === 'MessageRefused')
+    throw new Error(start.refusal.message);
+}
+
+export function isOutage(error: unknown): boolean {
+  if (outageOf(error) !== undefined || failureInfo(error).type === 'ServerUnreachable') return true;
+  return TRANSIENT.some((name) => hasStatus(error, GRPC_STATUS[name]));
+}
