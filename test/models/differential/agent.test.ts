@@ -126,7 +126,7 @@ describe.each([6, 7] as const)('AI SDK %i', (version) => {
 
   test('a crash at any write changes no request, and loses no tool run and no event', async () => {
     const scenario: Scenario = LONG
-      ? EVERYTHING
+      ? { ...EVERYTHING, answers: [['invalid']] }
       : { features: ['context', 'messages', 'asksModel', 'repair'], answers: [['invalid']] };
     const { result, requests, ...events } = await runOnSdk(version, scenario);
     const { agent, trace } = makeAgent(version, scenario);
