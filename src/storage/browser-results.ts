@@ -53,8 +53,4 @@ export class BrowserResults {
     while (await this.artifacts.recall(`${this.folder}/run-${key}-${count}`)) count += 1;
     return count;
   }
-
-  async removeAll(): Promise<void> {
-    await this.artifacts.removeRecords?.(this.folder);
-  }
 }

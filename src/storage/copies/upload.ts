@@ -43,9 +43,9 @@ export class Upload implements OwningStore {
   }
 
   /** Stores everything as copies of `owner`. Call it before the owner gets the references. */
-  async commit(owner: CopyOwner): Promise<void> {
+  async commit(owner: CopyOwner, store: ArtifactStore = this.artifacts): Promise<void> {
     if (this.held.size + this.received.size === 0) return;
-    const copies = (this.committed = new Copies(this.artifacts, 'given', owner));
+    const copies = (this.committed = new Copies(store, 'given', owner));
     await mapConcurrently([...this.held.values()], WRITES_AT_ONCE, (content) => copies.put(content));
     await mapConcurrently(
       [...this.received.values()],

@@ -11,7 +11,7 @@ import { mapConcurrently } from '../../util/map-concurrently';
 import type { ArtifactStore } from '../artifact-store';
 import { type ClaimedQueue, Claims } from './claims';
 import { addPackedBlock, packExchanges } from './history-blocks';
-import { JsonRecord, Transcript, TurnRecords, transcriptFolder, turnFolder } from './thread-store';
+import { JsonRecord, Transcript, TurnRecords, transcriptFolder } from './thread-store';
 
 export interface ImportedTurn {
   readonly turn: string;
@@ -53,8 +53,7 @@ export class Imports {
   async finish(claim: ClaimedQueue | undefined): Promise<void> {
     if (claim?.imported === undefined) return;
     const { imported, ended, epoch } = claim;
-    if (await this.transcript.entry(ended + imported.turns).read()) return;
-    const turns = (await this.staged(imported.id).read()) ?? [];
+    const turns = await this.readStaged(claim);
     const claims = new Claims(this.artifacts, this.key);
     let state = await this.transcript.state(ended);
     // Only a deletion shortens the transcript.
@@ -66,12 +65,7 @@ export class Imports {
       for (const staged of group) {
         const made = makeEntry(staged, state);
         const entry = await this.transcript.entry(made.state.ended).write(made);
-        if ((await claims.readFirst())?.epoch !== epoch) {
-          // Any other entry belongs to a new thread with the same id.
-          if (entry.turn === made.turn && entry.at === made.at)
-            await this.artifacts.removeRecord?.(`${transcriptFolder(this.key)}/${made.state.ended}`);
-          return this.removeAfterDeletion(group);
-        }
+        if ((await claims.readFirst())?.epoch !== epoch) return;
         // A client of an earlier release does not finish imports, so its turn may have taken the number.
         if (entry.turn !== staged.turn) return this.discard(imported.id);
         ({ state } = entry);
@@ -80,15 +74,13 @@ export class Imports {
     await this.discard(imported.id);
   }
 
-  /** Removes the late records of `turns`, unless a new thread with the same id has these turns. */
-  async removeAfterDeletion(turns: readonly { readonly turn: string }[]): Promise<void> {
-    await this.finish(await new Claims(this.artifacts, this.key).readLast());
-    const entries = await this.transcript.readEntries(0, (await this.transcript.state(0)).ended);
-    const used = new Set(entries.map(({ turn }) => turn));
-    await mapConcurrently(turns, WRITES_AT_ONCE, async ({ turn }) => {
-      if (used.has(turn) || (await this.transcript.hasTurn(turn))) return;
-      await this.artifacts.removeRecords?.(turnFolder(turn));
-    });
+  /** Returns true if the claim commits an import whose last entry is missing. */
+  async isUnfinished({ imported, ended }: ClaimedQueue): Promise<boolean> {
+    return imported !== undefined && !(await this.transcript.entry(ended + imported.turns).read());
+  }
+
+  async readStaged(claim: ClaimedQueue | undefined): Promise<readonly StagedTurn[]> {
+    return (claim?.imported && (await this.staged(claim.imported.id).read())) ?? [];
   }
 
   private staged(id: string): JsonRecord<readonly StagedTurn[]> {

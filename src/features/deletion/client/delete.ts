@@ -43,7 +43,7 @@ export async function deleteById(client: BatchClient, id: string, options: Delet
       `"${id}" is a thread and a task. Choose one with --kind (\`kind\` in code)`,
     );
   // A terminated turn counts as unfinished until a worker has added it to the transcript.
-  const queued = isThread ? await new ThreadQueue(client, key).readAndRepair() : undefined;
+  const queued = isThread ? await new ThreadQueue(client, key).open() : undefined;
   if (queued && !queued.isHeld) await stopJobs(client, key, queued.turns);
   const inventory = await surveyor.survey(isThread ? { id, threadKey: key } : { id });
   if (inventory === undefined) {

@@ -108,7 +108,7 @@ class Pruning {
             ({ id } = target);
             // A terminated turn stays unfinished until a client reads its thread.
             if (removes && target.threadKey !== undefined)
-              await new ThreadQueue(this.client, target.threadKey).readAndRepair();
+              await new ThreadQueue(this.client, target.threadKey).open();
             const inventory = await this.surveyor.survey(target);
             const isResumed = isHold(inventory?.families[0]?.latest, this.client.cadre);
             if (inventory === undefined || (inventory.lastActive >= this.before && !isResumed)) return;

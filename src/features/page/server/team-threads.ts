@@ -125,7 +125,7 @@ export class TeamThreads {
   /** Returns undefined for a thread without messages, and for one of another team that shares the store. */
   private async summary(key: string): Promise<ThreadSummary | undefined> {
     const { artifacts } = this.client;
-    const queue = await new ThreadQueue(this.client, key).readAndRepair();
+    const queue = await new ThreadQueue(this.client, key).open();
     const transcript = new Transcript(artifacts, key);
     const { ended, usage } = await transcript.state(queue.ended);
     const entry = ended === 0 ? undefined : await transcript.entry(ended).read();

@@ -2,7 +2,7 @@
  * The content of a rehearsal. It is in the folders of the source tasks, so that their deletion removes it.
  *
  * 1. Each folder gets a marker before its calls are sent. A missing marker shows that the source was deleted.
- * 2. Each write checks before and afterwards that no deletion has begun, and otherwise removes the folder.
+ * 2. Each write checks before and afterwards that no deletion has begun, and otherwise removes its records.
  */
 import { threadWorkflowId } from '../../../core/thread/turn';
 import { isTurn } from '../../../core/thread/turn-of-task';
@@ -10,6 +10,7 @@ import { owningId } from '../../../storage/copies/copies';
 import { type DeletingStore, REHEARSALS_FOLDER } from '../../../storage/owner-folder';
 import { fromRecord, toRecord } from '../../../storage/record-list';
 import { TurnRecords } from '../../../storage/thread/thread-store';
+import { DELETED, writeUnlessDeleted } from '../../../storage/write-unless-deleted';
 import { hashJson } from '../../../util/hash-json';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import type { BatchClient } from '../../batch/client/batch-index';
@@ -43,7 +44,11 @@ export class AnswerStore {
   }
 
   async markSources(): Promise<void> {
-    await this.mapSources((call) => this.store.record(`${this.nameFolder(call)}/marker`, toRecord(true)));
+    await this.mapSources((call) =>
+      writeUnlessDeleted(this.store, { isDeleted: () => this.isBeingDeleted(call) }, (store) =>
+        store.record(`${this.nameFolder(call)}/marker`, toRecord(true)),
+      ),
+    );
   }
 
   async hasSource(call: PlannedCall): Promise<boolean> {
@@ -65,8 +70,10 @@ export class AnswerStore {
     value: CallContent[Name],
   ): Promise<CallContent[Name]> {
     await this.checkSource(call);
-    const stored = await this.store.record(this.nameRecord(call, name), toRecord(value));
-    await this.checkSource(call);
+    const stored = await writeUnlessDeleted(this.store, { isDeleted: () => this.isDeleted(call) }, (store) =>
+      store.record(this.nameRecord(call, name), toRecord(value)),
+    );
+    if (stored === DELETED) throw new SourceDeleted();
     return fromRecord(stored);
   }
 
@@ -76,7 +83,7 @@ export class AnswerStore {
 
   /** Throws {@link SourceDeleted}. */
   async checkSource(call: PlannedCall): Promise<void> {
-    if (!(await this.isBeingDeleted(call)) && (await this.hasSource(call))) return;
+    if (!(await this.isDeleted(call))) return;
     await this.store.removeRecords(this.nameFolder(call));
     throw new SourceDeleted();
   }
@@ -92,6 +99,10 @@ export class AnswerStore {
   async removeAll(): Promise<number> {
     const counts = await this.mapSources((call) => this.store.removeRecords(this.nameFolder(call)));
     return counts.reduce((sum, count) => sum + count, 0);
+  }
+
+  private async isDeleted(call: PlannedCall): Promise<boolean> {
+    return (await this.isBeingDeleted(call)) || !(await this.hasSource(call));
   }
 
   private async isBeingDeleted({ ref }: PlannedCall): Promise<boolean> {

@@ -6,7 +6,7 @@ import { Transcript } from '../../../storage/thread/thread-store';
 import { pollFor } from '../../../util/waiting';
 import { warnOnce } from '../../../util/warn-of-options';
 import { toImportedTurns } from './imported-turns';
-import { hasSurvivedDeletions } from './queue-turn';
+import { DELETED } from '../../../storage/write-unless-deleted';
 import type { ImportedMessage } from './read-imported';
 import type { ThreadClient } from './thread-client';
 import type { ThreadQueue } from './thread-queue';
@@ -15,8 +15,7 @@ interface Import {
   readonly thread: string;
   readonly messages: readonly ImportedMessage[];
   readonly trusted: boolean;
-  /** Lists the turn for deletions, checks the owner, and stores the files. */
-  readonly register: (turn: string, upload: Upload) => Promise<void>;
+  readonly owner: string | undefined;
 }
 
 const IDLE_WAIT = { interval: 250, timeLimit: 30_000 };
@@ -25,13 +24,13 @@ const IDLE_WAIT = { interval: 250, timeLimit: 30_000 };
 export async function appendMessages(
   { artifacts }: ThreadClient,
   queue: ThreadQueue,
-  { thread, messages, trusted, register }: Import,
+  { thread, messages, trusted, owner }: Import,
 ): Promise<number> {
   const { key } = queue;
   const transcript = new Transcript(artifacts, key);
   const imports = new Imports(artifacts, key);
   for (;;) {
-    const queued = await queue.readAfterDeletion();
+    const queued = await queue.openAfterDeletion();
     const { ended } = await transcript.state(queued.ended);
     // Replaced messages count too, so that a repetition does not bring them back.
     const entries = await transcript.readEntries(0, ended);
@@ -44,30 +43,36 @@ export async function appendMessages(
     const upload = new Upload(artifacts);
     const turns = await toImportedTurns(missing, { key, thread, trusted, upload, isEmpty: ended === 0 });
     const last = turns.at(-1)?.turn;
-    if (last === undefined) return 0;
-    await register(last, upload);
-    const imported = { id: await imports.stage(turns), turns: turns.length };
-    const claim = await queue.claims.add(queued.last, () => ({ items: [], ended, imported }));
-    if (claim.imported?.id === imported.id) {
-      if (await hasSurvivedDeletions(queue, transcript, claim, last)) await imports.finish(claim);
-      else await imports.discard(imported.id);
-      await queue.readAfterDeletion();
-      // Another try would bring the deleted messages back.
-      if ((await queue.claims.read(claim))?.imported?.id !== imported.id) {
-        await imports.removeAfterDeletion(turns);
-        throw new CadreError(
-          'MessageRefused',
-          `The thread ${JSON.stringify(thread)} was deleted during the import. To create it again, repeat \`append\``,
-        );
-      }
-      if ((await transcript.entry(ended + turns.length).read())?.turn === last) return missing.length;
+    if (last === undefined) {
+      // A repetition may be the first call that names the owner.
+      if (messages.length > 0) await queue.write(queued, ({ register }) => register({ thread, owner }));
+      return 0;
     }
-    await imports.discard(imported.id);
+    const claim = await queue.write(queued, async ({ store, claims, register }) => {
+      await register({ thread, owner, turn: last, upload });
+      const imported = { id: await new Imports(store, key).stage(turns), turns: turns.length };
+      const won = await claims.add(queued.last, () => ({ items: [], ended, imported }));
+      if (won.imported?.id === imported.id) return won;
+      await imports.discard(imported.id);
+      return undefined;
+    });
+    // A first claim is never removed, so it has begun a new thread.
+    if (claim === undefined || (claim === DELETED && queued.last === undefined)) continue;
+    // Another try would bring the deleted messages back.
+    if (
+      claim === DELETED ||
+      (await queue.write({ last: claim }, ({ store }) => new Imports(store, key).finish(claim))) === DELETED
+    )
+      throw new CadreError(
+        'MessageRefused',
+        `The thread ${JSON.stringify(thread)} was deleted during the import. To create it again, repeat \`append\``,
+      );
+    if ((await transcript.entry(ended + turns.length).read())?.turn === last) return missing.length;
   }
 }
 
 async function waitUntilIdle(queue: ThreadQueue): Promise<void> {
-  const readRunning = async (): Promise<string | undefined> => (await queue.readAndRepair()).turns[0];
+  const readRunning = async (): Promise<string | undefined> => (await queue.open()).turns[0];
   const turn = await pollFor(readRunning, (running) => running === undefined, IDLE_WAIT);
   if (turn !== undefined)
     warnOnce(

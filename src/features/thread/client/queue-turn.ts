@@ -1,63 +1,74 @@
-/**
- * Adds a stored message to the queue of its thread: claim, check for a deletion, start.
- *
- * A sender checks the hold of a deletion after its claim, and a deletion checks the claims after its hold. So at least
- * one of them sees the other.
- */
+/** Adds a message to its thread: store, claim, check for a deletion, start. */
 import { callerSpan } from '../../../client/caller-span';
 import { omitUndefined } from '../../../core/omit-undefined';
 import type { SentText } from '../../../core/thread/records';
 import { type QueuedTurn, QUEUE_MAXIMUM, threadIsFull } from '../../../core/thread/turn';
-import type { ClaimId } from '../../../core/thread/turn-task';
-import { Transcript } from '../../../storage/thread/thread-store';
-import { type Dispatch, dispatchTurn } from './dispatch-turn';
+import { usesEarlierLayout } from '../../../storage/owner-folder';
+import type { Claim, Claims } from '../../../storage/thread/claims';
+import { TurnRecords } from '../../../storage/thread/thread-store';
+import { DELETED } from '../../../storage/write-unless-deleted';
+import { type Dispatch, dispatchTurn, isOutage } from './dispatch-turn';
+import { hasSameContent } from './replacement';
 import type { ThreadClient } from './thread-client';
 import type { QueueState, ThreadQueue } from './thread-queue';
+import type { Registration } from './thread-writer';
 
-export interface SentTurn {
+export interface SentTurn extends Omit<Registration, 'turn'> {
   readonly request: QueuedTurn;
-  readonly sent: SentText;
-  /** The queue from before the message was stored. */
+  readonly message: SentText;
+  /** The queue on which the sender has decided. */
   readonly queued: QueueState;
+  /** True if the message reuses the id of the one that it replaces. */
+  readonly isRevision: boolean;
+  /** True if the message is refused behind turns that are not in `queued`. */
+  readonly isExclusive: boolean;
 }
 
-/** Returns `again` if another sender or a deletion came in between. Throws MessageRefused. */
+/** Returns `again` if another sender or a deletion came in between, and `imported` if an import has the id. Throws MessageRefused. */
 export async function queueTurn(
   client: ThreadClient,
   queue: ThreadQueue,
-  { request, sent, queued }: SentTurn,
-): Promise<Dispatch | 'again'> {
+  { request, message, queued, isRevision, isExclusive, ...registration }: SentTurn,
+): Promise<Dispatch | 'again' | 'imported'> {
   const { turn } = request;
-  if (queued.turns.includes(turn)) return dispatchTurn(client, queue, { turn, sent });
-  if (queued.turns.length >= QUEUE_MAXIMUM) throw threadIsFull();
-  const claim = await queue.claims.add(queued.last, (number) => ({
-    items: [...queued.items, { turn, claim: number }],
-    ended: queued.ended,
-    request: { ...request, ...omitUndefined({ caller: callerSpan() }) },
-  }));
-  if (claim.request?.turn !== turn) return 'again';
-
-  const transcript = new Transcript(client.artifacts, queue.key);
-  if (!(await hasSurvivedDeletions(queue, transcript, claim, turn))) {
-    try {
-      await queue.readAfterDeletion(turn);
-    } finally {
-      // The wait or the next try may fail. A later deletion must still find the record of the message.
-      await transcript.addTurn(turn, sent.thread ?? '');
-    }
-    return 'again';
-  }
-  return dispatchTurn(client, queue, { turn, sent, claim });
+  let claim: Claim | undefined;
+  const sent = await queue
+    .write<SentText | 'again' | 'imported'>(queued, async ({ store, claims, register }) => {
+      await register({ ...registration, turn });
+      const stored = await new TurnRecords(store, turn).message.write(message);
+      if (stored.imported) return 'imported';
+      // Another edit has taken this revision.
+      if (isRevision && !hasSameContent(stored, message)) return 'again';
+      if (usesEarlierLayout() || queued.turns.includes(turn)) return stored;
+      if (queued.turns.length >= QUEUE_MAXIMUM) throw threadIsFull();
+      claim = await claimTurn(claims, queued, { ...request, ...omitUndefined({ caller: callerSpan() }) });
+      return claim ? stored : 'again';
+    })
+    .catch((error: unknown) => {
+      if (claim === undefined || !isOutage(error)) throw error;
+      return { outage: error };
+    });
+  if (sent === DELETED) return 'again';
+  if (typeof sent === 'string' || 'outage' in sent) return sent;
+  if (!usesEarlierLayout()) return dispatchTurn(client, queue, { turn, sent, claim });
+  await queue.earlier.add(
+    { ...request, ...(isExclusive && { onlyAfter: queued.earlierTurns }) },
+    queued.ended,
+  );
+  return {};
 }
 
-/** Returns false if a deletion runs, or if a whole one has passed since the sender read the queue. */
-export async function hasSurvivedDeletions(
-  queue: ThreadQueue,
-  transcript: Transcript,
-  { epoch }: ClaimId,
-  turn: string,
-): Promise<boolean> {
-  if ((await queue.earlier.read()).isHeld) return false;
-  const [first, isListed] = await Promise.all([queue.claims.readFirst(), transcript.hasTurn(turn)]);
-  return isListed && first?.epoch === epoch;
+/** Claims the next number for a message or a notice. Returns undefined if another turn has won it. */
+export async function claimTurn(
+  claims: Claims,
+  { last, items, ended }: QueueState,
+  request: QueuedTurn,
+): Promise<Claim | undefined> {
+  const { turn } = request;
+  const claim = await claims.add(last, (number) => ({
+    items: [...items, { turn, claim: number }],
+    ended,
+    request,
+  }));
+  return claim.request?.turn === turn ? claim : undefined;
 }

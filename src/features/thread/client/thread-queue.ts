@@ -6,11 +6,10 @@
  *    wakes `cadreNextTurn`, which starts or ends it.
  */
 import { unlessNotFound } from '../../../client/connection/grpc-status';
-import { WORKER_TIME_LIMIT } from '../../../client/deployment/no-worker';
 import { CadreError } from '../../../core/failures';
 import { DENIED_MEMO, NEXT_TURN_WORKFLOW, THREAD_CHANGED_SIGNAL, taskQueue } from '../../../core/names';
 import { omitUndefined } from '../../../core/omit-undefined';
-import { type ThreadMemo, nextTurnWorkflowId } from '../../../core/thread/turn';
+import { type ThreadMemo, nextTurnWorkflowId, threadWorkflowId } from '../../../core/thread/turn';
 import { DROPPED, type ThreadChange } from '../../../core/thread/turn-task';
 import { type ClaimedQueue, Claims, type QueueItem } from '../../../storage/thread/claims';
 import { Imports } from '../../../storage/thread/imports';
@@ -18,8 +17,11 @@ import { TurnRecords } from '../../../storage/thread/thread-store';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { pollFor, pollUntil } from '../../../util/waiting';
 import { endFinishedHold } from '../../../client/deletion-hold';
-import { EarlierQueue } from './earlier-queue';
+import { EarlierQueue } from './earlier-release-queue';
 import { type ThreadClient, isRunning } from './thread-client';
+import { DELETION_WAIT, readHold } from './thread-hold';
+import { type ThreadWriter, writeToThread } from './thread-writer';
+import type { DELETED } from '../../../storage/write-unless-deleted';
 
 export interface QueueState extends ThreadMemo {
   /** The same turns as in `turns`. */
@@ -32,7 +34,6 @@ export interface QueueState extends ThreadMemo {
 }
 
 const READS_AT_ONCE = 8;
-const DELETION_WAIT = { interval: 250, timeLimit: WORKER_TIME_LIMIT };
 /** Wait for a worker to end a terminated turn. Without a worker, that turn counts as unfinished. */
 const REPAIR_WAIT = { interval: 50, timeLimit: 3000 };
 
@@ -55,7 +56,8 @@ export class ThreadQueue {
   async read(): Promise<QueueState> {
     // The claims are read first. The earlier workflow then lacks one of its claimed turns only if that turn has left it.
     const last = await this.claims.readLast();
-    const earlier = await this.earlier.read();
+    const { isHeld, workflow } = await readHold(this.client, this.key);
+    const earlier = this.earlier.parseMemo(workflow);
     const claimed = (last?.items ?? []).filter(
       ({ turn, claim }) => claim !== undefined || earlier.turns.includes(turn),
     );
@@ -65,12 +67,13 @@ export class ThreadQueue {
       const records = this.recordsOf(turn);
       const found = await records.readProgress();
       // A deletion removes the records of a turn before its claim.
-      const isDeleted = earlier.isHeld && (await records.message.read()) === undefined;
+      const isDeleted = isHeld && (await records.message.read()) === undefined;
       return { ...found, isOpen: found.isOpen && !isDeleted };
     });
     const items = all.filter((_, index) => progress[index]?.isOpen);
     return {
       ...earlier,
+      isHeld,
       ended: Math.max(earlier.ended, last?.ended ?? 0, ...progress.map(({ ended }) => ended)),
       turns: items.map(({ turn }) => turn),
       items,
@@ -80,30 +83,40 @@ export class ThreadQueue {
   }
 
   /** Like {@link read}, and finishes an import. A new claim must follow this read. */
-  async readAfterImport(): Promise<QueueState> {
+  async finishImport(): Promise<QueueState> {
     const state = await this.read();
-    if (!state.isHeld) await new Imports(this.client.artifacts, this.key).finish(state.last);
+    const { last, isHeld } = state;
+    if (last && !isHeld && (await new Imports(this.client.artifacts, this.key).isUnfinished(last)))
+      await this.write(state, ({ store }) => new Imports(store, this.key).finish(last));
     return state;
   }
 
-  /** Like {@link readAfterImport}, and lets the thread continue if its first turn has no running task. Leaves `own` to its sender. */
-  async readAndRepair(own?: string): Promise<QueueState> {
-    const state = await this.readAfterImport();
+  /** Writes to the thread that the caller has read. If that thread was deleted meanwhile, removes the late records. */
+  write<Result>(
+    { last }: Pick<QueueState, 'last'>,
+    write: (writer: ThreadWriter) => Promise<Result>,
+  ): Promise<Result | typeof DELETED> {
+    return writeToThread(this.client, this.key, last, write);
+  }
+
+  /** Like {@link finishImport}, and lets the thread continue if its first turn has no running task. Leaves `own` to its sender. */
+  async open(own?: string): Promise<QueueState> {
+    const state = await this.finishImport();
     const [first] = state.items;
     if (first?.claim === undefined || first.turn === own || state.isHeld) return state;
     const task = await this.client.temporal.workflow.getHandle(first.turn).describe().catch(unlessNotFound);
     if (task !== undefined && isRunning(task))
       return { ...state, ...omitUndefined({ denied: task.memo?.[DENIED_MEMO] as string | undefined }) };
     await this.repair(first.turn, task !== undefined);
-    return this.readAfterImport();
+    return this.finishImport();
   }
 
-  /** Like {@link readAndRepair}, but first waits up to 30 s for a deletion. Throws DeletionUnfinished. */
-  async readAfterDeletion(own?: string): Promise<QueueState> {
+  /** Like {@link open}, but first waits up to 30 s for a deletion. Throws DeletionUnfinished. */
+  async openAfterDeletion(own?: string): Promise<QueueState> {
     const { temporal, cadre, artifacts } = this.client;
     const read = async (): Promise<QueueState> => {
-      const found = await this.readAndRepair(own);
-      if (found.isHeld) await endFinishedHold(temporal, cadre, artifacts, this.earlier.workflowId);
+      const found = await this.open(own);
+      if (found.isHeld) await endFinishedHold(temporal, cadre, artifacts, threadWorkflowId(cadre, this.key));
       return found;
     };
     const state = await pollFor(read, ({ isHeld }) => !isHeld, DELETION_WAIT);

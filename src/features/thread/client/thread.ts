@@ -16,9 +16,8 @@ import { reportLostServer } from '../../../client/connection/lost-server';
 import type { TaskHandle } from '../../../assembly/task-handle';
 import type { TaskFiles } from '../../workspace/client/task-files';
 import { readThreadFiles } from '../../workspace/client/thread-files';
-import { usesEarlierLayout } from '../../../storage/owner-folder';
 import { repeatRefusal } from './dispatch-turn';
-import { confirmDispatch, watchDispatch } from './wait-for-worker';
+import { confirmDispatch, watchDispatch } from './watch-dispatch';
 import { queueTurn } from './queue-turn';
 import { type QueueState, ThreadQueue } from './thread-queue';
 import { TurnHandle } from './turn-handle';
@@ -26,17 +25,15 @@ import { Attachments } from './attachments';
 import { Conversation } from './conversation';
 import { markUndoneCalls } from './mark-undone-calls';
 import { readEffects } from './turn-effects';
-import { chooseReplacement, hasSameContent } from './replacement';
+import { chooseReplacement } from './replacement';
 import { type ThreadClient, validId } from './thread-client';
 import { Upload } from '../../../storage/copies/upload';
 import { omitUndefined } from '../../../core/omit-undefined';
 import type { SentText } from '../../../core/thread/records';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
-import { ownedThreadRecord } from '../../../storage/thread/owner-index';
 import { appendMessages } from './append-messages';
 import { readImported } from './read-imported';
 import { Titles } from '../../../storage/thread/titles';
-import { toRecord } from '../../../storage/record-list';
 import { readJobUsage } from './job-usage';
 import { type JobState, listJobs } from './read-jobs';
 import type { ThreadJob } from '../../../core/thread/job';
@@ -179,10 +176,8 @@ export class Thread<Answer = string> {
       thread: this.id,
       messages: readImported(messages),
       trusted,
-      register: (turn, upload) => this.register(turn, upload),
+      owner: this.options.owner,
     });
-    // A repetition may be the first call that names the owner.
-    if (added === 0 && messages.length > 0) await this.register();
     return { added };
   }
 
@@ -190,9 +185,10 @@ export class Thread<Answer = string> {
   async setTitle(title: string): Promise<void> {
     if (typeof title !== 'string' || title.length > TITLE_MAXIMUM_LENGTH)
       throw inputInvalid('the title', `a text of up to ${TITLE_MAXIMUM_LENGTH} characters`, title);
-    await this.queue.readAfterDeletion();
-    await this.register();
-    await new Titles(this.client.artifacts, this.key).write(title.trim());
+    await this.queue.write(await this.queue.openAfterDeletion(), async ({ store, register }) => {
+      await register({ thread: this.id, owner: this.options.owner });
+      await new Titles(store, this.key).write(title.trim());
+    });
   }
 
   /** @internal */
@@ -206,13 +202,13 @@ export class Thread<Answer = string> {
 
   /** Returns `again` if another sender or a deletion came in between. All writes are safe to repeat. */
   private async trySubmit(given: Submission, id: string): Promise<TurnHandle<Answer> | 'again'> {
-    const { owner: _owner, agent, ...settings } = this.options;
+    const { owner, agent, ...settings } = this.options;
     if (agent === undefined) throw inputInvalid('`agent` of `client.thread`', "an agent's name", agent);
     const { artifacts } = this.client;
     const upload = new Upload(artifacts);
     const made = await this.makeMessage({ ...given, id }, upload);
     const { despite, replaces } = given;
-    const queued = await this.queue.readAfterDeletion(turnId(this.key, id));
+    const queued = await this.queue.openAfterDeletion(turnId(this.key, id));
     const { turn, message } =
       replaces === undefined
         ? { turn: turnId(this.key, id), message: made }
@@ -233,27 +229,26 @@ export class Thread<Answer = string> {
       if (turns.some(isBlocking)) throw threadIsBusy();
       if (turns.length > (given.waitingMaximum ?? Infinity)) throw tooManyWait(turns.length - 1);
     }
-    await this.register(turn, upload);
-    const sent = await this.recordsOf(turn).message.write(message);
-    if (sent.imported) return this.answerImported(given, id);
-    // Another edit has taken this revision.
-    if (id === replaces && !hasSameContent(sent, message)) return 'again';
-    const request = { ...settings, agent, turn };
-    const outcome = usesEarlierLayout()
-      ? await this.queue.earlier.add(
-          { ...request, ...(despite && { onlyAfter: queued.earlierTurns }) },
-          queued.ended,
-        )
-      : await queueTurn(this.client, this.queue, { request, sent, queued });
+    const outcome = await queueTurn(this.client, this.queue, {
+      request: { ...settings, agent, turn },
+      thread: this.id,
+      owner,
+      upload,
+      message,
+      queued,
+      isRevision: id === replaces,
+      isExclusive: despite !== undefined,
+    });
+    if (outcome === 'imported') return this.answerImported(given, id);
     if (outcome === 'again') return outcome;
-    const handle = this.handleOf(turn, outcome?.runId);
+    const handle = this.handleOf(turn, outcome.runId);
     handle.noticesAhead = notices.map((one) => this.handleOf(one));
     if (given.onDelay) {
-      watchDispatch(this.client, turn, outcome ?? {}, given.onDelay);
+      watchDispatch(this.client, turn, outcome, given.onDelay);
       return handle;
     }
-    await confirmDispatch(this.client.temporal, outcome ?? {});
-    if (sent.files.length > 0 && turns.length === 0 && !sent.undo) await handle.accepted();
+    await confirmDispatch(this.client.temporal, outcome);
+    if (message.files.length > 0 && turns.length === 0 && !message.undo) await handle.accepted();
     return handle;
   }
 
@@ -288,7 +283,7 @@ export class Thread<Answer = string> {
     warnOfUnknown('thread.messages', options, { limit: true, ui: true });
     const { limit = Infinity } = options;
     checkLimit(limit);
-    const queued = await this.queue.readAndRepair();
+    const queued = await this.queue.open();
     const stored = await this.conversation.messages(queued, limit);
     const messages = options.ui
       ? await this.conversation.withShownParts(stored)
@@ -299,7 +294,7 @@ export class Thread<Answer = string> {
   /** @internal Repairs the thread, and returns its unfinished turns and at least the last `limit` messages. */
   async open(limit: number): Promise<ThreadSnapshot> {
     checkLimit(limit);
-    const queued = await this.queue.readAndRepair();
+    const queued = await this.queue.open();
     const [stored, turns] = await Promise.all([
       this.conversation.messages(queued, limit + 2 * queued.turns.length),
       Promise.all(queued.turns.map(async (id) => ({ id, sent: await this.recordsOf(id).message.read() }))),
@@ -318,7 +313,7 @@ export class Thread<Answer = string> {
 
   /** Returns the handles of the unfinished turns, the running one first. Needs no worker. */
   async openTurns(): Promise<TaskHandle<Answer>[]> {
-    return (await this.queue.readAndRepair()).turns.map((turn) => this.handleOf(turn));
+    return (await this.queue.open()).turns.map((turn) => this.handleOf(turn));
   }
 
   /**
@@ -326,25 +321,27 @@ export class Thread<Answer = string> {
    * not that of a failed one. Needs no worker. Throws FolderNotFound if no turn has used a workspace, and ArtifactMissing.
    */
   async files(): Promise<TaskFiles> {
-    const { turns, ended } = await this.queue.readAndRepair();
+    const { turns, ended, last } = await this.queue.open();
     const [running] = turns;
     const state = await this.transcript.state(ended);
-    return readThreadFiles(this.client, this.transcript, { id: this.id, state, running });
+    return readThreadFiles(this.client, this.transcript, { id: this.id, state, running }, (draft) =>
+      this.queue.write({ last }, ({ store }) => new Transcript(store, this.key).addAppliedDraft(draft)),
+    );
   }
 
   /** Returns the background jobs of the thread, oldest first. Needs no worker. */
   async jobs(): Promise<ThreadJob[]> {
-    return (await this.readJobStates()).map(({ job }) => job);
+    return (await this.checkJobs()).map(({ job }) => job);
   }
 
-  /** @internal */
-  readJobStates(): Promise<JobState[]> {
+  /** @internal Returns the states of the jobs, and wakes the thread if a notice is due. */
+  checkJobs(): Promise<JobState[]> {
     return listJobs(this.client, this.queue);
   }
 
   /** Returns the cost of all ended turns and of the jobs. Needs no worker. */
   async cost(): Promise<ThreadCost> {
-    const { ended, usage } = await this.transcript.state((await this.queue.readAndRepair()).ended);
+    const { ended, usage } = await this.transcript.state((await this.queue.open()).ended);
     const used = [usage, ...(await readJobUsage(this.client, this.key))];
     const all = used.map((one) => ({ task: '', day: '', usage: new Map(Object.entries(one)) }));
     const models = addCosts(all, 'model');
@@ -374,7 +371,7 @@ export class Thread<Answer = string> {
 
   /** @internal Cancels the `named` turns if they are unfinished. Default: all, except those of notices that still wait. */
   async stop(named?: readonly string[]): Promise<void> {
-    const { turns } = await this.queue.readAndRepair();
+    const { turns } = await this.queue.open();
     const spared = named
       ? turns.filter((turn) => !named.includes(turn))
       : await this.filterNotices(turns.slice(1));
@@ -417,28 +414,6 @@ export class Thread<Answer = string> {
       ...replacing,
       ...omitUndefined({ ui, answers, owner: this.options.owner }),
     };
-  }
-
-  /**
-   * Lists the thread for its owner, and stores its files. Deletions find a thread by its turns, so the default `turn` is
-   * a placeholder. Throws InputInvalid if the thread has another owner.
-   */
-  private async register(turn = turnId(this.key, ''), upload?: Upload): Promise<void> {
-    const { temporal, cadre, artifacts } = this.client;
-    const team = { namespace: temporal.options.namespace, cadre };
-    const { owner } = this.options;
-    const [, known] = await Promise.all([
-      this.transcript.addTurn(turn, this.id),
-      owner && this.transcript.owner.write(owner),
-    ]);
-    if (known !== owner)
-      throw new CadreError('InputInvalid', `The thread "${this.id}" has another owner than "${owner}"`, {
-        details: { field: 'owner' },
-      });
-    await Promise.all([
-      upload?.commit({ ...team, id: this.queue.earlier.workflowId }),
-      owner && artifacts.record(ownedThreadRecord(team, owner, this.key), toRecord(this.id)),
-    ]);
   }
 
   /** @internal Returns the notice that has started a turn, also an unfinished one. */

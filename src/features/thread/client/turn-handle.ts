@@ -136,7 +136,7 @@ export class TurnHandle<Answer> extends TaskHandle<Answer> {
 
   /** Throws ArtifactsUnavailable while a refused permission holds up the turn. */
   async #isQueued(): Promise<boolean> {
-    const { turns, denied } = await this.#queue.readAndRepair();
+    const { turns, denied } = await this.#queue.open();
     if (!turns.includes(this.id)) return false;
     if (denied === undefined) return true;
     throw accessDenied(

@@ -1,53 +1,10 @@
 import type { Client } from '@temporalio/client';
 import { GRPC_STATUS, hasStatus, isRefusedForNow } from '../../../client/connection/grpc-status';
-import { WORKER_TIME_LIMIT, hasNoWorker, noAnswerError } from '../../../client/deployment/no-worker';
-import { readRun } from '../../../client/history/history-reader';
-import { CadreError } from '../../../core/failures';
-import { taskQueue } from '../../../core/names';
-import { isTurn } from '../../../core/thread/turn-of-task';
-import { TurnRecords } from '../../../storage/thread/thread-store';
+import { WORKER_TIME_LIMIT, noAnswerError } from '../../../client/deployment/no-worker';
 import { pause } from '../../../util/waiting';
-import type { Dispatch } from './dispatch-turn';
-import type { ThreadClient } from './thread-client';
 
 /** Time in ms until a request is sent again, after workflow tasks have timed out. */
 const RETRY_INTERVAL = 1000;
-/** Time in ms after which a turn without a worker is reported. */
-const REPORT_AFTER = 5000;
-
-/** Waits until a worker has the turn. Throws NoWorker, and the error of an outage. */
-export async function confirmDispatch(
-  client: Client,
-  { workflowId, runId = '', outage }: Dispatch,
-): Promise<void> {
-  if (outage !== undefined) throw outage;
-  if (workflowId === undefined) return;
-  await waitForWorker(client, async () => {
-    if (!isTurn(workflowId))
-      await client.workflow.getHandle(workflowId).query('__temporal_workflow_metadata');
-    else
-      for await (const event of readRun(client, { workflowId, runId }, { follow: true }))
-        if (event.workflowTaskCompletedEventAttributes) return;
-  });
-}
-
-/** Passes an outage or NoWorker to `onDelay`, without waiting. */
-export function watchDispatch(
-  { temporal, cadre, artifacts }: ThreadClient,
-  turn: string,
-  { workflowId: id, outage }: Dispatch,
-  onDelay: (error: unknown) => void,
-): void {
-  if (outage !== undefined) onDelay(outage);
-  if (id === undefined) return;
-  const check = async (): Promise<void> => {
-    if (await new TurnRecords(artifacts, turn).start.read()) return;
-    if (await hasNoWorker(temporal, { id, queue: taskQueue(cadre) }))
-      onDelay(new CadreError('NoWorker', `No worker runs workflows, so ${turn} waits until one starts`));
-  };
-  // The reader of the answer reports the errors of the store and the server.
-  setTimeout(() => void check().catch(() => undefined), REPORT_AFTER).unref();
-}
 
 /** Returns the result of a request that ends when a worker has the message. Throws NoWorker after 30 s. */
 export async function waitForWorker<Result>(client: Client, request: () => Promise<Result>): Promise<Result> {

@@ -9,10 +9,8 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { TaskHandle } from '../../../assembly/task-handle';
 import { questionOf } from '../../../client/task/step-question';
-import { isCadreError } from '../../../core/failures';
 import { canonicalJson } from '../../../core/json';
 import { omitUndefined } from '../../../core/omit-undefined';
-import { isOpen } from '../../../core/task/state';
 import {
   type AskedCall,
   type BrowserCall,
@@ -23,6 +21,8 @@ import {
 } from '../../../core/thread/browser-calls';
 import { type BrowserResult, BrowserResults } from '../../../storage/browser-results';
 import { ownerOfRoot } from '../../../storage/owner-folder';
+import { DELETED } from '../../../storage/write-unless-deleted';
+import { writeBrowserResults } from './write-browser-results';
 import { type Asked, DISMISSED, listAsked, unlessNotAsked } from './approvals';
 
 type Turn = TaskHandle<unknown>;
@@ -73,10 +73,12 @@ export async function claimApprovedCall(turn: Turn, asked: Asked, page: Claimant
   if (count === 0 && !isApproved) await delay(HEAD_START);
   // A page that still shows its response has not got the call, so it may repeat its claim after a lost response.
   const holder = (isApproved ? page.id : undefined) ?? randomUUID();
-  let isGranted = false;
-  if (run > 0 && !isApproved) await results.write(key, { error: OUTCOME_UNKNOWN });
-  else isGranted = await results.claimRun(key, run, holder);
-  if ((await finishWriting(turn, question, undefined)).length === 0) return { kind: 'closed' };
+  const isGranted = await writeBrowserResults(turn, question.root, async (writer) => {
+    if (run === 0 || isApproved) return writer.claimRun(key, run, holder);
+    await writer.write(key, { error: OUTCOME_UNKNOWN });
+    return false;
+  });
+  if (isGranted === DELETED || (await closeIfComplete(turn, question, undefined)).length === 0) return { kind: 'closed' };
   return isGranted
     ? { kind: 'granted' }
     : { kind: 'taken', approvalId: nameApproval(await results.countRuns(key)) };
@@ -95,38 +97,44 @@ export async function answerBrowserCalls(
   const unused = new Set(parts.filter(hasResult));
   if (unused.size === 0) return;
   const questions = await listQuestions(turn);
-  const waiting = new Set(
-    questions.flatMap(({ calls, results }) => calls.map((call) => ({ call, results }))),
-  );
+  const [first] = questions;
+  if (first === undefined) return;
+  const waiting = new Set(questions.flatMap(({ calls }) => calls));
+  const outcome = await writeBrowserResults(turn, first.root, (results) => storeResults(results, waiting, unused));
+  if (outcome !== DELETED) for (const question of questions) await closeIfComplete(turn, question, by);
+}
+
+/** Matches calls with parts, and removes each match from both sets. */
+async function storeResults(results: BrowserResults, waiting: Set<AskedCall>, unused: Set<Part>): Promise<void> {
   // Providers may reuse ids. So equal inputs match first, and a repeated part never answers a call with another input.
   for (const isExact of [true, false]) {
-    for (const one of waiting) {
-      const { call, results } = one;
+    for (const call of waiting) {
       const part = [...unused].findLast((given) => isPartOf(given, call, isExact));
       if (part === undefined) continue;
       const isClaimed = await results.claim([call.toolCallId, call.tool, part['input']], call.input);
       if (!isClaimed && !isExact) continue;
       await results.write(call.key, toResult(part));
       unused.delete(part);
-      waiting.delete(one);
+      waiting.delete(call);
     }
   }
-  for (const question of questions) await finishWriting(turn, question, by);
 }
 
 /** Refuses the open calls of a question, because the user has typed a message. Does nothing for other questions. */
 export async function dismissBrowserCalls(turn: Turn, asked: Asked, by: string | undefined): Promise<void> {
   const [question] = await listQuestions(turn, asked);
   if (question === undefined) return;
+  const outcome = await writeBrowserResults(turn, question.root, async (results) => {
   for (const { key, tool } of question.calls) {
     const refusal = `A person refused this call of the tool ${tool}: ${DISMISSED}`;
     const mayHaveRun = (await question.results.countRuns(key)) > 0;
-    await question.results.write(
+    await results.write(
       key,
       mayHaveRun ? { error: `${OUTCOME_UNKNOWN} ${DISMISSED}` } : { refusal },
     );
   }
-  await finishWriting(turn, question, by);
+});
+if (outcome !== DELETED) await closeIfComplete(turn, question, by);
 }
 
 async function listQuestions(turn: Turn, only?: Asked): Promise<OpenQuestion[]> {
@@ -141,22 +149,6 @@ async function listQuestions(turn: Turn, only?: Asked): Promise<OpenQuestion[]> 
     }),
   );
   return found.filter(({ calls }) => calls.length > 0);
-}
-
-/** Returns the calls that are still open. A turn that has ended meanwhile needs no results, and its deletion may have missed them. */
-async function finishWriting(
-  turn: Turn,
-  question: OpenQuestion,
-  by: string | undefined,
-): Promise<AskedCall[]> {
-  const task = await turn.describe().catch((error: unknown) => {
-    if (isCadreError(error) && error.type === 'TaskNotFound') return undefined;
-    throw error;
-  });
-  if (task?.state.root === question.root && isOpen(task.state.phase))
-    return closeIfComplete(turn, question, by);
-  await question.results.removeAll();
-  return [];
 }
 
 /** Returns the calls without a result. Answers the question if there are none. */

@@ -73,7 +73,7 @@ export async function answerJob(
 
 /** Reads in the order in which an end travels, so that no notice is missed between two reads. */
 async function readState({ thread, client: { artifacts } }: JobReader): Promise<Activity> {
-  const states = await thread.readJobStates();
+  const states = await thread.checkJobs();
   const jobs = states.map(({ job }) => job);
   if (jobs.length === 0) return { jobs, notices: [], pending: 0, running: undefined, isBusy: false };
   const turns = (await thread.openTurns()).map(({ id }) => id);

@@ -13,9 +13,10 @@ import { scopeOf } from '../../../core/task-scope';
 import { type JobRecord, jobOfTask } from '../../../core/thread/job';
 import { hashOf } from '../../../core/thread/turn';
 import { JobList } from '../../../storage/thread/job-list';
-import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
+import { TurnRecords } from '../../../storage/thread/thread-store';
 import { mapConcurrently } from '../../../util/map-concurrently';
-import { pollUntil } from '../../../util/waiting';
+import { DELETED } from '../../../storage/write-unless-deleted';
+import { claimTurn } from '../client/queue-turn';
 import { isRunning } from '../client/thread-client';
 import { ThreadQueue } from '../client/thread-queue';
 import type { TurnDependencies } from './dependencies';
@@ -25,7 +26,6 @@ import { type JobEnd, readNotice } from './read-notice';
 const READS_AT_ONCE = 16;
 /** Time in ms for which a listed job may lack its task, even if its turn has ended. */
 const START_WAIT = 60_000;
-const DELETION_WAIT = { interval: 250, timeLimit: 30_000 };
 
 /** Lets the thread of a job's task check its jobs, unless it is deleted. */
 export async function wakeThreadOf(task: string, dependencies: TurnDependencies): Promise<void> {
@@ -79,7 +79,8 @@ export class NoticeDelivery {
   private async report(job: JobRecord, task: string, end: JobEnd): Promise<'queued' | 'held' | 'dropped'> {
     const { queue, list } = this;
     const { artifacts } = this.dependencies;
-    const { last, isHeld, items, turns, ended } = await queue.readAfterImport();
+    const queued = await queue.finishImport();
+    const { last, isHeld, turns } = queued;
     if (isHeld) return 'held';
     const origin = new TurnRecords(artifacts, job.turn);
     const [start, sent, isTakenBack] = await Promise.all([
@@ -92,48 +93,27 @@ export class NoticeDelivery {
 
     // No id of a user's message leads to this turn.
     const turn = `turn-${hashOf(['notice', task])}`;
-    const records = new TurnRecords(artifacts, turn);
-    const transcript = new Transcript(artifacts, queue.key);
-    let isQueued = turns.includes(turn) || !(await records.isOpen());
-    if (!isQueued) {
-      const { thread = '', answers } = sent;
-      await transcript.addTurn(turn, thread);
-      await records.message.write({
-        id: turn,
-        ...end,
-        files: [],
-        thread,
-        at: Date.now(),
-        ...omitUndefined({ answers }),
-      });
-      const claim = await queue.claims.add(last, (number) => ({
-        items: [...items, { turn, claim: number }],
-        ended,
-        request: { turn, agent: start.agent, ...scopeOf(job) },
-      }));
-      isQueued = claim.request?.turn === turn;
-    }
-    await keepJobUsage(this.dependencies, list, task);
-    if (isQueued) await list.reported(task).write({ status: end.notice.status });
-    if (await this.hasSurvived(last.epoch)) return isQueued ? 'queued' : this.report(job, task, end);
-
-    const claim = queue.claims.record({ epoch: last.epoch, number: last.number + 1 });
-    for (const record of [
-      records.message,
-      claim,
-      list.usage(task),
-      list.reported(task),
-      transcript.listing(turn),
-    ])
-      await record.remove();
-    return 'dropped';
-  }
-
-  /** Returns false if the thread was deleted meanwhile. That deletion may have missed the new records. */
-  private async hasSurvived(epoch: string): Promise<boolean> {
-    const { claims, earlier } = this.queue;
-    const exists = async (): Promise<boolean> => (await claims.readFirst())?.epoch === epoch;
-    await pollUntil(async () => !((await earlier.read()).isHeld && (await exists())), DELETION_WAIT);
-    return exists();
+    const isQueued = await queue.write(queued, async ({ store, claims, register }) => {
+      const records = new TurnRecords(store, turn);
+      if (!turns.includes(turn) && (await records.isOpen())) {
+        const { thread = '', answers } = sent;
+        await register({ thread, turn });
+        await records.message.write({
+          id: turn,
+          ...end,
+          files: [],
+          thread,
+          at: Date.now(),
+          ...omitUndefined({ answers }),
+        });
+        if (!(await claimTurn(claims, queued, { turn, agent: start.agent, ...scopeOf(job) }))) return false;
+      }
+      const jobs = new JobList(store, queue.key);
+      await keepJobUsage(this.dependencies, jobs, task);
+      await jobs.reported(task).write({ status: end.notice.status });
+      return true;
+    });
+    if (isQueued === DELETED) return 'dropped';
+    return isQueued ? 'queued' : this.report(job, task, end);
   }
 }

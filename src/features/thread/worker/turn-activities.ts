@@ -21,7 +21,7 @@ import { ThreadQueue } from '../client/thread-queue';
 import { advanceThread } from './advance-thread';
 import { beginTurn } from './begin-turn';
 import type { TurnDependencies } from './dependencies';
-import { beginEarlierTurn, endEarlierTurn } from './earlier-thread';
+import { beginEarlierTurn, endEarlierTurn } from './earlier-release-thread';
 import { endTurn } from './end-turn';
 import { turnUndoneActivity } from './turn-undone';
 

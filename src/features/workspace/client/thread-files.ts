@@ -6,7 +6,7 @@ import { findUndo } from '../../../client/task/undo-status';
 import { CadreError } from '../../../core/failures';
 import type { StoredFolder } from '../../../core/stored-folder';
 import { type TaskState, isOpen } from '../../../core/task/state';
-import type { ThreadState } from '../../../core/thread/records';
+import type { AppliedDraft, ThreadState } from '../../../core/thread/records';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { FolderVersion } from '../../../storage/folder/version';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
@@ -22,6 +22,7 @@ export async function readThreadFiles(
     state,
     running,
   }: { readonly id: string; readonly state: ThreadState; readonly running: string | undefined },
+  addAppliedDraft: (draft: AppliedDraft) => Promise<unknown>,
 ): Promise<TaskFiles> {
   const { artifacts } = source;
   const { ended } = state;
@@ -38,7 +39,7 @@ export async function readThreadFiles(
       `The thread "${id}" has no folder to show: no turn has used a workspace`,
     );
   return openTaskFiles(artifacts, version, [], async () => {
-    if (draft !== undefined) await transcript.addAppliedDraft({ version: draft, ended });
+    if (draft !== undefined) await addAppliedDraft({ version: draft, ended });
     return listVersions(transcript, ended);
   });
 }

@@ -144,7 +144,7 @@ describe('a message is answered, and the earlier ones are all kept or all delete
   );
   test(
     'if a whole deletion comes between two of its writes',
-    async () => expect(await raceAt([6, 8], (point) => [point, Infinity])).toEqual(['deleted', 'refused']),
+    async () => expect(await raceAt([4, 6], (point) => [point, Infinity])).toEqual(['deleted', 'refused']),
     TIME_LIMIT,
   );
 });
@@ -193,14 +193,14 @@ test('a sender starts no turn while a deletion holds its thread', async () => {
   await stage.client.delete('held', { ledger });
 });
 
-longTest('the next deletion finds the message of a sender that gave up on a slow one', async () => {
+longTest('a sender that gives up on a slow deletion leaves no record', async () => {
   await prepare(['slow']);
   const sender = await connectPausing(1);
   const sending = send('slow', 'new', sender.client).catch((error: unknown) => error);
   await sender.paused;
   await deleteWith('slow', { before: () => (sender.resume(), sender.seesHold), after: () => sending });
   expect(await sending).toMatchObject({ type: 'DeletionUnfinished' });
-  await expectErasable(['slow']);
+  expect([...artifacts.contents.keys()]).toEqual([]);
 });
 
 longTest('prune ends a terminated turn that no client has read, instead of refusing its thread', async () => {

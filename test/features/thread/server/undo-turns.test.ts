@@ -226,6 +226,7 @@ test.each(['before', 'after'])(
     await expect(workflow.getHandle(`${turn.id}.resume`).result()).rejects.toThrow('failed');
     expect([effects, await listMarked()]).toEqual([['hall', 'cancel hall'], ['hall']]);
     expect(await readNote()).toEqual(['undone hall']);
+    expect(JSON.stringify(model.calls.at(-1)?.request.messages)).toMatch(/These calls ran[^.]*mail/);
     expect(await readNote()).toEqual([]);
   },
 );

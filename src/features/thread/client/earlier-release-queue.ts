@@ -1,5 +1,10 @@
-/** The calls to the workflow `cadreThread`, which earlier releases start. A deletion holds a thread under the same id. */
-import { type Client, WithStartWorkflowOperation, WorkflowUpdateFailedError } from '@temporalio/client';
+/** The calls to the workflow `cadreThread`, which earlier releases start. */
+import {
+  type Client,
+  type WorkflowExecutionDescription,
+  WithStartWorkflowOperation,
+  WorkflowUpdateFailedError,
+} from '@temporalio/client';
 import { failureInfo } from '../../../core/failure-info';
 import { DEQUEUE_SIGNAL, ENQUEUE_UPDATE, THREAD_MEMO, THREAD_WORKFLOW, taskQueue } from '../../../core/names';
 import { type NewTurn, type ThreadMemo, type ThreadStart, threadWorkflowId } from '../../../core/thread/turn';
@@ -13,7 +18,7 @@ import { waitForWorker } from './wait-for-worker';
 const TRIES_MAXIMUM = 5;
 
 export class EarlierQueue {
-  readonly workflowId: string;
+  private readonly workflowId: string;
 
   constructor(
     private readonly client: Client,
@@ -23,12 +28,11 @@ export class EarlierQueue {
     this.workflowId = threadWorkflowId(cadre, key);
   }
 
-  /** Returns the queued turns, including withdrawn and repeated ones. `isHeld`: by a deletion. Needs no worker. */
-  async read(): Promise<ThreadMemo & { readonly isHeld: boolean }> {
-    const found = await this.client.workflow.getHandle(this.workflowId).describe().catch(unlessNotFound);
+  /** Returns the queued turns, including withdrawn and repeated ones. */
+  parseMemo(found: WorkflowExecutionDescription | undefined): ThreadMemo {
     const { ended = 0, turns = [], denied } = (found?.memo?.[THREAD_MEMO] ?? {}) as Partial<ThreadMemo>;
-    if (found === undefined || !isRunning(found)) return { ended, turns: [], isHeld: false };
-    return { ended, turns, ...omitUndefined({ denied }), isHeld: found.type !== THREAD_WORKFLOW };
+    if (found === undefined || !isRunning(found)) return { ended, turns: [] };
+    return { ended, turns, ...omitUndefined({ denied }) };
   }
 
   /** Adds a turn, and starts the workflow if the thread is idle. Throws MessageRefused, NoWorker. */

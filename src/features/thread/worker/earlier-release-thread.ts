@@ -47,7 +47,7 @@ export async function endEarlierTurn(turn: string, dependencies: TurnDependencie
 /** A turn that a new client has sent too stays `behind` until its own task has ended it. */
 async function takePlace(queue: ThreadQueue, turn: string): Promise<'first' | 'behind' | 'unlisted'> {
   for (;;) {
-    const { items, turns, last, ended } = await queue.readAfterImport();
+    const { items, turns, last, ended } = await queue.finishImport();
     // The memo lacks a turn until the workflow task that has accepted it is recorded.
     // The earlier layout also serves workers that cannot replay `waits`.
     if (!turns.includes(turn)) return usesEarlierLayout() && turns.length === 0 ? 'first' : 'unlisted';

@@ -1,0 +1,108 @@
+/**
+ * Writes to a thread from outside its running turn.
+ *
+ * A writer checks the hold of a deletion after its claim, and a deletion checks the claims after its hold. So at least
+ * one of them sees the other.
+ */
+import { CadreError } from '../../../core/failures';
+import { threadWorkflowId, turnId } from '../../../core/thread/turn';
+import type { ClaimId } from '../../../core/thread/turn-task';
+import type { ArtifactStore } from '../../../storage/artifact-store';
+import type { Upload } from '../../../storage/copies/upload';
+import { Claims } from '../../../storage/thread/claims';
+import { ownedThreadRecord } from '../../../storage/thread/owner-index';
+import { findReusedRecords } from '../../../storage/thread/reused-records';
+import { JsonRecord, Transcript } from '../../../storage/thread/thread-store';
+import { type DELETED, type WriteTarget, writeUnlessDeleted } from '../../../storage/write-unless-deleted';
+import { pollFor } from '../../../util/waiting';
+import type { ThreadClient } from './thread-client';
+import { DELETION_WAIT, readHold } from './thread-hold';
+
+export interface Registration {
+  readonly thread: string;
+  readonly owner?: string | undefined;
+  /** Deletions find a thread by its turns, so the default is a placeholder. */
+  readonly turn?: string;
+  readonly upload?: Upload;
+}
+
+export interface ThreadWriter {
+  readonly store: ArtifactStore;
+  readonly claims: Claims;
+  /** Lists the thread for deletions and for its owner, and stores its files. Throws InputInvalid if it has another owner. */
+  readonly register: (registration: Registration) => Promise<void>;
+}
+
+/** `last`: the last claim that the caller has read. Its epoch tells the thread from a new one with the same id. */
+export function writeToThread<Result>(
+  client: ThreadClient,
+  key: string,
+  last: ClaimId | undefined,
+  write: (writer: ThreadWriter) => Promise<Result>,
+): Promise<Result | typeof DELETED> {
+  const target = new ThreadTarget(client, key, last?.epoch);
+  return writeUnlessDeleted(client.artifacts, target, (store) =>
+    write({ store, claims: new Claims(store, key), register: (given) => target.register(store, given) }),
+  );
+}
+
+class ThreadTarget implements WriteTarget {
+  /** Records whose absence shows a deletion. */
+  private readonly required: JsonRecord<string>[] = [];
+
+  constructor(
+    private readonly client: ThreadClient,
+    private readonly key: string,
+    private readonly epoch: string | undefined,
+  ) {}
+
+  async register(
+    store: ArtifactStore,
+    { thread, owner, turn = turnId(this.key, ''), upload }: Registration,
+  ): Promise<void> {
+    const { temporal, cadre } = this.client;
+    const team = { namespace: temporal.options.namespace, cadre };
+    const transcript = new Transcript(store, this.key);
+    await transcript.addTurn(turn, thread);
+    this.required.push(transcript.listing(turn));
+    if (owner !== undefined) {
+      if ((await this.writeIfAbsent(transcript.owner, owner)) !== owner)
+        throw new CadreError('InputInvalid', `The thread "${thread}" has another owner than "${owner}"`, {
+          details: { field: 'owner' },
+        });
+      await this.writeIfAbsent(new JsonRecord(store, ownedThreadRecord(team, owner, this.key)), thread);
+    }
+    await upload?.commit({ ...team, id: threadWorkflowId(cadre, this.key) }, store);
+  }
+
+  /** A deletion that has just taken its hold may still be refused. One that keeps it for 30 s counts as done. */
+  async isDeleted(): Promise<boolean> {
+    const read = async (): Promise<'deleted' | 'held' | 'intact'> => {
+      const { isHeld } = await readHold(this.client, this.key);
+      if (!(await this.isIntact())) return 'deleted';
+      return isHeld ? 'held' : 'intact';
+    };
+    return (await pollFor(read, (state) => state !== 'held', DELETION_WAIT)) !== 'intact';
+  }
+
+  async findReused(late: readonly string[]): Promise<string[]> {
+    const { client, key, epoch } = this;
+    const { isHeld } = await readHold(client, key);
+    return findReusedRecords(client.artifacts, { key, epoch, isHeld }, late);
+  }
+
+  private async isIntact(): Promise<boolean> {
+    const [first, found] = await Promise.all([
+      this.epoch === undefined ? undefined : new Claims(this.client.artifacts, this.key).readFirst(),
+      Promise.all(this.required.map((record) => record.read())),
+    ]);
+    return first?.epoch === this.epoch && !found.includes(undefined);
+  }
+
+  /** An existing record must not count as late, because an interrupted deletion needs it. */
+  private async writeIfAbsent(record: JsonRecord<string>, value: string): Promise<string> {
+    const stored = (await record.read()) ?? (await record.write(value));
+    if (this.epoch === undefined) this.required.push(record);
+    return stored;
+  }
+}
