@@ -46,4 +46,3 @@ export function watchDispatch(
   // The reader of the answer reports the errors of the store and the server.
   setTimeout(() => void check().catch(() => undefined), REPORT_AFTER).unref();
 }
-

@@ -78,7 +78,8 @@ export async function claimApprovedCall(turn: Turn, asked: Asked, page: Claimant
     await writer.write(key, { error: OUTCOME_UNKNOWN });
     return false;
   });
-  if (isGranted === DELETED || (await closeIfComplete(turn, question, undefined)).length === 0) return { kind: 'closed' };
+  if (isGranted === DELETED || (await closeIfComplete(turn, question, undefined)).length === 0)
+    return { kind: 'closed' };
   return isGranted
     ? { kind: 'granted' }
     : { kind: 'taken', approvalId: nameApproval(await results.countRuns(key)) };
@@ -100,12 +101,18 @@ export async function answerBrowserCalls(
   const [first] = questions;
   if (first === undefined) return;
   const waiting = new Set(questions.flatMap(({ calls }) => calls));
-  const outcome = await writeBrowserResults(turn, first.root, (results) => storeResults(results, waiting, unused));
+  const outcome = await writeBrowserResults(turn, first.root, (results) =>
+    storeResults(results, waiting, unused),
+  );
   if (outcome !== DELETED) for (const question of questions) await closeIfComplete(turn, question, by);
 }
 
 /** Matches calls with parts, and removes each match from both sets. */
-async function storeResults(results: BrowserResults, waiting: Set<AskedCall>, unused: Set<Part>): Promise<void> {
+async function storeResults(
+  results: BrowserResults,
+  waiting: Set<AskedCall>,
+  unused: Set<Part>,
+): Promise<void> {
   // Providers may reuse ids. So equal inputs match first, and a repeated part never answers a call with another input.
   for (const isExact of [true, false]) {
     for (const call of waiting) {
@@ -125,16 +132,13 @@ export async function dismissBrowserCalls(turn: Turn, asked: Asked, by: string |
   const [question] = await listQuestions(turn, asked);
   if (question === undefined) return;
   const outcome = await writeBrowserResults(turn, question.root, async (results) => {
-  for (const { key, tool } of question.calls) {
-    const refusal = `A person refused this call of the tool ${tool}: ${DISMISSED}`;
-    const mayHaveRun = (await question.results.countRuns(key)) > 0;
-    await results.write(
-      key,
-      mayHaveRun ? { error: `${OUTCOME_UNKNOWN} ${DISMISSED}` } : { refusal },
-    );
-  }
-});
-if (outcome !== DELETED) await closeIfComplete(turn, question, by);
+    for (const { key, tool } of question.calls) {
+      const refusal = `A person refused this call of the tool ${tool}: ${DISMISSED}`;
+      const mayHaveRun = (await question.results.countRuns(key)) > 0;
+      await results.write(key, mayHaveRun ? { error: `${OUTCOME_UNKNOWN} ${DISMISSED}` } : { refusal });
+    }
+  });
+  if (outcome !== DELETED) await closeIfComplete(turn, question, by);
 }
 
 async function listQuestions(turn: Turn, only?: Asked): Promise<OpenQuestion[]> {
