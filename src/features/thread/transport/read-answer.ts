@@ -18,9 +18,9 @@ export async function* readAnswer(
     return id === undefined ? send() : connection.post({ trigger: 'reconnect', messages: [message] });
   };
   for (
-    let response = await connection.begin(send);
+    let response = await connection.begin(() => sendWithinLimit(send, outline));
     response.status !== 204;
-    response = await connection.retry(reconnect)
+    response = await connection.retry(() => sendWithinLimit(reconnect, outline))
   ) {
     const type = response.headers.get('content-type');
     if (!type?.startsWith('text/event-stream'))
@@ -42,6 +42,17 @@ export async function* readAnswer(
     if (hasEnded) return;
     connection.signal.throwIfAborted();
     connection.noteEnd(began);
+  }
+}
+
+/** A host in front of the handler may refuse a large body. The largest result of a browser tool then becomes its error. */
+async function sendWithinLimit(send: () => Promise<Response>, outline: Outline): Promise<Response> {
+  try {
+    return await send();
+  } catch (error) {
+    const isTooLarge = (error as { readonly statusCode?: number } | undefined)?.statusCode === 413;
+    if (isTooLarge && outline.dropLargestResult()) return sendWithinLimit(send, outline);
+    throw error;
   }
 }
 

@@ -140,11 +140,14 @@ test('a user cannot repeat a call that an operator has approved, and ends it wit
   expect(await readEnd(second)).toMatch(/fill output-error.*may have run/s);
 });
 
-test('a large output does not reach a host that would refuse it', async () => {
-  const chat = open(chatTransport, async (request) =>
-    (await request.clone().text()).length > 100_000 ? new Response('', { status: 413 }) : handler(request),
-  );
-  await chat.sendMessage({ text: 'shoot' });
-  await runs[0]?.('x'.repeat(2_000_000));
-  expect(await readEnd(chat)).toMatch(/^shoot output-error.*too large/s);
-});
+test.each([200_000, 2_000_000])(
+  'an output of %i bytes that a host refuses becomes an error',
+  async (bytes) => {
+    const chat = open(chatTransport, async (request) =>
+      (await request.clone().text()).length > 100_000 ? new Response('', { status: 413 }) : handler(request),
+    );
+    await chat.sendMessage({ text: 'shoot' });
+    await runs[0]?.('x'.repeat(bytes));
+    expect(await readEnd(chat)).toMatch(/^shoot output-error.*too large/s);
+  },
+);
