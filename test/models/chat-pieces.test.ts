@@ -52,7 +52,7 @@ async function show(stream: StreamPart[], text: string): Promise<{ live: string[
   for (const item of lines.flatMap((line) => parseEntry(line)?.items ?? [])) {
     view.add({ type: 'items', step: 'answer', items: [item] });
     expect(message.update(view.parts)).toBe(true);
-    for (const chunk of message.take()) page.add(chunk as never);
+    for (const chunk of message.take()) page.add(chunk);
   }
   const nameCall = (type: string): string => (type.includes('tool') ? 'call' : type);
   return { live: listTypes(page.toJSON()).map(nameCall), stored: listTypes(view.parts).map(nameCall) };

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { type Budget, readBudget } from '../../../core/budget/budget';
 import { type TaskScope, readScope } from '../../../core/task-scope';
 import { type Cost, addCosts, totalCost } from '../../../core/cost';
-import { CadreError, inputInvalid } from '../../../core/failures';
+import { CadreError, inputInvalid, isCadreError } from '../../../core/failures';
 import { type StoredFile, isStoredFile } from '../../../core/stored-file';
 import { jsonBytes } from '../../../core/json';
 import { NEEDS_ATTENTION, validName } from '../../../core/names';
@@ -105,6 +105,8 @@ export interface ThreadCost {
 
 const TEXT_MAXIMUM_BYTES = 64 * 1024;
 const FILES_MAXIMUM = 20;
+/** Time in ms for which the chat handler waits to learn whether the agent can read a message's files. */
+const FILE_CHECK_WAIT = 10_000;
 const TITLE_MAXIMUM_LENGTH = 1000;
 
 /** A conversation with an agent. Each message starts a turn, and turns run in order. */
@@ -243,12 +245,19 @@ export class Thread<Answer = string> {
     if (outcome === 'again') return outcome;
     const handle = this.handleOf(turn, outcome.runId);
     handle.noticesAhead = notices.map((one) => this.handleOf(one));
+    const checksFiles = message.files.length > 0 && turns.length === 0 && !message.undo;
     if (given.onDelay) {
       watchDispatch(this.client, turn, outcome, given.onDelay);
+      // Without a worker, the reader of the answer gets this refusal later.
+      if (checksFiles)
+        await handle.accepted(AbortSignal.timeout(FILE_CHECK_WAIT)).catch((error: unknown) => {
+          if (isCadreError(error) && error.type === 'InputInvalid') throw error;
+          given.onDelay?.(error);
+        });
       return handle;
     }
     await confirmDispatch(this.client.temporal, outcome);
-    if (message.files.length > 0 && turns.length === 0 && !message.undo) await handle.accepted();
+    if (checksFiles) await handle.accepted();
     return handle;
   }
 

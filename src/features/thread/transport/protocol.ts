@@ -80,7 +80,7 @@ export type PageEvent =
   /** The response has no answer, and was not cut off. */
   | { readonly type: 'end' };
 
-/** Returns a hash (FNV-1a) of the id of an answer, and the number of its undone calls. Nothing else in an ended answer changes. */
+/** Returns a hash (FNV-1a) of the id of an answer, and the number of its undone calls. Only an undo changes an ended answer. */
 export function markAnswer(id: string, undone: number): string {
   let hash = 2_166_136_261;
   for (let index = 0; index < id.length; index += 1)

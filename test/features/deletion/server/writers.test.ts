@@ -63,7 +63,7 @@ let server: Awaited<ReturnType<typeof startDevServer>>;
 let temporal: CadreClient['temporal'];
 beforeAll(async () => {
   server = await startDevServer({
-    settings: [{ key: 'history.transferProcessorEnsureCloseBeforeDelete', value: false, why: 'speed' }],
+    settings: [{ key: 'history.transferProcessorEnsureCloseBeforeDelete', value: false }],
   });
   temporal = await connect({ address: server.address, namespace: server.namespace, configured: true });
 });

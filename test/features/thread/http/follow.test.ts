@@ -47,7 +47,8 @@ beforeAll(async () => {
   cadre = await startServerCadre([...defineTeam({ agents: [desk] }).agents]);
 });
 beforeEach(() => {
-  [id, effects, release] = [`chat-${chats++}`, [], undefined];
+  id = `chat-${chats++}`;
+  [effects, release] = [[], undefined];
 });
 afterEach(() => stops.splice(0).forEach((stop) => stop()));
 afterAll(() => cadre.close());
