@@ -97,6 +97,8 @@ export class ChatLink {
     };
     if (message === undefined) memory.shown = [];
     else memory.sent.add(message.id);
+    // The handler does not check an empty list, and the user may edit this message before the page has any turn.
+    if (follower && !replaces && memory.seen.length === 0) memory.noteSeen(message?.id);
     const atClick = { shown: memory.shown, ...(replaces && { request: makeId(), seen: memory.seen }) };
     const connection = this.connect(options, call, POSITION_OF_SEND, atClick);
     const overlaps = follower !== undefined && [...this.open].some(({ isActive }) => isActive);
@@ -173,13 +175,17 @@ export class ChatLink {
 
   /** Stops the turn that the page shows, and withdraws the messages that it has sent. */
   async cancel(options: ChatTransportOptions): Promise<void> {
-    const { memory } = this;
-    const [atClick, hasCompared] = [memory.running, this.follower?.hasCompared];
+    const { memory, follower } = this;
+    const readLastSent = (): string | undefined =>
+      follower && readMessages(follower.chat).findLast(({ role }) => role === 'user')?.id;
+    const atClick = { running: memory.running, hasCompared: follower?.hasCompared, last: readLastSent() };
     const stopping = this.inOrder(async () => {
       const own = [...memory.unread].flatMap(([turn, message]) => (message ? [turn] : []));
-      const stopped = [...new Set([atClick ?? (hasCompared ? [] : (memory.running ?? [])), own].flat())];
+      // A page that was just loaded shows a message, but learns its turn only from the first response.
+      const learned = !atClick.hasCompared && atClick.last === readLastSent() ? memory.running : undefined;
+      const stopped = [...new Set([atClick.running ?? learned ?? [], own].flat())];
       // A page that knows nothing of the thread, such as a list of chats, stops all its turns.
-      if (stopped.length === 0 && hasCompared) return;
+      if (stopped.length === 0 && follower?.hasCompared) return;
       const connection = this.connect(options, { chatId: this.chatId }, 0, { stopped });
       await connection.begin(() => connection.request('DELETE'));
       memory.stopped = stopped;
@@ -276,8 +282,11 @@ export class ChatLink {
     else if (event.type === 'thread') follower?.apply(event);
     else if (event.type === 'asked') memory.shown = event.hashes;
     else if (event.type === 'pieces' && memory.pieces) memory.pieces[1] = event.count;
-    else if (event.type === 'more' && follower) follower.watch();
-    else if (event.type === 'more') this.hasMore = true;
+    else if (event.type === 'more' && follower) {
+      follower.isBehind = true;
+      // Most answers end right after this event, and the page then watches from its new position.
+      setTimeout(() => this.open.has(exchange) && follower.watch());
+    } else if (event.type === 'more') this.hasMore = true;
   }
 
   private toStream(exchange: Exchange, first: Chunk): ReadableStream<Chunk> {

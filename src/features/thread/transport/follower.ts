@@ -54,7 +54,7 @@ export class Follower {
     };
     for (const event of ['focus', 'online']) browser.window?.addEventListener?.(event, catchUp, { signal });
     browser.document?.addEventListener?.('visibilitychange', catchUp, { signal });
-    options.memory.noteSeen(options.chat.messages.at(-1)?.id);
+    options.memory.mount(options.chat.messages);
   }
 
   get chat(): FollowedChat {

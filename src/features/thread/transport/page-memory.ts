@@ -28,6 +28,14 @@ export class PageMemory {
     if (id !== undefined) this.seen = [...this.seen.filter((one) => one !== id), id].slice(-SEEN_MAXIMUM);
   }
 
+  /** Forgets what `messages` lack, because a component may be mounted again with an older history. */
+  mount(messages: readonly PageMessage[]): void {
+    const isRendered = (turn: string | undefined): boolean => messages.some(({ id }) => id === turn);
+    this.seen = this.seen.filter(isRendered);
+    this.noteSeen(messages.at(-1)?.id);
+    if (!isRendered(this.running)) this.shown = [];
+  }
+
   /** Notes that the stream of a turn begins. */
   start(turn: string): void {
     if (this.running !== turn) this.shown = [];
