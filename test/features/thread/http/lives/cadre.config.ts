@@ -1,0 +1,75 @@
+/** The team of the lives, with default settings. A message is its name and the model's actions, such as `7-2 book think pay`. */
+import { randomUUID } from 'node:crypto';
+import { defineAgent, defineTask, defineTeam, modelAgent } from 'cadre';
+import { type Script, ScriptedModel } from 'cadre/testing';
+import { z } from 'zod';
+import type { Report } from './world';
+
+/** Resolves when the world lets the caller continue. */
+async function report(body: Report, signal: AbortSignal | null = null): Promise<string> {
+  const url = process.env['WORLD_URL'] ?? '';
+  return (await fetch(url, { method: 'POST', body: JSON.stringify(body), signal })).text();
+}
+
+const script: Script = async ({ messages }) => {
+  const at = messages.findLastIndex(({ role }) => role === 'user');
+  const [name = '', ...actions] = messages[at]?.text.split('\n').at(-1)?.split(' ') ?? [];
+  if (!/^\d+-\d+$/.test(name)) return 'The job has ended.';
+  await report({ type: 'prompt', name, texts: messages.map(({ text }) => text) });
+  const results = messages.slice(at).filter(({ role }) => role === 'tool');
+  const action = results.some(({ text }) => text.includes('Call no more tools'))
+    ? undefined
+    : actions[results.length];
+  if (action === undefined) return `The answer to ${name}.`;
+  return {
+    kind: 'answer',
+    text: `I will ${action}.`,
+    toolCalls: [{ name: action, input: { name, call: randomUUID() } }],
+  };
+};
+
+const input = z.object({ name: z.string(), call: z.string() });
+type Input = z.infer<typeof input>;
+const tool = { description: 'For tests', input, trusted: true };
+const write = {
+  ...tool,
+  run: (given: Input, { idempotencyKey: key }: { readonly idempotencyKey: string }) =>
+    report({ type: 'effect', ...given, key }),
+  compensate: async (undo: { readonly input: Input }) => void (await report({ type: 'undo', ...undo.input })),
+};
+
+const digger = defineAgent({
+  name: 'digger',
+  description: 'For tests',
+  input,
+  output: z.string(),
+  act: ({ name }, { task, signal }) => report({ type: 'wait', name, task }, signal),
+});
+const research = defineTask({
+  name: 'research',
+  description: 'For tests',
+  input,
+  run: (given, { call }) => call(digger, given),
+});
+const desk = modelAgent({
+  name: 'desk',
+  description: 'For tests',
+  instructions: 'Help.',
+  model: ScriptedModel.imitate('openai/gpt-6-luna', script),
+  agents: [{ agent: research, background: true }],
+  tools: {
+    book: write,
+    pay: { ...write, approval: true },
+    locate: { ...tool, effect: 'read' },
+    think: {
+      ...tool,
+      effect: 'read',
+      run({ name }, { task, signal, stream }) {
+        stream({ type: 'data-piece', data: randomUUID(), transient: true });
+        return report({ type: 'wait', name, task }, signal);
+      },
+    },
+  },
+});
+
+export default defineTeam({ cadre: 'cadre', agents: [desk, digger], tasks: [research] });

@@ -1,0 +1,133 @@
+/** One chat with two pages, and the record of its user's clicks that the rules compare with the thread. */
+import { setTimeout as delay } from 'node:timers/promises';
+import { unlessNotFound } from '../../../../../src/client/connection/grpc-status';
+import { NEEDS_ATTENTION } from '../../../../../src/core/names';
+import type { Thread } from '../../../../../src/features/thread/client/thread';
+import { type ChatHandler, type ChatMessage, chatHandler } from '../../../../../src/http';
+import { Network, type Verdict } from './network';
+import { Page, type PageOptions } from './page';
+import type { Stage } from './stage';
+import type { World } from './world';
+
+/** Only ends a life that hangs. In ms. */
+const PATIENCE = Number(process.env['CADRE_TEST_PATIENCE'] ?? 180_000);
+const POLL_INTERVALS = [200, 1500] as const;
+
+export class BrokenRule extends Error {
+  constructor(
+    readonly rule: string,
+    evidence: unknown = '',
+  ) {
+    super(`Broken rule: ${rule}. ${JSON.stringify(evidence, undefined, 1)}`);
+  }
+}
+
+export class Life {
+  readonly world: World;
+  readonly thread: Thread;
+  readonly pages: Page[] = [];
+  /** The networks of all pages so far. The request of a closed page may still be in the handler. */
+  readonly networks: Network[] = [];
+  readonly verdicts: Verdict[] = [];
+  /** The names of the messages that a click has knowingly removed or stopped. */
+  readonly removed = new Set<string>();
+  readonly stopped = new Set<string>();
+  readonly terminated = new Set<string>();
+  /** The calls that the user has approved, or refused with a click or a message. */
+  readonly approved = new Set<string | undefined>();
+  readonly refused = new Set<string | undefined>();
+  /** The names of imported messages, and whether their import has ended. */
+  readonly imports = new Map<string, boolean>();
+  readonly serverErrors: string[] = [];
+  readonly trace: string[] = [];
+  private readonly handler: ChatHandler;
+  private readonly number: number;
+  private readonly began = Date.now();
+  private names = 0;
+
+  constructor(
+    readonly stage: Stage,
+    private readonly options: PageOptions,
+    readonly killWorker: () => Promise<void>,
+  ) {
+    [this.world, this.number] = stage.addWorld();
+    const user = `user-${this.number}`;
+    this.thread = stage.client.thread(`${user}/chat`, { owner: user });
+    this.handler = chatHandler({
+      client: () => stage.client,
+      authorize: (_request, { chatId }) => ({
+        thread: `${user}/${chatId}`,
+        agent: 'desk',
+        owner: user,
+        approver: user,
+        undo: true,
+      }),
+      onError: (error) => this.log(`The handler reports ${(error as Error).stack}`),
+    });
+  }
+
+  makeName(): string {
+    return `${this.number}-${(this.names += 1)}`;
+  }
+
+  log(line: string): void {
+    this.trace.push(`${Date.now() - this.began} ${line}`);
+  }
+
+  readHistory(): Promise<ChatMessage[]> {
+    return this.handler.messages({ thread: this.thread.id });
+  }
+
+  async loadPage(label: string): Promise<Page> {
+    const network = new Network(this.handler, this.verdicts, (line) => this.log(`${label}${line}`));
+    this.networks.push(network);
+    return new Page(network, await this.readHistory(), this.options);
+  }
+
+  /** Waits until `holds` returns true. The time limit starts again when the progress changes. Throws BrokenRule. */
+  async waitUntil(
+    rule: string,
+    holds: () => boolean | Promise<boolean>,
+    readProgress = (): number => this.world.prompts.size,
+  ): Promise<void> {
+    let [progress, since] = [readProgress(), Date.now()];
+    for (
+      let wait: number = POLL_INTERVALS[0];
+      !(await holds());
+      wait = Math.min(1.3 * wait, POLL_INTERVALS[1])
+    ) {
+      if (readProgress() !== progress) [progress, since] = [readProgress(), Date.now()];
+      if (Date.now() - since > PATIENCE) throw new BrokenRule(rule);
+      await delay(wait);
+    }
+  }
+
+  /** Waits until the handler has answered all requests. The delay outlasts the transport's wait before a repetition. */
+  waitForResponses(): Promise<void> {
+    const count = (): number => this.networks.reduce((sum, { requests }) => sum + requests, 0);
+    return this.waitUntil('each request gets a response', async () => {
+      if (this.networks.some(({ unanswered }) => unanswered > 0)) return false;
+      const before = count();
+      await delay(250);
+      return count() === before;
+    });
+  }
+
+  /** Waits until the thread is idle, or waits for a person or for slow work. Returns its running turn. */
+  async waitForPause(): Promise<string | undefined> {
+    let turn: string | undefined;
+    await this.waitForResponses();
+    await this.stage.waitForWorker();
+    await this.waitUntil('the chat comes to rest', async () => {
+      // Unlike other reads, this one repairs nothing, so the pages get no help from the test.
+      [turn] = (await this.thread['queue'].read()).turns;
+      if (turn === undefined) return this.pages.every(({ isBusy }) => !isBusy);
+      if (this.terminated.has(turn) || this.world.waiting.has(turn)) return true;
+      const task = await this.stage.client.temporal.workflow.getHandle(turn).describe().catch(unlessNotFound);
+      const isReading = ({ isBusy, chat }: Page): boolean =>
+        isBusy && !chat.lastMessage?.metadata?.waitsForOperator;
+      return Boolean(task?.memo?.[NEEDS_ATTENTION]) && !this.pages.some(isReading);
+    });
+    return turn;
+  }
+}

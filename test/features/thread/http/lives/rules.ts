@@ -1,0 +1,196 @@
+/** The four rules that hold at the end of every life, whatever its timing was. They have no exceptions. */
+import { isDeepStrictEqual } from 'node:util';
+import { isOpenJob } from '../../../../../src/core/thread/job-status';
+import type { ChatMessage } from '../../../../../src/http';
+import { BrokenRule, type Life } from './life';
+import { formatMessage, hasEnded, listCalls, readName } from './messages';
+import { OPERATIONS, send } from './operations';
+import type { Page } from './page';
+
+/** The errors that a user may see: a refused edit or retry, and the answer of a terminated turn. */
+const EXPECTED_ERROR =
+  /^The (chat has newer messages|chat has changed|last answer is not finished|answer failed)/;
+
+/** A chat that needs more clicks and turns than this is in a loop. */
+const PROGRESS_MAXIMUM = 60;
+
+/** Throws BrokenRule. */
+export async function checkRules(life: Life): Promise<void> {
+  await bringToRest(life);
+  const history = await checkPages(life);
+  checkMessages(life, history);
+  checkRemovals(life, history);
+  await checkEffects(life, history);
+}
+
+function check(holds: boolean, rule: string, evidence: unknown): void {
+  if (!holds) throw new BrokenRule(rule, evidence);
+}
+
+/** Rule 1: the chat comes to rest if its user answers each question. There is no operator, and no reload. */
+async function bringToRest(life: Life): Promise<void> {
+  const { thread, world, pages, imports } = life;
+  const visited = new Set<string>();
+  await life.waitUntil(
+    'the chat comes to rest',
+    async () => {
+      world.finishWork();
+      const jobs = await thread.readJobStates();
+      const turn = await life.waitForPause();
+      if (turn === undefined)
+        return (
+          ![...imports.values()].includes(false) &&
+          !jobs.some(({ job, isNoticeDue }) => isNoticeDue || isOpenJob(job)) &&
+          jobs.length === (await thread.jobs()).length
+        );
+      const page = pages[0] as Page;
+      const last = page.chat.lastMessage;
+      const place = `${turn} ${page.lines.join()}`;
+      if (world.waiting.has(turn) || visited.has(place)) return false;
+      visited.add(place);
+      life.log('The user of A continues');
+      if (last?.id !== turn || life.terminated.has(turn)) page.focus();
+      else if (page.approval) await OPERATIONS.approve.run(page, life);
+      else if (page.browserCall) await OPERATIONS.output.run(page);
+      else if (last.metadata?.waitsForOperator && !life.refused.has(listCalls(last).at(-1)?.input?.call))
+        send(page, life);
+      return false;
+    },
+    () => Math.min(visited.size + world.prompts.size, PROGRESS_MAXIMUM),
+  );
+  await waitForIdle(life, pages);
+}
+
+function waitForIdle(life: Life, pages: readonly Page[]): Promise<void> {
+  const isIdle = (): boolean => pages.every(({ network, isBusy }) => network.open.size === 0 && !isBusy);
+  return life.waitUntil('an idle page holds no connection', async () => {
+    const wasIdle = isIdle();
+    await life.waitForResponses();
+    return wasIdle && isIdle();
+  });
+}
+
+/** Rule 1: a page that has synchronised equals a fresh one. Returns the history. */
+async function checkPages(life: Life): Promise<ChatMessage[]> {
+  for (const { waiting } of life.pages)
+    check(waiting.length === 0, 'no message waits in an idle chat', waiting);
+  const history = await life.readHistory();
+  life.log('Both pages get the focus');
+  for (const page of life.pages) page.focus();
+  const fresh = await life.loadPage('fresh');
+  await waitForIdle(life, [...life.pages, fresh]);
+  fresh.close();
+  // The undo of a terminated turn may end after the turn.
+  if (!isDeepStrictEqual(history, await life.readHistory())) return checkPages(life);
+  for (const { lines, pieces, errors } of [fresh, ...life.pages]) {
+    check(
+      lines.join('\n') === history.map(formatMessage).join('\n'),
+      'a synchronised page equals a fresh one',
+      fresh.lines,
+    );
+    check(new Set(pieces).size === pieces.length, 'no piece arrives twice', pieces);
+    check(
+      errors.every((error) => EXPECTED_ERROR.test(error)),
+      'a page shows only refusals and failed answers as errors',
+      errors,
+    );
+  }
+  return history;
+}
+
+/** Rule 2: an accepted message is stored once and gets its end. A refused one never runs. */
+function checkMessages(
+  { verdicts, pages, world, terminated, serverErrors }: Life,
+  history: readonly ChatMessage[],
+): void {
+  const names = history.map(readName);
+  check(serverErrors.length === 0, 'the code on the server succeeds', serverErrors);
+  check(new Set(names).size === names.length, 'a message is stored once', names);
+  for (const [index, { id, role, metadata }] of history.entries()) {
+    const next = history[index + 1];
+    if (role === 'user')
+      check(hasEnded(next) && !next?.metadata?.notice, 'a message gets its end', names[index]);
+    if (metadata?.status === 'failed') check(terminated.has(id), 'only a terminated turn fails', id);
+  }
+  for (const name of pages.flatMap(({ sent }) => [...sent]))
+    check(
+      verdicts.some((one) => one.name === name),
+      'a message is accepted or refused',
+      name,
+    );
+  for (const [index, { name, click, status, turn }] of verdicts.entries()) {
+    const repeats = verdicts.slice(index).filter((one) => one.click === click && one.status !== 503);
+    if (status === 200)
+      check(
+        repeats.every((one) => one.status === 200 && (!turn || (one.turn ?? turn) === turn)),
+        'a repeated request gets the same turn',
+        repeats,
+      );
+    else if (verdicts.every((one) => one.name !== name || one.status === 409))
+      check(!world.prompts.has(name), 'a refused message never runs', name);
+  }
+}
+
+/** Rule 3: only a page that has shown a message removes, stops or undoes it, or answers its question. */
+function checkRemovals(life: Life, history: readonly ChatMessage[]): void {
+  const { verdicts, imports, removed, stopped, terminated, approved, refused } = life;
+  const names = history.map(readName);
+  const accepted = verdicts.filter(({ status }) => status === 200);
+  for (const { name, turn = name } of [
+    ...accepted,
+    ...[...imports.keys()].map((one) => ({ name: one, turn: one })),
+  ])
+    check(
+      names.includes(turn) || removed.has(name) || stopped.has(name),
+      'only a page that has shown a message removes it',
+      name,
+    );
+  for (const [index, answer] of history.entries()) {
+    const { id, metadata } = answer;
+    const isStopped = stopped.has(id) || (!metadata?.notice && stopped.has(names[index - 1] ?? ''));
+    if (metadata?.status === 'cancelled') check(isStopped, 'only a page that has shown a turn stops it', id);
+    if (metadata?.undone)
+      check(
+        isStopped || removed.has(id) || terminated.has(id),
+        'only a page that has shown a turn undoes it',
+        id,
+      );
+    for (const { type, state, input } of listCalls(answer)) {
+      if (type === 'tool-pay' && state === 'output-available')
+        check(approved.has(input?.call), 'only the user approves a call', input);
+      if (metadata?.status === 'completed' && state !== 'output-available')
+        check(refused.has(input?.call), 'only a page that has shown a question refuses it', input);
+    }
+  }
+}
+
+/** Rule 4: the effects in the world equal those that the history shows. It shows those of replaced turns to the model. */
+async function checkEffects(life: Life, history: readonly ChatMessage[]): Promise<void> {
+  const shown = history.flatMap((answer) =>
+    listCalls(answer)
+      .filter(({ type, state }) => /book|pay/.test(type) && state === 'output-available')
+      .filter(({ toolCallId }) => !answer.metadata?.undone?.includes(toolCallId))
+      .map(({ input }) => input?.call ?? ''),
+  );
+  if (life.world.listEffects().some((call) => !shown.includes(call)))
+    shown.push(...(await readNotedEffects(life)));
+  const [inWorld, inHistory] = [life.world.listEffects().toSorted(), [...new Set(shown)].toSorted()];
+  check(inWorld.join() === inHistory.join(), 'the effects equal those in the history', {
+    inWorld,
+    inHistory,
+  });
+}
+
+/** Sends one more message, and returns the calls whose effects remain according to the notes in its prompt. */
+async function readNotedEffects(life: Life): Promise<Set<string>> {
+  const name = send(life.pages[0] as Page, life);
+  await life.waitForPause();
+  const prompt = life.world.prompts.get(name) ?? [];
+  life.log(`The model reads ${JSON.stringify(prompt)}`);
+  const calls = new Set<string>();
+  for (const note of prompt.flatMap((text) => text.split('These earlier calls').slice(1)))
+    for (const [, call = ''] of note.matchAll(/- (?:book|pay)\b.*?([\da-f-]{36})/g))
+      if (note.startsWith(' were undone')) calls.delete(call);
+      else calls.add(call);
+  return calls;
+}
