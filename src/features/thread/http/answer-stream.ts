@@ -110,7 +110,9 @@ export async function* streamAnswer(answer: OpenAnswer, signal: AbortSignal): As
   // A turn that was cancelled before its start is not in the transcript.
   const recorded = yield* waitForAnswer(answer, undo, signal);
   view.finish(recorded);
-  if (!writer.update(view.parts)) return yield OUTDATED;
+  // The events end at a Stop, but the transcript also has the work until the step has stopped.
+  const showsRecorded = recorded?.failure !== undefined && writer.update(listParts(recorded));
+  if (!showsRecorded && !writer.update(view.parts)) return yield OUTDATED;
   return yield [
     ...writer.take(),
     ...(recorded ? endRecorded(recorded, answers) : ending({ status: 'cancelled' })),
