@@ -20,7 +20,7 @@ export async function checkRules(life: Life): Promise<void> {
   const history = await checkPages(life);
   checkMessages(life, history);
   checkRemovals(life, history);
-  await checkEffects(life, history);
+  await checkEffects(life);
 }
 
 function check(holds: boolean, rule: string, evidence: unknown): void {
@@ -165,20 +165,24 @@ function checkRemovals(life: Life, history: readonly ChatMessage[]): void {
 }
 
 /** Rule 4: the effects in the world equal those that the history shows. It shows those of replaced turns to the model. */
-async function checkEffects(life: Life, history: readonly ChatMessage[]): Promise<void> {
-  const shown = history.flatMap((answer) =>
-    listCalls(answer)
-      .filter(({ type, state }) => /book|pay/.test(type) && state === 'output-available')
-      .filter(({ toolCallId }) => !answer.metadata?.undone?.includes(toolCallId))
-      .map(({ input }) => input?.call ?? ''),
-  );
-  if (life.world.listEffects().some((call) => !shown.includes(call)))
-    shown.push(...(await readNotedEffects(life)));
-  const [inWorld, inHistory] = [life.world.listEffects().toSorted(), [...new Set(shown)].toSorted()];
-  check(inWorld.join() === inHistory.join(), 'the effects equal those in the history', {
-    inWorld,
-    inHistory,
+async function checkEffects(life: Life): Promise<void> {
+  let noted: Set<string> | undefined;
+  // The undo of a terminated turn reaches the world before it reaches the history.
+  await life.waitUntil('the effects equal those in the history', async () => {
+    const shown = (await life.readHistory()).flatMap(listShownEffects);
+    const inWorld = life.world.listEffects().toSorted();
+    if (inWorld.some((call) => !shown.includes(call))) noted ??= await readNotedEffects(life);
+    const inHistory = [...new Set([...shown, ...(noted ?? [])])].toSorted();
+    life.log(`The effects are ${JSON.stringify({ inWorld, inHistory })}`);
+    return inWorld.join() === inHistory.join();
   });
+}
+
+function listShownEffects(answer: ChatMessage): string[] {
+  return listCalls(answer)
+    .filter(({ type, state }) => /book|pay/.test(type) && state === 'output-available')
+    .filter(({ toolCallId }) => !answer.metadata?.undone?.includes(toolCallId))
+    .map(({ input }) => input?.call ?? '');
 }
 
 /** Sends one more message, and returns the calls whose effects remain according to the notes in its prompt. */
