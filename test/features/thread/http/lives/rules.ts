@@ -16,6 +16,8 @@ const PROGRESS_MAXIMUM = 60;
 
 /** Throws BrokenRule. */
 export async function checkRules(life: Life): Promise<void> {
+  // Slow work must not end before the last click has had its effect.
+  await life.waitForPause();
   await bringToRest(life);
   const history = await checkPages(life);
   checkMessages(life, history);
