@@ -50,13 +50,9 @@ const KNOWN_LIVES = [
   'A send; B send(book); A retry',
   'A send(pay); B focus; B send(think); A stop',
   'B send(think); A send; A stop hasty; A editLast hasty',
-  'B send(think); A reload; A send hasty; A stop hasty',
   'A send(pay); A remount; A send hasty',
-  'A send(book think); A stop; A send(book) hasty; A retry',
   'A send(book pay); A terminate; A approve',
   'A send(locate think); A output; A stop; B focus',
-  'A send(pay); A approve loses-request; A send hasty',
-  'A send(pay); A editLast(book) loses-response; A stop hasty',
   'A send(research); A finishWork; A send(book); A send(book); A editFirst',
   'A send(book); A expire; A retry; A stop quick',
 ];

@@ -102,7 +102,7 @@ export const OPERATIONS = {
       const messages = ['user', 'assistant'].map((role) => ({
         id: `${role}-${name}`,
         role,
-        parts: [{ type: 'text', text: `${name} imported` }],
+        parts: [{ type: 'text', text: name }],
       }));
       life.imports.set(name, false);
       void life.thread
