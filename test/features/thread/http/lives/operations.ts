@@ -96,8 +96,7 @@ export const OPERATIONS = {
   },
   import: {
     weight: 1,
-    variants: ['trusted', 'untrusted'],
-    run(_page, life, variant) {
+    run(_page, life) {
       const name = life.makeName();
       const messages = ['user', 'assistant'].map((role) => ({
         id: `${role}-${name}`,
@@ -106,7 +105,7 @@ export const OPERATIONS = {
       }));
       life.imports.set(name, false);
       void life.thread
-        .append(messages, { trusted: variant === 'trusted' })
+        .append(messages)
         .catch((error: unknown) => life.serverErrors.push(String(error)))
         .finally(() => life.imports.set(name, true));
     },

@@ -37,7 +37,7 @@ async function bringToRest(life: Life): Promise<void> {
     'the chat comes to rest',
     async () => {
       world.finishWork();
-      const jobs = await thread.readJobStates();
+      const jobs = await thread.checkJobs();
       const turn = await life.waitForPause();
       if (turn === undefined)
         return (
