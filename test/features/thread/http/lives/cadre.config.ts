@@ -24,7 +24,8 @@ const script: Script = async ({ messages }) => {
   return {
     kind: 'answer',
     text: `I will ${action}.`,
-    toolCalls: [{ name: action, input: { name, call: randomUUID() } }],
+    // The default ids start again in each worker process.
+    toolCalls: [{ id: randomUUID(), name: action, input: { name, call: randomUUID() } }],
   };
 };
 
