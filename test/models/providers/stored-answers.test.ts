@@ -74,7 +74,7 @@ test.each(['openai', 'azure'])('Azure keeps its options under the key %s', async
 });
 
 test('a model object stores its answers if a tool of OpenAI needs that', async () => {
-  await turn(gpt(), [], { tools: { code: createOpenAI().tools.codeInterpreter() as Tool } });
+  await turn(gpt(), [], { tools: { code: createOpenAI().tools.codeInterpreter() } });
   expect(lastBody()).not.toHaveProperty('store');
 });
 
