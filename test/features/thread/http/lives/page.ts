@@ -1,6 +1,6 @@
 /** One tab with the page of the guide: the AI SDK's chat, used as `useChat` uses it. */
 import type * as Sdk from 'ai';
-import { type ChatTransport, chatTransport } from '../../../../../src/chat';
+import { chatTransport } from '../../../../../src/chat';
 import type { ChatMessage } from '../../../../../src/http';
 import { loadSdk } from '../../../../support/sdk-versions';
 import { type Call, formatMessage, hasEnded, listCalls, readName } from './messages';
@@ -22,7 +22,7 @@ export class Page {
   /** The transient parts and the errors that the app has received. */
   readonly pieces: unknown[] = [];
   readonly errors: string[] = [];
-  private readonly transport: ChatTransport;
+  private readonly transport: ReturnType<typeof chatTransport>;
   private readonly window = new EventTarget();
   private unfollow: (() => void) | undefined;
 
