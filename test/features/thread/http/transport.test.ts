@@ -161,6 +161,8 @@ test('a refused reconnect is an error, and another chat cannot read the turn', a
   const body = JSON.stringify({ id: 'other', trigger: 'reconnect', messages: [chat.lastMessage] });
   const init = { method: 'POST', headers: { 'content-type': 'application/json' }, body };
   expect(await (await handler(new Request('http://app.test/api/chat', init))).text()).toContain('outdated');
+  // The turn would otherwise take a reply of the next test.
+  await until(async () => (await cadre.client.thread(id).openTurns()).length === 0);
 });
 
 test('a followed chat replaces an outdated answer without an error', async () => {
