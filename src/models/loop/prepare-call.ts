@@ -30,7 +30,8 @@ export async function prepareCall(
   isAnswered: boolean,
 ): Promise<PreparedCall> {
   const { settings, head, isChanged } = await runHook(conversation, options, models, isAnswered);
-  if (!conversation.hasOwnLoop) checkSdkSettings(conversation.tools.agent, settings, conversation.rights);
+  if (!conversation.hasOwnLoop)
+    checkSdkSettings(conversation.tools.agent, settings, conversation.declaredRights ?? conversation.rights);
   return {
     settings: { ...settings, ...guardOtherCalls(conversation, settings) },
     head,

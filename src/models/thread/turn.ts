@@ -120,6 +120,7 @@ export class Turn<Input> {
       : await this.newMessages();
     const conversation: Conversing<Value> = {
       ...given,
+      declaredRights: given.rights,
       rights: (tool) => askingRights(given.rights(tool), tools.trust),
       prompt,
       turn,
