@@ -72,7 +72,9 @@ describe('a task', () => {
     await task.result();
     expect(
       prompts().filter((prompt) => prompt.startsWith(`Goal: ${goal}\n\nYour part of it: `)),
-    ).toHaveLength(4);
+    ).toHaveLength(3);
+    // The fourth step has no instruction.
+    expect(prompts().filter((prompt) => prompt.startsWith(`Goal: ${goal}`))).toHaveLength(4);
   });
 
   longTest.each([1, 3])(
