@@ -33,4 +33,4 @@ jobs:
           node: 24
       - run: npm run test:shipped
         env:
-          CADRE_TEST_SDK: latest
+          CADRE_TEST_SDK: latest,1.24.0

@@ -6,6 +6,7 @@ import { folder as folderSchema, openFolder } from 'cadre';
 import type { CadreClient } from 'cadre/client';
 import type { ScriptedRequest } from 'cadre/testing';
 import { until } from '../../support/cli';
+import { LONG } from '../../support/long';
 import { TemporaryFolder } from '../../support/temporary-folder';
 import { approve } from '../client-steps';
 import { Commands } from '../commands';
@@ -31,7 +32,9 @@ const results = new Results(join(__dirname, 'server-results.json'));
 
 afterAll(() => results.close());
 
-describe.each(Object.keys(STORES) as StoreName[])('%s', (store) => {
+const SELECTED = (Object.keys(STORES) as StoreName[]).filter((store) => LONG || store === 'stored-encrypted');
+
+describe.each(SELECTED)('%s', (store) => {
   const folder = new TemporaryFolder();
   const site = new Installation(folder.path, store);
   let client: CadreClient;

@@ -6,6 +6,7 @@ import { type CadreClient, type RowResult, type TaskPart, Thread } from 'cadre/c
 import { chatHandler } from 'cadre/http';
 import type { ScriptedRequest } from 'cadre/testing';
 import { until } from '../../support/cli';
+import { LONG } from '../../support/long';
 import { TemporaryFolder } from '../../support/temporary-folder';
 import { approve, collect } from '../client-steps';
 import { Results } from '../results';
@@ -37,7 +38,9 @@ const results = new Results(join(__dirname, 'server-results.json'));
 
 afterAll(() => results.close());
 
-describe.each(Object.keys(STORES) as StoreName[])('%s', (store) => {
+const SELECTED = (Object.keys(STORES) as StoreName[]).filter((store) => LONG || store !== 'stored-encrypted');
+
+describe.each(SELECTED)('%s', (store) => {
   const folder = new TemporaryFolder();
   const site = new Installation(folder.path, store);
   let client: CadreClient;
