@@ -135,16 +135,14 @@ function kindOf({ mediaType }: StoredFile): string {
   return mediaType.replace(/^(image|audio|video|text)\/.*/, '$1');
 }
 
-function hideFiles(
-  exchange: Exchange,
-  isHidden: (file: StoredFile) => boolean,
-  reason = 'the provider refused it',
-): Exchange {
+function hideFiles(exchange: Exchange, isHidden: (file: StoredFile) => boolean, reason?: string): Exchange {
   const hide = (part: object): object =>
     isStoredFile(part) && isHidden(part)
       ? {
           type: 'text',
-          text: `[The file ${oneLine(part.name, 100)} is hidden, because ${reason}]`,
+          text: reason
+            ? `[The file ${oneLine(part.name, 100)} is hidden, because ${reason}]`
+            : `[The file ${oneLine(part.name, 100)} is hidden, because the provider refused it]`,
         }
       : part;
   return changeMessages(exchange, (message) =>
