@@ -149,6 +149,8 @@ export interface StartedTurn {
   readonly task: TaskInput;
   /** Present if the step has the input of an earlier handoff, or the first line of a notice, instead of the text. */
   readonly keepsInput?: true;
+  /** Present if the turn, its jobs and its children list their data in their indexes. Absent in earlier releases. */
+  readonly isIndexed?: true;
   /** See {@link EndedTurn.after}. */
   readonly after?: number;
   /** See {@link EndedTurn.keptNotices}. */

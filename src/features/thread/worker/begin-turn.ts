@@ -63,6 +63,7 @@ export async function beginTurn(
     agent: named,
     state: { ...withTrustOf(sent, before), ...omitUndefined({ budget, beforeAccount }) },
     task: { ...task, plan },
+    isIndexed: true,
     ...omitUndefined({ keepsInput, after, keptNotices }),
   });
 }
