@@ -8,7 +8,9 @@ import { ANSWERS } from '../core/task/approval';
 import { actInput } from '../core/task/step-inputs';
 import { isTurn } from '../core/thread/turn-of-task';
 import type { ArtifactStore } from '../storage/artifact-store';
-import { recordFailedHook } from '../storage/failed-hooks';
+import { failedHooksFolder, recordFailedHook } from '../storage/failed-hooks';
+import type { OwnerNote } from '../storage/owner-folder';
+import { addToIndex } from '../storage/task-index';
 import { load, loadAll } from '../storage/stored-values';
 import { TurnRecords } from '../storage/thread/thread-store';
 import type { EndOutcome, HookEvent, HookQuestion, Hooks } from './hooks';
@@ -19,11 +21,17 @@ type Activity = (request: never) => Promise<void>;
 export function hookActivities(
   { onQuestion, onEnd }: Hooks,
   artifacts: ArtifactStore,
+  team: Omit<OwnerNote, 'id'>,
 ): Record<string, Activity> {
   const activities: Record<string, Activity> = {
-    [HOOK_FAILED_ACTIVITY]: (request: FailedHookRequest) => {
+    [HOOK_FAILED_ACTIVITY]: async (request: FailedHookRequest) => {
       log.error(`The hook ${request.failed.hook} has failed`, { task: request.task, ...request.failed });
-      return recordFailedHook(artifacts, request);
+      await addToIndex(
+        artifacts,
+        { ...team, id: request.task },
+        { kind: 'hooks', folder: failedHooksFolder(request) },
+      );
+      await recordFailedHook(artifacts, request);
     },
   };
   if (onQuestion !== undefined) {

@@ -48,6 +48,8 @@ export interface OnceScope
   /** Aborts when no more effects may start. */
   readonly signal: AbortSignal;
   readonly log: AgentLog;
+  /** Runs before the ledger gets an intent. */
+  readonly onBegin?: () => Promise<void>;
   /** Called when an outcome has been recorded. */
   readonly onSettled?: () => void;
 }
@@ -116,7 +118,9 @@ class EffectRun<Result> {
   }
 
   async execute(replaces?: string): Promise<Result> {
-    const { ledger, artifacts, signal } = this.scope;
+    const { ledger, artifacts, signal, onBegin } = this.scope;
+    signal.throwIfAborted();
+    await onBegin?.();
     signal.throwIfAborted();
     const standing = await ledger.begin(this.effect, this.intent, replaces);
     switch (standing.kind) {

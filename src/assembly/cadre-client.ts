@@ -21,6 +21,7 @@ import type { ArtifactStore } from '../storage/artifact-store';
 import { encryptArtifacts } from '../storage/encryption/encrypt-artifacts';
 import { EXTENSION_FIELDS, type TemporalExtensions, extensionsIn } from '../storage/temporal-extensions';
 import { extendClient, keyringOf } from '../client/extensions/extend-client';
+import { type IndexEntry, addToIndex } from '../storage/task-index';
 import { storeFiles } from '../storage/store-file';
 import { openArtifacts } from '../storage/open-artifacts';
 import { type BatchHandle, type BatchOptions, openBatch, startBatch } from '../features/batch/client';
@@ -36,6 +37,8 @@ import type * as previewing from '../features/undo/client/selection/preview-sele
 import type * as undoing from '../features/undo/client/selection/undo-selection';
 import type { SelectionUndoPreview } from '../features/undo/core/selection-undo';
 import type { TaskSelection } from '../core/selection';
+import type * as erasing from '../features/deletion/client/erase';
+import type { EraseOptions, Erasure } from '../features/deletion/client/erasure';
 import type * as pruning from '../features/deletion/client/prune';
 import type { DeleteOptions, Deletion, PruneOptions, PruneReport } from '../features/deletion/client/report';
 import type * as evaluating from '../features/evaluation/client/evaluate';
@@ -324,6 +327,11 @@ export class CadreClient extends DeprecatedMethods {
     const { id: given, upgrade = false } = options;
     const id = validTaskId(given ?? newTaskId(title, randomBytes(4).toString('hex'), this.ids));
     const goal = oneLine(title, MEMO_GOAL_MAXIMUM_LENGTH);
+    const parent = (settings.parent ??
+      (isRecord(args[0]) && type === TASK_WORKFLOW ? args[0]['parent'] : undefined)) as
+      | ParentTask
+      | undefined;
+    if (parent) await this.addToIndexOf(parent.task, { kind: 'child', id });
     await upload.commit({ namespace: this.temporal.options.namespace, cadre: this.cadre, id });
     try {
       const handle = await startTaskWorkflow(
@@ -341,11 +349,19 @@ export class CadreClient extends DeprecatedMethods {
         labels,
       );
       await upload.markStarted();
+      const run = handle.firstExecutionRunId;
+      // An error would make the caller start the task again. Without the run, a deletion reports the child as kept.
+      if (parent) await this.addToIndexOf(parent.task, { kind: 'child', id, run }).catch(() => undefined);
       return new TaskHandle(this.temporal, this.artifacts, id, handle.firstExecutionRunId);
     } catch (error) {
       if (!(error instanceof WorkflowExecutionAlreadyStartedError)) throw error;
       throw new CadreError('TaskExists', `A task "${id}" already exists`, { cause: error });
     }
+  }
+
+  private addToIndexOf(id: string, entry: IndexEntry): Promise<void> {
+    const { namespace } = this.temporal.options;
+    return addToIndex(this.artifacts, { namespace, cadre: this.cadre, id }, entry);
   }
 
   /**
@@ -409,7 +425,7 @@ export class CadreClient extends DeprecatedMethods {
 
   /**
    * Lists the threads of `owner`, the last active one first. Also has threads that are past Temporal's retention,
-   * and those whose deletion has not finished. Needs no worker. Throws InputInvalid, and ConfigInvalid if the artifact store cannot list records.
+   * and those whose deletion has not finished, with `deleting`. Needs no worker. Throws InputInvalid, and ConfigInvalid if the artifact store cannot list records.
    */
   async threads(options: { readonly owner: string }): Promise<ListedThread[]> {
     return listThreads(this, options);
@@ -422,7 +438,11 @@ export class CadreClient extends DeprecatedMethods {
    */
   async fork(of: string | TaskLog, options: ForkOptions = {}): Promise<Forked> {
     warnOfUnknown('client.fork', options, { at: true, overrides: true, budget: true });
-    return forkTask(this.temporal, this.cadre, typeof of === 'string' ? this.task(of).log : of, options);
+    const log = typeof of === 'string' ? this.task(of).log : of;
+    const forked = await forkTask(this.temporal, this.cadre, log, options);
+    // An error would make the caller fork again. A deletion also finds forks by their numbers.
+    await this.addToIndexOf(forked.of, { kind: 'fork', id: forked.id }).catch(() => undefined);
+    return forked;
   }
 
   /**
@@ -436,11 +456,22 @@ export class CadreClient extends DeprecatedMethods {
   }
 
   /**
-   * Deletes an ended task, batch or thread with its histories and data, and reports what it has kept. Can be repeated
-   * after an error. Needs no worker. Throws DeletionRefused, DeletionUnfinished, InputInvalid, TaskNotFound.
+   * Deletes a thread, or an ended task or batch, with its histories and data, and reports what it has kept. Can be repeated
+   * after an error. Needs a worker only to stop and undo the unfinished turns and jobs of a thread. Throws DeletionRefused, DeletionUnfinished, InputInvalid, TaskNotFound.
    */
   async delete(id: string, options: DeleteOptions = {}): Promise<Deletion> {
     return (require('../features/deletion/client/delete') as typeof deleting).deleteById(this, id, options);
+  }
+
+  /**
+   * Deletes all threads of a user with their jobs and forks, and the given memories. Throws DeletionUnfinished if
+   * anything is left; a repeat then finishes. Throws InputInvalid if the threads span tenants and none is named.
+   *
+   * @example
+   * await client.erase({ owner: 'ada', memories: [{ field: 'user.id', id: 'ada' }] });
+   */
+  async erase(options: EraseOptions): Promise<Erasure> {
+    return (require('../features/deletion/client/erase') as typeof erasing).erase(this, options);
   }
 
   /** Lists old tasks, batches and threads. With `remove`, deletes them like {@link delete}. Throws InputInvalid. */

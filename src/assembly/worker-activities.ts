@@ -81,7 +81,7 @@ export function assembleActivities(options: Settled, serve: readonly string[]): 
     ...own,
     ...activities,
     ...accountActivities(new ClosedAccounts(artifacts, options.namespace, cadre)),
-    ...hookActivities(options, artifacts),
+    ...hookActivities(options, artifacts, { namespace: options.namespace, cadre }),
     ...turnActivities({ temporal: options.client, cadre, artifacts, agents: team.agents }),
     [UNDO_RANGE_ACTIVITY]: undoRangeActivity({ temporal: options.client, artifacts }),
     [UNDO_ROUND_ACTIVITY]: undoRoundActivity({ temporal: options.client, cadre, artifacts }),

@@ -33,6 +33,7 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
     'doctor',
     'codec',
     'delete',
+    'erase',
     'prune',
     'move-storage',
   ],

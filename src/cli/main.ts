@@ -43,6 +43,7 @@ const COMMANDS: Readonly<Record<string, () => Promise<AddCommand>>> = {
   export: async () => (await import('./commands/export.js')).exportCommand,
   verify: async () => (await import('./commands/verify.js')).verifyCommand,
   delete: async () => (await import('../features/deletion/cli/delete.js')).deleteCommand,
+  erase: async () => (await import('../features/deletion/cli/erase.js')).eraseCommand,
   prune: async () => (await import('../features/deletion/cli/delete.js')).pruneCommand,
   'move-storage': async () =>
     (await import('../features/storage-move/cli/move-storage.js')).moveStorageCommand,

@@ -163,3 +163,4 @@ export type {
   PruneOptions,
   PruneReport,
 } from '../features/deletion/client/report';
+export type { EraseOptions, Erasure } from '../features/deletion/client/erasure';

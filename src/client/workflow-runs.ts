@@ -6,6 +6,8 @@ import { unlessNotFound } from './connection/grpc-status';
 export interface Run {
   readonly id: string;
   readonly runId: string;
+  /** Absent if the server does not report it. */
+  readonly firstRunId?: string;
   readonly type: string;
   readonly queue: string;
   readonly startedAt: number;
@@ -40,6 +42,7 @@ function runOf(info: temporal.api.workflow.v1.IWorkflowExecutionInfo): Run {
   return {
     id: info.execution?.workflowId ?? '',
     runId: info.execution?.runId ?? '',
+    ...(info.firstRunId ? { firstRunId: info.firstRunId } : {}),
     type: info.type?.name ?? '',
     queue: info.taskQueue ?? '',
     startedAt: timeOf(info.startTime ?? {}),

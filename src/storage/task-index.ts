@@ -2,7 +2,8 @@
  * Lists the data of a task that is outside its folder, so that a deletion finds it without the task's history.
  * The index is in `tasks/HASH/index-TEAM`, and the resumes and rows of a task share it.
  *
- * 1. An entry is written before the data that it leads to, and removed after it.
+ * 1. An entry is written before the data that it leads to, and removed after it. Only the id of a fork and the run of
+ *    a child are not known before.
  * 2. Entries have only ids, and no content of the task.
  */
 import { digest } from '../util/digest';
@@ -15,8 +16,10 @@ import { fromRecord, toRecord } from './record-list';
 export type IndexEntry =
   /** An idempotency key that may have effects in the ledger. */
   | { readonly kind: 'action'; readonly action: string }
-  /** A task or batch that this task has started. `run`: its first run, once the start has succeeded. */
+  /** A task that an agent of this task has started. `run`: its first run, once the start has succeeded. */
   | { readonly kind: 'child'; readonly id: string; readonly run?: string }
+  /** The batch of a map. */
+  | { readonly kind: 'map'; readonly id: string }
   | { readonly kind: 'fork'; readonly id: string }
   /** A folder with failed hooks. */
   | { readonly kind: 'hooks'; readonly folder: string };
@@ -33,7 +36,11 @@ export function indexName({ namespace, cadre }: Omit<OwnerNote, 'id'>): string {
 }
 
 /** Adds `entry` to the index of `task`. Safe to repeat. Does nothing if the store cannot delete. */
-export async function addToIndex(artifacts: ArtifactStore, task: OwnerNote, entry: IndexEntry): Promise<void> {
+export async function addToIndex(
+  artifacts: ArtifactStore,
+  task: OwnerNote,
+  entry: IndexEntry,
+): Promise<void> {
   if (!canDelete(artifacts)) return;
   const owner = { namespace: task.namespace, cadre: task.cadre, id: owningId(task.id) };
   const name = `${idFolder(owner.id)}/${indexName(owner)}/${digest(JSON.stringify(entry), 32)}`;

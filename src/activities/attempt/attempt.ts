@@ -29,6 +29,8 @@ import type { Charge } from '../calls/charge';
 import { AttemptCalls, type CallReport, NO_CALLS } from '../calls/recorded-calls';
 import { Heartbeat } from './heartbeat';
 import { Learning, NO_KNOWLEDGE } from '../knowledge/learning';
+import { ownerOfAction } from '../../storage/owner-folder';
+import { addToIndex } from '../../storage/task-index';
 import { type Once, makeOnce, refuseEffect } from '../once';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import type { EffectLedger } from '../../storage/effect-ledger';
@@ -470,9 +472,17 @@ export class Attempt {
   private makeOnce(): Once {
     const { artifacts, effects, resolutions = 0 } = this.start;
     if (effects === undefined) return refuseEffect;
+    const action = idempotencyKey(this.envelope);
+    // The journal of a range names the actions of its rows.
+    let isIndexed = this.scope.rowCalls !== undefined || ownerOfAction(action) === undefined;
     return makeOnce({
       ...effects,
-      action: idempotencyKey(this.envelope),
+      action,
+      onBegin: async () => {
+        const task = { ...teamOf(this.scope), id: this.scope.task };
+        if (!isIndexed) await addToIndex(artifacts, task, { kind: 'action', action });
+        isIndexed = true;
+      },
       resolutions,
       attemptAt: this.scope.scheduledAt,
       artifacts,

@@ -12,6 +12,20 @@ export function threadsFolderOf({ namespace, cadre }: Team, owner: string): stri
   return `${THREAD_OWNERS_FOLDER}/${hashOf([namespace, cadre, owner])}`;
 }
 
+/**
+ * The first record that a writer stores for an owner's thread. It leads an erasure to the remains of a writer that dies.
+ * Lists ignore it, because the thread may turn out to have another owner.
+ */
+export interface Announcement {
+  readonly thread: string;
+  readonly tenant?: string;
+}
+
+/** Returns the name of the {@link Announcement} for the result of {@link ownedThreadRecord}. */
+export function announcementOf(listing: string): string {
+  return `${listing}.announced`;
+}
+
 /** Returns the name of the record with the id of the thread `key`. */
 export function ownedThreadRecord(team: Team, owner: string, key: string): string {
   return `${threadsFolderOf(team, owner)}/${key}`;

@@ -6,6 +6,7 @@ import type { Execute } from '../../../cli/execute';
 import { EXIT } from '../../../cli/exit';
 import { type Output, count, stamp } from '../../../cli/output';
 import { openSession } from '../../../cli/session';
+import { formatItem } from '../../undo/format/preview';
 
 type DeleteFlags = CommonFlags & Pick<DeleteOptions, 'kind' | 'expired'>;
 type PruneFlags = CommonFlags & Pick<PruneOptions, 'olderThan' | 'expired'> & { readonly yes?: boolean };
@@ -18,7 +19,7 @@ export function deleteCommand(program: Command, execute: Execute): void {
   withCommonOptions(
     program
       .command('delete')
-      .description('delete an ended task, batch or thread with its data')
+      .description('delete a thread, or an ended task or batch, with its data')
       .argument('<id>', 'id of the task, batch or thread')
       .addOption(
         new Option('--kind <kind>', 'if a thread and a task have the id').choices(['task', 'thread']),
@@ -51,6 +52,7 @@ async function deleteOne(
   try {
     const deletion = await session.client.delete(id, omitUndefined({ kind, expired }));
     output.line(`Deleted the ${deletion.kind} ${id}: ${amounts(deletion)}.`);
+    showStopped(deletion, output);
     showKept(deletion.kept, output);
     output.line(KNOWLEDGE_STAYS);
     output.value(deletion);
@@ -86,13 +88,21 @@ async function prune(
   }
 }
 
-function amounts({ histories, removed }: Deletion): string {
+export function amounts({ histories, removed }: Deletion): string {
   const data = removed ? [count(removed.records, 'record'), count(removed.effects, 'effect')] : [];
   return [`${histories} ${histories === 1 ? 'history' : 'histories'}`, ...data].join(', ');
 }
 
+export function showStopped({ stopped = [], removed }: Deletion, output: Output): void {
+  for (const { id, undoes } of stopped) {
+    const effects = undoes.map(formatItem).join(', ');
+    const undoing = effects === '' ? '' : `, and ${removed ? 'undid' : 'undo'} ${effects}`;
+    output.line(`${removed ? 'Stopped' : 'Would stop'} ${id}${undoing}.`);
+  }
+}
+
 /** Writes one line per reason. `--json` has all names. */
-function showKept(kept: readonly KeptData[], output: Output): void {
+export function showKept(kept: readonly KeptData[], output: Output): void {
   const groups = new Map<string, { readonly first: KeptData; readonly names: Set<string> }>();
   for (const one of kept) {
     const group = groups.get(one.what + one.reason) ?? { first: one, names: new Set<string>() };

@@ -2,18 +2,27 @@ import type { Client } from '@temporalio/client';
 import { taskQueue } from '../../../core/names';
 import { type Run, listRuns } from '../../../client/workflow-runs';
 
-/** After this many searches, one list of all runs is cheaper: a server answers about 10 searches per second. */
-const SEARCHES_MAXIMUM = 20;
+/** A server answers about 10 searches per second, so one search has up to this many conditions. */
+const CONDITIONS_MAXIMUM = 32;
 
 /** Returns the id without the endings of rows, resumes and forks. */
 export function baseId(id: string): string {
   return id.replace(/(?:\.row-\d+|\.resume|\.fork-\d+)+$/, '');
 }
 
-/** The server's list of a team's runs, which is about a second behind. */
+interface Search {
+  readonly conditions: string[];
+  readonly found: Promise<Run[]>;
+}
+
+/** The server's list of a team's runs, which is about a second behind. Only {@link all} reads the whole list. */
 export class Catalog {
-  private searches = 0;
   private whole: Promise<{ byStart: Run[]; byBase: Map<string, Run[]> }> | undefined;
+  private readonly families = new Map<string, Promise<Run[]>>();
+  private readonly spans: { readonly from: number; readonly to: number; readonly found: Promise<Run[]> }[] =
+    [];
+  /** The search that starts when the one before it has ended. Until then, it takes further conditions. */
+  private next: Search | undefined;
 
   constructor(
     private readonly client: Client,
@@ -27,24 +36,51 @@ export class Catalog {
   /** Returns the runs of `id` and of its rows, resumes and forks. */
   async relatives(id: string): Promise<Run[]> {
     const base = baseId(id);
-    const found =
-      (await this.search(`WorkflowId STARTS_WITH ${JSON.stringify(id)}`)) ??
-      (await this.load()).byBase.get(base) ??
-      [];
-    return found.filter((run) => baseId(run.id) === base && (run.id === id || run.id.startsWith(`${id}.`)));
+    const found = this.whole ? ((await this.whole).byBase.get(base) ?? []) : await this.searchFamily(base);
+    return found.filter((run) => run.id === id || run.id.startsWith(`${id}.`));
   }
 
   async startedBetween(from: number, to: number): Promise<Run[]> {
-    const [start, end] = [from, to].map((time) => new Date(time).toISOString());
-    const found = await this.search(`StartTime BETWEEN "${start}" AND "${end}"`);
-    if (found !== undefined) return found;
-    const { byStart } = await this.load();
+    const byStart = this.whole ? (await this.whole).byStart : await this.searchSpan(from, to);
     return byStart.slice(firstFrom(byStart, from), firstFrom(byStart, to + 1));
   }
 
-  private async search(condition: string): Promise<Run[] | undefined> {
-    if (this.whole !== undefined || ++this.searches > SEARCHES_MAXIMUM) return undefined;
-    return listRuns(this.client, taskQueue(this.cadre), condition);
+  private searchFamily(base: string): Promise<Run[]> {
+    const condition = `WorkflowId = ${JSON.stringify(base)} OR WorkflowId STARTS_WITH ${JSON.stringify(`${base}.`)}`;
+    const found =
+      this.families.get(base) ??
+      this.search(condition).then((runs) => runs.filter((run) => baseId(run.id) === base));
+    this.families.set(base, found);
+    return found;
+  }
+
+  /** Reuses a search that covers the span, such as that of a batch for its rows. */
+  private searchSpan(from: number, to: number): Promise<Run[]> {
+    const known = this.spans.find((span) => span.from <= from && to <= span.to);
+    if (known !== undefined) return known.found;
+    const [start, end] = [from, to].map((time) => new Date(time).toISOString());
+    const found = this.search(`StartTime BETWEEN "${start}" AND "${end}"`).then(sortByStart);
+    this.spans.push({ from, to, found });
+    return found;
+  }
+
+  /** The result also has the runs of other conditions. */
+  private search(condition: string): Promise<Run[]> {
+    const before = this.next;
+    if (
+      before !== undefined &&
+      before.conditions.length > 0 &&
+      before.conditions.length < CONDITIONS_MAXIMUM
+    ) {
+      before.conditions.push(condition);
+      return before.found;
+    }
+    const conditions = [condition];
+    const found = Promise.allSettled([before?.found]).then(() =>
+      listRuns(this.client, taskQueue(this.cadre), `(${conditions.splice(0).join(' OR ')})`),
+    );
+    this.next = { conditions, found };
+    return found;
   }
 
   private load(): NonNullable<Catalog['whole']> {
@@ -55,9 +91,13 @@ export class Catalog {
         byBase.set(baseId(run.id), group);
         group.push(run);
       }
-      return { byStart: runs.sort((a, b) => a.startedAt - b.startedAt), byBase };
+      return { byStart: sortByStart(runs), byBase };
     }));
   }
+}
+
+function sortByStart(runs: readonly Run[]): Run[] {
+  return runs.toSorted((a, b) => a.startedAt - b.startedAt);
 }
 
 function firstFrom(byStart: readonly Run[], time: number): number {

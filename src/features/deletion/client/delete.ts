@@ -4,20 +4,19 @@ import { Transcript } from '../../../storage/thread/thread-store';
 import { warnOfUnknown } from '../../../util/warn-of-options';
 import type { BatchClient } from '../../batch/client/batch-index';
 import { judgeBatches } from '../../evaluation/client/judge-batches';
-import { ThreadQueue } from '../../thread/client/thread-queue';
 import { describeRun } from '../../../client/workflow-runs';
 import { reasonOfRefusal } from './refusal';
 import { Removal } from './remove';
 import type { DeleteOptions, Deletion } from './report';
 import { type Inventory, Surveyor } from './survey';
 import { withStores } from './with-stores';
-import { stopJobs } from '../../job/client/stop-jobs';
+import { deleteThread } from './delete-thread';
 import { deleteRehearsal } from './delete-rehearsal';
 import { RehearsalRecords } from '../../rehearsal/client/rehearsal-records';
 
 const ID_MAXIMUM_LENGTH = 1000;
 
-/** Deletes an ended task, batch or thread. Throws DeletionRefused, DeletionUnfinished, InputInvalid, TaskNotFound. */
+/** Deletes a thread, or an ended task or batch. Throws DeletionRefused, DeletionUnfinished, InputInvalid, TaskNotFound. */
 export async function deleteById(client: BatchClient, id: string, options: DeleteOptions): Promise<Deletion> {
   warnOfUnknown('client.delete', options, { kind: true, expired: true, ledger: true });
   const { temporal, cadre, artifacts } = client;
@@ -42,17 +41,19 @@ export async function deleteById(client: BatchClient, id: string, options: Delet
       'InputInvalid',
       `"${id}" is a thread and a task. Choose one with --kind (\`kind\` in code)`,
     );
-  // A terminated turn counts as unfinished until a worker has added it to the transcript.
-  const queued = isThread ? await new ThreadQueue(client, key).open() : undefined;
-  if (queued && !queued.isHeld) await stopJobs(client, key, queued.turns);
-  const inventory = await surveyor.survey(isThread ? { id, threadKey: key } : { id });
-  if (inventory === undefined) {
-    const place = `the team "${cadre}" in namespace "${temporal.options.namespace}"`;
+  const place = `the team "${cadre}" in namespace "${temporal.options.namespace}"`;
+  const throwNotFound = (): never => {
     throw new CadreError(
       'TaskNotFound',
       `There is no ${kind ?? 'task, batch or thread'} "${id}" of ${place}`,
     );
+  };
+  if (isThread) {
+    const target = { id, threadKey: key, stops: { withForks: false } };
+    const deleting = withStores(artifacts, options.ledger, (stores) => deleteThread(client, target, stores));
+    return (await deleting) ?? throwNotFound();
   }
+  const inventory = (await surveyor.survey({ id })) ?? throwNotFound();
   // The judges of an evaluation have its inputs and outputs. They go first, because only the evaluation lists them.
   const parts: Inventory[] = [];
   for (const judge of inventory.kind === 'batch' ? await judgeBatches(client, id) : []) {

@@ -41,6 +41,11 @@ export class Footprint {
     return data;
   }
 
+  /** Adds an action whose agents are unknown. */
+  addAction({ actions }: RootData, action: string): void {
+    if (!actions.has(action)) actions.set(action, new Set());
+  }
+
   addArtifacts(value: unknown): void {
     const json = JSON.stringify(value, (_key, one: unknown) => (typeof one === 'bigint' ? undefined : one));
     for (const [hash] of json.matchAll(/(?<="artifact":")sha256:[0-9a-f]{64}/g)) this.artifacts.add(hash);

@@ -13,6 +13,7 @@ import {
 } from '../../../core/names';
 import type { TaskEvent } from '../../../core/task/event';
 import { TaskProjection } from '../../../core/task/projection';
+import type { TaskState } from '../../../core/task/state';
 import { needsResume } from '../../../core/task/saga-resume';
 import { makeRoot } from '../../../core/task/start-events';
 import type { ThreadStart } from '../../../core/thread/turn';
@@ -30,6 +31,11 @@ import { refusal } from './refusal';
 import { owningId } from '../../../storage/copies/copies';
 import { batchOfMapWorkflow } from '../../../core/delegation/map';
 
+/** A run that is open, or was terminated and needs a resume. */
+export interface UnfinishedRun extends Run {
+  readonly state: TaskState;
+}
+
 export interface Family {
   readonly id: string;
   /** The runs of `id`, then those of `id.resume`, and so on. */
@@ -45,14 +51,19 @@ export interface Family {
   readonly batches: BatchInput[];
   readonly hookFolders: Set<string>;
   readonly footprint: Footprint;
+  readonly unfinished: UnfinishedRun[];
 }
 
-/** `listed`: the runs in the server's list whose ids start with `id`. Throws DeletionRefused and decoding errors. */
+/**
+ * `listed`: the runs in the server's list whose ids start with `id`. Throws decoding errors and DeletionRefused, but for
+ * an unfinished run only without `mayStop`.
+ */
 export async function readFamily(
   client: Client,
   cadre: string,
   id: string,
   listed: readonly Run[],
+  mayStop: boolean,
 ): Promise<Family> {
   const family: Family = {
     id,
@@ -64,35 +75,42 @@ export async function readFamily(
     batches: [],
     hookFolders: new Set(),
     footprint: new Footprint(),
+    unfinished: [],
   };
-  let isCutOff: string | undefined;
+  let cutOff: UnfinishedRun | undefined;
   for (let name = id; ; name = resumeId(name)) {
     const latest = name === id ? family.latest : await describeRun(client, name);
     const runs = new Map(listed.filter((run) => run.id === name).map((run) => [run.runId, run]));
     if (latest !== undefined && !isHold(latest, cadre)) {
       if (latest.queue !== taskQueue(cadre))
         throw refusal(`${name} belongs to the task queue "${latest.queue}"`);
-      if (latest.endedAt === undefined) throw refusal(`${name} has not ended`);
+      if (latest.endedAt === undefined && !mayStop) throw refusal(`${name} has not ended`);
       runs.set(latest.runId, latest);
     }
     family.nextResume = name;
     const hasLater = listed.some((run) => run.id.startsWith(resumeId(name)));
     if (name !== id && runs.size === 0 && !hasLater) break;
     const read: Run[] = [];
+    const isOpen = latest !== undefined && latest.endedAt === undefined && !isHold(latest, cadre);
     // The loop also visits the earlier runs that it adds.
     for (const run of runs.values()) {
-      const found = await addRun(client, cadre, family, run).catch(unlessNotFound);
+      const found = await addRun(client, cadre, family, run, isOpen).catch(unlessNotFound);
       if (found === undefined) continue;
       read.push(run);
-      if (run === latest) isCutOff = found.needsResume ? name : undefined;
+      if (run === latest) {
+        const { state } = found;
+        cutOff = found.needsResume ? { ...run, state } : undefined;
+        if (run.endedAt === undefined) family.unfinished.push({ ...run, state });
+      }
       if (found.before && !runs.has(found.before)) runs.set(found.before, { ...run, runId: found.before });
     }
     family.generations.push(read);
   }
-  if (isCutOff !== undefined)
+  if (cutOff !== undefined && !mayStop)
     throw refusal(
-      `${isCutOff} was terminated and has steps to undo or a key to release. Run \`cadre saga resume ${isCutOff}\` first`,
+      `${cutOff.id} was terminated and has steps to undo or a key to release. Run \`cadre saga resume ${cutOff.id}\` first`,
     );
+  if (cutOff !== undefined) family.unfinished.push(cutOff);
   return family;
 }
 
@@ -101,7 +119,12 @@ async function addRun(
   cadre: string,
   family: Family,
   { id, runId, type }: Run,
-): Promise<{ readonly before: string | undefined; readonly needsResume: boolean }> {
+  isOpen: boolean,
+): Promise<{
+  readonly before: string | undefined;
+  readonly needsResume: boolean;
+  readonly state: TaskState;
+}> {
   const hasSteps = type !== BATCH_WORKFLOW && !SERVICE_WORKFLOWS.includes(type);
   const execution = { workflowId: id, runId };
   const contexts = new SerializationContexts(client.options.namespace, id);
@@ -128,9 +151,9 @@ async function addRun(
   const key = state.options?.lock;
   const lock = key === undefined ? undefined : await new TemporalLocks(client, cadre).holderOf(key);
   // A lock stays held for good if the history of its holder is gone.
-  if (lock?.holder.root === state.root && !isTerminated)
+  if (lock?.holder.root === state.root && !isTerminated && !isOpen)
     throw refusal(`${id} still holds the lock "${key}". Run \`cadre saga sweep\` first`);
-  return { before, needsResume: isTerminated && needsResume(state) };
+  return { before, needsResume: isTerminated && needsResume(state), state };
 }
 
 /** The batch of a map counts as a child of the task, because the workflow between them may have expired. */

@@ -12,7 +12,6 @@ import { CadreError } from '../../../core/failures';
 import type { EffectLedger } from '../../../storage/effect-ledger';
 import { type DeletingStore, canDelete, ownerFolder, teamNote } from '../../../storage/owner-folder';
 import { toRecord } from '../../../storage/record-list';
-import { Claims } from '../../../storage/thread/claims';
 import { StepInbox, nameSaidIdRecord } from '../../../storage/step-inbox';
 import { RecordStreamStore } from '../../../storage/streams/record-stream-store';
 import { streamName } from '../../../storage/streams/stream-name';
@@ -22,12 +21,14 @@ import type { BatchClient } from '../../batch/client/batch-index';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { type Run, describeRun } from '../../../client/workflow-runs';
-import { type HoldMemo, isHold, takeHold } from '../../../client/deletion-hold';
+import { findNewWork, holdTarget } from './hold-target';
 import type { Family } from './read-family';
 import { refusal } from './refusal';
 import type { Deletion, KeptData } from './report';
-import { type Inventory, type OwnedData, historiesOf, isStartedTask } from './survey';
+import { type Inventory, type OwnedData, historiesOf } from './survey';
 import { flatCallsFolder } from '../../../storage/call-places';
+import { hasRecords } from './stored-owners';
+import { announcementOf } from '../../../storage/thread/owner-index';
 import { removeOwnedCopies } from './stored-copies';
 import { UNOWNED, findRemaining } from './survey-copies';
 
@@ -84,13 +85,13 @@ export function describeDeletion(
     keep(
       'effects',
       'only the expired history names their steps',
-      keysOf((one) => one.isExpired),
+      keysOf((one) => one.lacksActions),
     );
     if (ledger.erase === undefined)
       keep(
         'effects',
         'the ledger lacks `erase`',
-        keysOf((one) => !one.isExpired),
+        keysOf((one) => !one.lacksActions),
       );
   }
   return { id, kind, histories: historiesOf(inventory), kept };
@@ -120,11 +121,14 @@ export class Removal {
     this.tombstones = new Set(inventory.owners.flatMap(({ undone }) => [...undone]));
   }
 
-  /** Throws DeletionRefused before anything is removed, or the error of a store or the server. */
-  async run(): Promise<Deletion> {
+  /**
+   * Throws DeletionRefused before anything is removed, or the error of a store or the server. `held`: the hold, if the
+   * caller has taken it, and has checked that the inventory is complete.
+   */
+  async run(held?: Run): Promise<Deletion> {
     const { artifacts } = this.client;
     const { families, accounts, accountFolders, listing } = this.inventory;
-    const hold = await this.begin(families[0] as Family);
+    const hold = (this.hold = held ?? (await this.begin()));
     await this.each(accounts, (run) => this.requestRemoval(run));
     await this.eraseEffects();
     await this.undos.erase(families.map(({ id }) => id));
@@ -141,7 +145,8 @@ export class Removal {
     if (canDelete(artifacts)) {
       // An account may have closed while the server was removing it.
       await this.removeFolders(artifacts, accountFolders);
-      await this.each(listing === undefined ? [] : [listing], (name) => artifacts.removeRecord(name));
+      for (const name of listing === undefined ? [] : [announcementOf(listing), listing])
+        await this.each([name], () => artifacts.removeRecord(name));
     }
     await this.release(hold);
     const report = describeDeletion(this.client, this.inventory, this.stores);
@@ -157,40 +162,16 @@ export class Removal {
   }
 
   /** Takes the hold, unless a task has started since the survey. */
-  private async begin({ id, latest }: Family): Promise<Run> {
-    await this.refuseNewRelatives();
-    const { cadre } = this.client;
-    const memo = await this.makeHoldMemo();
-    const now = await describeRun(this.temporal, id);
-    // The server may just have removed the hold of an earlier deletion.
-    const isUnchanged = now?.runId === latest?.runId || (now === undefined && isHold(latest, cadre));
-    const hold = isUnchanged ? await takeHold(this.temporal, cadre, id, memo) : undefined;
-    if (hold === undefined) throw refusal(`${this.inventory.id} has started again`);
-    await this.refuseNewRelatives().catch(async (error: unknown) => {
-      if (hold.runId !== latest?.runId) await this.release(hold);
-      throw error;
-    });
-    return (this.hold = hold);
-  }
-
-  private async makeHoldMemo(): Promise<HoldMemo> {
-    const { listing, families } = this.inventory;
-    const isListed = listing !== undefined && (await this.client.artifacts.recall(listing)) !== undefined;
-    const resumedChildren = families
-      .slice(1)
-      .filter(({ generations }) => generations.length > 1 && generations[0]?.some(isStartedTask))
-      .map(({ id }) => id);
-    return { ...(isListed && { listing }), resumedChildren };
-  }
-
-  private async refuseNewRelatives(): Promise<void> {
-    const { claimed } = this.inventory;
-    const last = claimed && (await new Claims(this.client.artifacts, claimed.key).readLast());
-    if (last?.epoch !== claimed?.last?.epoch || last?.number !== claimed?.last?.number)
-      throw refusal(`${this.inventory.id} has started again`);
-    await mapConcurrently(this.inventory.absent, AT_ONCE, async (id) => {
-      if (await describeRun(this.temporal, id)) throw refusal(`${id} has started`);
-    });
+  private async begin(): Promise<Run> {
+    const { client, inventory } = this;
+    const before = await findNewWork(client, inventory);
+    if (before !== undefined) throw refusal(before);
+    const hold = await holdTarget(client, inventory);
+    if (hold === undefined) throw refusal(`${inventory.id} has started again`);
+    const after = await findNewWork(client, inventory);
+    if (after === undefined) return hold;
+    if (hold.runId !== inventory.families[0]?.latest?.runId) await this.release(hold);
+    throw refusal(after);
   }
 
   private async release(hold: Run): Promise<void> {
@@ -333,9 +314,4 @@ export class Removal {
   }
 }
 
-export async function hasRecords(store: DeletingStore, folder: string): Promise<boolean> {
-  const records = store.listRecords(folder)[Symbol.asyncIterator]();
-  const { done } = await records.next();
-  await records.return?.();
-  return done !== true;
-}
+export { hasRecords };

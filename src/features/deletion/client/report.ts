@@ -1,10 +1,11 @@
 /** Options and results of `client.delete` and `client.prune`. */
 import type { Duration } from '@temporalio/common';
 import type { EffectLedger } from '../../../storage/effect-ledger';
+import type { UndoItem } from '../../undo/core/preview';
 
 interface CommonOptions {
   /**
-   * True: also removes data whose history Temporal no longer has. Use it only if no other Temporal server has this
+   * True: also removes data whose history Temporal no longer has. `delete` needs it only for tasks and batches. Use it only if no other Temporal server has this
    * namespace, team and store, because its open tasks would look expired. Default false.
    */
   readonly expired?: boolean;
@@ -32,6 +33,13 @@ export interface KeptData {
   readonly names: readonly string[];
 }
 
+/** An unfinished turn, job or fork that the deletion of its thread ends. */
+export interface StoppedTask {
+  readonly id: string;
+  /** The effects that its compensations take back, in that order. */
+  readonly undoes: readonly UndoItem[];
+}
+
 export interface Deletion {
   readonly id: string;
   readonly kind: 'task' | 'batch' | 'thread';
@@ -39,6 +47,8 @@ export interface Deletion {
   readonly histories: number;
   /** Numbers of removed records and ledger entries. Absent if `prune` only lists. */
   readonly removed?: { readonly records: number; readonly effects: number };
+  /** Absent if nothing was unfinished. */
+  readonly stopped?: readonly StoppedTask[];
   readonly kept: readonly KeptData[];
 }
 

@@ -13,6 +13,7 @@ import {
   SERVICE_WORKFLOWS,
   budgetId,
   forkId,
+  originalId,
   resumeId,
   taskQueue,
 } from '../../../core/names';
@@ -20,6 +21,7 @@ import { nextTurnWorkflowId, threadWorkflowId } from '../../../core/thread/turn'
 import type { ClaimId } from '../../../core/thread/turn-task';
 import { ThreadQueue } from '../../thread/client/thread-queue';
 import { isTurn } from '../../../core/thread/turn-of-task';
+import { failedHooksFolder } from '../../../storage/failed-hooks';
 import { ClosedAccounts } from '../../../storage/closed-accounts';
 import { type OwnerNote, canDelete, idFolder, ownerOfRoot, teamNote } from '../../../storage/owner-folder';
 import { Transcript, transcriptFolder, turnFolder } from '../../../storage/thread/thread-store';
@@ -32,35 +34,56 @@ import { type Run, describeRun } from '../../../client/workflow-runs';
 import { Catalog, baseId } from './catalog';
 import { Footprint, type RootData } from './footprint';
 import { type HoldMemo, isHold, readHoldMemo } from '../../../client/deletion-hold';
-import { type Family, readFamily, readParent } from './read-family';
+import { type Family, type UnfinishedRun, readFamily, readParent } from './read-family';
 import { refusal } from './refusal';
 import type { Deletion, KeptData } from './report';
-import { type StoredOwner, listOwners, readNotes } from './stored-owners';
+import { type StoredOwner, hasRecords, readNotes } from './stored-owners';
 import { parseRowId } from '../../../core/rows';
 import { UNOWNED, findCopies, findLeftCopies, findUnowned, leftCopiesRecord } from './survey-copies';
 import type { StoredCopies } from './stored-copies';
 import { ownedThreadRecord } from '../../../storage/thread/owner-index';
 import { mapWorkflowId } from '../../../core/delegation/map';
 import { jobOfTask } from '../../../core/thread/job';
-import { JobList } from '../../../storage/thread/job-list';
+import { findEarlierActions } from './earlier-actions';
+import { NOTHING_STORED, type StoredTask, readStoredTask } from './stored-task';
+import { type ThreadParts, readThreadParts } from './thread-parts';
 
 /** Time in ms after which the server's list has the tasks that an ended task started. */
 const LIST_DELAY = 2000;
 /** Time in ms after the end of a task during which a late attempt may still start a child. */
 const LATE_START = 60_000;
 const READS_AT_ONCE = 8;
+/** Concurrent parts share their searches. */
+const PARTS_AT_ONCE = 32;
+const OTHER_TASK = 'another task has the same id as the child';
+const EARLIER_TURNS =
+  'an earlier release ran these turns and jobs, and their histories have expired. The tasks that they started, and the effects of steps that no recorded call names, cannot be found';
 
 /** A task or batch, or a thread with its key. */
 export interface Target {
   readonly id: string;
   readonly threadKey?: string;
+  /** Present if a thread is not refused for its age or its unfinished runs. `withForks` also deletes their forks. */
+  readonly stops?: { readonly withForks: boolean };
 }
+
+/** What a family inherits from the one that leads to it. */
+interface Lineage {
+  /** True if an unfinished run is stopped instead of refused. */
+  readonly mayStop: boolean;
+  /** True if the index has all children, so that no search is necessary. */
+  readonly isIndexed: boolean;
+}
+
+type ListedFamily = Family & Lineage & { readonly listed: Run[] };
 
 /** The records of one owner that a deletion removes. */
 export interface OwnedData extends RootData {
   readonly links: readonly string[];
   /** True if only a note shows that the records are ours. */
   readonly isExpired: boolean;
+  /** True if `actions` may be incomplete, and the report does not say so yet. */
+  readonly lacksActions: boolean;
 }
 
 /** Folders and records that lead to the data of other families. They are removed in this order. */
@@ -84,6 +107,9 @@ export interface Inventory extends Pick<Deletion, 'id' | 'kind'> {
   readonly turnFolders: string[];
   /** The record that lists a thread for its owner. */
   listing?: string | undefined;
+  /** The runs to stop, and the turns in the thread's queue. Both are empty unless the target `stops`. */
+  readonly unfinished: UnfinishedRun[];
+  queued: readonly string[];
   /** The last claim of a thread. It must still be the last one when the deletion begins. */
   claimed?: { readonly key: string; readonly last: ClaimId | undefined };
   readonly copies: StoredCopies[];
@@ -161,13 +187,17 @@ class Survey {
   private readonly workflowId: string;
   private readonly footprint = new Footprint();
   private readonly visited = new Set<string>();
-  private readonly stored = new Map<string, StoredOwner[]>();
+  private readonly stored = new Map<string, StoredTask>();
+  /** The runs of each child that its parent has recorded. They are ours even without a history. */
+  private readonly childRuns = new Map<string, readonly string[]>();
   /** Roots of the batch, and whether another team shares each. */
   private readonly batchRoots = new Map<string, boolean>();
-  private hasEndedTurns = false;
+  private thread: ThreadParts | undefined;
   /** Present if an earlier deletion of the target was interrupted. */
   private interrupted: HoldMemo | undefined;
-  private readonly found: Omit<Inventory, 'id' | 'kind'> = {
+  private readonly found: Omit<Inventory, 'id' | 'kind' | 'families'> & {
+    readonly families: ListedFamily[];
+  } = {
     families: [],
     accounts: [],
     accountFolders: [],
@@ -175,6 +205,8 @@ class Survey {
     absent: [],
     anchors: new Map(),
     turnFolders: [],
+    unfinished: [],
+    queued: [],
     copies: [],
     leftCopies: [],
     kept: [],
@@ -191,11 +223,11 @@ class Survey {
   }
 
   async run(): Promise<Inventory | undefined> {
-    const { id, threadKey } = this.target;
+    const { id, threadKey, stops } = this.target;
     const latest = await describeRun(this.client.temporal, this.workflowId);
     if (threadKey === undefined) await this.refuseParts(latest);
     await waitUntilListed(latest);
-    const top = await this.read(this.workflowId);
+    const top = await this.read(this.workflowId, { mayStop: stops !== undefined, isIndexed: false });
     if (top.latest !== undefined && isHold(top.latest, this.client.cadre))
       this.interrupted = await readHoldMemo(this.client.temporal, top.latest);
     await this.refuseOpenParents(top);
@@ -205,19 +237,20 @@ class Survey {
     for (const child of this.interrupted?.resumedChildren ?? []) {
       // A new task may have taken the id since the child's history was removed.
       if (!this.visited.has(child) && !(await describeRun(this.client.temporal, child)))
-        await this.add(await this.read(child));
+        await this.add(await this.read(child, { mayStop: false, isIndexed: false }));
     }
     const copies = await this.addCopies();
     const hasExpiredData =
       (await this.addOwners()) ||
-      this.hasEndedTurns ||
+      this.thread?.hasEndedTurns === true ||
       this.batchRoots.size > 0 ||
       copies.some((one) => one.hasStarted);
     const hasHistory = this.found.families.some(({ generations }) => generations.flat().length > 0);
     if (!hasHistory && !this.interrupted) {
       // A task or thread that never started has only the data that a client has given it.
-      if (!hasExpiredData && copies.length + this.found.turnFolders.length === 0) return undefined;
-      if (hasExpiredData && !this.surveyor.includesExpired)
+      if (!hasExpiredData && copies.length + this.found.turnFolders.length + this.found.anchors.size === 0)
+        return undefined;
+      if (hasExpiredData && !this.surveyor.includesExpired && stops === undefined)
         throw refusal(
           `Temporal has no history of ${id}. To delete its data, add --expired (\`expired\` in code)`,
         );
@@ -260,52 +293,107 @@ class Survey {
     }
   }
 
-  private async read(id: string): Promise<Family & { readonly listed: Run[] }> {
+  private async read(id: string, { mayStop, isIndexed }: Lineage): Promise<ListedFamily> {
     const { temporal, cadre, artifacts } = this.client;
     this.visited.add(id);
-    this.stored.set(id, canDelete(artifacts) ? await listOwners(artifacts, idFolder(id)) : []);
+    const task = { namespace: temporal.options.namespace, cadre, id };
+    this.stored.set(id, canDelete(artifacts) ? await readStoredTask(artifacts, task) : NOTHING_STORED);
     const listed = await this.surveyor.catalog.relatives(id);
-    return { ...(await readFamily(temporal, cadre, id, listed)), listed };
+    return {
+      ...(await readFamily(temporal, cadre, id, listed, mayStop)),
+      listed,
+      mayStop,
+      isIndexed: canDelete(artifacts) && (this.thread?.begun.get(id)?.isIndexed ?? isIndexed),
+    };
   }
 
-  /** Adds a family with its `parts` (rows or turns) and its children. */
-  private async add(
-    family: Family & { readonly listed: Run[] },
-    parts: readonly string[] = [],
-  ): Promise<void> {
+  /** Adds a family with its `parts` (rows or turns), its forks and its children. */
+  private async add(family: ListedFamily, parts: readonly string[] = []): Promise<void> {
     const runs = family.generations.flat();
     this.found.families.push(family);
+    this.found.unfinished.push(...family.unfinished);
     this.footprint.add(family.footprint);
     for (const { endedAt = 0 } of runs) this.noteActivity(endedAt);
-    await this.refuseForks(family, family.listed);
-    await mapConcurrently(parts, READS_AT_ONCE, async (id) => this.add(await this.read(id)));
-    const children = new Set([...family.children, ...(await this.startedBy(family))]);
-    await mapConcurrently([...children], READS_AT_ONCE, async (id) => {
-      if (this.visited.has(id)) return;
-      this.visited.add(id);
-      const latest = await describeRun(this.client.temporal, id);
-      if (latest !== undefined && latest.queue !== taskQueue(this.client.cadre))
-        return this.keep('history', `the child belongs to the task queue "${latest.queue}"`, [id]);
-      const child = await this.read(id);
-      const owner = parseRowId(family.id)?.batch ?? family.id;
-      const isMapped = family.children.has(mapWorkflowId(id));
-      if ([...child.parents].every((parent) => parent === owner))
-        return this.add(child, isMapped ? await this.addBatch(child) : []);
-      this.keep('history', 'another task has the same id as the child', [id]);
-    });
+    await this.addForks(family);
+    // The search of a batch comes first, because it covers those of its rows.
+    const started = family.isIndexed ? [] : await this.startedBy(family);
+    await mapConcurrently(parts, PARTS_AT_ONCE, async (id) => this.add(await this.read(id, family)));
+    const children = new Set([...family.children, ...started, ...(await this.readIndexedChildren(family))]);
+    await mapConcurrently([...children], READS_AT_ONCE, (id) => this.addChild(family, id));
   }
 
-  /** A fork reads the history of its original to learn which shared steps were undone. */
-  private async refuseForks({ id, generations, nextResume }: Family, listed: readonly Run[]): Promise<void> {
+  private async addChild(family: ListedFamily, id: string): Promise<void> {
+    if (this.visited.has(id)) return;
+    this.visited.add(id);
+    const latest = await describeRun(this.client.temporal, id);
+    if (latest !== undefined && latest.queue !== taskQueue(this.client.cadre))
+      return this.keep('history', `the child belongs to the task queue "${latest.queue}"`, [id]);
+    const isMapped =
+      family.children.has(mapWorkflowId(id)) ||
+      this.entriesOf(family.id).some((entry) => entry.kind === 'map' && entry.id === id);
+    // A task that an agent has started does not end with its parent.
+    const mayStop = family.mayStop && (isMapped || family.children.has(id));
+    const child = await this.read(id, { ...family, mayStop });
+    const owner = parseRowId(family.id)?.batch ?? family.id;
+    if ([...child.parents].every((parent) => parent === owner))
+      return this.add(child, isMapped ? await this.addBatch(child, family.unfinished.length > 0) : []);
+    this.keep('history', OTHER_TASK, [id]);
+  }
+
+  /** The index of a task's id may also have the children of an expired task with that id. */
+  private async readIndexedChildren({ id, children }: Family): Promise<string[]> {
+    if (this.thread === undefined && !this.surveyor.includesExpired) return [];
+    const entries = this.entriesOf(id).flatMap((one) =>
+      one.kind === 'child' || one.kind === 'map' ? one : [],
+    );
+    const ids = new Set(entries.map((entry) => entry.id));
+    const own = await mapConcurrently([...ids], READS_AT_ONCE, async (child) => {
+      const runs = entries.flatMap((one) =>
+        one.id === child && one.kind === 'child' ? (one.run ?? []) : [],
+      );
+      const latest = children.has(child) ? undefined : await describeRun(this.client.temporal, child);
+      const isOwn =
+        latest === undefined ||
+        runs.includes(latest.firstRunId ?? latest.runId) ||
+        (await this.surveyor.parentOf(latest)) === id;
+      if (isOwn) this.childRuns.set(child, runs);
+      else if (runs.length > 0) this.keep('records', OTHER_TASK, [child]);
+      return isOwn ? child : [];
+    });
+    return own.flat();
+  }
+
+  /** A fork reads the history of its original to learn which shared steps were undone, so it cannot stay alone. */
+  private async addForks(family: ListedFamily): Promise<void> {
+    const { id, generations, nextResume, listed } = family;
+    const { stops } = this.target;
     const firstForks = generations.map((_, depth) => forkId(id + '.resume'.repeat(depth), 1));
     const listedForks = listed
       .map((run) => run.id)
-      .filter((one) => /^(\.resume)*\.fork-/.test(one.slice(id.length)));
-    for (const fork of new Set([...firstForks, ...listedForks])) {
-      if (!this.surveyor.gone.has(fork) && (await describeRun(this.client.temporal, fork)))
-        throw refusal(`${fork} is a fork of ${id}. Delete the fork first`);
+      .filter((one) => /^(\.resume)*\.fork-/.test(one.slice(id.length)))
+      .map(originalId);
+    const indexed = this.entriesOf(id).flatMap((entry) => (entry.kind === 'fork' ? entry.id : []));
+    const forks = new Set([...firstForks, ...listedForks, ...indexed]);
+    // The loop also visits the forks that it adds.
+    for (const fork of forks) {
+      if (this.surveyor.gone.has(fork) || this.visited.has(fork)) continue;
+      const hasHistory = (await describeRun(this.client.temporal, fork)) !== undefined;
+      if (hasHistory && !stops?.withForks) throw refusal(`${fork} is a fork of ${id}. Delete the fork first`);
+      const mayHaveData = hasHistory || indexed.includes(fork) || listedForks.includes(fork);
+      if (stops === undefined || !(mayHaveData || (await this.hasFolder(fork)))) continue;
+      await this.add(await this.read(fork, family));
+      forks.add(fork.replace(/\d+$/, (number) => String(Number(number) + 1)));
     }
-    this.found.absent.push(nextResume, ...firstForks);
+    this.found.absent.push(nextResume, ...firstForks.filter((fork) => !this.visited.has(fork)));
+  }
+
+  private async hasFolder(id: string): Promise<boolean> {
+    const { artifacts } = this.client;
+    return canDelete(artifacts) && hasRecords(artifacts, idFolder(id));
+  }
+
+  private entriesOf(id: string): StoredTask['entries'] {
+    return this.stored.get(id)?.entries ?? [];
   }
 
   /** Finds the tasks that agents started with `parent`. The parent's history does not have them. */
@@ -322,8 +410,8 @@ class Survey {
     return others.filter((_, index) => parents[index] === owner).map((run) => run.id);
   }
 
-  /** Returns the ids of the rows that have tasks. */
-  private async addBatch(top: Family & { readonly listed: Run[] }): Promise<string[]> {
+  /** Returns the ids of the rows that have tasks. `isStopping`: its unfinished task will undo half-done rows. */
+  private async addBatch(top: ListedFamily, isStopping = false): Promise<string[]> {
     const { id } = top;
     const indexed = await new BatchIndex(this.client).recordsOf(id);
     const inputs = [...top.batches, ...indexed.map(({ input }) => input)];
@@ -344,11 +432,11 @@ class Survey {
       );
       for (const task of rows.tasks) tasks.add(task);
       // The journals of an interrupted deletion may be incomplete.
-      if (rows.halfDone > 0 && !this.interrupted)
+      if (rows.halfDone > 0 && !this.interrupted && !isStopping)
         throw refusal(
           `${id} has ${countOf(rows.halfDone, 'half-done row')}. Finish the batch, or run \`cadre cancel ${id} --undo\``,
         );
-      const stored = this.stored.get(id)?.find(({ run }) => root === `${id}/${run}`);
+      const stored = this.stored.get(id)?.owners.find(({ run }) => root === `${id}/${run}`);
       const isShared = await this.surveyor.isShared(root, stored, names);
       this.batchRoots.set(root, isShared);
       if (!isShared) await this.addAnchor(id, batchFolder(root));
@@ -360,10 +448,11 @@ class Survey {
     return [...tasks];
   }
 
-  /** Refuses a thread with an unfinished turn. A queued turn has no task that would show it. */
+  /** A queued turn has no task that would show it. */
   private async checkClaims(key: string): Promise<void> {
     const { turns, last } = await new ThreadQueue(this.client, key).read();
-    if (turns.length > 0) throw refusal(`${turns[0]} has not ended`);
+    if (turns.length > 0 && !this.target.stops) throw refusal(`${turns[0]} has not ended`);
+    this.found.queued = turns;
     this.found.claimed = { key, last };
     const turn = last?.items.at(-1)?.turn;
     const run = turn === undefined ? undefined : await describeRun(this.client.temporal, turn);
@@ -373,27 +462,21 @@ class Survey {
 
   /** Returns the ids of the turns and jobs. */
   private async addThread(top: Family, key: string): Promise<string[]> {
-    const { artifacts } = this.client;
+    const { temporal, cadre, artifacts } = this.client;
     // An interrupted deletion may have removed the ends of turns. No turn has started under its hold.
-    if (this.interrupted === undefined || top.latest?.endedAt !== undefined) await this.checkClaims(key);
-    const transcript = new Transcript(artifacts, key);
-    const entries = await transcript.readEntries(0, (await transcript.state(0)).ended);
-    this.hasEndedTurns = entries.some(({ messages }) => !messages[0]?.imported);
-    for (const { state, ...entry } of entries) {
-      const shared = state.history.blocks.filter(({ record }) => record === undefined);
-      this.footprint.addArtifacts([entry, state.handoff, shared]);
-    }
-    const turns = new Set([...entries.map(({ turn }) => turn), ...top.children]);
-    for await (const turn of transcript.listTurns()) turns.add(turn);
-    if (turns.size > 0 || top.latest !== undefined) await this.addAnchor(top.id, transcriptFolder(key));
+    const isHeld = this.interrupted !== undefined && top.latest?.endedAt === undefined;
+    if (!isHeld || this.target.stops) await this.checkClaims(key);
+    this.thread = await readThreadParts(artifacts, key, top.children, this.footprint);
+    const { turns, jobs } = this.thread;
+    const owner = await new Transcript(artifacts, key).owner.read();
+    if (turns.length > 0 || (top.latest ?? owner) !== undefined)
+      await this.addAnchor(top.id, transcriptFolder(key));
     for (const turn of turns) this.found.turnFolders.push(turnFolder(turn));
-    const owner = await transcript.owner.read();
-    const team = { namespace: this.client.temporal.options.namespace, cadre: this.client.cadre };
+    const team = { namespace: temporal.options.namespace, cadre };
     this.found.listing =
       owner === undefined ? this.interrupted?.listing : ownedThreadRecord(team, owner, key);
-    const jobs = (await new JobList(artifacts, key).read()).map(({ id }) => id);
     await mapConcurrently(jobs, READS_AT_ONCE, async (id) =>
-      waitUntilListed(await describeRun(this.client.temporal, id)),
+      waitUntilListed(await describeRun(temporal, id)),
     );
     return [...turns, ...jobs];
   }
@@ -427,46 +510,77 @@ class Survey {
 
   /** Decides which folders are ours. Returns true if some have no history. */
   private async addOwners(): Promise<boolean> {
-    const { temporal, cadre, artifacts } = this.client;
-    const ids = new Set(this.found.families.map(({ id }) => id));
-    const expired = new Set<string>();
-    let hasExpired = false;
-    for (const id of ids) {
-      for (const stored of this.stored.get(id) ?? []) {
-        const root = `${id}/${stored.run}`;
-        if (!this.footprint.owners.has(root)) {
-          const notes = await readNotes(artifacts, stored);
-          const isOurs =
-            isOfThread(id) || (notes.length > 0 && notes.every((note) => this.surveyor.isOurs(note)));
-          hasExpired ||= isOurs;
-          if (!isOurs || !(isOfThread(id) || this.surveyor.includesExpired)) {
-            const reason = isOurs
-              ? 'an earlier task with this id has expired: add --expired'
-              : 'they may belong to another team or namespace';
-            this.keep('records', reason, [stored.folder]);
-            continue;
-          }
-          expired.add(root);
-          this.footprint.addRoot(root);
-        }
-        this.noteActivity(stored.writtenAt);
-      }
-    }
+    const { temporal, cadre } = this.client;
+    const families = new Map(this.found.families.map((family) => [family.id, family]));
+    const expired = new Map<string, { readonly lacksActions: boolean }>();
+    const hasExpired = await mapConcurrently([...families.values()], READS_AT_ONCE, (family) =>
+      this.addStoredRoots(family, expired),
+    );
     for (const [root, data] of this.footprint.owners) {
-      if (!ids.has(data.id.replace(/(\.resume)+$/, ''))) continue;
+      if (!families.has(originalId(data.id))) continue;
       if (this.batchRoots.get(root) === true) {
         this.anchorsOf(data.id).records.push(
           teamNote(data, { namespace: temporal.options.namespace, cadre }),
         );
         continue;
       }
-      const links = this.stored.get(data.id)?.find(({ run }) => run === data.run)?.links ?? [];
+      const stored = this.stored.get(data.id);
+      for (const action of stored?.actions.get(data.run) ?? []) this.footprint.addAction(data, action);
       this.found.owners.push({
         ...data,
-        links,
+        links: stored?.owners.find(({ run }) => run === data.run)?.links ?? [],
         isExpired: expired.has(root),
+        lacksActions: expired.get(root)?.lacksActions ?? false,
       });
     }
+    const earlier = [...(this.thread?.begun ?? [])].filter(
+      ([id, { isIndexed }]) => !isIndexed && families.get(id)?.generations.flat().length === 0,
+    );
+    if (earlier.length > 0) this.keep('effects', EARLIER_TURNS, earlier.map(([id]) => id).sort());
+    return hasExpired.includes(true);
+  }
+
+  /** Adds the roots of a family that only the store has, and its index. Returns true if there are such roots. */
+  private async addStoredRoots(
+    family: ListedFamily,
+    expired: Map<string, { readonly lacksActions: boolean }>,
+  ): Promise<boolean> {
+    const { artifacts } = this.client;
+    const { id, isIndexed, generations, hookFolders } = family;
+    const { owners, index, entries, actions } = this.stored.get(id) ?? NOTHING_STORED;
+    if (!canDelete(artifacts)) return false;
+    // The ids of turns, jobs and their forks contain a hash of the team, and no other task can have them.
+    const isPart = isOfThread(this.target.stops ? baseId(id) : id);
+    let hasExpired = index !== undefined && generations.flat().length === 0;
+    let keepsExpired = false;
+    for (const stored of owners) {
+      const root = `${id}/${stored.run}`;
+      if (!this.footprint.owners.has(root)) {
+        const isProven = isPart || this.childRuns.get(id)?.includes(stored.run) === true;
+        const notes = isProven || actions.has(stored.run) ? undefined : await readNotes(artifacts, stored);
+        const isOurs = !notes || (notes.length > 0 && notes.every((note) => this.surveyor.isOurs(note)));
+        hasExpired ||= isOurs;
+        if (!isOurs || !(isProven || this.surveyor.includesExpired)) {
+          const reason = isOurs
+            ? 'an earlier task with this id has expired: add --expired'
+            : 'they may belong to another team or namespace';
+          keepsExpired ||= isOurs;
+          this.keep('records', reason, [stored.folder]);
+          continue;
+        }
+        const data = this.footprint.addRoot(root);
+        hookFolders.add(failedHooksFolder({ task: id, firstRunId: stored.run }));
+        if (!isIndexed)
+          for (const action of await findEarlierActions(artifacts, id, stored))
+            this.footprint.addAction(data, action);
+        const isKnown = isIndexed || actions.has(stored.run) || this.thread?.begun.has(id) === true;
+        expired.set(root, { lacksActions: !isKnown });
+      }
+      this.noteActivity(stored.writtenAt);
+    }
+    if (index === undefined || keepsExpired) return hasExpired;
+    for (const entry of entries) if (entry.kind === 'hooks') hookFolders.add(entry.folder);
+    this.anchorsOf(id).folders.push(index.folder);
     return hasExpired;
   }
 

@@ -8,7 +8,7 @@ import { JobList } from '../../../storage/thread/job-list';
 import { TurnRecords } from '../../../storage/thread/thread-store';
 import type { TurnDependencies } from '../../thread/worker/dependencies';
 import { readJobs } from '../../thread/client/read-jobs';
-import { cancelJob } from '../client/stop-jobs';
+import { cancelJob } from '../client/cancel-job';
 import { startJob } from './start-job';
 import { takeBackJob } from './take-back-job';
 

@@ -13,7 +13,9 @@ import { undoRefused } from '../../undo/client/refusal';
 import { hasStepsToUndo, startUndo } from '../../undo/client/task-undo';
 import { keepJobUsage } from '../../thread/client/job-usage';
 import { findLatestTask } from '../../thread/client/read-jobs';
-import { END_WAIT, cancelJob } from '../client/stop-jobs';
+import { cancelJob } from '../client/cancel-job';
+
+const END_WAIT = { interval: 250, timeLimit: 60_000 };
 
 /** Throws UndoRefused. Also fails after a minute, which frees the worker's slot until the retry. */
 export async function takeBackJob(

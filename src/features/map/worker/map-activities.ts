@@ -27,6 +27,7 @@ import { hasAgent } from '../../../core/task/plan';
 import type { TaskState } from '../../../core/task/state';
 import { usageOf } from '../../../core/task/usage';
 import { totalOf } from '../../../core/usage';
+import { addToIndex } from '../../../storage/task-index';
 import { estimateLimit } from '../core/estimate-limit';
 
 const HEARTBEAT_INTERVAL = 1000;
@@ -73,6 +74,10 @@ export function mapActivities(client: BatchClient, streams: PartWriters | undefi
   return {
     cadrePrepareMap: withHeartbeats(async (envelope, request, by, reportsTo) => {
       const items = await loadItems(artifacts, request);
+      await addToIndex(artifacts, ownerOfBatch(client, by), {
+        kind: 'map',
+        id: mapBatchId(request, envelope),
+      });
       const rows = await storeItems(copiesOf(mapBatchId(request, envelope)), items);
       const map = makeMapBatch(envelope, request, by, { ...rows, ...(await findOriginal(request)) });
       const index = new BatchIndex(client);

@@ -15,11 +15,11 @@ export async function writeThreads(
   const threads = (await client.threads({ owner })).slice(0, limit);
   for (const thread of threads) output.value(thread);
   const hasTitles = threads.some(({ title }) => title !== undefined);
-  const rows = threads.map(({ id, activeAt, first, title = '' }) => [
+  const rows = threads.map(({ id, activeAt, first, title = '', deleting }) => [
     oneLine(id, Infinity),
     stamp(activeAt),
     ...(hasTitles ? [oneLine(title, CELL_MAXIMUM_LENGTH)] : []),
-    oneLine(first.text, CELL_MAXIMUM_LENGTH),
+    deleting ? '(being deleted)' : oneLine(first.text, CELL_MAXIMUM_LENGTH),
   ]);
   if (rows.length === 0) output.line(`No threads of the owner "${owner}" in the cadre "${client.cadre}".`);
   else

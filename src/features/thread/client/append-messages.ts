@@ -16,6 +16,7 @@ interface Import {
   readonly messages: readonly ImportedMessage[];
   readonly trusted: boolean;
   readonly owner: string | undefined;
+  readonly tenant: string | undefined;
 }
 
 const IDLE_WAIT = { interval: 250, timeLimit: 30_000 };
@@ -24,7 +25,7 @@ const IDLE_WAIT = { interval: 250, timeLimit: 30_000 };
 export async function appendMessages(
   { artifacts }: ThreadClient,
   queue: ThreadQueue,
-  { thread, messages, trusted, owner }: Import,
+  { thread, messages, trusted, owner, tenant }: Import,
 ): Promise<number> {
   const { key } = queue;
   const transcript = new Transcript(artifacts, key);
@@ -45,11 +46,12 @@ export async function appendMessages(
     const last = turns.at(-1)?.turn;
     if (last === undefined) {
       // A repetition may be the first call that names the owner.
-      if (messages.length > 0) await queue.write(queued, ({ register }) => register({ thread, owner }));
+      if (messages.length > 0)
+        await queue.write(queued, ({ register }) => register({ thread, owner, tenant }));
       return 0;
     }
     const claim = await queue.write(queued, async ({ store, claims, register }) => {
-      await register({ thread, owner, turn: last, upload });
+      await register({ thread, owner, tenant, turn: last, upload });
       const imported = { id: await new Imports(store, key).stage(turns), turns: turns.length };
       const won = await claims.add(queued.last, () => ({ items: [], ended, imported }));
       if (won.imported?.id === imported.id) return won;

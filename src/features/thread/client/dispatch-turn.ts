@@ -36,6 +36,7 @@ export async function dispatchTurn(
   }: { readonly turn: string; readonly sent: SentText; readonly claim?: Claim | undefined },
 ): Promise<Dispatch> {
   const { key } = queue;
+  const checkedAt = performance.now();
   try {
     if (claim?.request === undefined || claim.items.length > 1) {
       await queue.wake();
@@ -44,7 +45,7 @@ export async function dispatchTurn(
     const state = await new Transcript(client.artifacts, key).state(claim.ended);
     return {
       workflowId: turn,
-      runId: await startTurn(client, { key, claim, request: claim.request, sent, state }),
+      runId: await startTurn(client, { key, claim, request: claim.request, sent, state, checkedAt }),
     };
   } catch (error) {
     if (isOutage(error)) return { outage: error };

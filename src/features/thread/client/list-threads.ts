@@ -21,6 +21,8 @@ export interface ListedThread {
   readonly first: ThreadMessage;
   /** Time of the last message or answer, in ms since 1970. */
   readonly activeAt: number;
+  /** Present if its deletion has begun and has not finished. */
+  readonly deleting?: true;
 }
 
 const READS_AT_ONCE = 16;
@@ -78,5 +80,6 @@ async function readThread(
     ...(title && { title }),
     first: shown,
     activeAt: Math.max(newest?.at ?? 0, sent?.at ?? 0) || Math.floor(writtenAt),
+    ...(queued.isHeld && { deleting: true }),
   };
 }

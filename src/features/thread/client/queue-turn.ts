@@ -34,7 +34,7 @@ export async function queueTurn(
   let claim: Claim | undefined;
   const sent = await queue
     .write<SentText | 'again' | 'imported'>(queued, async ({ store, claims, register }) => {
-      await register({ ...registration, turn });
+      await register({ ...registration, tenant: request.tenant, turn });
       const stored = await new TurnRecords(store, turn).message.write(message);
       if (stored.imported) return 'imported';
       // Another edit has taken this revision.

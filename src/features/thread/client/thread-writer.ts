@@ -5,12 +5,13 @@
  * one of them sees the other.
  */
 import { CadreError } from '../../../core/failures';
+import { omitUndefined } from '../../../core/omit-undefined';
 import { threadWorkflowId, turnId } from '../../../core/thread/turn';
 import type { ClaimId } from '../../../core/thread/turn-task';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import type { Upload } from '../../../storage/copies/upload';
 import { Claims } from '../../../storage/thread/claims';
-import { ownedThreadRecord } from '../../../storage/thread/owner-index';
+import { type Announcement, announcementOf, ownedThreadRecord } from '../../../storage/thread/owner-index';
 import { findReusedRecords } from '../../../storage/thread/reused-records';
 import { JsonRecord, Transcript } from '../../../storage/thread/thread-store';
 import { type DELETED, type WriteTarget, writeUnlessDeleted } from '../../../storage/write-unless-deleted';
@@ -21,6 +22,7 @@ import { DELETION_WAIT, readHold } from './thread-hold';
 export interface Registration {
   readonly thread: string;
   readonly owner?: string | undefined;
+  readonly tenant?: string | undefined;
   /** Deletions find a thread by its turns, so the default is a placeholder. */
   readonly turn?: string;
   readonly upload?: Upload;
@@ -48,7 +50,7 @@ export function writeToThread<Result>(
 
 class ThreadTarget implements WriteTarget {
   /** Records whose absence shows a deletion. */
-  private readonly required: JsonRecord<string>[] = [];
+  private readonly required: Pick<JsonRecord<unknown>, 'read'>[] = [];
 
   constructor(
     private readonly client: ThreadClient,
@@ -58,19 +60,27 @@ class ThreadTarget implements WriteTarget {
 
   async register(
     store: ArtifactStore,
-    { thread, owner, turn = turnId(this.key, ''), upload }: Registration,
+    { thread, owner, tenant, turn = turnId(this.key, ''), upload }: Registration,
   ): Promise<void> {
     const { temporal, cadre } = this.client;
     const team = { namespace: temporal.options.namespace, cadre };
     const transcript = new Transcript(store, this.key);
+    const listing = ownedThreadRecord(team, owner ?? '', this.key);
+    const known = owner === undefined ? undefined : await transcript.owner.read();
+    if (known !== undefined && known !== owner) throw hasOtherOwner(thread, owner);
+    if (owner !== undefined && known === undefined) {
+      const announcement = new JsonRecord<Announcement>(store, announcementOf(listing));
+      await announcement.write({ thread, ...omitUndefined({ tenant }) });
+      this.required.push(announcement);
+    }
     await transcript.addTurn(turn, thread);
     this.required.push(transcript.listing(turn));
     if (owner !== undefined) {
-      if ((await this.writeIfAbsent(transcript.owner, owner)) !== owner)
-        throw new CadreError('InputInvalid', `The thread "${thread}" has another owner than "${owner}"`, {
-          details: { field: 'owner' },
-        });
-      await this.writeIfAbsent(new JsonRecord(store, ownedThreadRecord(team, owner, this.key)), thread);
+      // An existing record must not count as late, because an interrupted deletion needs it.
+      if ((known ?? (await transcript.owner.write(owner))) !== owner) throw hasOtherOwner(thread, owner);
+      const listed = new JsonRecord<string>(store, listing);
+      if ((await listed.read()) === undefined) await listed.write(thread);
+      if (this.epoch === undefined) this.required.push(transcript.owner, listed);
     }
     await upload?.commit({ ...team, id: threadWorkflowId(cadre, this.key) }, store);
   }
@@ -98,11 +108,10 @@ class ThreadTarget implements WriteTarget {
     ]);
     return first?.epoch === this.epoch && !found.includes(undefined);
   }
+}
 
-  /** An existing record must not count as late, because an interrupted deletion needs it. */
-  private async writeIfAbsent(record: JsonRecord<string>, value: string): Promise<string> {
-    const stored = (await record.read()) ?? (await record.write(value));
-    if (this.epoch === undefined) this.required.push(record);
-    return stored;
-  }
+function hasOtherOwner(thread: string, owner: string | undefined): CadreError {
+  return new CadreError('InputInvalid', `The thread "${thread}" has another owner than "${owner}"`, {
+    details: { field: 'owner' },
+  });
 }

@@ -179,6 +179,7 @@ export class Thread<Answer = string> {
       messages: readImported(messages),
       trusted,
       owner: this.options.owner,
+      tenant: this.options.tenant,
     });
     return { added };
   }
@@ -188,7 +189,7 @@ export class Thread<Answer = string> {
     if (typeof title !== 'string' || title.length > TITLE_MAXIMUM_LENGTH)
       throw inputInvalid('the title', `a text of up to ${TITLE_MAXIMUM_LENGTH} characters`, title);
     await this.queue.write(await this.queue.openAfterDeletion(), async ({ store, register }) => {
-      await register({ thread: this.id, owner: this.options.owner });
+      await register({ thread: this.id, owner: this.options.owner, tenant: this.options.tenant });
       await new Titles(store, this.key).write(title.trim());
     });
   }

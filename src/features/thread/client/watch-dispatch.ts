@@ -1,5 +1,6 @@
 /** Checks that a worker takes a dispatched turn. */
 import type { Client } from '@temporalio/client';
+import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { hasNoWorker } from '../../../client/deployment/no-worker';
 import { readRun } from '../../../client/history/history-reader';
 import { CadreError } from '../../../core/failures';
@@ -26,7 +27,8 @@ export async function confirmDispatch(
     else
       for await (const event of readRun(client, { workflowId, runId }, { follow: true }))
         if (event.workflowTaskCompletedEventAttributes) return;
-  });
+    // A deletion may have removed the workflow. The turn's handle then reports that.
+  }).catch(unlessNotFound);
 }
 
 /** Passes an outage or NoWorker to `onDelay`, without waiting. */

@@ -35,6 +35,7 @@ async function advanceTurn(
 ): Promise<'running' | 'ended'> {
   const { temporal, artifacts } = dependencies;
   const records = new TurnRecords(artifacts, turn);
+  const checkedAt = performance.now();
   // The start is read first. If the turn has begun and has no task after that, its history has expired.
   const start = await records.start.read();
   const task = await temporal.workflow.getHandle(turn).describe().catch(unlessNotFound);
@@ -46,7 +47,7 @@ async function advanceTurn(
       new Transcript(artifacts, key).state(ended),
     ]);
     if (request !== undefined && sent !== undefined) {
-      await startTurn(dependencies, { key, claim, request, sent, state });
+      await startTurn(dependencies, { key, claim, request, sent, state, checkedAt });
       return 'running';
     }
   }

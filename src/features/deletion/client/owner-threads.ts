@@ -1,0 +1,98 @@
+/** Reads the raw index of an owner. Unlike `client.threads`, it also has the threads that never accepted a message. */
+import { type TaskScope, scopeOf } from '../../../core/task-scope';
+import type { DeletingStore } from '../../../storage/owner-folder';
+import { fromRecord } from '../../../storage/record-list';
+import type { Claim } from '../../../storage/thread/claims';
+import { type Announcement, announcementOf, threadsFolderOf } from '../../../storage/thread/owner-index';
+import { JsonRecord, Transcript, TurnRecords, transcriptFolder } from '../../../storage/thread/thread-store';
+import { mapConcurrently } from '../../../util/map-concurrently';
+import type { BatchClient } from '../../batch/client/batch-index';
+import { readHold } from '../../thread/client/thread-hold';
+
+export interface OwnerThread {
+  /** Undefined if a deletion has removed the thread since it was listed. */
+  readonly id: string | undefined;
+  readonly key: string;
+  /** Name of its record in the index. */
+  readonly listing: string;
+  /** True if another writer has become its owner first. */
+  readonly isForeign: boolean;
+  readonly isHeld: boolean;
+  /** The contexts and tenants of its turns. */
+  readonly scopes: readonly TaskScope[];
+  readonly tenants: readonly string[];
+}
+
+const READS_AT_ONCE = 8;
+
+/** Returns the names of the owner's listings, including those that are only announced. */
+export async function listOwnerThreads(
+  { temporal, cadre }: BatchClient,
+  store: DeletingStore,
+  owner: string,
+): Promise<string[]> {
+  const listings = new Set<string>();
+  const folder = threadsFolderOf({ namespace: temporal.options.namespace, cadre }, owner);
+  for await (const { name } of store.listRecords(folder)) {
+    const [listing] = /^.+\/[0-9a-f]{32}(?=$|\.announced$)/.exec(name) ?? [];
+    if (listing !== undefined) listings.add(listing);
+  }
+  return [...listings].sort();
+}
+
+export async function readOwnerThread(
+  client: BatchClient,
+  store: DeletingStore,
+  owner: string,
+  listing: string,
+): Promise<OwnerThread> {
+  const key = listing.slice(listing.lastIndexOf('/') + 1);
+  const [listed, announced, stored = owner, { isHeld }] = await Promise.all([
+    new JsonRecord<string>(store, listing).read(),
+    new JsonRecord<Announcement>(store, announcementOf(listing)).read(),
+    new Transcript(store, key).owner.read(),
+    readHold(client, key),
+  ]);
+  const isForeign = stored !== owner;
+  const scopes = isForeign ? [] : await readScopes(store, key);
+  const tenants = isForeign ? [] : [announced, ...scopes].flatMap((one) => one?.tenant ?? []);
+  return {
+    id: listed ?? announced?.thread,
+    key,
+    listing,
+    isForeign,
+    isHeld,
+    scopes,
+    tenants: [...new Set(tenants)],
+  };
+}
+
+/** Removes the entries that a deletion cannot find, because the thread has not stored `owner` as its owner. */
+export async function removeFromIndex(
+  store: DeletingStore,
+  { id, key, listing }: { readonly id: string; readonly key: string; readonly listing: string },
+  owner: string,
+): Promise<void> {
+  const isOwned = async (): Promise<boolean> => (await new Transcript(store, key).owner.read()) === owner;
+  if (await isOwned()) return;
+  for (const name of [announcementOf(listing), listing]) await store.removeRecord(name);
+  // A writer may have started the thread again between the check and the removal.
+  if (await isOwned()) await new JsonRecord<string>(store, listing).write(id);
+}
+
+async function readScopes(store: DeletingStore, key: string): Promise<TaskScope[]> {
+  const names: string[] = [];
+  for await (const { name } of store.listRecords(`${transcriptFolder(key)}/claims`))
+    if (/\/(?:first|[0-9a-f-]+-\d+)$/.test(name)) names.push(name);
+  const claims = await mapConcurrently(names, READS_AT_ONCE, (name) => store.recall(name));
+  const requests = claims.flatMap((content) => (content && fromRecord<Claim>(content).request) ?? []);
+  // The turns of earlier releases have no claims.
+  const claimed = new Set(requests.map(({ turn }) => turn));
+  const others: string[] = [];
+  for await (const turn of new Transcript(store, key).listTurns()) if (!claimed.has(turn)) others.push(turn);
+  const starts = await mapConcurrently(others, READS_AT_ONCE, (turn) =>
+    new TurnRecords(store, turn).start.read(),
+  );
+  const tasks = starts.flatMap((start) => (start?.kind === 'started' ? start.task : []));
+  return [...requests, ...tasks].map((one) => scopeOf(one));
+}

@@ -1,0 +1,138 @@
+/** Ends the unfinished turns, jobs and forks of a thread that is being deleted, and waits for their compensations. */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { WorkflowExecutionDescription } from '@temporalio/client';
+import { unlessNotFound } from '../../../client/connection/grpc-status';
+import { WORKER_TIME_LIMIT, hasNoWorker } from '../../../client/deployment/no-worker';
+import { lastState } from '../../../client/task/last-state';
+import { resumeExecution } from '../../../client/task/resume';
+import { undoStatusOf } from '../../../client/task/undo-status';
+import { describeRun } from '../../../client/workflow-runs';
+import { HOOK_WORKFLOW } from '../../../core/hook-names';
+import { NEEDS_ATTENTION, THREAD_WORKFLOW, originalId } from '../../../core/names';
+import { openQuestions } from '../../../core/task/details';
+import { isOpen, isUnwinding, pivotPassed } from '../../../core/task/state';
+import { isTurn } from '../../../core/thread/turn-of-task';
+import { TurnRecords } from '../../../storage/thread/thread-store';
+import { mapConcurrently } from '../../../util/map-concurrently';
+import type { BatchClient } from '../../batch/client/batch-index';
+import { PROMPT_START } from '../../thread/client/start-turn';
+import { isRunning } from '../../thread/client/thread-client';
+import { previewState } from '../../undo/client/task-undo';
+import { baseId } from './catalog';
+import type { UnfinishedRun } from './read-family';
+import type { StoppedTask } from './report';
+import { type Inventory, isOfThread } from './survey';
+
+/** Time in ms that one deletion waits for cancellations and compensations. */
+export const STOP_TIME_LIMIT = 2 * 60_000;
+const POLL_INTERVAL = 250;
+const AT_ONCE = 16;
+/** Number of events in the history of a workflow that no worker has taken. */
+const UNTAKEN_LENGTH = 2;
+
+/** Returns the turns, jobs and forks that a deletion stops, with the effects that this takes back. */
+export async function listStopped(
+  { artifacts }: BatchClient,
+  { unfinished }: Inventory,
+): Promise<StoppedTask[]> {
+  const tasks = unfinished.filter((run) => isOwnTask(run) && (isOpen(run.state.phase) || run.endedAt));
+  return mapConcurrently(tasks, AT_ONCE, async ({ id, state }) => ({
+    id: originalId(id),
+    undoes: pivotPassed(state) ? [] : (await previewState(state, artifacts)).undoes,
+  }));
+}
+
+/** Prevents the start of those `turns` that have not begun. They are in the order of the queue. */
+export async function withdrawTurns(
+  { temporal, artifacts }: BatchClient,
+  turns: readonly string[],
+): Promise<void> {
+  let mayStillStart = false;
+  for (const turn of turns.toReversed()) {
+    if ((await new TurnRecords(artifacts, turn).withdraw()).kind === 'started') continue;
+    mayStillStart ||= (await describeRun(temporal, turn)) === undefined;
+  }
+  // A start may be on its way. The next survey finds it, or it is so slow that it checks for a deletion itself.
+  if (mayStillStart) await delay(3 * PROMPT_START);
+}
+
+/** Returns a sentence for each run that has not ended after `timeLimit` ms, or that cannot end by itself. */
+export async function stopRuns(
+  client: BatchClient,
+  runs: readonly UnfinishedRun[],
+  timeLimit: number,
+): Promise<string[]> {
+  const began = performance.now();
+  let open = await mapConcurrently(runs, AT_ONCE, (run) => requestEnd(client, run));
+  for (;;) {
+    const waited = performance.now() - began;
+    const states = await mapConcurrently(open, AT_ONCE, (id) => checkEnd(client, id, waited));
+    const left = open.flatMap((id, index) => (states[index] === 'ended' ? [] : { id, state: states[index] }));
+    // A map or a hook may wait only for a blocked task.
+    const isBlocked =
+      left.some(({ state }) => state !== 'running') &&
+      left.every(({ id, state }) => state !== 'running' || !isOwnTask({ id }));
+    if (left.length === 0 || isBlocked || waited >= timeLimit)
+      return left.map(({ id, state }) => explain(id, state));
+    open = left.map(({ id }) => id);
+    await delay(POLL_INTERVAL);
+  }
+}
+
+/** Maps, rows and hooks end with or after these tasks. */
+function isOwnTask({ id }: { readonly id: string }): boolean {
+  return isOfThread(baseId(id));
+}
+
+/** Returns the id of the workflow to wait for. */
+async function requestEnd({ temporal, cadre, artifacts }: BatchClient, run: UnfinishedRun): Promise<string> {
+  const { id, type, endedAt } = run;
+  if (endedAt !== undefined) return (await resumeExecution(temporal, cadre, id)).id;
+  if (!isOwnTask(run) && type !== THREAD_WORKFLOW) return id;
+  const isWithdrawn = isTurn(id) && (await new TurnRecords(artifacts, id).start.read())?.kind === 'withdrawn';
+  const handle = temporal.workflow.getHandle(id);
+  const found = await handle.describe().catch(unlessNotFound);
+  if (found === undefined || !isRunning(found) || undoStatusOf(found)) return id;
+  const isUntaken = found.historyLength <= UNTAKEN_LENGTH && !found.raw.pendingWorkflowTask?.startedTime;
+  await (isWithdrawn && isUntaken ? handle.terminate('The thread is deleted') : handle.cancel()).catch(
+    unlessNotFound,
+  );
+  return id;
+}
+
+type Progress = 'ended' | 'running' | 'needsPerson' | 'needsWorker';
+
+async function checkEnd({ temporal }: BatchClient, id: string, waited: number): Promise<Progress> {
+  const handle = temporal.workflow.getHandle(id);
+  const found = await handle.describe().catch(unlessNotFound);
+  if (found === undefined || !isRunning(found)) return 'ended';
+  if (found.type === HOOK_WORKFLOW && isWaitingForRetry(found)) {
+    await handle.terminate('The thread is deleted').catch(unlessNotFound);
+    return 'ended';
+  }
+  if (found.raw.pendingWorkflowTask) {
+    const isAlone =
+      waited >= WORKER_TIME_LIMIT && (await hasNoWorker(temporal, { id, queue: found.taskQueue }));
+    return isAlone ? 'needsWorker' : 'running';
+  }
+  if (!found.memo?.[NEEDS_ATTENTION]) return 'running';
+  // The question may be one that the cancellation is about to withdraw.
+  const state = await lastState(temporal, id);
+  return (isUnwinding(state) || pivotPassed(state)) && openQuestions(state).length > 0
+    ? 'needsPerson'
+    : 'running';
+}
+
+/** A hook that has failed would be retried for about an hour. */
+function isWaitingForRetry({ raw }: WorkflowExecutionDescription): boolean {
+  return (raw.pendingActivities ?? []).some(({ attempt, lastFailure, nextAttemptScheduleTime }) =>
+    Boolean((attempt ?? 0) > 1 && lastFailure && nextAttemptScheduleTime),
+  );
+}
+
+function explain(id: string, progress: Progress | undefined): string {
+  if (progress === 'needsPerson')
+    return `${id} waits for a person. Run \`cadre show ${id}\` to see the choices`;
+  if (progress === 'needsWorker') return `${id} needs a worker to end, and none runs`;
+  return `${id} is still ending. Run \`cadre show ${id}\` to see why`;
+}

@@ -1,0 +1,50 @@
+/** Finds the turns and jobs of a thread in its records. */
+import type { ArtifactStore } from '../../../storage/artifact-store';
+import { JobList } from '../../../storage/thread/job-list';
+import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
+import { mapConcurrently } from '../../../util/map-concurrently';
+import type { Footprint } from './footprint';
+
+export interface ThreadParts {
+  /** Includes replaced, refused and imported turns. */
+  readonly turns: readonly string[];
+  readonly jobs: readonly string[];
+  /** The turns and jobs that have begun, and whether they list their data in an index. */
+  readonly begun: ReadonlyMap<string, { readonly isIndexed: boolean }>;
+  readonly hasEndedTurns: boolean;
+}
+
+const READS_AT_ONCE = 16;
+
+/** Adds the artifacts of the transcript to `footprint`. `known`: the turns in the workflow of earlier releases. */
+export async function readThreadParts(
+  artifacts: ArtifactStore,
+  key: string,
+  known: Iterable<string>,
+  footprint: Footprint,
+): Promise<ThreadParts> {
+  const transcript = new Transcript(artifacts, key);
+  const entries = await transcript.readEntries(0, (await transcript.state(0)).ended);
+  for (const { state, ...entry } of entries) {
+    const shared = state.history.blocks.filter(({ record }) => record === undefined);
+    footprint.addArtifacts([entry, state.handoff, shared]);
+  }
+  const turns = new Set([...entries.map(({ turn }) => turn), ...known]);
+  for await (const turn of transcript.listTurns()) turns.add(turn);
+  const begun = new Map<string, { readonly isIndexed: boolean }>();
+  await mapConcurrently([...turns], READS_AT_ONCE, async (turn) => {
+    const start = await new TurnRecords(artifacts, turn).start.read();
+    if (start?.kind === 'started') begun.set(turn, { isIndexed: start.isIndexed === true });
+  });
+  const jobs = await new JobList(artifacts, key).read();
+  for (const { id, turn } of jobs) {
+    const origin = begun.get(turn);
+    if (origin !== undefined) begun.set(id, origin);
+  }
+  return {
+    turns: [...turns],
+    jobs: jobs.map(({ id }) => id),
+    begun,
+    hasEndedTurns: entries.some(({ messages }) => !messages[0]?.imported),
+  };
+}
