@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { type Client, WorkflowExecutionAlreadyStartedError } from '@temporalio/client';
-import { CadreError, inputInvalid } from '../core/failures';
+import { CadreError, inputInvalid, isCadreError } from '../core/failures';
 import {
   BUILT_IN_WORKFLOWS,
   DEFAULT_CADRE,
@@ -82,6 +82,7 @@ import { type TaskScope, fairnessOf, readScope, scopeOf } from '../core/task-sco
 import { startTaskWorkflow } from '../client/task/start-workflow';
 import { type ListedThread, listThreads } from '../features/thread/client/list-threads';
 import { Upload } from '../storage/copies/upload';
+import { warnOfOtherTeams } from '../client/other-teams';
 import { UserKnowledge } from '../client/knowledge/user-knowledge';
 
 export interface CadreClientOptions extends ConnectionFlags, TemporalExtensions {
@@ -168,13 +169,9 @@ export class CadreClient extends DeprecatedMethods {
       if (!isRecord(given) || Object.keys(given).some((option) => option !== 'tenant'))
         throw inputInvalid('the options of `knowledge.per`', '{ tenant }', given);
       const { namespace } = temporal.options;
-      return new UserKnowledge(this.artifacts, {
-        namespace,
-        cadre,
-        tenant: given.tenant,
-        field,
-        id,
-      });
+      const user = new UserKnowledge(this.artifacts, { namespace, cadre, tenant: given.tenant, field, id });
+      user.onResult = (isEmpty) => warnOfOtherTeams(this, 'memories', isEmpty);
+      return user;
     };
     this.knowledge = Object.assign(shared, { per });
     this.schedules = new Schedules(temporal, cadre);
@@ -428,7 +425,9 @@ export class CadreClient extends DeprecatedMethods {
    * and those whose deletion has not finished, with `deleting`. Needs no worker. Throws InputInvalid, and ConfigInvalid if the artifact store cannot list records.
    */
   async threads(options: { readonly owner: string }): Promise<ListedThread[]> {
-    return listThreads(this, options);
+    const threads = await listThreads(this, options);
+    await warnOfOtherTeams(this, 'threads', threads.length === 0);
+    return threads;
   }
 
   /**
@@ -460,7 +459,12 @@ export class CadreClient extends DeprecatedMethods {
    * after an error. Needs a worker only to stop and undo the unfinished turns and jobs of a thread. Throws DeletionRefused, DeletionUnfinished, InputInvalid, TaskNotFound.
    */
   async delete(id: string, options: DeleteOptions = {}): Promise<Deletion> {
-    return (require('../features/deletion/client/delete') as typeof deleting).deleteById(this, id, options);
+    const { deleteById } = require('../features/deletion/client/delete') as typeof deleting;
+    return deleteById(this, id, options).catch(async (error: unknown) => {
+      if (isCadreError(error) && error.type === 'TaskNotFound' && options.kind !== 'task')
+        await warnOfOtherTeams(this, 'threads', true);
+      throw error;
+    });
   }
 
   /**

@@ -23,6 +23,8 @@ export interface UserKnowledgeStatus {
 /** All methods throw ArtifactsUnavailable. */
 export class UserKnowledge {
   private readonly store: UserStore;
+  /** @internal Runs after a read or a deletion. `isEmpty`: the user had no values. */
+  onResult?: (isEmpty: boolean) => Promise<void>;
 
   /** Throws InputInvalid. */
   constructor(
@@ -37,6 +39,8 @@ export class UserKnowledge {
   async read(): Promise<UserKnowledgeStatus> {
     const { replica, version } = await this.store.read();
     const crdts = listCrdts(replica.knowledge);
+    // A deletion also leaves its time for an unknown user, so that time does not show that the user is known.
+    await this.onResult?.(crdts.length === 0);
     return {
       crdts,
       bytes: crdts.length === 0 ? 0 : measureKnowledge(replica),
@@ -92,7 +96,8 @@ export class UserKnowledge {
    * or written a value keep their copies until you delete them. Safe to repeat. Throws ConfigInvalid if the store
    * cannot delete.
    */
-  delete(): Promise<void> {
-    return this.store.delete(randomUUID());
+  async delete(): Promise<void> {
+    const { hadValues } = await this.store.delete(randomUUID());
+    await this.onResult?.(!hadValues);
   }
 }

@@ -133,7 +133,7 @@ export class UserStore {
   }
 
   /** Removes all values. Only the time of the deletion stays. Throws ArtifactsUnavailable, ConfigInvalid. */
-  async delete(id: string): Promise<void> {
+  async delete(id: string): Promise<{ readonly hadValues: boolean }> {
     const { artifacts, folder } = this;
     if (!canDelete(artifacts))
       throw new CadreError(
@@ -141,16 +141,18 @@ export class UserStore {
         'The artifact store cannot delete: add the methods `listRecords`, `removeRecords` and `removeRecord`',
       );
     await this.skipUnreadable();
-    await this.append(id, ({ deletedAt = 0 }) => ({
-      deletedAt: Math.max(Date.now(), deletedAt + 1),
-      closes: true,
-    }));
+    let hadValues = false;
+    await this.append(id, ({ replica, deletedAt = 0 }) => {
+      hadValues = replica.knowledge.crdts.size > 0;
+      return { deletedAt: Math.max(Date.now(), deletedAt + 1), closes: true };
+    });
     // A writer may have crashed before it removed an old generation.
     const current = await this.findGeneration(0);
     const stored = new Set<number>();
     for await (const { name } of artifacts.listRecords(`${folder}/data`))
       stored.add(Number(name.split('/')[3]));
     for (const generation of stored) if (generation < current) await this.remove(generation);
+    return { hadValues };
   }
 
   /** Begins an empty generation if the current one is damaged, or if its key is gone. */

@@ -3,6 +3,7 @@ import { checkSchedules } from './schedules';
 import { type CommonFlags, withCommonOptions } from '../../options/connection-options';
 import type { Execute } from '../../execute';
 import { EXIT } from '../../exit';
+import { encryptArtifacts } from '../../../storage/encryption/encrypt-artifacts';
 import { openKeyring } from '../../../storage/encryption/keyring';
 import { openArtifacts } from '../../../storage/open-artifacts';
 import { type Output, table } from '../../output';
@@ -12,10 +13,11 @@ import { type Finding, attempt, ok } from './finding';
 import { checkBundle, checkNode, checkTemporalSdk } from './installation';
 import { checkAgentModels, checkModel, checkPrices, checkRetiredModels } from './model';
 import { checkNativeConnection } from './native-connection';
+import { checkOtherTeams } from './other-teams';
 import { checkCadre, checkServer } from './server';
 import { checkArtifacts, checkLedger, checkStreams } from './storage';
 import { withConnectionPlugins } from '../../../client/connection/connection';
-import { extendClient } from '../../../client/extensions/extend-client';
+import { extendClient, keyringOf } from '../../../client/extensions/extend-client';
 
 export function doctorCommand(program: Command, execute: Execute): void {
   withCommonOptions(
@@ -71,6 +73,11 @@ async function doctor(flags: CommonFlags, output: Output): Promise<number> {
     const extended = await attempt('extensions', add, () => extendClient(client, config, config.cadre));
     await checkCadre(extended ?? client, config, at, add);
     await checkSchedules(extended ?? client, config, add);
+    if (!findings.some(({ check, kind }) => check === 'artifacts' && kind === 'failed')) {
+      const temporal = extended ?? client;
+      const artifacts = encryptArtifacts(openArtifacts(), keyringOf(temporal));
+      await checkOtherTeams({ temporal, cadre: config.cadre, artifacts }, add);
+    }
     await client.connection.close();
   }
   output.value({ ok: findings.every(({ kind }) => kind !== 'failed'), findings });

@@ -13,6 +13,7 @@ import { storeFiles } from '../../../storage/store-file';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import { warnOfUnknown } from '../../../util/warn-of-options';
 import { reportLostServer } from '../../../client/connection/lost-server';
+import { warnOfOtherTeams } from '../../../client/other-teams';
 import type { TaskHandle } from '../../../assembly/task-handle';
 import type { TaskFiles } from '../../workspace/client/task-files';
 import { readThreadFiles } from '../../workspace/client/thread-files';
@@ -295,6 +296,7 @@ export class Thread<Answer = string> {
     checkLimit(limit);
     const queued = await this.queue.open();
     const stored = await this.conversation.messages(queued, limit);
+    await warnOfOtherTeams(this.client, 'threads', stored.length === 0 && queued.last === undefined);
     const messages = options.ui
       ? await this.conversation.withShownParts(stored)
       : stored.map(({ ui: _ui, ...message }) => message);

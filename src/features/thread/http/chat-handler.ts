@@ -7,6 +7,7 @@ import { omitUndefined } from '../../../core/omit-undefined';
 import { outageOf } from '../../../core/store-outage';
 import type { ThreadMessage } from '../../../core/thread/message';
 import { orLostServer } from '../../../client/connection/lost-server';
+import { warnOfOtherTeams } from '../../../client/other-teams';
 import { failureInfo } from '../../../core/failure-info';
 import { warnOfUnknown } from '../../../util/warn-of-options';
 import { answerJob } from './job-routes';
@@ -249,6 +250,7 @@ export function createChatHandler(
     const opened = await threadOf(thread, {});
     const { limit = HISTORY_LIMIT } = given;
     const snapshot = await opened.open(limit);
+    await warnOfOtherTeams(await connect(), 'threads', snapshot.messages.length === 0);
     // A resumed stream appends the running answer, so waiting messages must not come before it.
     const running = findRunning(snapshot);
     const waits = (turn: string): boolean => turn !== running && snapshot.turns.some(({ id }) => id === turn);
