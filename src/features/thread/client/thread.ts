@@ -25,6 +25,7 @@ import { TurnHandle } from './turn-handle';
 import { Attachments } from './attachments';
 import { Conversation } from './conversation';
 import { markUndoneCalls } from './mark-undone-calls';
+import { warnOfExpiredUndo } from './warn-of-expired-undo';
 import { readEffects } from './turn-effects';
 import { chooseReplacement } from './replacement';
 import { type ThreadClient, validId } from './thread-client';
@@ -232,6 +233,7 @@ export class Thread<Answer = string> {
       if (given.seen && message.replaces !== undefined) await this.refuseUnseen(queued, given.seen);
       if (turns.some(isBlocking)) throw threadIsBusy();
       if (turns.length > (given.waitingMaximum ?? Infinity)) throw tooManyWait(turns.length - 1);
+      await warnOfExpiredUndo(this.client, this.key, queued.ended, message);
     }
     const outcome = await queueTurn(this.client, this.queue, {
       request: { ...settings, agent, turn },

@@ -83,7 +83,7 @@ export async function describeEffects(
   for (const name of interrupted) {
     const calls = tools.filter(({ tool, error }) => tool === name && error === UNFINISHED_TOOL);
     for (const call of calls.length === 0 ? [name] : calls.map(describeCall))
-      found.standing.push(`${call} was stopped, and may have run`);
+      found.standing.push(describeStopped(call));
   }
   for (const [step, effects] of byCall) {
     const { toolCallId } = step.call ?? {};
@@ -98,11 +98,16 @@ export async function describeEffects(
 
 /** Describes a turn whose history has expired. Its messages do not show which tools only read. */
 export function describeParts(parts: readonly MessagePart[]): TurnEffects {
-  const tools = parts.filter((part) => part.type === 'tool').filter(({ error }) => error === undefined);
+  const calls = parts.filter((part) => part.type === 'tool');
+  const tools = calls.filter(({ error }) => error === undefined);
+  const stopped = calls.filter((part) => part.error === UNFINISHED_TOOL && !part.undone);
   const undone = tools.filter((part) => part.undone);
   return {
     undone: undone.map(describeCall),
-    standing: tools.filter((part) => !part.undone).map(describeCall),
+    standing: [
+      ...tools.filter((part) => !part.undone).map(describeCall),
+      ...stopped.map((part) => describeStopped(describeCall(part))),
+    ],
     undoneCalls: undone.map(({ toolCallId }) => toolCallId),
   };
 }
@@ -133,6 +138,10 @@ async function describeStep(
     input: input['input'],
     output: isRecord(output) ? output['output'] : undefined,
   });
+}
+
+function describeStopped(call: string): string {
+  return `${call} was stopped, and may have run`;
 }
 
 function describeCall({ tool, input, output }: Pick<ToolPart, 'tool' | 'input' | 'output'>): string {

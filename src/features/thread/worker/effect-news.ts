@@ -19,13 +19,13 @@ export type EffectNews = Record<(typeof FATES)[number], string[]>;
 
 const READS_AT_ONCE = 8;
 
-/** Returns the news, and the state of a history that mentions them. */
+/** Returns the news, the state of a history that mentions them, and the replaced turns with calls but no history. */
 export async function readEffectNews(
   transcript: Transcript,
   { undoing: mentioned = {}, ...state }: ThreadState,
   replaced: readonly EndedTurn[],
   dependencies: TurnDependencies,
-): Promise<{ readonly news: EffectNews; readonly state: ThreadState }> {
+): Promise<{ readonly news: EffectNews; readonly state: ThreadState; readonly expired: readonly string[] }> {
   const { undosSeen = 0, undoRequestsSeen = 0 } = state;
   const readRequests = (): Promise<UndoRequest[]> => transcript.readUndoRequests(undoRequestsSeen);
   const [ended, early] = await Promise.all([transcript.readUndone(undosSeen), readRequests()]);
@@ -42,9 +42,13 @@ export async function readEffectNews(
   });
   const news: EffectNews = { undone: [], pending: [], standing: [] };
   const undoing: Record<string, string[]> = {};
+  const expired: string[] = [];
   for (const { turn, parts, effects } of found) {
     if (effects === undefined) {
-      if (answers.has(turn)) addNews(news, describeParts(parts), []);
+      if (!answers.has(turn)) continue;
+      const described = describeParts(parts);
+      addNews(news, described, []);
+      if (described.standing.length > 0) expired.push(turn);
       continue;
     }
     const statements = addNews(news, effects, mentioned[turn] ?? []);
@@ -55,7 +59,7 @@ export async function readEffectNews(
     undoRequestsSeen: undoRequestsSeen + requests.length || undefined,
     undoing: Object.keys(undoing).length === 0 ? undefined : undoing,
   });
-  return { news, state: { ...state, ...seen } };
+  return { news, state: { ...state, ...seen }, expired };
 }
 
 /** Adds the statements about `effects` that are not among the `mentioned` hashes. Returns the hashes of all. */

@@ -27,6 +27,8 @@ export interface Rewound {
 }
 
 const READS_AT_ONCE = 8;
+const TOO_LATE =
+  'Some of these calls are too old to be undone. If they changed anything, tell the user that it was not undone.';
 const UNDONE_FILES = 'the changes that the undone turns made in the workspace';
 
 /** Returns `waits` while a replaced turn is ending or being undone. */
@@ -47,7 +49,11 @@ export async function rewind(
     toUndo.length === 0 ? undefined : await undoReplaced({ key, turn }, toUndo, before, dependencies);
   if (running !== undefined && isWorthWaitingFor(running)) return 'waits';
   const restored = after === undefined ? before : await restore(transcript, before, after);
-  const { news, state: informed } = await readEffectNews(transcript, restored, replaced, dependencies);
+  const {
+    news,
+    state: informed,
+    expired,
+  } = await readEffectNews(transcript, restored, replaced, dependencies);
   const { state, keptNotices } = await keepNotices(
     artifacts,
     replaced,
@@ -57,7 +63,8 @@ export async function rewind(
     news.undone.push(UNDONE_FILES);
   const isUntrusted = before.untrusted ?? replaced.find((entry) => entry.untrusted)?.untrusted;
   const wantsUndo = sent.undo !== undefined || restored.undoing !== undefined;
-  const note = formatNote(news, wantsUndo, isUntrusted === true);
+  const isTooLate = toUndo.some((entry) => expired.includes(entry.turn) && !entry.messages[0]?.imported);
+  const note = formatNote(news, { wantsUndo, isTooLate, isUntrusted: isUntrusted === true });
   if (note === undefined) return { state, ...omitUndefined({ after, keptNotices }) };
   const cause =
     replaced.length === 0
@@ -127,8 +134,7 @@ async function dropUndoneFiles(state: ThreadState, artifacts: ArtifactStore): Pr
 /** Returns undefined if no call had an effect. */
 function formatNote(
   { undone, pending, standing }: EffectNews,
-  wantsUndo: boolean,
-  isUntrusted: boolean,
+  { wantsUndo, isTooLate, isUntrusted }: Readonly<Record<'wantsUndo' | 'isTooLate' | 'isUntrusted', boolean>>,
 ): string | undefined {
   const list = (label: string, calls: readonly string[]): string[] => {
     const lines = calls.map((call) => `- ${call}`).join('\n');
@@ -147,6 +153,7 @@ function formatNote(
       `These earlier calls ${remain}. Do not repeat them, and tell the user if they no longer fit`,
       standing,
     ),
+    ...(isTooLate ? [TOO_LATE] : []),
   ];
   return paragraphs.length === 0 ? undefined : `[${paragraphs.join('\n')}]`;
 }

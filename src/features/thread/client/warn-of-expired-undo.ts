@@ -1,0 +1,49 @@
+import { describeRun } from '../../../client/workflow-runs';
+import { countOf } from '../../../core/count-of';
+import type { EndedTurn, SentText } from '../../../core/thread/records';
+import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
+import { mapConcurrently } from '../../../util/map-concurrently';
+import type { ThreadClient } from './thread-client';
+import { describeParts } from './turn-effects';
+
+const READS_AT_ONCE = 8;
+
+/**
+ * Emits a process warning if an edit asks to undo turns with calls whose histories have expired. `ended`: a lower bound
+ * for the number of ended turns.
+ */
+export async function warnOfExpiredUndo(
+  { temporal, artifacts }: ThreadClient,
+  key: string,
+  ended: number,
+  message: SentText,
+): Promise<void> {
+  if (message.undo === undefined) return;
+  const entries = await listTurnsToUndo(new Transcript(artifacts, key), ended, message);
+  const found = await mapConcurrently(entries, READS_AT_ONCE, async ({ turn, messages }) => {
+    const { standing } = describeParts(messages.flatMap(({ parts }) => parts));
+    if (standing.length === 0 || messages[0]?.imported || (await describeRun(temporal, turn))) return [];
+    return (await new TurnRecords(artifacts, turn).undone.read()) === undefined ? [turn] : [];
+  });
+  const expired = found.flat();
+  if (expired.length === 0) return;
+  process.emitWarning(
+    `An edit cannot undo ${countOf(expired.length, 'turn')} whose history has expired. The effects of these turns remain: ${expired.join(', ')}`,
+    { code: 'CADRE_UNDO_EXPIRED' },
+  );
+}
+
+/** Returns the ended turns of the conversation that `undo` covers, newest first. */
+async function listTurnsToUndo(
+  transcript: Transcript,
+  ended: number,
+  { replaces, undo }: SentText,
+): Promise<EndedTurn[]> {
+  const entries: EndedTurn[] = [];
+  for await (const entry of transcript.conversation((await transcript.state(ended)).ended, READS_AT_ONCE)) {
+    entries.push(entry);
+    if (entry.messages.some(({ role, id }) => role === 'user' && (undo === true || id === replaces)))
+      return entries;
+  }
+  return [];
+}
