@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import type { DeleteOptions, Deletion, KeptData, PruneOptions } from '../client/report';
+import type { DeleteOptions, Deletion, KeptData, PruneOptions, PruneReport } from '../client/report';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { type CommonFlags, withCommonOptions } from '../../../cli/options/connection-options';
 import type { Execute } from '../../../cli/execute';
@@ -9,7 +9,8 @@ import { openSession } from '../../../cli/session';
 import { formatItem } from '../../undo/format/preview';
 
 type DeleteFlags = CommonFlags & Pick<DeleteOptions, 'kind' | 'expired'>;
-type PruneFlags = CommonFlags & Pick<PruneOptions, 'olderThan' | 'expired'> & { readonly yes?: boolean };
+type PruneFlags = CommonFlags &
+  Pick<PruneOptions, 'olderThan' | 'expired' | 'keepThreads'> & { readonly yes?: boolean };
 
 const EXPIRED = 'also delete data whose history Temporal no longer has';
 const KNOWLEDGE_STAYS =
@@ -35,6 +36,7 @@ export function pruneCommand(program: Command, execute: Execute): void {
       .description('list or delete old tasks, batches and threads')
       .requiredOption('--older-than <age>', 'time since the last activity, such as 30d')
       .option('--yes', 'delete them (default: only list them)')
+      .option('--keep-threads', 'keep threads, and remove only the recorded calls of expired turns')
       .option('--expired', EXPIRED),
   ).action((flags: PruneFlags) => execute(flags, (output) => prune(flags, output)));
 }
@@ -64,28 +66,36 @@ async function deleteOne(
 }
 
 async function prune(
-  { olderThan, yes = false, expired = false, ...flags }: PruneFlags,
+  { olderThan, yes = false, expired = false, keepThreads = false, ...flags }: PruneFlags,
   output: Output,
 ): Promise<number> {
   const session = await openSession(flags);
   try {
-    const report = await session.client.prune({ olderThan, remove: yes, expired });
-    const { before, deletions, refused, failed, uploads, undos = [] } = report;
+    const report = await session.client.prune({ olderThan, remove: yes, expired, keepThreads });
+    const { before, deletions, refused, failed, uploads, undos = [], shrunk = [] } = report;
     const verb = yes ? 'Deleted' : 'Would delete';
     output.line(`${verb} ${count(deletions.length, 'item')} last active before ${stamp(before)}.`);
     if (deletions.length > 0) output.table(deletions.map((one) => [one.kind, one.id, amounts(one)]));
     if (uploads > 0) output.line(`${verb} ${count(uploads, 'uploaded file')} that no task has used.`);
     if (undos.length > 0) output.line(`${verb} ${count(undos.length, 'list')} of \`cadre undo\`.`);
+    if (shrunk.length > 0) output.line(`${verb} ${describeShrunk(shrunk)}.`);
     for (const { id, reason } of refused) output.line(`Kept ${id}: ${reason}.`);
     for (const { id, reason } of failed) output.line(`${output.paint('red', '✗')} ${id}: ${reason}`);
     showKept([...deletions.flatMap(({ kept }) => kept), ...report.kept], output);
     if (deletions.length > 0) output.line(KNOWLEDGE_STAYS);
-    if (!yes && deletions.length + uploads + undos.length > 0) output.line('Add --yes to delete them.');
+    if (!yes && deletions.length + uploads + undos.length + shrunk.length > 0)
+      output.line('Add --yes to delete them.');
     output.value(report);
     return failed.length === 0 ? EXIT.done : EXIT.failed;
   } finally {
     await session.close();
   }
+}
+
+/** Sums up the threads. `--json` has each of them. */
+function describeShrunk(threads: NonNullable<PruneReport['shrunk']>): string {
+  const sum = (field: 'tasks' | 'records'): number => threads.reduce((total, one) => total + one[field], 0);
+  return `the recorded calls of ${count(sum('tasks'), 'expired task')} in ${count(threads.length, 'thread')}: ${count(sum('records'), 'record')}`;
 }
 
 export function amounts({ histories, removed }: Deletion): string {

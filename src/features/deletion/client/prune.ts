@@ -1,4 +1,5 @@
 /** Finds the tasks, batches and threads that have been inactive for some time, and deletes each like `delete`. */
+import { dirname } from 'node:path/posix';
 import { failureInfo } from '../../../core/failure-info';
 import { inputInvalid } from '../../../core/failures';
 import { BATCH_WORKFLOW, SAGA_WORKFLOW, TASK_WORKFLOW } from '../../../core/names';
@@ -6,6 +7,7 @@ import { msToNumber } from '../../../core/sdk-time';
 import { threadKey, threadWorkflowId } from '../../../core/thread/turn';
 import { isTurn } from '../../../core/thread/turn-of-task';
 import { type DeletingStore, OWNERS_FOLDER, canDelete } from '../../../storage/owner-folder';
+import { INDEX_PREFIX } from '../../../storage/task-index';
 import { THREADS_FOLDER, Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import { warnOfUnknown } from '../../../util/warn-of-options';
 import type { BatchClient } from '../../batch/client/batch-index';
@@ -13,11 +15,12 @@ import { orLostServer } from '../../../client/connection/lost-server';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { ThreadQueue } from '../../thread/client/thread-queue';
 import { StoredUndos } from '../../undo/client/selection/stored-undos';
-import { type Run, listRuns } from '../../../client/workflow-runs';
+import { type Run, describeRun, listRuns } from '../../../client/workflow-runs';
 import { holdsQueue, isHold } from '../../../client/deletion-hold';
 import { reasonOfRefusal } from './refusal';
 import { Removal, type Stores, describeDeletion, hasRecords } from './remove';
 import type { Deletion, KeptData, PruneOptions, PruneReport } from './report';
+import { type RecordedTask, ThreadShrinker } from './shrink-threads';
 import { listOwners, readNotes } from './stored-owners';
 import { Surveyor, type Target, isOfThread, isStartedTask } from './survey';
 import { withStores } from './with-stores';
@@ -29,8 +32,21 @@ import { RehearsalRecords } from '../../rehearsal/client/rehearsal-records';
 const AT_ONCE = 16;
 
 export async function prune(client: BatchClient, options: PruneOptions): Promise<PruneReport> {
-  warnOfUnknown('client.prune', options, { olderThan: true, remove: true, expired: true, ledger: true });
-  const pruning = new Pruning(new Surveyor(client, options.expired === true), Date.now() - ageOf(options));
+  warnOfUnknown('client.prune', options, {
+    olderThan: true,
+    remove: true,
+    expired: true,
+    ledger: true,
+    keepThreads: true,
+  });
+  const { keepThreads = false } = options;
+  // Any other value would delete the threads that the caller means to keep.
+  if (typeof keepThreads !== 'boolean') throw inputInvalid('`keepThreads`', 'true or false', keepThreads);
+  const pruning = new Pruning(
+    new Surveyor(client, options.expired === true),
+    Date.now() - ageOf(options),
+    keepThreads,
+  );
   return withStores(client.artifacts, options.ledger, (stores) =>
     pruning.run(stores, options.remove === true),
   );
@@ -57,10 +73,13 @@ class Pruning {
   private readonly kept: KeptData[] = [];
   /** Old uploads that no task has taken over. */
   private readonly uploads: StoredCopies[] = [];
+  /** Old turns and jobs that still have recorded calls. */
+  private readonly recorded: RecordedTask[] = [];
 
   constructor(
     private readonly surveyor: Surveyor,
     private readonly before: number,
+    private readonly keepsThreads: boolean,
   ) {
     this.client = surveyor.client;
     this.threadPrefix = threadWorkflowId(this.client.cadre, '');
@@ -104,6 +123,7 @@ class Pruning {
         async (workflowId) => {
           let id = workflowId;
           try {
+            if (await this.isKeptThread(workflowId)) return;
             const target = await this.targetOf(workflowId);
             ({ id } = target);
             // A terminated turn stays unfinished until a client reads its thread.
@@ -125,8 +145,16 @@ class Pruning {
         },
       );
     }
-    for (const list of [deletions, refused, failed]) list.sort((a, b) => a.id.localeCompare(b.id));
     const { artifacts } = this.client;
+    const shrunk =
+      this.keepsThreads && canDelete(artifacts)
+        ? await new ThreadShrinker(this.surveyor, artifacts, this.before).run(
+            this.recorded,
+            removes,
+            noteError,
+          )
+        : [];
+    for (const list of [deletions, refused, failed]) list.sort((a, b) => a.id.localeCompare(b.id));
     if (removes && canDelete(artifacts))
       for (const upload of this.uploads) await removeOwnedCopies(artifacts, upload);
     const uploads = this.uploads.reduce((sum, upload) => sum + upload.artifacts.size, 0);
@@ -138,7 +166,15 @@ class Pruning {
       uploads,
       kept: this.kept,
       ...(undos.length > 0 && { undos }),
+      ...(this.keepsThreads && { shrunk }),
     };
+  }
+
+  /** With `keepThreads`, a thread is deleted only if its deletion was interrupted. The list of holds may be behind. */
+  private async isKeptThread(id: string): Promise<boolean> {
+    if (!this.keepsThreads || !id.startsWith(this.threadPrefix)) return false;
+    const run = this.held.has(id) ? await describeRun(this.client.temporal, id) : undefined;
+    return !isHold(run, this.client.cadre) || run?.endedAt !== undefined;
   }
 
   /** Returns the workflow ids of everything old that has no owner, and of interrupted deletions. */
@@ -195,12 +231,19 @@ class Pruning {
   private async addStored(store: DeletingStore, turns: ReadonlySet<string>): Promise<void> {
     const { temporal, cadre } = this.client;
     const unknown: string[] = [];
-    await mapConcurrently(await listOwners(store, OWNERS_FOLDER), AT_ONCE, async (owner) => {
+    const owners = await listOwners(store, OWNERS_FOLDER);
+    const indexed = new Set(
+      owners.filter(({ run }) => run.startsWith(INDEX_PREFIX)).map(({ folder }) => dirname(folder)),
+    );
+    await mapConcurrently(owners, AT_ONCE, async (owner) => {
       if (owner.writtenAt >= this.before) return;
       const notes = await readNotes(store, owner).catch(() => []);
       const own = notes.find((note) => this.surveyor.isOurs(note));
-      if (notes.length === 0) unknown.push(owner.folder);
-      else if (own !== undefined && !isOfThread(own.id)) this.note(owningId(own.id), owner.writtenAt);
+      // Only its index names the team of a shrunk turn.
+      if (notes.length === 0 && !indexed.has(dirname(owner.folder))) unknown.push(owner.folder);
+      if (own === undefined) return;
+      if (!isOfThread(own.id)) this.note(owningId(own.id), owner.writtenAt);
+      else if (owner.firstCall !== undefined) this.recorded.push({ note: own, owner });
     });
     await mapConcurrently(await listOwnedCopies(store), AT_ONCE, async (copies) => {
       if (copies.writtenAt >= this.before) return;
@@ -213,7 +256,7 @@ class Pruning {
         this.note(owner.id, copies.writtenAt);
     });
     const threads = new Map<string, number>();
-    for await (const { name, writtenAt } of store.listRecords(THREADS_FOLDER)) {
+    for await (const { name, writtenAt } of this.keepsThreads ? [] : store.listRecords(THREADS_FOLDER)) {
       const [, key = '', , turn = ''] = name.split('/');
       // One of our turns shows that the thread is ours, even if its records are unreadable.
       if (turns.has(turn)) this.note(this.threadPrefix + key, writtenAt);

@@ -23,6 +23,11 @@ export interface PruneOptions extends CommonOptions {
   readonly olderThan: Duration;
   /** True: deletes. Default: only lists. */
   readonly remove?: boolean;
+  /**
+   * True: keeps all threads with their messages, files and costs. Removes only the recorded calls of their old turns
+   * and jobs whose history Temporal no longer has. Default false.
+   */
+  readonly keepThreads?: boolean;
 }
 
 /** Data that a deletion leaves. */
@@ -64,6 +69,11 @@ export interface PruneReport {
   readonly uploads: number;
   /** Ids of old undos by selection, whose previews and reports are removed. Absent if there are none. */
   readonly undos?: readonly string[];
+  /**
+   * Threads whose recorded calls are removed, with the numbers of their affected turns and jobs, and of the records.
+   * Present only with `keepThreads`.
+   */
+  readonly shrunk?: readonly { readonly id: string; readonly tasks: number; readonly records: number }[];
   /** Data that belongs to none of the above. */
   readonly kept: readonly KeptData[];
 }
