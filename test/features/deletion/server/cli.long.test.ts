@@ -28,6 +28,8 @@ test('a deleted thread and a pruned task leave no file in the artifact store', a
     code: 1,
     stdout: expect.stringContaining('open has not ended'),
   });
+  const listed = await stage.run(['prune', '--older-than', '0s', '--keep-threads', '--json']);
+  expect(JSON.parse(listed.stdout)).toMatchObject({ deletions: [{ id: 'order' }], shrunk: [] });
   expect(await stage.run(['delete', 'Ann'])).toMatchObject({
     code: 0,
     stdout: expect.stringMatching(/^Deleted the thread Ann: .*^Saved knowledge stays/ms),

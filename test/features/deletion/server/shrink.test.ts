@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { NativeConnection } from '@temporalio/worker';
 import { z } from 'zod';
-import { defineTeam, modelAgent } from '../../../../src';
+import { type AgentContext, defineTeam, modelAgent } from '../../../../src';
 import { CadreClient } from '../../../../src/assembly/cadre-client';
 import { CadreWorker } from '../../../../src/assembly/cadre-worker';
 import { connect } from '../../../../src/client/connection/connection';
@@ -35,25 +35,24 @@ import { BrowserChat } from '../../thread/http/browser-chat';
 
 const model = modelOfFile();
 const cancel = jest.fn();
-/** The idempotency key of each call of `mail`. */
-const mails: string[] = [];
+/** The idempotency key of each tool call. */
+const actions: string[] = [];
 const input = z.object({ what: z.string() });
 const agent = { description: 'For tests', model: 'openai/gpt-6-luna', instructions: 'Help.' };
-const tool = { description: 'For tests', input, trusted: true };
+const tool = {
+  description: 'For tests',
+  input,
+  trusted: true,
+  run({ what }: { what: string }, context: Pick<AgentContext, 'idempotencyKey' | 'once'>) {
+    actions.push(context.idempotencyKey);
+    return context.once('send', () => `sent ${what}`);
+  },
+};
 const desk = modelAgent({
   ...agent,
   name: 'desk',
   agents: [{ agent: modelAgent({ ...agent, name: 'research', input }), background: true }],
-  tools: {
-    book: { ...tool, run: () => 'booked', compensate: cancel },
-    mail: {
-      ...tool,
-      run({ what }, context) {
-        mails.push(context.idempotencyKey);
-        return context.once('send', () => `sent ${what}`);
-      },
-    },
-  },
+  tools: { book: { ...tool, compensate: cancel }, mail: tool },
 });
 
 /** Makes the call of a message such as "book:hall". */
@@ -172,7 +171,7 @@ describe.each(stores)('in %s', (_name, openStore) => {
 
   test('a shrunk chat opens as before, continues, and can be edited and deleted', async () => {
     const files = [new File(['secret file'], 'a.txt', { type: 'text/plain' })];
-    const earlier = await say('mail:secret-1', { files });
+    const earlier = await say('book:secret-1', { files });
     const old = [earlier, await say('mail:secret-2'), await say('book:secret-3', { id: 'booking' })];
     const recent = await say('Hello, secret');
     await expire(...old);
@@ -199,7 +198,7 @@ describe.each(stores)('in %s', (_name, openStore) => {
     expect(await prune()).toMatchObject({ shrunk: [], kept: [], refused: [], failed: [] });
 
     await say('And now?');
-    expect(JSON.stringify(model.calls.at(-1)?.request)).toMatch(/secret file.*sent secret-2.*booked/);
+    expect(JSON.stringify(model.calls.at(-1)?.request)).toMatch(/secret file.*sent secret-2.*sent secret-3/);
     const refusal = { type: 'UndoRefused', message: expect.stringContaining('has expired') };
     await expect(client.task(old[2] ?? '').previewUndo()).rejects.toMatchObject(refusal);
     await expect(client.task(old[2] ?? '').undo()).rejects.toMatchObject(refusal);
@@ -216,7 +215,8 @@ describe.each(stores)('in %s', (_name, openStore) => {
 
     await client.delete(id, { ledger });
     expect(await list('tasks', 'threads', 'turns', 'copies', 'owners')).toEqual([]);
-    for (const action of mails.splice(0)) expect(await ledger.erase?.(action)).toBe(0);
+    expect(actions).toHaveLength(3);
+    for (const action of actions.splice(0)) expect(await ledger.erase?.(action)).toBe(0);
   });
 
   test('calls stay while a turn is open, a fork exists or a deletion runs, and an interrupted run can be repeated', async () => {
