@@ -1,0 +1,385 @@
+// Erases users whose chats are waiting, old or half-written, in a team with default settings.
+import { NativeConnection } from '@temporalio/worker';
+import { ApplicationFailure } from '@temporalio/common';
+import { z } from 'zod';
+import { defineAgent, defineTask, defineTeam, modelAgent } from '../../../../src';
+import { CadreClient } from '../../../../src/assembly/cadre-client';
+import { CadreWorker } from '../../../../src/assembly/cadre-worker';
+import { connect } from '../../../../src/client/connection/connection';
+import { describeRun, listRuns } from '../../../../src/client/workflow-runs';
+import { MemoryLedger } from '../../../../src/storage/memory-ledger';
+import { installRuntime } from '../../../../src/workers/runtime';
+import { modelOfFile } from '../../../models/scripted';
+import { until } from '../../../support/cli';
+import { startDevServer } from '../../../support/dev-server';
+import { longTest } from '../../../support/long';
+import { Store } from './store';
+
+const model = modelOfFile();
+const store = new Store();
+const ledger = new MemoryLedger();
+/** The outside world. */
+const lines: string[] = [];
+const input = z.object({ text: z.string() });
+const described = { description: 'Works', input };
+
+const mailer = defineAgent({
+  ...described,
+  name: 'mailer',
+  output: z.string(),
+  act: ({ text }, { once }) => once('mail', () => `mailed ${text}`),
+});
+const mail = defineTask({ ...described, name: 'mail', run: (given, { call }) => call(mailer, given) });
+const spread = defineTask({
+  ...described,
+  name: 'spread',
+  run: async (given, { map }) => void (await map(mail, [given])),
+});
+const wait = defineTask({ ...described, name: 'wait', run: (_given, { receive }) => receive('go') });
+const desk = modelAgent({
+  name: 'desk',
+  description: 'Helps',
+  model: 'openai/gpt-6-luna',
+  instructions: 'Help.',
+  agents: [{ agent: wait, background: true, allowWritesAfterUntrusted: true }],
+  tools: {
+    ship: { ...described, trusted: true, run: ({ text }, { once }) => once('ship', () => `sent ${text}`) },
+    book: {
+      ...described,
+      trusted: true,
+      run: ({ text }, { once }) => once('book', () => (lines.push(`booked ${text}`), `booked ${text}`)),
+      compensate({ input: { text } }) {
+        if (text.includes('stuck')) throw ApplicationFailure.nonRetryable('The hotel does not answer');
+        lines.push(`cancelled ${text}`);
+      },
+    },
+    refund: { ...described, approval: true, run: ({ text }) => lines.push(`refunded ${text}`) },
+    start: {
+      ...described,
+      trusted: true,
+      async run({ text }, { parent }) {
+        await (await client.start('spread', { text }, { id: `child-${text.length}`, parent })).result();
+        return 'started';
+      },
+    },
+  },
+});
+
+let server: Awaited<ReturnType<typeof startDevServer>>;
+let client: CadreClient;
+let close: () => Promise<void>;
+
+beforeAll(async () => {
+  // A message such as `book refund TEXT` calls these tools in order.
+  model.becomes(({ messages }) => {
+    const at = messages.findLastIndex(({ role }) => role === 'user');
+    const words = /(?:[a-z]+ )*[A-Z][\w-]+/.exec(messages[at]?.text ?? '')?.[0].split(' ') ?? [];
+    const name = words.slice(0, -1)[messages.slice(at).filter(({ role }) => role === 'tool').length];
+    return name === undefined
+      ? 'Done.'
+      : { kind: 'answer', toolCalls: [{ name, input: { text: words.at(-1) } }] };
+  });
+  installRuntime('ERROR');
+  const settings = [{ key: 'history.transferProcessorEnsureCloseBeforeDelete', value: false, why: 'speed' }];
+  server = await startDevServer({ settings });
+  const temporal = await connect({ address: server.address, namespace: server.namespace, configured: true });
+  client = new CadreClient(temporal, { artifacts: store });
+  const connection = await NativeConnection.connect({ address: server.address });
+  const team = defineTeam({
+    agents: [desk, mailer],
+    tasks: [mail, spread, wait],
+    onEnd({ tenant }) {
+      if (tenant === 'broken') throw ApplicationFailure.nonRetryable('No mailbox for HOOK-SECRET');
+      if (tenant === 'down') throw new Error('The mail server is down');
+    },
+  });
+  const worker = await CadreWorker.create({
+    connection,
+    ...team,
+    artifacts: store,
+    ledger,
+    shutdownGrace: 1000,
+  });
+  const running = worker.run();
+  close = async () => {
+    worker.shutdown();
+    await running;
+    await Promise.all([connection.close(), client.close()]);
+    await server.stop();
+  };
+});
+afterAll(() => close());
+
+const chat = (owner: string, name = 'one', more: object = {}, own = client) =>
+  own.thread(`${owner}/${name}`, { agent: 'desk', owner, ...more });
+const erase = (owner: string, more: object = {}) => client.erase({ owner, ledger, ...more });
+const said = (text: string) => [{ id: text, role: 'user', parts: [{ type: 'text', text }] }];
+
+async function say(thread: ReturnType<typeof chat>, text: string): Promise<string> {
+  const turn = await thread.send(text);
+  await turn.result();
+  return turn.id;
+}
+
+async function leaveAtApproval(thread: ReturnType<typeof chat>, text: string): Promise<string> {
+  const turn = await thread.send(text);
+  await until(async () => (await turn.pending()).length > 0, 100_000);
+  return turn.id;
+}
+
+async function forkTurn(turn: string) {
+  for await (const { type, number } of client.task(turn).events())
+    if (type === 'planned') return client.fork(turn, { at: { number } });
+  throw new Error('The turn has no plan');
+}
+
+/** Returns the places that have `text`. */
+async function find(text: string): Promise<string[]> {
+  const records = [...store.contents].filter(([, content]) => Buffer.from(content).includes(text));
+  const places = new Set(records.map(([name]) => name.split('/')[0]));
+  const actions = Reflect.get(ledger, 'entries') as Map<string, unknown>;
+  if (JSON.stringify([...actions], (_key, one) => (one instanceof Map ? [...one] : one)).includes(text))
+    places.add('ledger');
+  for (const { id, runId } of await listRuns(client.temporal, 'cadre')) {
+    const history = await client.temporal.workflow
+      .getHandle(id, runId)
+      .fetchHistory()
+      .catch(() => undefined);
+    const decode = (_key: string, one: unknown) =>
+      (one as { data?: unknown })?.data instanceof Uint8Array
+        ? Buffer.from((one as { data: Uint8Array }).data).toString()
+        : one;
+    if (
+      JSON.stringify(
+        history?.events?.map((event) => ({ ...event })),
+        decode,
+      )?.includes(text)
+    )
+      places.add('history');
+  }
+  return [...places].sort() as string[];
+}
+
+/** Removes the histories of all workflows that have begun since `since`, as the end of the retention does. */
+async function expire(since: number, last: string): Promise<void> {
+  const list = async () =>
+    (await listRuns(client.temporal, 'cadre')).filter(
+      ({ startedAt, type }) => startedAt >= since && !['agent', 'budget'].includes(type),
+    );
+  await until(async () => {
+    const runs = await list();
+    const ended = runs.find(({ id }) => id === last)?.endedAt ?? Infinity;
+    const hasHook = runs.some(({ type, endedAt = 0 }) => type === 'cadreHook' && endedAt >= ended - 1000);
+    return hasHook && runs.every(({ endedAt }) => endedAt);
+  }, 100_000);
+  for (const { id, runId } of await list()) {
+    const workflowExecution = { workflowId: id, runId };
+    await client.temporal.workflowService.deleteWorkflowExecution({
+      namespace: server.namespace,
+      workflowExecution,
+    });
+  }
+  await until(
+    async () => (await list()).length === 0 && !(await describeRun(client.temporal, last)),
+    100_000,
+  );
+}
+
+test('an old chat goes with its effects, children, maps, forks and failed hooks', async () => {
+  const since = Date.now();
+  const thread = chat('old', 'one', { tenant: 'broken' });
+  const first = await say(thread, 'ship OLD-STREET');
+  const fork = await forkTurn(first);
+  await client.task(fork.id).result();
+  await expire(since, await say(thread, 'book start OLD-CHILD'));
+  expect(await find('OLD-STREET')).toContain('ledger');
+  expect(await find('mailed OLD-CHILD')).toContain('ledger');
+  expect(await find('HOOK-SECRET')).toEqual(['hooks']);
+  expect((await client.prune({ olderThan: 0, ledger })).refused).toContainEqual({
+    id: 'old/one',
+    reason: expect.stringContaining('--expired'),
+  });
+
+  const { kept } = await client.delete(thread.id, { ledger });
+
+  expect(kept).toMatchObject([{ what: 'tombstones' }]);
+  expect([await find('OLD-'), await find('HOOK-SECRET')]).toEqual([[], []]);
+  expect([...store.contents.keys()].filter((name) => !name.startsWith('batches/index'))).toEqual([]);
+});
+
+test('an old chat of an earlier release loses the effects that its calls name, and reports the rest', async () => {
+  const since = Date.now();
+  const turn = await say(chat('earlier'), 'ship book EARLIER');
+  await expire(since, turn);
+  for (const [name, content] of store.contents) {
+    if (name.includes('/index-')) store.contents.delete(name);
+    if (name.endsWith('/start'))
+      store.contents.set(
+        name,
+        Buffer.from(Buffer.from(content).toString().replace('"isIndexed":true', '"a":0')),
+      );
+  }
+  const { threads } = await erase('earlier');
+  expect(threads[0]?.kept).toContainEqual({ what: 'effects', reason: expect.any(String), names: [turn] });
+  expect(await find('EARLIER')).toEqual([]);
+});
+
+test('a waiting turn and a job are stopped and undone, and a queued message never runs', async () => {
+  const thread = chat('ada', 'one', { tenant: 'down' });
+  await say(thread, 'book wait ADA-DONE');
+  const waiting = await leaveAtApproval(thread, 'book refund ADA-OPEN');
+  await thread.send('book ADA-QUEUED');
+  const [job] = await thread.jobs();
+  expect((await client.prune({ olderThan: 0, remove: true, ledger })).deletions).toEqual([]);
+
+  const stopped = [
+    { id: waiting, undoes: [expect.objectContaining({ step: expect.stringContaining('book') })] },
+    { id: job?.id, undoes: [] },
+  ];
+  const preview = await erase('ada', { preview: true });
+  expect(preview.threads[0]?.stopped).toEqual(expect.arrayContaining(stopped));
+  expect(await thread.openTurns()).toHaveLength(2);
+  expect(await client.threads({ owner: 'ada' })).toEqual([expect.not.objectContaining({ deleting: true })]);
+
+  expect((await erase('ada')).threads[0]?.stopped).toEqual(expect.arrayContaining(stopped));
+  expect(lines.filter((line) => line.includes('ADA-'))).toEqual([
+    'booked ADA-DONE',
+    'booked ADA-OPEN',
+    'cancelled ADA-OPEN',
+  ]);
+  expect(await find('ADA-')).toEqual([]);
+});
+
+test('a compensation that needs a person leaves only its thread, marked, until a repeat', async () => {
+  const turn = await leaveAtApproval(chat('bob'), 'book refund BOB-stuck');
+  await chat('bob', 'two').append(said('BOB-OTHER'));
+  await expect(erase('bob')).rejects.toMatchObject({
+    type: 'DeletionUnfinished',
+    message: expect.stringContaining(`${turn} waits for a person`),
+    details: { erasure: { threads: [{ id: 'bob/two' }], failed: [{ id: 'bob/one' }] } },
+  });
+  expect(await client.threads({ owner: 'bob' })).toMatchObject([{ id: 'bob/one', deleting: true }]);
+  expect(await find('BOB-OTHER')).toEqual([]);
+
+  const [{ step } = { step: '' }] = await client.task(turn).pending();
+  await client.task(turn).resolve(step, 'skip', 'Cancelled by phone');
+  await erase('bob');
+  expect([await find('BOB-'), await client.threads({ owner: 'bob' })]).toEqual([[], []]);
+});
+
+test('a fork refuses a deletion before any change, and goes with an erasure', async () => {
+  const thread = chat('eve');
+  const first = await say(thread, 'EVE-FIRST');
+  const fork = await forkTurn(first);
+  await say(thread, 'wait EVE-JOB');
+  await expect(client.delete(thread.id, { ledger })).rejects.toMatchObject({
+    type: 'DeletionRefused',
+    message: expect.stringContaining(fork.id),
+  });
+  expect(await thread.jobs()).toMatchObject([{ status: 'running' }]);
+  expect(await client.threads({ owner: 'eve' })).toEqual([expect.not.objectContaining({ deleting: true })]);
+  await erase('eve');
+  expect([await find('EVE-'), await describeRun(client.temporal, fork.id)]).toEqual([[], undefined]);
+});
+
+test('the remains of a sender or importer that dies at any write go, and start no turn', async () => {
+  const before = [...store.contents.keys()];
+  const file = new File(['DEAD-FILE'], 'a.txt');
+  const writers = [
+    (thread: ReturnType<typeof chat>) => thread.send('book DEAD-TEXT', { files: [file] }),
+    (thread: ReturnType<typeof chat>) => thread.append(said('DEAD-IMPORT')),
+    (thread: ReturnType<typeof chat>) => thread.setTitle('DEAD-TITLE'),
+  ];
+  for (const [index, write] of writers.entries()) {
+    for (let point = 2, hasDied = true; hasDied; point += 1) {
+      let writes = 0;
+      await new Promise<void>((resolve, reject) => {
+        const die = (): Promise<never> => (resolve(), new Promise(() => undefined));
+        const artifacts = new Store(store.contents, () => (++writes < point ? undefined : die()));
+        const dying = new CadreClient(client.temporal, { artifacts });
+        const start = () => ((hasDied = false), die());
+        const temporal = Object.create(dying.temporal, {
+          workflow: { value: Object.create(dying.temporal.workflow, { start: { value: start } }) },
+        });
+        write(chat('DEAD-OWNER', `${index}-${point}`, {}, Object.assign(dying, { temporal }))).then(
+          () => ((hasDied = false), resolve()),
+          reject,
+        );
+      });
+    }
+  }
+  expect((await erase('DEAD-OWNER')).threads.length).toBeGreaterThan(10);
+  expect([...store.contents.keys()]).toEqual(before);
+  expect(lines.filter((line) => line.includes('DEAD-'))).toEqual([]);
+});
+
+test('an owner in two tenants must be named, and only named memories go', async () => {
+  const context = { user: { id: 'kim' }, org: 7 };
+  const remember = (field: string, id: string | number, tenant: string) =>
+    client.knowledge.per(field, id, { tenant }).change((all) => all.set('facts').add(`FACT-${id}-${tenant}`));
+  await Promise.all([
+    remember('user.id', 'kim', 'a'),
+    remember('user.id', 'kim', 'b'),
+    remember('org', 7, 'a'),
+  ]);
+  await say(chat('kim', 'a', { tenant: 'a', context }), 'KIM-A');
+  await chat('kim', 'b', { tenant: 'b' }).append(said('KIM-B'));
+  const memories = [{ field: 'user.id', id: 'kim' }];
+  await expect(erase('kim', { memories })).rejects.toMatchObject({
+    type: 'InputInvalid',
+    message: /"a", "b"/,
+  });
+  await expect(erase('kim', { memories, tennant: 'a' })).rejects.toThrow('tennant');
+  expect(await find('FACT-kim-a')).toEqual(['knowledge']);
+
+  expect(await erase('kim', { memories, tenant: 'a' })).toMatchObject({
+    threads: [{ id: 'kim/a' }],
+    memories: [{ field: 'user.id', id: 'kim', tenant: 'a', wasEmpty: false }],
+    otherMemories: [{ field: 'org', id: 7, tenant: 'a' }],
+    kept: [{ names: ['kim/b'] }, { reason: expect.stringContaining('without an owner') }],
+  });
+  const texts = ['KIM-A', 'FACT-kim-a', 'KIM-B', 'FACT-kim-b', 'FACT-7-a'];
+  const isKept = await Promise.all(texts.map(async (text) => (await find(text)).length > 0));
+  expect(isKept).toEqual([false, false, true, true, true]);
+
+  await erase('kim', { memories });
+  expect([await find('KIM-B'), await find('FACT-kim-b')]).toEqual([[], []]);
+});
+
+test("an erasure spares a thread that another owner has won, and reads no other user's runs", async () => {
+  const mine = chat('lee');
+  const other = await say(chat('max'), 'MAX');
+  for (let number = 0; number < 3; number += 1) await say(mine, 'LEE');
+  const winner = client.thread('shared', { owner: 'max' });
+  const racing = new Store(store.contents, () => winner.append(said('MAX-SHARED')));
+  await expect(
+    new CadreClient(client.temporal, { artifacts: racing })
+      .thread('shared', { owner: 'lee' })
+      .setTitle('LEE'),
+  ).rejects.toThrow('another owner');
+  const list = jest.spyOn(client.temporal.workflowService, 'listWorkflowExecutions');
+
+  expect((await erase('lee')).threads).toMatchObject([{ id: 'lee/one' }]);
+
+  const pages = await Promise.all(list.mock.results.map(({ value }) => value));
+  expect(JSON.stringify(pages)).not.toContain(other);
+  expect(JSON.stringify(list.mock.calls)).not.toContain('StartTime');
+  expect(list.mock.calls.every(([{ query }]) => query?.includes('WorkflowId = '))).toBe(true);
+  expect(await winner.messages()).toHaveLength(1);
+  expect(await client.threads({ owner: 'max' })).toHaveLength(2);
+  expect(await erase('lee')).toMatchObject({ threads: [], failed: [] });
+});
+
+longTest('a terminated turn is undone before its thread goes', async () => {
+  const turn = await leaveAtApproval(chat('tom'), 'book refund TOM');
+  await client.temporal.workflow.getHandle(turn).terminate();
+  await erase('tom');
+  expect([lines.at(-1), await find('TOM')]).toEqual(['cancelled TOM', []]);
+});
+
+longTest('a message that no worker has taken goes without a worker', async () => {
+  const alone = new CadreClient(client.temporal, { cadre: 'idle', artifacts: store });
+  const turn = await chat('ida', 'one', {}, alone).submit({ text: 'IDA', onDelay: () => undefined });
+  await alone.erase({ owner: 'ida', ledger });
+  expect([await find('IDA'), await describeRun(client.temporal, turn.id)]).toEqual([[], undefined]);
+});
