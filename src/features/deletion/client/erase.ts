@@ -7,6 +7,7 @@
  * 3. An erasure succeeds only if the owner's index has no thread left that it covers.
  */
 import { orLostServer } from '../../../client/connection/lost-server';
+import { describeOtherTeams } from '../../../client/other-teams';
 import { countOf } from '../../../core/count-of';
 import { failureInfo } from '../../../core/failure-info';
 import { CadreError, inputInvalid } from '../../../core/failures';
@@ -126,13 +127,14 @@ class Erasing {
     const reason = 'they belong to another tenant, or to none';
     const spared =
       this.spared.size === 0 ? [] : [{ what: 'records', reason, names: [...this.spared] } as const];
+    const others = this.deletions.length === 0 ? await describeOtherTeams(client) : undefined;
     return {
       owner,
       threads: this.deletions.sort((a, b) => a.id.localeCompare(b.id)),
       memories: memories.filter((memory) => !this.failed.has(formatMemory(memory))),
       otherMemories: await findOtherMemories(client, this.scopes, memories),
       failed: [...this.failed.values()],
-      kept: [...spared, NOT_COVERED],
+      kept: [...spared, ...(others === undefined ? [] : [{ ...NOT_COVERED, reason: others }]), NOT_COVERED],
     };
   }
 

@@ -112,7 +112,9 @@ export class TurnHandle<Answer> extends TaskHandle<Answer> {
   }
 
   async #refuseIfDropped(): Promise<void> {
-    const start = await this.#records.start.read();
+    const [start, sent] = await Promise.all([this.#records.start.read(), this.#records.message.read()]);
+    if (start === undefined && sent === undefined)
+      throw new CadreError('TaskNotFound', `${this.id} was deleted with its thread`);
     if (start === undefined || (start.kind === 'withdrawn' && start.refusal?.type === DROPPED.type))
       throw new CadreError('TaskNotFound', `${this.id}: ${DROPPED.message}`);
   }

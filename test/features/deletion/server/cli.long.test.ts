@@ -34,8 +34,16 @@ test('a deleted thread and a pruned task leave no file in the artifact store', a
     code: 0,
     stdout: expect.stringMatching(/^Deleted the thread Ann: .*^Saved knowledge stays/ms),
   });
+  await client.thread('Bo', { owner: 'bo' }).setTitle(SECRET);
+  const erase = ['erase', '--owner', 'bo', '--memory', 'user.id=bo'];
+  expect((await stage.run(erase)).stdout).toMatch(/^Would delete 1 thread of "bo"\..*^Add --yes/ms);
+  expect(JSON.parse((await stage.run([...erase, '--yes', '--json'])).stdout)).toMatchObject({
+    threads: [{ id: 'Bo' }],
+    memories: [{ field: 'user.id', id: 'bo', wasEmpty: true }],
+    failed: [],
+  });
   const { stdout, stderr } = await stage.run(['prune', '--older-than', '0s', '--yes', '--json']);
   expect(JSON.parse(stdout)).toMatchObject({ deletions: [{ id: 'order', kept: [] }], failed: [] });
   expect(stderr).toContain('Saved knowledge stays');
-  expect(filesIn(stage.artifacts)).toEqual([]);
+  expect(filesIn(stage.artifacts).filter((name) => !name.includes('knowledge/'))).toEqual([]);
 }, 600_000);

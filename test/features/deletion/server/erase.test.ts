@@ -261,8 +261,7 @@ test('a compensation that needs a person leaves only its thread, marked, until a
   expect(await client.threads({ owner: 'bob' })).toMatchObject([{ id: 'bob/one', deleting: true }]);
   expect(await find('BOB-OTHER')).toEqual([]);
 
-  const [{ step } = { step: '' }] = await client.task(turn).pending();
-  await client.task(turn).resolve(step, 'skip', 'Cancelled by phone');
+  await client.task(turn).resolve('answer.desk--book', 'skip', 'Cancelled by phone');
   await erase('bob');
   expect([await find('BOB-'), await client.threads({ owner: 'bob' })]).toEqual([[], []]);
 });

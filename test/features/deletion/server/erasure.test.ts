@@ -172,7 +172,7 @@ async function startTeam(store: (typeof STORES)[number]['name']) {
       const found = (await readEverything()).matchAll(new RegExp(`MARK-${owner}-(\\w+)\\.`, 'g'));
       return [...new Set([...found].map(([, kind]) => kind ?? ''))].sort();
     },
-    /** Waits for hooks and idle threads, which a deletion refuses. */
+    /** Waits for the hooks of a task, which a deletion refuses. */
     async remove(id: string) {
       let deletion: Awaited<ReturnType<typeof client.delete>> | undefined;
       await until(async () => {

@@ -3,6 +3,7 @@ import type { Client } from '@temporalio/client';
 import { CadreClient } from '../../../../src/assembly/cadre-client';
 import { connect } from '../../../../src/client/connection/connection';
 import { listRuns } from '../../../../src/client/workflow-runs';
+import { threadKey, turnId } from '../../../../src/core/thread/turn';
 import { MemoryLedger } from '../../../../src/storage/memory-ledger';
 import { until } from '../../../support/cli';
 import { LONG, longTest } from '../../../support/long';
@@ -61,6 +62,7 @@ const isStored = (text: string): boolean =>
   [...artifacts.contents.values()].some((content) => Buffer.from(content).includes(text));
 const send = (id: string, age: 'old' | 'new', client?: CadreClient) =>
   open(id, client).send(`${age} ${id}.`, {
+    id: age,
     files: [new File([`${age} ${id}. file`], 'a.txt', { type: 'text/plain' })],
   });
 
@@ -88,29 +90,30 @@ async function race(points: Points) {
     Promise.race([paused.then(() => true), work.then(() => false)]);
   let sending = points[0] === 0 ? undefined : send(id, 'new', sender.client);
   if (sending && !(await pauses(sender.paused, sending))) return { turn: (await sending).id };
-  const deleting = deleter.client.delete(id, { kind: 'thread', ledger }).then(
-    () => 'deleted',
-    (error: { type?: string }) => (error.type === 'DeletionRefused' ? 'refused' : Promise.reject(error)),
-  );
+  const deleting = deleter.client.delete(id, { kind: 'thread', ledger });
   const isReached = (await pauses(deleter.paused, deleting)) || points[1] === Infinity;
   sender.resume();
   sending ??= send(id, 'new', sender.client);
   await Promise.race([sending, sender.seesHold]);
   deleter.resume();
-  const [outcome, turn] = await Promise.all([deleting, sending]);
-  await turn.result();
+  const [, sent] = await Promise.all([deleting, sending.catch((error: { type: string }) => error)]);
+  const turn = stage.client.task(turnId(threadKey(stage.server.namespace, 'cadre', id), 'new'));
+  const isKept = isStored(`new ${id}.`);
+  if ('type' in sent) expect([sent.type, isKept]).toEqual(['TaskNotFound', false]);
+  else if (isKept) await sent.result();
+  await until(async () => (await stage.exists(turn.id)) === isKept, 100_000);
   expect({
     texts: (await open(id).messages()).map(({ text }) => text),
     hasOld: isStored(`old ${id}.`),
     hasFile: isStored(`new ${id}. file`),
     listed: await stage.client.threads({ owner: id }),
   }).toMatchObject({
-    texts: [...(outcome === 'refused' ? [`old ${id}.`, 'done'] : []), `new ${id}.`, 'done'],
-    hasOld: outcome === 'refused',
-    hasFile: true,
-    listed: [{ id }],
+    texts: isKept ? [`new ${id}.`, 'done'] : [],
+    hasOld: false,
+    hasFile: isKept,
+    listed: isKept ? [{ id }] : [],
   });
-  return { turn: turn.id, outcome: isReached ? outcome : undefined };
+  return { ...(isKept && { turn: turn.id }), outcome: isReached ? (isKept ? 'kept' : 'deleted') : undefined };
 }
 
 /** Tries `few` points in CI, and all in the long suite. Returns the distinct outcomes of the deletions. */
@@ -123,28 +126,28 @@ async function raceAt(few: readonly number[], toPoints: (point: number) => Point
     await prepare(ids);
     const results = await Promise.all(points.map(race));
     for (const { outcome } of results) outcomes.add(outcome);
-    await stage.settled(...results.map(({ turn }) => turn));
-    await expectErasable(ids);
+    await stage.settled(...results.flatMap(({ turn }) => turn ?? []));
+    await expectErasable(ids.filter((_, index) => results[index]?.turn));
     if (!LONG || outcomes.has(undefined)) break;
   }
   return [...outcomes].filter((outcome) => outcome !== undefined).sort();
 }
 
-describe('a message is answered, and the earlier ones are all kept or all deleted,', () => {
+describe('a message is deleted with its thread and its history, or starts a new thread,', () => {
   const TIME_LIMIT = 600_000;
   test(
     'if its writes come between two writes of a deletion',
-    async () => expect(await raceAt([1, 12], (point) => [1, point])).toEqual(['deleted', 'refused']),
+    async () => expect(await raceAt([1, 12], (point) => [1, point])).toEqual(['deleted', 'kept']),
     TIME_LIMIT,
   );
   longTest(
     'if its send begins between two writes of a deletion',
-    async () => expect(await raceAt([], (point) => [0, point])).toEqual(['deleted', 'refused']),
+    async () => expect(await raceAt([], (point) => [0, point])).toEqual(['deleted', 'kept']),
     TIME_LIMIT,
   );
   test(
     'if a whole deletion comes between two of its writes',
-    async () => expect(await raceAt([4, 6], (point) => [point, Infinity])).toEqual(['deleted', 'refused']),
+    async () => expect(await raceAt([4, 6], (point) => [point, Infinity])).toEqual(['deleted', 'kept']),
     TIME_LIMIT,
   );
 });

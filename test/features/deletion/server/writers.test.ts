@@ -101,7 +101,8 @@ async function race(writer: string, point: number, startsAgain: boolean): Promis
     if ((await new ThreadQueue(other, key).read()).turns.length > 0) return undefined;
     await other.delete(id, { kind: 'thread', expired: true, ledger: new MemoryLedger() });
     if (startsAgain) await thread.append(said('new')).then(() => thread.setTitle('new'));
-    return [...store.contents.keys()];
+    // The deletion of a thread without an owner cannot know the writer's announcement.
+    return [...store.contents.keys()].filter((name) => startsAgain || !name.endsWith('.announced'));
   }
   let writes = 0;
   let deletion: ReturnType<typeof interfere> | undefined;
