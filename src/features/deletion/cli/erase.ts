@@ -87,7 +87,8 @@ function showErasure(erasure: Erasure, team: Omit<OwnerNote, 'id'>, isDone: bool
     );
   for (const memory of otherMemories) {
     write(`Kept the memory ${formatMemory(memory)}: other owners may share it. To delete it:`);
-    write(`  ${formatUserCommand({ ...team, ...memory, id: String(memory.id) })} --delete --yes`);
+    const command = formatUserCommand({ ...team, ...memory, id: String(memory.id) });
+    output.line(`  ${oneLine(command, Infinity)} --delete --yes`);
   }
   showKept([...threads.flatMap((thread) => thread.kept), ...kept], output);
   for (const { id, reason } of failed)

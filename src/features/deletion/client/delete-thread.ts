@@ -3,7 +3,7 @@
  *
  * 1. The first survey changes nothing, so a refusal leaves the thread as it was.
  * 2. The hold comes before any cancellation. Under it, no turn starts and no notice is queued.
- * 3. Data is removed only after a survey has found nothing unfinished. Until then, the hold stays, also after an error.
+ * 3. Data is removed only after a survey under the hold has found nothing unfinished. The hold stays after an error.
  */
 import type { BatchClient } from '../../batch/client/batch-index';
 import { findNewWork, holdTarget } from './hold-target';
@@ -30,7 +30,8 @@ export async function deleteThread(
     const hold = await holdTarget(client, inventory);
     const queued = inventory.queued.filter((turn) => !withdrawn.has(turn));
     const isAtRest = queued.length + inventory.unfinished.length === 0;
-    if (hold && isAtRest && (await findNewWork(client, inventory)) === undefined)
+    const isComplete = hold !== undefined && hold.runId === inventory.families[0]?.latest?.runId;
+    if (isComplete && isAtRest && (await findNewWork(client, inventory)) === undefined)
       return withStopped(await new Removal(client, inventory, stores).run(hold), [...stopped.values()]);
     if (patience <= 0) throw unfinished(target.id, 'its turns keep starting new work');
     const began = performance.now();

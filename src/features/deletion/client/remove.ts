@@ -313,5 +313,3 @@ export class Removal {
     }
   }
 }
-
-export { hasRecords };

@@ -34,9 +34,8 @@ export async function readStoredTask(store: DeletingStore, task: OwnerNote): Pro
     if (!actions.has(run)) actions.set(run, []);
     actions.get(run)?.push(entry.action);
   }
-  const { writtenAt } = index;
   for (const run of actions.keys())
     if (owners.every((owner) => owner.run !== run))
-      owners.push({ folder: ownerFolder({ id, run }), run, writtenAt, links: [], teams: [], entries: [] });
+      owners.push({ folder: ownerFolder({ id, run }), run, writtenAt: 0, links: [], teams: [], entries: [] });
   return { owners, index, entries, actions };
 }

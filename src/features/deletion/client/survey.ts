@@ -467,7 +467,7 @@ class Survey {
     const isHeld = this.interrupted !== undefined && top.latest?.endedAt === undefined;
     if (!isHeld || this.target.stops) await this.checkClaims(key);
     this.thread = await readThreadParts(artifacts, key, top.children, this.footprint);
-    const { turns, jobs } = this.thread;
+    const { turns, tasks, jobs } = this.thread;
     const owner = await new Transcript(artifacts, key).owner.read();
     if (turns.length > 0 || (top.latest ?? owner) !== undefined)
       await this.addAnchor(top.id, transcriptFolder(key));
@@ -478,7 +478,7 @@ class Survey {
     await mapConcurrently(jobs, READS_AT_ONCE, async (id) =>
       waitUntilListed(await describeRun(temporal, id)),
     );
-    return [...turns, ...jobs];
+    return [...tasks];
   }
 
   /** Returns all copies of the target, including those that stay for other teams. */

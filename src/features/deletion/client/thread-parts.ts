@@ -1,5 +1,7 @@
 /** Finds the turns and jobs of a thread in its records. */
 import type { ArtifactStore } from '../../../storage/artifact-store';
+import { Claims } from '../../../storage/thread/claims';
+import { Imports } from '../../../storage/thread/imports';
 import { JobList } from '../../../storage/thread/job-list';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import { mapConcurrently } from '../../../util/map-concurrently';
@@ -8,6 +10,8 @@ import type { Footprint } from './footprint';
 export interface ThreadParts {
   /** Includes replaced, refused and imported turns. */
   readonly turns: readonly string[];
+  /** The turns that may have a task, and the jobs. */
+  readonly tasks: readonly string[];
   readonly jobs: readonly string[];
   /** The turns and jobs that have begun, and whether they list their data in an index. */
   readonly begun: ReadonlyMap<string, { readonly isIndexed: boolean }>;
@@ -31,8 +35,13 @@ export async function readThreadParts(
   }
   const turns = new Set([...entries.map(({ turn }) => turn), ...known]);
   for await (const turn of transcript.listTurns()) turns.add(turn);
+  // An importer may have died after it has stored messages, and before their entries.
+  const claim = await new Claims(artifacts, key).readLast();
+  for (const { turn } of await new Imports(artifacts, key).readStaged(claim)) turns.add(turn);
+  const imported = new Set(entries.flatMap(({ turn, messages }) => (messages[0]?.imported ? turn : [])));
+  const sent = [...turns].filter((turn) => !imported.has(turn));
   const begun = new Map<string, { readonly isIndexed: boolean }>();
-  await mapConcurrently([...turns], READS_AT_ONCE, async (turn) => {
+  await mapConcurrently(sent, READS_AT_ONCE, async (turn) => {
     const start = await new TurnRecords(artifacts, turn).start.read();
     if (start?.kind === 'started') begun.set(turn, { isIndexed: start.isIndexed === true });
   });
@@ -43,8 +52,9 @@ export async function readThreadParts(
   }
   return {
     turns: [...turns],
+    tasks: [...sent, ...jobs.map(({ id }) => id)],
     jobs: jobs.map(({ id }) => id),
     begun,
-    hasEndedTurns: entries.some(({ messages }) => !messages[0]?.imported),
+    hasEndedTurns: entries.length > imported.size,
   };
 }

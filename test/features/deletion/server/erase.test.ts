@@ -286,7 +286,7 @@ test('the remains of a sender or importer that dies at any write go, and start n
   const file = new File(['DEAD-FILE'], 'a.txt');
   const writers = [
     (thread: ReturnType<typeof chat>) => thread.send('book DEAD-TEXT', { files: [file] }),
-    (thread: ReturnType<typeof chat>) => thread.append(said('DEAD-IMPORT')),
+    (thread: ReturnType<typeof chat>) => thread.append([...said('DEAD-IMPORT'), ...said('DEAD-MORE')]),
     (thread: ReturnType<typeof chat>) => thread.setTitle('DEAD-TITLE'),
   ];
   for (const [index, write] of writers.entries()) {

@@ -94,9 +94,10 @@ async function race(points: Points) {
   const isReached = (await pauses(deleter.paused, deleting)) || points[1] === Infinity;
   sender.resume();
   sending ??= send(id, 'new', sender.client);
-  await Promise.race([sending, sender.seesHold]);
+  const settled = sending.catch((error: { type: string }) => error);
+  await Promise.race([settled, sender.seesHold]);
   deleter.resume();
-  const [, sent] = await Promise.all([deleting, sending.catch((error: { type: string }) => error)]);
+  const [, sent] = await Promise.all([deleting, settled]);
   const turn = stage.client.task(turnId(threadKey(stage.server.namespace, 'cadre', id), 'new'));
   const isKept = isStored(`new ${id}.`);
   if ('type' in sent) expect([sent.type, isKept]).toEqual(['TaskNotFound', false]);
