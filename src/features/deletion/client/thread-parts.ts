@@ -39,12 +39,12 @@ export async function readThreadParts(
   const claim = await new Claims(artifacts, key).readLast();
   for (const { turn } of await new Imports(artifacts, key).readStaged(claim)) turns.add(turn);
   const imported = new Set(entries.flatMap(({ turn, messages }) => (messages[0]?.imported ? turn : [])));
-  const sent = [...turns].filter((turn) => !imported.has(turn));
   const begun = new Map<string, { readonly isIndexed: boolean }>();
-  await mapConcurrently(sent, READS_AT_ONCE, async (turn) => {
+  await mapConcurrently([...turns], READS_AT_ONCE, async (turn) => {
     const start = await new TurnRecords(artifacts, turn).start.read();
     if (start?.kind === 'started') begun.set(turn, { isIndexed: start.isIndexed === true });
   });
+  const sent = [...turns].filter((turn) => begun.has(turn) || !imported.has(turn));
   const jobs = await new JobList(artifacts, key).read();
   for (const { id, turn } of jobs) {
     const origin = begun.get(turn);
