@@ -1,6 +1,9 @@
-/** The team of the lives, with default settings. A message is its name and the model's actions, such as `7-2 book think pay`. */
+/**
+ * The team of the lives, with default settings. A message has its name, the user's words and the model's actions, such as
+ * `7-2 private-7-words book think pay`. The model and the tools copy the words to every place that stores data.
+ */
 import { randomUUID } from 'node:crypto';
-import { defineAgent, defineTask, defineTeam, modelAgent } from 'cadre';
+import { type ToolContext, defineAgent, defineTask, defineTeam, modelAgent } from 'cadre';
 import { type Script, ScriptedModel } from 'cadre/testing';
 import { z } from 'zod';
 import type { Report } from './world';
@@ -13,29 +16,44 @@ async function report(body: Report, signal: AbortSignal | null = null): Promise<
 
 const script: Script = async ({ messages }) => {
   const at = messages.findLastIndex(({ role }) => role === 'user');
-  const [name = '', ...actions] = messages[at]?.text.split('\n').at(-1)?.split(' ') ?? [];
-  if (!/^\d+-\d+$/.test(name)) return 'The job has ended.';
+  const [name = '', words = '', ...actions] = messages[at]?.text.split('\n').at(-1)?.split(' ') ?? [];
+  if (!/^\d+-\d+$/.test(name)) {
+    const [, life] = /private-(\d+)-words/.exec(JSON.stringify(messages)) ?? [];
+    if (life !== undefined) await report({ type: 'notice', name: life });
+    return 'The job has ended.';
+  }
   await report({ type: 'prompt', name, texts: messages.map(({ text }) => text) });
   const results = messages.slice(at).filter(({ role }) => role === 'tool');
   const action = results.some(({ text }) => text.includes('Call no more tools'))
     ? undefined
     : actions[results.length];
-  if (action === undefined) return `The answer to ${name}.`;
+  if (action === undefined) return `The answer to ${name} about ${words}.`;
   return {
     kind: 'answer',
     text: `I will ${action}.`,
     // The default ids start again in each worker process.
-    toolCalls: [{ id: randomUUID(), name: action, input: { name, call: randomUUID() } }],
+    toolCalls: [{ id: randomUUID(), name: action, input: { name, call: randomUUID(), words } }],
   };
 };
 
-const input = z.object({ name: z.string(), call: z.string() });
+const input = z.object({ name: z.string(), call: z.string(), words: z.string() });
 type Input = z.infer<typeof input>;
 const tool = { description: 'For tests', input, trusted: true };
 const write = {
   ...tool,
-  run: (given: Input, { idempotencyKey: key }: { readonly idempotencyKey: string }) =>
-    report({ type: 'effect', ...given, key }),
+  async run(
+    given: Input,
+    {
+      idempotencyKey: key,
+      task,
+      once,
+      knowledge,
+    }: Pick<ToolContext, 'idempotencyKey' | 'task' | 'once' | 'knowledge'>,
+  ) {
+    await once('receipt', () => given.words, { reconcile: () => Promise.resolve({ done: false }) });
+    knowledge.per('user.id').set('bookings').add(given.words);
+    return report({ type: 'effect', ...given, key, task });
+  },
   compensate: async (undo: { readonly input: Input }) => void (await report({ type: 'undo', ...undo.input })),
 };
 
@@ -52,12 +70,33 @@ const research = defineTask({
   input,
   run: (given, { call }) => call(digger, given),
 });
+const outfitter = defineAgent({
+  name: 'outfitter',
+  description: 'For tests',
+  input,
+  output: z.string(),
+  act: (given, context) => write.run(given, context),
+  compensate: write.compensate,
+});
+/** A job with an effect. */
+const expedition = defineTask({
+  name: 'expedition',
+  description: 'For tests',
+  input,
+  async run(given, { call }) {
+    await call(outfitter, given);
+    return call(digger, given);
+  },
+});
 const desk = modelAgent({
   name: 'desk',
   description: 'For tests',
   instructions: 'Help.',
   model: ScriptedModel.imitate('openai/gpt-6-luna', script),
-  agents: [{ agent: research, background: true }],
+  agents: [
+    { agent: research, background: true },
+    { agent: expedition, background: true },
+  ],
   tools: {
     book: write,
     pay: { ...write, approval: true },
@@ -73,4 +112,8 @@ const desk = modelAgent({
   },
 });
 
-export default defineTeam({ cadre: 'cadre', agents: [desk, digger], tasks: [research] });
+export default defineTeam({
+  cadre: 'cadre',
+  agents: [desk, digger, outfitter],
+  tasks: [research, expedition],
+});

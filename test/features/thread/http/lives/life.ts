@@ -7,6 +7,7 @@ import { type ChatHandler, type ChatMessage, chatHandler } from '../../../../../
 import { Network, type Verdict } from './network';
 import { Page, type PageOptions } from './page';
 import type { Stage } from './stage';
+import type { User } from './user';
 import type { World } from './world';
 
 /** Only ends a life that hangs. In ms. */
@@ -22,7 +23,12 @@ export class BrokenRule extends Error {
   }
 }
 
+export function check(holds: boolean, rule: string, evidence: unknown): void {
+  if (!holds) throw new BrokenRule(rule, evidence);
+}
+
 export class Life {
+  readonly user: User;
   readonly world: World;
   readonly thread: Thread;
   readonly pages: Page[] = [];
@@ -33,41 +39,38 @@ export class Life {
   readonly removed = new Set<string>();
   readonly stopped = new Set<string>();
   readonly terminated = new Set<string>();
+  /** The terminated turns whose agent was running. */
+  readonly cutOff = new Set<string>();
   /** The calls that the user has approved, or refused with a click or a message. */
   readonly approved = new Set<string | undefined>();
   readonly refused = new Set<string | undefined>();
+  /** The calls that a new message has refused. An edit does not count, because the handler may refuse it. */
+  readonly dismissed = new Set<string | undefined>();
   /** The names of imported messages, and whether their import has ended. */
   readonly imports = new Map<string, boolean>();
   readonly serverErrors: string[] = [];
   readonly trace: string[] = [];
   private readonly handler: ChatHandler;
-  private readonly number: number;
   private readonly began = Date.now();
-  private names = 0;
 
   constructor(
     readonly stage: Stage,
     private readonly options: PageOptions,
     readonly killWorker: () => Promise<void>,
   ) {
-    [this.world, this.number] = stage.addWorld();
-    const user = `user-${this.number}`;
-    this.thread = stage.client.thread(`${user}/chat`, { owner: user });
+    [this.world, this.user] = stage.addUser();
+    const { id, settings } = this.user;
+    this.thread = this.user.openChat('chat');
     this.handler = chatHandler({
       client: () => stage.client,
       authorize: (_request, { chatId }) => ({
-        thread: `${user}/${chatId}`,
-        agent: 'desk',
-        owner: user,
-        approver: user,
+        ...settings,
+        thread: `${id}/${chatId}`,
+        approver: id,
         undo: true,
       }),
       onError: (error) => this.log(`The handler reports ${(error as Error).stack}`),
     });
-  }
-
-  makeName(): string {
-    return `${this.number}-${(this.names += 1)}`;
   }
 
   log(line: string): void {

@@ -97,11 +97,11 @@ export const OPERATIONS = {
   import: {
     weight: 1,
     run(_page, life) {
-      const name = life.makeName();
+      const name = life.user.makeName();
       const messages = ['user', 'assistant'].map((role) => ({
         id: `${role}-${name}`,
         role,
-        parts: [{ type: 'text', text: name }],
+        parts: [{ type: 'text', text: life.user.makeText(name) }],
       }));
       life.imports.set(name, false);
       void life.thread
@@ -118,6 +118,7 @@ export const OPERATIONS = {
       const turn = await life.waitForPause();
       if (turn === undefined) return;
       life.terminated.add(turn);
+      if (life.world.waiting.has(turn)) life.cutOff.add(turn);
       await life.stage.client.temporal.workflow.getHandle(turn).terminate().catch(unlessNotFound);
     },
   },
@@ -138,14 +139,17 @@ function hasMessage(page: Page): boolean {
 
 /** Returns the name of the new message. */
 export function send(page: Page, life: Life, actions = '', replaced?: ChatMessage): string {
-  const name = life.makeName();
+  const name = life.user.makeName();
   if (replaced) noteRemoval(page, life, replaced);
   for (const answer of page.chat.messages)
     if (answer.metadata?.status === 'waiting' || answer.metadata?.waitsForOperator)
-      for (const { input } of listCalls(answer)) life.refused.add(input?.call);
+      for (const { input } of listCalls(answer)) {
+        life.refused.add(input?.call);
+        if (!replaced) life.dismissed.add(input?.call);
+      }
   page.sent.add(name);
   void page.chat.sendMessage({
-    text: `${name} ${actions}`.trim(),
+    text: life.user.makeText(name, actions),
     ...(replaced && { messageId: replaced.id }),
   });
   return name;
@@ -164,16 +168,18 @@ async function respond({ chat, approval: call }: Page, life: Life, approved: boo
 
 /** Deletes the histories of the ended turns, as Temporal does after its retention period. */
 async function expireHistories(life: Life): Promise<void> {
-  const { workflow, workflowService, options } = life.stage.client.temporal;
   await life.waitForPause();
-  for (const { id } of (await life.readHistory()).filter(hasEnded)) {
-    const readStatus = async (): Promise<string | undefined> =>
-      (await workflow.getHandle(id).describe().catch(unlessNotFound))?.status.name;
-    if (((await readStatus()) ?? 'RUNNING') === 'RUNNING') continue;
-    await workflowService.deleteWorkflowExecution({
-      namespace: options.namespace,
-      workflowExecution: { workflowId: id },
-    });
-    await life.waitUntil('Temporal deletes a history', async () => (await readStatus()) === undefined);
-  }
+  for (const { id } of (await life.readHistory()).filter(hasEnded))
+    if ((await readStatus(life, id)) !== 'RUNNING') await deleteHistory(life, id);
+}
+
+export async function deleteHistory(life: Life, id: string): Promise<void> {
+  const { workflowService, options } = life.stage.client.temporal;
+  const request = { namespace: options.namespace, workflowExecution: { workflowId: id } };
+  await workflowService.deleteWorkflowExecution(request).catch(unlessNotFound);
+  await life.waitUntil('Temporal deletes a history', async () => (await readStatus(life, id)) === undefined);
+}
+
+async function readStatus({ stage }: Life, id: string): Promise<string | undefined> {
+  return (await stage.client.temporal.workflow.getHandle(id).describe().catch(unlessNotFound))?.status.name;
 }

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isOpenJob } from '../../../../../src/core/thread/job-status';
 import type { ChatMessage } from '../../../../../src/http';
-import { BrokenRule, type Life } from './life';
+import { type Life, check } from './life';
 import { formatMessage, hasEnded, listCalls, readName } from './messages';
 import { OPERATIONS, send } from './operations';
 import type { Page } from './page';
@@ -23,10 +23,6 @@ export async function checkRules(life: Life): Promise<void> {
   checkMessages(life, history);
   checkRemovals(life, history);
   await checkEffects(life);
-}
-
-function check(holds: boolean, rule: string, evidence: unknown): void {
-  if (!holds) throw new BrokenRule(rule, evidence);
 }
 
 /** Rule 1: the chat comes to rest if its user answers each question. There is no operator, and no reload. */
@@ -54,7 +50,7 @@ async function bringToRest(life: Life): Promise<void> {
       if (last?.id !== turn || life.terminated.has(turn)) page.focus();
       else if (page.approval) await OPERATIONS.approve.run(page, life);
       else if (page.browserCall) await OPERATIONS.output.run(page);
-      else if (last.metadata?.waitsForOperator && !life.refused.has(listCalls(last).at(-1)?.input?.call))
+      else if (last.metadata?.waitsForOperator && !life.dismissed.has(listCalls(last).at(-1)?.input?.call))
         send(page, life);
       return false;
     },

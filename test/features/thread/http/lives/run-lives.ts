@@ -5,7 +5,10 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { mapConcurrently } from '../../../../../src/util/map-concurrently';
 import { Random } from '../../../../support/random';
+import { drawEnding } from './ending';
+import { checkErasure } from './erasure';
 import { BrokenRule, Life } from './life';
+import type { Neighbour } from './neighbour';
 import type { Loss } from './network';
 import { OPERATIONS, type Operation } from './operations';
 import type { Page } from './page';
@@ -26,6 +29,8 @@ export interface Plan {
   readonly seed: number;
   /** Default: drawn from the seed. */
   readonly steps?: readonly string[];
+  /** See {@link drawEnding}. Default: drawn from the seed. */
+  readonly ending?: string;
 }
 
 export interface Outcome extends Required<Plan> {
@@ -33,7 +38,11 @@ export interface Outcome extends Required<Plan> {
 }
 
 /** A worker's start is expensive, so lives share a kill. It comes when each life has asked for it or has ended. */
-export async function runLives(stage: Stage, plans: readonly Plan[]): Promise<Outcome[]> {
+export async function runLives(
+  stage: Stage,
+  neighbour: Neighbour,
+  plans: readonly Plan[],
+): Promise<Outcome[]> {
   const lives: Promise<Outcome>[] = [];
   let killWorker: (() => void) | undefined;
   const due = new Promise<void>((resolve) => (killWorker = resolve));
@@ -47,43 +56,56 @@ export async function runLives(stage: Stage, plans: readonly Plan[]): Promise<Ou
           startNext();
           return (killed ??= due.then(() => stage.killWorker()));
         };
-        lives.push(runLife(stage, plan, kill).finally(startNext));
+        lives.push(runLife(stage, neighbour, plan, kill).finally(startNext));
       }),
   );
   killWorker?.();
   return Promise.all(lives);
 }
 
-async function runLife(stage: Stage, plan: Plan, kill: () => Promise<void>): Promise<Outcome> {
-  const { seed } = plan;
+async function runLife(
+  stage: Stage,
+  neighbour: Neighbour,
+  plan: Plan,
+  kill: () => Promise<void>,
+): Promise<Outcome> {
+  const { seed, ending = drawEnding(new Random(-seed)) } = plan;
   const life = new Life(stage, { sdk: seed % 2 === 0 ? 6 : 7, isStrict: seed % 3 === 0 }, kill);
   const steps: string[] = [];
   try {
     await takeSteps(life, plan, steps);
     await checkRules(life);
-    return { seed, steps };
+    await checkErasure(life, ending, neighbour);
+    return { seed, steps, ending };
   } catch (error) {
-    return { seed, steps, failure: reportFailure(life, { seed, steps }, error) };
+    return { seed, steps, ending, failure: reportFailure(life, { seed, steps, ending }, error) };
   } finally {
     for (const closing of [...life.pages, ...life.networks]) closing.close();
     life.world.finishWork();
   }
 }
 
-/** Drops steps for as long as the same rule breaks. Starts no further round after `deadline`. */
-export async function shrink(stage: Stage, failed: Outcome, deadline: number): Promise<Outcome> {
+/** Drops steps and parts of the ending for as long as the same rule breaks. Starts no further round after `deadline`. */
+export async function shrink(
+  stage: Stage,
+  neighbour: Neighbour,
+  failed: Outcome,
+  deadline: number,
+): Promise<Outcome> {
   if (Date.now() >= deadline) return failed;
-  const { seed, steps, failure } = failed;
+  const { seed, steps, ending, failure } = failed;
   const sizes = [...new Set([Math.ceil(steps.length / 2), 2, 1])];
-  const plans = sizes.flatMap((size) =>
+  const plans: Plan[] = sizes.flatMap((size) =>
     steps.flatMap((_step, index) =>
-      index % size === 0 ? [{ seed, steps: steps.toSpliced(index, size) }] : [],
+      index % size === 0 ? [{ seed, ending, steps: steps.toSpliced(index, size) }] : [],
     ),
   );
-  const [shortest] = (await runLives(stage, plans))
+  const parts = ending.split(' ').filter(Boolean);
+  for (const index of parts.keys()) plans.push({ seed, steps, ending: parts.toSpliced(index, 1).join(' ') });
+  const [shortest] = (await runLives(stage, neighbour, plans))
     .filter((outcome) => outcome.failure?.rule === failure?.rule)
     .toSorted((one, other) => one.steps.length - other.steps.length);
-  return shortest ? shrink(stage, shortest, deadline) : failed;
+  return shortest ? shrink(stage, neighbour, shortest, deadline) : failed;
 }
 
 /** Adds each step to `taken`, and skips those that the page does not offer. */
@@ -138,7 +160,7 @@ async function keepPace(life: Life, pace: string | undefined): Promise<void> {
 /** Writes the trace at once, so that it outlasts a time limit. */
 function reportFailure(
   { pages, trace }: Life,
-  { seed, steps }: Outcome,
+  { seed, steps, ending }: Outcome,
   error: unknown,
 ): NonNullable<Outcome['failure']> {
   const [rule, cause] =
@@ -146,9 +168,11 @@ function reportFailure(
   const views = pages.map(({ chat, lines }, index) =>
     [`Page ${'AB'[index]} (${chat.status}):`, ...lines].join('\n  '),
   );
-  const report = [`CADRE_TEST_SEEDS=${seed} CADRE_TEST_STEPS='${steps.join('; ')}'`, cause, ...views].join(
-    '\n',
-  );
+  const report = [
+    `CADRE_TEST_SEEDS=${seed} CADRE_TEST_STEPS='${steps.join('; ')}' CADRE_TEST_ENDING='${ending}'`,
+    cause,
+    ...views,
+  ].join('\n');
   const file = join(mkdtempSync(join(tmpdir(), 'cadre-life-')), `${seed}.log`);
   writeFileSync(file, [report, '', ...trace, ''].join('\n'));
   return { rule, report: `${report}\nAll requests and responses: ${file}` };

@@ -6,18 +6,25 @@ import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { CadreClient } from '../../../../../src/assembly/cadre-client';
 import { FileArtifactStore } from '../../../../../src/storage/artifact-store';
+import type { EffectLedger } from '../../../../../src/storage/effect-ledger';
+import { FileLedger } from '../../../../../src/storage/file-ledger';
 import { openDatabase } from '../../../../../src/storage/postgres/database';
 import { PostgresArtifactStore } from '../../../../../src/storage/postgres/postgres-artifact-store';
+import { PostgresLedger } from '../../../../../src/storage/postgres/postgres-ledger';
 import { Cli } from '../../../../support/cli';
 import { startDevServer } from '../../../../support/dev-server';
 import { PostgresServer } from '../../../../support/postgres-server';
 import { TemporaryFolder } from '../../../../support/temporary-folder';
+import { Search, readDatabase, readFolder } from './search';
+import { User } from './user';
 import { type Report, World } from './world';
 
 export interface Stage {
   readonly client: CadreClient;
-  /** Returns the world of a new life, and the number of that life. */
-  addWorld(): [World, number];
+  readonly ledger: EffectLedger;
+  readonly search: Search;
+  /** Returns a new user, and the world that gets the reports about their messages. */
+  addUser(): [World, User];
   /** Kills the worker with SIGKILL, and starts the next one without waiting for it. */
   killWorker(): Promise<void>;
   /** Resolves when the current worker is ready. */
@@ -48,19 +55,24 @@ export async function startStage(usesPostgres: boolean): Promise<Stage> {
   const artifacts = postgres
     ? new PostgresArtifactStore(openDatabase('CADRE_ARTIFACTS', store))
     : new FileArtifactStore(store);
+  const file = new FileLedger(join(folder.path, 'ledger.db'));
+  const ledger = postgres ? new PostgresLedger(openDatabase('CADRE_ARTIFACTS', store)) : file;
   const client = await CadreClient.connect({ address: server.address, artifacts });
   const cli = new Cli(folder, {
     TEMPORAL_ADDRESS: server.address,
     CADRE_ARTIFACTS: store,
+    CADRE_LEDGER: postgres ? store : file.path,
     WORLD_URL: `http://127.0.0.1:${(reports.address() as AddressInfo).port}`,
   });
   const startWorker = (): Promise<unknown> => cli.worker('--config', join(__dirname, 'cadre.config.ts'));
   let ready = startWorker();
   return {
     client,
-    addWorld() {
+    ledger,
+    search: new Search(client.temporal, () => (postgres ? readDatabase(store) : readFolder(store, file))),
+    addUser() {
       const world = new World();
-      return [world, worlds.push(world) - 1];
+      return [world, new User(client, worlds.push(world) - 1)];
     },
     async killWorker() {
       await ready;
@@ -73,7 +85,7 @@ export async function startStage(usesPostgres: boolean): Promise<Stage> {
       await ready.catch(() => undefined);
       await cli.stop();
       reports.close().closeAllConnections();
-      await client.close();
+      await Promise.all([client.close(), file.close()]);
       await Promise.all([server.stop(), postgres?.close()]);
       folder.remove();
     },
