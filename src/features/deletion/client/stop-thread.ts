@@ -56,7 +56,7 @@ export async function withdrawTurns(
   if (mayStillStart) await delay(3 * PROMPT_START);
 }
 
-/** Returns a sentence for each run that has not ended after `timeLimit` ms, or that cannot end by itself. */
+/** Returns a sentence for each run that has not ended after `timeLimit` ms, or that needs a person or a worker. */
 export async function stopRuns(
   client: BatchClient,
   runs: readonly UnfinishedRun[],

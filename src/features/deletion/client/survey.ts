@@ -67,7 +67,7 @@ export interface Target {
   readonly stops?: { readonly withForks: boolean };
 }
 
-/** What a family inherits from the one that leads to it. */
+/** The rules that a family inherits from the one that leads to it. */
 interface Lineage {
   /** True if an unfinished run is stopped instead of refused. */
   readonly mayStop: boolean;

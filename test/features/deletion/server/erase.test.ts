@@ -33,7 +33,7 @@ const mail = defineTask({ ...described, name: 'mail', run: (given, { call }) => 
 const spread = defineTask({
   ...described,
   name: 'spread',
-  run: async (given, { map }) => void (await map(mail, [given])),
+  run: async (given, { call, map }) => void (await Promise.all([call(mailer, given), map(mail, [given])])),
 });
 const wait = defineTask({ ...described, name: 'wait', run: (_given, { receive }) => receive('go') });
 const desk = modelAgent({
