@@ -5,7 +5,7 @@ import type { ModelUsage } from '../usage';
 import type { Notice } from './job';
 
 export interface ThreadMessage {
-  /** The id from `send` or `say` for a user's message. The id of the turn for an answer. */
+  /** The id from `send` or `say` for a user's message. For an answer, the `answerId` from `authorize`, or the id of the turn. */
   readonly id: string;
   readonly role: 'user' | 'assistant';
   /** Id of the task that runs the turn. */

@@ -20,6 +20,8 @@ export interface SentText {
    * `files` in order. The browser chooses the content, so never search it for stored files.
    */
   readonly ui?: NonNullable<ThreadMessage['ui']>;
+  /** The id of the answer, if the app has chosen one. */
+  readonly answerId?: string;
   /** The kinds of questions that the sender answers. The worker logs the others. This grants no right. */
   readonly answers?: readonly ('browser' | 'approval' | 'untrusted' | 'delegate' | 'question')[];
   /** Present if the message is the notice of a job, and not from the user. */

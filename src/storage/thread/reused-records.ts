@@ -44,6 +44,7 @@ export async function findReusedRecords(
     if (!name.startsWith(`${folder}/`)) return true;
     const path = name.slice(folder.length + 1);
     if (path === 'owner' || path === 'claims/first' || path.startsWith('blocks/')) return true;
+    if (path.startsWith('answer-ids/')) return true;
     if (path === `imports/${claim?.imported?.id}`) return true;
     // A numbered list must not get a gap.
     return others.has(name.replace(/(?<=\/)\d+$/, (number) => String(Number(number) + 1)));

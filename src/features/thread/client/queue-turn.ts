@@ -4,6 +4,7 @@ import { omitUndefined } from '../../../core/omit-undefined';
 import type { SentText } from '../../../core/thread/records';
 import { type QueuedTurn, QUEUE_MAXIMUM, threadIsFull } from '../../../core/thread/turn';
 import { usesEarlierLayout } from '../../../storage/owner-folder';
+import { AnswerIds } from '../../../storage/thread/answer-ids';
 import type { Claim, Claims } from '../../../storage/thread/claims';
 import { TurnRecords } from '../../../storage/thread/thread-store';
 import { DELETED } from '../../../storage/write-unless-deleted';
@@ -35,7 +36,11 @@ export async function queueTurn(
   const sent = await queue
     .write<SentText | 'again' | 'imported'>(queued, async ({ store, claims, register }) => {
       await register({ ...registration, tenant: request.tenant, turn });
+      const { answerId } = message;
+      if (answerId !== undefined) await new AnswerIds(store, queue.key).reserve(answerId, turn);
       const stored = await new TurnRecords(store, turn).message.write(message);
+      if (answerId !== undefined && stored.answerId !== answerId) await queue.answerIds.release(answerId);
+      queue.answerIds.remember(turn, stored.answerId);
       if (stored.imported) return 'imported';
       // Another edit has taken this revision.
       if (isRevision && !hasSameContent(stored, message)) return 'again';

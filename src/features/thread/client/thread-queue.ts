@@ -11,6 +11,7 @@ import { DENIED_MEMO, NEXT_TURN_WORKFLOW, THREAD_CHANGED_SIGNAL, taskQueue } fro
 import { omitUndefined } from '../../../core/omit-undefined';
 import { type ThreadMemo, nextTurnWorkflowId, threadWorkflowId } from '../../../core/thread/turn';
 import { DROPPED, type ThreadChange } from '../../../core/thread/turn-task';
+import { AnswerIds } from '../../../storage/thread/answer-ids';
 import { type ClaimedQueue, Claims, type QueueItem } from '../../../storage/thread/claims';
 import { Imports } from '../../../storage/thread/imports';
 import { TurnRecords } from '../../../storage/thread/thread-store';
@@ -39,6 +40,7 @@ const REPAIR_WAIT = { interval: 50, timeLimit: 3000 };
 
 export class ThreadQueue {
   readonly claims: Claims;
+  readonly answerIds: AnswerIds;
   readonly earlier: EarlierQueue;
   /** Id of the workflow `cadreNextTurn`. */
   readonly workflowId: string;
@@ -48,6 +50,7 @@ export class ThreadQueue {
     readonly key: string,
   ) {
     this.claims = new Claims(client.artifacts, key);
+    this.answerIds = new AnswerIds(client.artifacts, key);
     this.earlier = new EarlierQueue(client.temporal, client.cadre, key);
     this.workflowId = nextTurnWorkflowId(client.cadre, key);
   }

@@ -35,6 +35,7 @@ import type { SentText } from '../../../core/thread/records';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { appendMessages } from './append-messages';
 import { readImported } from './read-imported';
+import type { AnswerIds } from '../../../storage/thread/answer-ids';
 import { Titles } from '../../../storage/thread/titles';
 import { readJobUsage } from './job-usage';
 import { type JobState, listJobs } from './read-jobs';
@@ -74,7 +75,7 @@ export interface ThreadSendOptions {
 }
 
 /** A message from the chat handler. */
-export interface Submission extends Pick<SentText, 'answers'>, ThreadSendOptions {
+export interface Submission extends Pick<SentText, 'answers' | 'answerId'>, ThreadSendOptions {
   readonly text: string;
   /** Present if the message is refused while other turns than these and notices are unfinished. */
   readonly despite?: readonly string[];
@@ -313,6 +314,8 @@ export class Thread<Answer = string> {
       this.conversation.messages(queued, limit + 2 * queued.turns.length),
       Promise.all(queued.turns.map(async (id) => ({ id, sent: await this.recordsOf(id).message.read() }))),
     ]);
+    for (const { id, sent } of turns) this.answerIds.remember(id, sent?.answerId);
+    for (const { id, turn, role } of stored) if (role === 'assistant') this.answerIds.remember(turn, id);
     return {
       messages: await markUndoneCalls(this.client, this.transcript, queued.ended, stored),
       // A turn may have ended between the two reads.
@@ -363,6 +366,11 @@ export class Thread<Answer = string> {
   }
 
   /** @internal */
+  get answerIds(): AnswerIds {
+    return this.queue.answerIds;
+  }
+
+  /** @internal */
   get attachments(): Attachments {
     return new Attachments(this.client.artifacts, this.key, this.queue);
   }
@@ -407,9 +415,11 @@ export class Thread<Answer = string> {
 
   /** Throws InputInvalid and InputTooLarge. */
   private async makeMessage(given: Submission & { readonly id: string }, upload: Upload): Promise<SentText> {
-    const { id, text, files = [], replaces, undo = false, request, ui, answers } = given;
+    const { id, text, files = [], replaces, undo = false, request, ui, answers, answerId } = given;
     validId("the message's `id`", id);
     if (replaces !== undefined) validId('`replaces`', replaces);
+    if (answerId !== undefined && (validId('`answerId`', answerId) === id || isTurn(answerId)))
+      throw inputInvalid('`answerId`', "neither the id of the user's message nor that of a turn", answerId);
     if ((typeof undo !== 'boolean' && undo !== 'all') || (undo && replaces === undefined))
       throw inputInvalid('`undo`', "false, or true or 'all' together with `replaces`", undo);
     checkMessage(text, files);
@@ -426,7 +436,7 @@ export class Thread<Answer = string> {
       thread: this.id,
       at: Date.now(),
       ...replacing,
-      ...omitUndefined({ ui, answers, owner: this.options.owner }),
+      ...omitUndefined({ ui, answers, answerId, owner: this.options.owner }),
     };
   }
 

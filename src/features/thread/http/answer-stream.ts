@@ -123,7 +123,7 @@ export async function* streamAnswer(answer: OpenAnswer, signal: AbortSignal): As
 export function recordedAnswer(message: ThreadMessage, answers: AnswerMessages): ChatChunk[] {
   const writer = new MessageWriter({ approves: false, showError: answers.showError });
   writer.update(listParts(message));
-  return [beginning(message.id), ...writer.take(), ...endRecorded(message, answers)];
+  return [beginning(message.turn), ...writer.take(), ...endRecorded(message, answers)];
 }
 
 function endRecorded(message: ThreadMessage, answers: AnswerMessages): ChatChunk[] {

@@ -10,7 +10,8 @@ import { orLostServer } from '../../../client/connection/lost-server';
 import { warnOfOtherTeams } from '../../../client/other-teams';
 import { failureInfo } from '../../../core/failure-info';
 import { warnOfUnknown } from '../../../util/warn-of-options';
-import { answerJob } from './job-routes';
+import { type JobReader, answerJob } from './job-routes';
+import { toAnswerIds, toTurnIds } from './answer-ids';
 import { AnswerMessages, type AnswerOptions } from './answer-message';
 import { OUTDATED, type Reader } from './answer-stream';
 import type { ChatMessage } from './chat-message';
@@ -45,6 +46,11 @@ export interface ChatAccess extends ThreadOptions {
    * effects remain, and the model reads which.
    */
   readonly undo?: boolean | 'all';
+  /**
+   * Id of the answer to this request's message, such as a new UUID. A repeated request keeps the first id. Each answer
+   * needs its own, also after an edit. Default: the id of the turn.
+   */
+  readonly answerId?: string;
 }
 
 export interface ChatHandlerOptions extends AnswerOptions {
@@ -173,7 +179,6 @@ export function createChatHandler(
   }
 
   async function run(request: Request, asked: ChatRequest): Promise<ChunkSource | Response | undefined> {
-    const { page } = asked;
     const replaces = asked.type === 'message' ? asked.replaces : undefined;
     const access = await authorize(request, {
       chatId: asked.chatId,
@@ -186,6 +191,7 @@ export function createChatHandler(
       approvesDelegates,
       approvesAfterUntrusted,
       undo,
+      answerId,
       ...settings
     } = access;
     const thread = await threadOf(id, settings);
@@ -194,10 +200,23 @@ export function createChatHandler(
       ? { name, ofDelegates: approvesDelegates === true, afterUntrusted: approvesAfterUntrusted === true }
       : undefined;
     const show: Reader['show'] = (all) => showMessages(thread, all, files && linkFiles(files, asked.chatId));
-    const reader = { thread, approver, answers, page, show, client: await connect() };
+    const ofTurns = await toTurnIds(thread.answerIds, asked);
+    const reader = { thread, approver, answers, page: ofTurns.page, show, client: await connect() };
+    const source = await respond(request, ofTurns, reader, omitUndefined({ undo, answerId }));
+    return typeof source === 'function' ? toAnswerIds(thread.answerIds, source) : source;
+  }
+
+  async function respond(
+    request: Request,
+    asked: ChatRequest,
+    reader: Reader & JobReader,
+    { undo, answerId }: Pick<ChatAccess, 'undo' | 'answerId'>,
+  ): Promise<ChunkSource | Response | undefined> {
+    const { thread, page } = reader;
     if (asked.hasEarlier && !hasWarnedOfEarlier) await warnIfEmpty(thread);
     if (asked.type === 'file') return serveFile(thread, asked);
     if (asked.type === 'message') {
+      const { replaces } = asked;
       const loaded = await loadFiles(thread, asked, {
         origins: files?.origins ?? [],
         maxMessageBytes,
@@ -205,7 +224,13 @@ export function createChatHandler(
       });
       const { cadre } = reader.client;
       const onDelay = (error: unknown): void => onError(addTeamHint(error, cadre));
-      const message = { ...asked, onDelay, files: loaded, undo: (replaces !== undefined && undo) || false };
+      const message = {
+        ...asked,
+        onDelay,
+        files: loaded,
+        undo: (replaces !== undefined && undo) || false,
+        ...omitUndefined({ answerId }),
+      };
       const sending = page?.position
         ? sendMessage(reader, page, message)
         : sendWithoutPosition(reader, message);

@@ -12,7 +12,7 @@ import { valueAt } from '../../../core/json';
 import type { SentText } from '../../../core/thread/records';
 import { TurnRecords } from '../../../storage/thread/thread-store';
 import { PAGE_REQUEST } from '../client/replacement';
-import type { Submission, ThreadSendOptions } from '../client/thread';
+import type { Submission } from '../client/thread';
 import type { TurnHandle } from '../client/turn-handle';
 import type { PageState } from '../transport/protocol';
 import { type Reader, streamAnswer } from './answer-stream';
@@ -23,7 +23,7 @@ import { comparePage } from './compare-page';
 import { type Chunk, type ChunkSource, toChunk } from './event-stream';
 import { Refusal } from './refusal';
 
-export type SentMessage = UserMessage & Pick<ThreadSendOptions, 'undo'>;
+export type SentMessage = UserMessage & Pick<Submission, 'undo' | 'answerId'>;
 
 /** The greatest number of messages that wait behind the running turn. */
 const WAITING_MAXIMUM = 10;

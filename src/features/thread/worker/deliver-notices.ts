@@ -12,6 +12,7 @@ import { omitUndefined } from '../../../core/omit-undefined';
 import { scopeOf } from '../../../core/task-scope';
 import { type JobRecord, jobOfTask } from '../../../core/thread/job';
 import { hashOf } from '../../../core/thread/turn';
+import { AnswerIds, deriveAnswerId } from '../../../storage/thread/answer-ids';
 import { JobList } from '../../../storage/thread/job-list';
 import { TurnRecords } from '../../../storage/thread/thread-store';
 import { mapConcurrently } from '../../../util/map-concurrently';
@@ -98,13 +99,16 @@ export class NoticeDelivery {
       if (!turns.includes(turn) && (await records.isOpen())) {
         const { thread = '', answers } = sent;
         await register({ thread, turn });
+        // An app that chooses the ids of answers may store them in a column for UUIDs.
+        const answerId = sent.answerId === undefined ? undefined : deriveAnswerId(turn);
+        if (answerId !== undefined) await new AnswerIds(store, queue.key).reserve(answerId, turn);
         await records.message.write({
           id: turn,
           ...end,
           files: [],
           thread,
           at: Date.now(),
-          ...omitUndefined({ answers }),
+          ...omitUndefined({ answers, answerId }),
         });
         if (!(await claimTurn(claims, queued, { turn, agent: start.agent, ...scopeOf(job) }))) return false;
       }

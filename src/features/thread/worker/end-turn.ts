@@ -57,7 +57,7 @@ export async function endTurn(
   const { notice } = sent;
   const messages = [
     ...(notice ? said : [sent, ...said]).map((one) => userMessage(turn, one)),
-    { ...report.answer, ui, ...omitUndefined({ notice }) },
+    { ...report.answer, id: sent.answerId ?? turn, ui, ...omitUndefined({ notice }) },
   ];
   let { state: before, after, keptNotices } = start;
   let earlier = summarised ?? before.history;

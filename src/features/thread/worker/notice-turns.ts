@@ -31,7 +31,7 @@ export async function endUnanswered(
   sent: SentText & { readonly notice: Notice },
   failure: FailureInfo,
 ): Promise<{ readonly key: string; readonly ended: number }> {
-  const { notice } = sent;
+  const { notice, answerId } = sent;
   const key = keyOf(notice);
   const transcript = new Transcript(artifacts, key);
   const records = new TurnRecords(artifacts, turn);
@@ -42,7 +42,7 @@ export async function endUnanswered(
     state = { ...(await addToHistory(artifacts, key, state, sent, '')), ended: state.ended + 1 };
     await transcript.entry(state.ended).write({
       turn,
-      messages: [{ id: turn, role: 'assistant', turn, text: '', parts: [], failure, notice }],
+      messages: [{ id: answerId ?? turn, role: 'assistant', turn, text: '', parts: [], failure, notice }],
       outcome: { failure },
       state,
       at: Date.now(),

@@ -1,4 +1,5 @@
 /** One chat with two pages, and the record of its user's clicks that the rules compare with the thread. */
+import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { unlessNotFound } from '../../../../../src/client/connection/grpc-status';
 import { NEEDS_ATTENTION } from '../../../../../src/core/names';
@@ -39,6 +40,7 @@ export class Life {
   readonly removed = new Set<string>();
   readonly stopped = new Set<string>();
   readonly terminated = new Set<string>();
+  readonly terminatedAnswers = new Set<string>();
   /** The terminated turns whose agent was running. */
   readonly cutOff = new Set<string>();
   /** The calls that the user has approved, or refused with a click or a message. */
@@ -68,6 +70,7 @@ export class Life {
         thread: `${id}/${chatId}`,
         approver: id,
         undo: true,
+        ...(this.user.number % 2 === 0 && { answerId: randomUUID() }),
       }),
       onError: (error) => this.log(`The handler reports ${(error as Error).stack}`),
     });

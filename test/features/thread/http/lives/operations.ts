@@ -118,6 +118,7 @@ export const OPERATIONS = {
       const turn = await life.waitForPause();
       if (turn === undefined) return;
       life.terminated.add(turn);
+      life.terminatedAnswers.add(await life.thread.answerIds.read(turn));
       if (life.world.waiting.has(turn)) life.cutOff.add(turn);
       await life.stage.client.temporal.workflow.getHandle(turn).terminate().catch(unlessNotFound);
     },

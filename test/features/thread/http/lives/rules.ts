@@ -47,7 +47,7 @@ async function bringToRest(life: Life): Promise<void> {
       if (world.waiting.has(turn) || visited.has(place)) return false;
       visited.add(place);
       life.log('The user of A continues');
-      if (last?.id !== turn || life.terminated.has(turn)) page.focus();
+      if (last?.id !== (await thread.answerIds.read(turn)) || life.terminated.has(turn)) page.focus();
       else if (page.approval) await OPERATIONS.approve.run(page, life);
       else if (page.browserCall) await OPERATIONS.output.run(page);
       else if (last.metadata?.waitsForOperator && !life.dismissed.has(listCalls(last).at(-1)?.input?.call))
@@ -98,7 +98,7 @@ async function checkPages(life: Life): Promise<ChatMessage[]> {
 
 /** Rule 2: an accepted message is stored once and gets its end. A refused one never runs. */
 function checkMessages(
-  { verdicts, pages, world, terminated, serverErrors }: Life,
+  { verdicts, pages, world, terminatedAnswers: terminated, serverErrors }: Life,
   history: readonly ChatMessage[],
 ): void {
   const names = history.map(readName);
@@ -131,7 +131,7 @@ function checkMessages(
 
 /** Rule 3: only a page that has shown a message removes, stops or undoes it, or answers its question. */
 function checkRemovals(life: Life, history: readonly ChatMessage[]): void {
-  const { verdicts, imports, removed, stopped, terminated, approved, refused } = life;
+  const { verdicts, imports, removed, stopped, terminatedAnswers: terminated, approved, refused } = life;
   const names = history.map(readName);
   const accepted = verdicts.filter(({ status }) => status === 200);
   for (const { name, turn = name } of [

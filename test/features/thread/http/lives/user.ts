@@ -20,7 +20,7 @@ export class User {
 
   constructor(
     private readonly client: CadreClient,
-    private readonly number: number,
+    readonly number: number,
   ) {
     this.id = `user-${number}-id`;
     this.words = `private-${number}-words`;
