@@ -27,7 +27,7 @@ import { Conversation } from './conversation';
 import { markUndoneCalls } from './mark-undone-calls';
 import { warnOfExpiredUndo } from './warn-of-expired-undo';
 import { readEffects } from './turn-effects';
-import { chooseReplacement } from './replacement';
+import { chooseReplacement, readRevisions } from './replacement';
 import { type ThreadClient, validId } from './thread-client';
 import { Upload } from '../../../storage/copies/upload';
 import { omitUndefined } from '../../../core/omit-undefined';
@@ -384,6 +384,21 @@ export class Thread<Answer = string> {
   /** @internal Returns undefined unless `id` names a turn of this thread. */
   async findTurn(id: string): Promise<TaskHandle<Answer> | undefined> {
     return isTurn(id) && (await this.transcript.hasTurn(id)) ? this.handleOf(id) : undefined;
+  }
+
+  /** @internal Returns the turn of a message that the thread has accepted. `request` names an edit or a retry of it. */
+  async findAccepted(id: string, request: string | undefined): Promise<TurnHandle<Answer> | undefined> {
+    const revisions = await readRevisions(this.client.artifacts, this.key, id);
+    const { turn } =
+      revisions.find(({ message }) => (request ? message.request === request : !message.imported)) ?? {};
+    if (turn === undefined) return undefined;
+    // The record of a message is written before its place in the queue is claimed.
+    if (!(await this.queue.open()).turns.includes(turn) && (await this.recordsOf(turn).isOpen()))
+      return undefined;
+    const start = await this.recordsOf(turn).start.read();
+    return start?.kind === 'withdrawn' && start.refusal?.type === 'MessageRefused'
+      ? undefined
+      : this.handleOf(turn);
   }
 
   /** @internal Returns true if no message was ever queued or imported. */

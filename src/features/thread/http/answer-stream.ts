@@ -32,6 +32,10 @@ export interface Reader {
   readonly thread: Thread;
   /** Present if the user answers approvals. Otherwise the stream waits until another person does. */
   readonly approver: Approver | undefined;
+  /** True if the caller gets no approval and no browser call, and changes nothing. */
+  readonly readOnly: boolean;
+  /** True if `authorize` has admitted only a read, so that a response in the page's parts does not count as an answer. */
+  readonly isRead: boolean;
   readonly answers: AnswerMessages;
   /** Present if the page uses `cadre/chat`. */
   readonly page: PageState | undefined;
@@ -69,7 +73,7 @@ export async function* streamAnswer(answer: OpenAnswer, signal: AbortSignal): As
   const undo = new UndoProgress(answer.thread, turn.id);
   /** The last question of each step. */
   const questions = new Map<string, AskedEvent>();
-  const operator = new OperatorWait(turn, answer.showsWait === true, page !== undefined);
+  const operator = new OperatorWait(turn, answer.showsWait === true, page !== undefined && !answer.readOnly);
   let isLive = start === 'new';
   for await (const event of readEvents(answer, signal)) {
     if (event.type === 'lost') return yield OUTDATED;

@@ -12,6 +12,8 @@ interface Recipient {
   readonly turn: TaskHandle<unknown>;
   readonly approver: Approver | undefined;
   readonly page: PageState | undefined;
+  readonly readOnly: boolean;
+  readonly isRead: boolean;
 }
 
 /** Returns true if the question is open, and now waits for this page. */
@@ -21,7 +23,8 @@ export async function askPage(
   view: AnswerView,
   writer: MessageWriter,
 ): Promise<boolean> {
-  const { turn, approver } = recipient;
+  const { turn, approver, readOnly } = recipient;
+  if (readOnly) return false;
   if (listBrowserCalls(question).length > 0) return sendBrowserCalls(recipient, question, view, writer);
   const { step, caller = step, toolCallId = step } = question;
   const call = findCall(view, caller, toolCallId);
@@ -31,7 +34,7 @@ export async function askPage(
 }
 
 async function sendBrowserCalls(
-  { turn, approver, page }: Recipient,
+  { turn, approver, page, isRead }: Recipient,
   question: AskedEvent,
   view: AnswerView,
   writer: MessageWriter,
@@ -49,6 +52,7 @@ async function sendBrowserCalls(
   const approves = approver !== undefined && mayApprove(approver, approval.about);
   const claim = await claimApprovedCall(turn, question, {
     id: page?.id,
+    isRead,
     approvalId: formatApprovalId(approval),
     responses: approves ? writer.responses : new Map(),
   });

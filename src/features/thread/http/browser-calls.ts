@@ -38,6 +38,8 @@ interface OpenQuestion extends Asked {
 export interface Claimant {
   /** Absent if its transport sends none. */
   readonly id: string | undefined;
+  /** True if the page may repeat its claim of a further run, but may neither approve nor refuse one. */
+  readonly isRead?: boolean;
   /** The id of the call's first approval. */
   readonly approvalId: string;
   /** The user's responses on which the page has not acted yet, by the id of the approval. */
@@ -65,10 +67,14 @@ export async function claimApprovedCall(turn: Turn, asked: Asked, page: Claimant
   const key = question?.calls[0]?.key;
   if (question === undefined || key === undefined) return { kind: 'closed' };
   const { results } = question;
-  const nameApproval = (run: number): string => (run === 0 ? page.approvalId : `again-${run}:${key}`);
+  const nameApproval = (run: number): string => (run === 0 ? page.approvalId : nameRepeatApproval(run, key));
   const count = await results.countRuns(key);
+  const hasResponse = (run: number): boolean =>
+    page.isRead
+      ? run < count && page.responses.get(nameApproval(run)) === true
+      : page.responses.has(nameApproval(run));
   let run = count;
-  while (run > 0 && !page.responses.has(nameApproval(run))) run -= 1;
+  while (run > 0 && !hasResponse(run)) run -= 1;
   const isApproved = page.responses.get(nameApproval(run)) === true;
   if (count === 0 && !isApproved) await delay(HEAD_START);
   // A page that still shows its response has not got the call, so it may repeat its claim after a lost response.
@@ -83,6 +89,25 @@ export async function claimApprovedCall(turn: Turn, asked: Asked, page: Claimant
   return isGranted
     ? { kind: 'granted' }
     : { kind: 'taken', approvalId: nameApproval(await results.countRuns(key)) };
+}
+
+function nameRepeatApproval(run: number, key: string): string {
+  return `again-${run}:${key}`;
+}
+
+/** Returns true if an open call still lacks a result that `parts` have, or the response to the approval of a further run. */
+export async function hasUnstoredAnswer(
+  turn: Turn,
+  parts: readonly Part[],
+  approvalId: string | undefined,
+): Promise<boolean> {
+  for (const { calls, results } of await listQuestions(turn))
+    for (const call of calls) {
+      if ((await results.read(call.key)) !== undefined) continue;
+      if (parts.some((part) => hasResult(part) && isPartOf(part, call, false))) return true;
+      if (approvalId === nameRepeatApproval(await results.countRuns(call.key), call.key)) return true;
+    }
+  return false;
 }
 
 export async function isBrowserQuestion(turn: Turn, asked: Asked): Promise<boolean> {

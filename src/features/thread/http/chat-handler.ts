@@ -14,8 +14,10 @@ import { type JobReader, answerJob } from './job-routes';
 import { toAnswerIds, toTurnIds } from './answer-ids';
 import { AnswerMessages, type AnswerOptions } from './answer-message';
 import { OUTDATED, type Reader } from './answer-stream';
+import { type ChatIntent, NO_ACCESS, authorizeRequest, isResponse, readAction } from './authorize';
 import type { ChatMessage } from './chat-message';
 import { type ChatRequest, readChatRequest } from './chat-request';
+import { checkRequest } from './check-request';
 import { findRunning } from './compare-page';
 import { resumeFrom, watchThread, withMoreSignal } from './follow-thread';
 import { type ChunkSource, eventStream } from './event-stream';
@@ -32,6 +34,8 @@ export interface ChatAccess extends ThreadOptions {
   /** Id of the thread. Derive it from the signed-in user, or check that the chat belongs to them. */
   readonly thread: string;
   readonly agent: string;
+  /** True: the caller can follow the chat and load its files, but changes nothing, and gets no approval or browser call. Default false. */
+  readonly readOnly?: boolean;
   /** Name under which the caller approves tool calls. Default: the caller cannot approve, and others do. */
   readonly approver?: string;
   /** True: the `approver` also approves delegates that have `approval`. Default false. */
@@ -55,18 +59,13 @@ export interface ChatAccess extends ThreadOptions {
 
 export interface ChatHandlerOptions extends AnswerOptions {
   /**
-   * Returns the access of the caller, or undefined to refuse the request. It runs for each request. `chatId` is the
-   * `id` of `useChat`, so the browser chooses it. `replaces` is present for an edit or a regeneration: the id of the
-   * user's message. `body` is the JSON of a POST without `messages`. It cannot be read from `request` again.
+   * Returns the access of the caller. It runs for each request. To refuse one, return undefined for status 403, or return or
+   * throw a `Response`, which the page gets. `chatTransport` does not repeat a refused request.
    */
   readonly authorize: (
     request: Request,
-    chat: {
-      readonly chatId: string;
-      readonly replaces?: string;
-      readonly body?: Readonly<Record<string, unknown>>;
-    },
-  ) => ChatAccess | undefined | Promise<ChatAccess | undefined>;
+    chat: ChatIntent,
+  ) => ChatAccess | Response | undefined | Promise<ChatAccess | Response | undefined>;
   /** Returns the client. It is called on first use, and again if it fails. Default: connects to the team `cadre`. */
   readonly client?: () => CadreClient | Promise<CadreClient>;
   /** Serves attachments, so that the history has them as `file` parts. Default: `data-file` parts without content. */
@@ -84,10 +83,11 @@ export interface ChatHandler<Message = ChatMessage> {
   (request: Request): Promise<Response>;
   /**
    * Returns the last `limit` messages (default 100) for the first render. Does not call `authorize`. With the option
-   * `files`, it needs `chatId`, the `id` of `useChat`, for their links. Throws InputInvalid.
+   * `files`, it needs `chatId`, the `id` of `useChat`, for their links. All their calls have ended, so they
+   * also suit a `readOnly` visitor. Throws InputInvalid.
    */
   messages(
-    access: Pick<ChatAccess, 'thread'>,
+    access: Pick<ChatAccess, 'thread' | 'readOnly'>,
     options?: { readonly limit?: number; readonly chatId?: string },
   ): Promise<Message[]>;
 }
@@ -179,14 +179,11 @@ export function createChatHandler(
   }
 
   async function run(request: Request, asked: ChatRequest): Promise<ChunkSource | Response | undefined> {
-    const replaces = asked.type === 'message' ? asked.replaces : undefined;
-    const access = await authorize(request, {
-      chatId: asked.chatId,
-      ...omitUndefined({ replaces, body: asked.body }),
-    });
-    if (!access) throw new Refusal(403, 'You have no access to this chat.');
+    const access = await authorizeRequest(authorize, request, asked);
+    if (isResponse(access)) return access;
     const {
       thread: id,
+      readOnly,
       approver: name,
       approvesDelegates,
       approvesAfterUntrusted,
@@ -195,13 +192,15 @@ export function createChatHandler(
       ...settings
     } = access;
     const thread = await threadOf(id, settings);
-    if (await thread.hasOtherOwner()) throw new Refusal(403, 'You have no access to this chat.');
-    const approver = name
-      ? { name, ofDelegates: approvesDelegates === true, afterUntrusted: approvesAfterUntrusted === true }
-      : undefined;
+    if (await thread.hasOtherOwner()) throw new Refusal(403, NO_ACCESS);
+    const approver =
+      name && !readOnly
+        ? { name, ofDelegates: approvesDelegates === true, afterUntrusted: approvesAfterUntrusted === true }
+        : undefined;
     const show: Reader['show'] = (all) => showMessages(thread, all, files && linkFiles(files, asked.chatId));
     const ofTurns = await toTurnIds(thread.answerIds, asked);
-    const reader = { thread, approver, answers, page: ofTurns.page, show, client: await connect() };
+    const rights = { approver, readOnly: Boolean(readOnly), isRead: readAction(asked) === 'read' };
+    const reader = { thread, ...rights, answers, page: ofTurns.page, show, client: await connect() };
     const source = await respond(request, ofTurns, reader, omitUndefined({ undo, answerId }));
     return typeof source === 'function' ? toAnswerIds(thread.answerIds, source) : source;
   }
@@ -214,6 +213,10 @@ export function createChatHandler(
   ): Promise<ChunkSource | Response | undefined> {
     const { thread, page } = reader;
     if (asked.hasEarlier && !hasWarnedOfEarlier) await warnIfEmpty(thread);
+    if (asked.check) {
+      const accepted = await checkRequest(reader, asked);
+      return accepted && withMoreSignal(reader, accepted, page?.request === undefined ? 'other' : 'edit');
+    }
     if (asked.type === 'file') return serveFile(thread, asked);
     if (asked.type === 'message') {
       const { replaces } = asked;

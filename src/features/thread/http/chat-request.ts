@@ -1,5 +1,7 @@
 /** Parses the requests of the AI SDK's default chat transport, and of `cadre/chat`. */
+import type { UIMessage } from 'ai';
 import { isRecord, parseJson, valueAt } from '../../../core/json';
+import { omitUndefined } from '../../../core/omit-undefined';
 import type { StoredFile } from '../../../core/stored-file';
 import type { SentText } from '../../../core/thread/records';
 import { type ChatFiles, type FileAddress, parseFilePath } from './file-route';
@@ -17,11 +19,15 @@ export type ChatRequest = {
   readonly page?: PageState | undefined;
   /** True if the page has messages before the one that it sends. */
   readonly hasEarlier?: boolean;
+  /** Present if the page only asks whether this request was accepted. */
+  readonly check?: 'first' | 'last';
 } & (
   | { readonly type: 'resume' | 'stop' | 'jobs' | 'regenerateNotice' }
   | { readonly type: 'jobApproval'; readonly approval: NonNullable<Continuation['approval']> }
   | ({ readonly type: 'file' } & FileAddress)
-  | (Omit<UserMessage, 'files'> & PageContent)
+  | (Omit<UserMessage, 'files'> &
+      PageContent & { readonly action: 'send' | 'edit' | 'regenerate'; readonly uiMessage: UIMessage })
+  | { readonly type: 'sentMessage'; readonly id: string }
   | Continuation
   | Reconnect
 );
@@ -79,6 +85,7 @@ export async function readChatRequest(
 }
 
 function parsePost(body: Fields, last: unknown, files: ChatFiles | undefined): ChatRequest {
+  if (body['trigger'] === 'check') return parseCheck(body);
   if (body['trigger'] === 'job-approval')
     return {
       type: 'jobApproval',
@@ -107,11 +114,34 @@ function parsePost(body: Fields, last: unknown, files: ChatFiles | undefined): C
     throw new Refusal(400, 'Expected `messageId` to be the id of the last message.');
   const isNew = !regenerates && named === undefined;
   const content = readPageContent(parts, last['metadata'], { isNew, files });
-  const message = { type: 'message', chatId, id, ...content } as const;
-  if (isNew) return message;
+  // A copy, so that `authorize` cannot change the stored message by accident.
+  const uiMessage = structuredClone({
+    id,
+    role: 'user',
+    parts,
+    ...omitUndefined({ metadata: last['metadata'] }),
+  });
+  const message = {
+    type: 'message',
+    chatId,
+    id,
+    ...content,
+    uiMessage: uiMessage as unknown as UIMessage,
+  } as const;
+  if (isNew) return { ...message, action: 'send' };
   // A regeneration may name the answer that it replaces.
   const name = regenerates ? (named === id ? undefined : named) : 'edit';
-  return { ...message, replaces: id, request: name };
+  return { ...message, action: regenerates ? 'regenerate' : 'edit', replaces: id, request: name };
+}
+
+function parseCheck({ id, sent, isLast }: Fields): ChatRequest {
+  const common = { chatId: checkId(id, '`id`'), check: isLast === true ? 'last' : 'first' } as const;
+  const { message, approval, answer, parts } = isRecord(sent) ? sent : ({} as Fields);
+  if (approval !== undefined)
+    return { ...common, type: 'jobApproval', approval: readApprovalResponse(approval) };
+  if (!Array.isArray(parts))
+    return { ...common, type: 'sentMessage', id: checkId(message, '`sent.message`') };
+  return { ...common, ...readContinuation(checkId(answer, '`sent.answer`'), parts.filter(isRecord)) };
 }
 
 /** Turns the result of a browser tool into an error if {@link readBody} has dropped it. */

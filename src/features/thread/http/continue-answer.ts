@@ -88,7 +88,7 @@ export async function reconnect(
   return (signal) => streamAnswer({ ...reader, turn, start: parts.filter(isUiPart), showsWait }, signal);
 }
 
-function withOriginalId(part: Fields): Fields {
+export function withOriginalId(part: Fields): Fields {
   const { toolCallId: id } = part;
   return typeof id === 'string' ? { ...part, toolCallId: toOriginalId(id) } : part;
 }

@@ -25,6 +25,14 @@ import { Refusal } from './refusal';
 
 export type SentMessage = UserMessage & Pick<Submission, 'undo' | 'answerId'>;
 
+interface AcceptedMessage {
+  readonly turn: TurnHandle<string>;
+  readonly sent: Pick<SentMessage, 'files'>;
+  /** The turns that the page has stopped, or whose calls the message has refused. */
+  readonly ending: readonly string[];
+  readonly refused: readonly Asked[];
+}
+
 /** The greatest number of messages that wait behind the running turn. */
 const WAITING_MAXIMUM = 10;
 /** Range of the interval in ms between two reads of a turn that is about to end. */
@@ -35,34 +43,46 @@ export async function sendMessage(
   page: PageState,
   message: SentMessage,
 ): Promise<ChunkSource> {
-  const { thread } = reader;
-  const { shown = [], stopped = [], unread = [] } = page;
-  const refuser = toRefuser(reader.approver);
+  const { stopped = [] } = page;
+  const { asking, refused } = await findRefused(reader, page);
+  const ending = asking && refused.length > 0 ? [...stopped, asking.id] : stopped;
+  const rule = message.replaces === undefined ? { waitingMaximum: WAITING_MAXIMUM } : { despite: ending };
+  const turn = await submit(reader, { ...message, ...rule });
+  return async function* (signal) {
+    if (asking && asking.id !== turn.id)
+      for (const asked of refused) await dismiss(asking, asked, toRefuser(reader.approver));
+    yield* followMessage(reader, page, { turn, sent: message, ending, refused }, signal);
+  };
+}
+
+/** Returns the open questions that a message of this page refuses, and their turn. */
+export async function findRefused(
+  { thread, approver }: Reader,
+  { shown = [] }: PageState,
+): Promise<{ readonly asking: TaskHandle<unknown> | undefined; readonly refused: readonly Asked[] }> {
+  const refuser = toRefuser(approver);
   const [asking] = shown.length === 0 ? [] : await thread.openTurns();
   const open = asking ? await listOpenQuestions(asking) : [];
   const isOwn = await Promise.all(
     open.map(async (asked) => asking && shown.includes(asked.hash) && isOwnQuestion(asking, asked, refuser)),
   );
-  const refused = open.filter((_, index) => isOwn[index]);
-  const ending = asking && refused.length > 0 ? [...stopped, asking.id] : stopped;
-  const rule = message.replaces === undefined ? { waitingMaximum: WAITING_MAXIMUM } : { despite: ending };
-  const turn = await submit(reader, { ...message, ...rule });
-  return async function* (signal) {
-    if (asking && asking.id !== turn.id) for (const asked of refused) await dismiss(asking, asked, refuser);
-    yield [toChunk({ type: 'accepted', turn: turn.id })];
-    if (ending.length > 0)
-      await waitForEnding(
-        reader,
-        ending.filter((one) => one !== turn.id),
-        refused,
-        signal,
-      );
-    const { event, turns } = await comparePage(reader, { ...page, unread: [...unread, turn.id] });
-    if (event.running !== turn.id) return yield [toChunk(event), toChunk({ type: 'end' })];
-    yield [toChunk(event)];
-    await passHiddenTurns(reader, turns, turn, signal);
-    return yield* streamAccepted(reader, turn, message, signal);
-  };
+  return { asking, refused: open.filter((_, index) => isOwn[index]) };
+}
+
+export async function* followMessage(
+  reader: Reader,
+  page: PageState,
+  { turn, sent, ending, refused }: AcceptedMessage,
+  signal: AbortSignal,
+): AsyncGenerator<Chunk[]> {
+  yield [toChunk({ type: 'accepted', turn: turn.id })];
+  const others = ending.filter((one) => one !== turn.id);
+  if (ending.length > 0) await waitForEnding(reader, others, refused, signal);
+  const { event, turns } = await comparePage(reader, { ...page, unread: [...(page.unread ?? []), turn.id] });
+  if (event.running !== turn.id) return yield [toChunk(event), toChunk({ type: 'end' })];
+  yield [toChunk(event)];
+  await passHiddenTurns(reader, turns, turn, signal);
+  return yield* streamAccepted(reader, turn, sent, signal);
 }
 
 /** Puts a message into the thread's log. Throws Refusal. */
@@ -79,7 +99,7 @@ export function submit({ thread, approver, page }: Reader, message: Submission):
 export async function* streamAccepted(
   reader: Reader,
   turn: TurnHandle<string>,
-  { files }: SentMessage,
+  { files }: Pick<SentMessage, 'files'>,
   signal: AbortSignal,
 ): AsyncGenerator<Chunk[]> {
   if (files.length > 0) await turn.accepted(signal).catch(rethrowForUser);
@@ -104,11 +124,12 @@ async function waitForEnding(
 
 /** Waits for the turns that a page's edit has removed. No page can show their questions any more. */
 export async function passHiddenTurns(
-  { thread, approver }: Reader,
+  { thread, approver, readOnly }: Reader,
   turns: readonly string[],
   edit: TaskHandle<unknown>,
   signal: AbortSignal,
 ): Promise<void> {
+  if (readOnly) return;
   const hidden = turns.slice(0, Math.max(0, turns.indexOf(edit.id)));
   if (hidden.length === 0 || !(await new TurnRecords(edit.store, edit.id).message.read())?.answers) return;
   for (const turn of hidden) await dismissUntilEnd(thread.handleOf(turn), toRefuser(approver), signal);

@@ -5,12 +5,19 @@
  * 2. A followed chat reads one stream at a time. A new request closes the open stream, which is resumed afterwards.
  * 3. After an AbortError, `useChat` neither shows an error nor sends again. So a request without an answer ends with one.
  */
-import { type ChatTransportOptions, Connection, type RequestOptions } from './connection';
+import {
+  type ChatTransportOptions,
+  Connection,
+  type RequestOptions,
+  isRefusal,
+  readStatusCode,
+} from './connection';
 import { type FollowedChat, type PageMessage, changeMessages, readMessages } from './followed-chat';
 import { Follower, type FollowerOptions } from './follower';
 import { readPosition } from './merge-messages';
 import { Outline } from './outline';
 import { PageMemory, makeId } from './page-memory';
+import { postOnce } from './post-once';
 import { POSITION_MAXIMUM, type PageEvent, type PageState } from './protocol';
 import { readAnswer, readStatus } from './read-answer';
 import { type Chunk, readEvent } from './read-chunks';
@@ -95,6 +102,8 @@ export class ChatLink {
       trigger,
       messageId,
     };
+    const sent = message ? { message: message.id } : { answer: last?.id, parts: outline };
+    const { shown } = memory;
     if (message === undefined) memory.shown = [];
     else memory.sent.add(message.id);
     // The handler does not check an empty list, and the user may edit this message before the page has any turn.
@@ -108,7 +117,7 @@ export class ChatLink {
       memory.sending.add(message);
       follower.reportWaiting();
     }
-    const chunks = readAnswer(connection, outline, () => connection.post(fields));
+    const chunks = readAnswer(connection, outline, postOnce(connection, fields, sent));
     const exchange: Exchange = {
       connection,
       chunks,
@@ -118,12 +127,14 @@ export class ChatLink {
       mayClose: false,
     };
     const first = await this.begin(exchange, call).catch((error: unknown) => {
+      // The question is still open. A resume would run its browser call again, and send the same output.
+      if (message === undefined && isRefusal(error)) memory.shown = shown;
       if (follower === undefined || isAbort(error)) throw error;
       if (message && !replaces) follower.refused = { message, error, isShown: !overlaps && !memory.running };
       // The page gets back what the SDK has cut off or changed. After a server error, the thread may have the message.
-      const isRefusal = Number(Reflect.get(error as object, 'statusCode')) < 500;
-      follower.keepsError = isRefusal || replaces;
-      follower.isBehind ||= !isRefusal || follower.refused?.isShown !== true;
+      const isRefused = isRefusal(error) || readStatusCode(error) < 500;
+      follower.keepsError = isRefused || replaces;
+      follower.isBehind ||= !isRefused || follower.refused?.isShown !== true;
       throw error;
     });
     if (first !== undefined) return this.toStream(exchange, first);
@@ -170,7 +181,7 @@ export class ChatLink {
 
   async respond(options: ChatTransportOptions, approval: object): Promise<void> {
     const connection = this.connect(options, { chatId: this.chatId }, 0);
-    await connection.begin(() => connection.post({ trigger: 'job-approval', approval }));
+    await connection.begin(postOnce(connection, { trigger: 'job-approval', approval }, { approval }));
   }
 
   /** Stops the turn that the page shows, and withdraws the messages that it has sent. */

@@ -1,5 +1,5 @@
 /** The requests of a page to the chat handler. */
-import { PROTOCOL, type PageState } from './protocol';
+import { PROTOCOL, type PageState, REFUSAL_HEADER } from './protocol';
 
 type Resolvable<Value> = Value | (() => Value | PromiseLike<Value>);
 type HeaderFields = Record<string, string> | Headers;
@@ -80,8 +80,7 @@ export class Connection {
     try {
       return await send();
     } catch (error) {
-      if (!isOutage(error) || [429, 500].includes(Number(Reflect.get(error as object, 'statusCode'))))
-        throw error;
+      if (!isOutage(error) || [429, 500].includes(readStatusCode(error))) throw error;
       return this.retry(send, tries);
     }
   }
@@ -126,16 +125,45 @@ export class Connection {
     const credentials = (await resolve(this.options.credentials)) ?? 'same-origin';
     this.signal.throwIfAborted();
     const response = await fetch(url, { ...init, headers, credentials, signal: this.signal });
-    if (response.ok) return response;
     const { status: statusCode } = response;
-    throw Object.assign(new Error((await response.text()) || `The chat returned status ${statusCode}.`), {
-      statusCode,
-    });
+    const isFinal = response.headers.has(REFUSAL_HEADER);
+    // A redirect to a sign-in page ends with status 200.
+    if (response.redirected && statusCode === 200) expectStream(response);
+    if (response.ok && !isFinal) return response;
+    // A refusal stays final if its body is lost.
+    const responseBody = await response
+      .text()
+      .catch((error: unknown) => (isFinal ? '' : Promise.reject(error)));
+    const responseHeaders: Record<string, string> = {};
+    response.headers.forEach((value, name) => (responseHeaders[name] = value));
+    const error = new Error(responseBody || `The chat returned status ${statusCode}.`);
+    throw Object.assign(error, { statusCode, responseHeaders, responseBody });
   }
 }
 
+export function expectStream({ headers }: Response): void {
+  const type = headers.get('content-type');
+  if (!type?.startsWith('text/event-stream'))
+    throw new Error(
+      `Expected the chat handler to answer with a stream, got ${type}. Check \`api\`, and that the user is signed in`,
+    );
+}
+
+/** Returns NaN for an error without a response. */
+export function readStatusCode(error: unknown): number {
+  return Number((error as { readonly statusCode?: number } | undefined)?.statusCode);
+}
+
+/** Returns true if `authorize` has refused the request. */
+export function isRefusal(error: unknown): boolean {
+  return (
+    REFUSAL_HEADER in ((error as { readonly responseHeaders?: object } | undefined)?.responseHeaders ?? {})
+  );
+}
+
 /** Returns true for a network error, and for a status with which hosts report an overload or a restart. */
-function isOutage(error: unknown): boolean {
+export function isOutage(error: unknown): boolean {
+  if (isRefusal(error)) return false;
   const { name, statusCode = 0 } = (error ?? {}) as { name?: string; statusCode?: number };
   return name === 'TypeError' || statusCode >= 500 || statusCode === 429 || statusCode === 408;
 }

@@ -6,6 +6,8 @@ import type { PageMessage } from './followed-chat';
 
 /** The name of the page's state in a body, a header or a query, and the start of the comments that carry a {@link PageEvent}. */
 export const PROTOCOL = 'cadre';
+/** The header that marks a refusal by `authorize`. Its request is never repeated, whatever the status. */
+export const REFUSAL_HEADER = 'cadre-refusal';
 /** The greatest number of answers in a position. */
 export const POSITION_MAXIMUM = 50;
 

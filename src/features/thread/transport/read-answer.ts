@@ -1,5 +1,5 @@
 /** Reads one answer from as many responses as it takes. */
-import type { Connection } from './connection';
+import { type Connection, expectStream, isRefusal, readStatusCode } from './connection';
 import type { Outline } from './outline';
 import { type Chunk, readChunks, readEvent } from './read-chunks';
 
@@ -22,11 +22,7 @@ export async function* readAnswer(
     response.status !== 204;
     response = await connection.retry(() => sendWithinLimit(reconnect, outline))
   ) {
-    const type = response.headers.get('content-type');
-    if (!type?.startsWith('text/event-stream'))
-      throw new Error(
-        `Expected the chat handler to answer with a stream, got ${type}. Check \`api\`, and that the user is signed in`,
-      );
+    expectStream(response);
     const began = Date.now();
     let hasEnded = false;
     for await (const chunk of readChunks(response, connection.signal)) {
@@ -50,7 +46,7 @@ async function sendWithinLimit(send: () => Promise<Response>, outline: Outline):
   try {
     return await send();
   } catch (error) {
-    const isTooLarge = (error as { readonly statusCode?: number } | undefined)?.statusCode === 413;
+    const isTooLarge = readStatusCode(error) === 413 && !isRefusal(error);
     if (isTooLarge && outline.dropLargestResult()) return sendWithinLimit(send, outline);
     throw error;
   }
