@@ -1,5 +1,12 @@
 /** `cadre`: define agents and configure a cadre. */
-export type { EndEvent, EndOutcome, HookQuestion, Hooks, QuestionEvent } from './activities/hooks';
+export type {
+  EndEvent,
+  EndOutcome,
+  HookQuestion,
+  Hooks,
+  QuestionEvent,
+  TurnEndEvent,
+} from './activities/hooks';
 export {
   type Agent,
   type AgentDefinition,

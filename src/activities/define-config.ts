@@ -44,6 +44,8 @@ export interface CadreConfig extends TemporalExtensions {
   onQuestion?: NonNullable<Hooks['onQuestion']>;
   /** Called when a task or a batch has ended. It is retried, and the task does not wait for it. */
   onEnd?: NonNullable<Hooks['onEnd']>;
+  /** Called with the messages of a chat's turn after they are stored. It is retried, and the chat does not wait for it. */
+  onTurnEnd?: NonNullable<Hooks['onTurnEnd']>;
   /**
    * Module that exports your own workflows, relative to the configuration file. They run in addition to
    * Cadre's.

@@ -17,22 +17,14 @@ import type { EndOutcome, HookEvent, HookQuestion, Hooks } from './hooks';
 
 type Activity = (request: never) => Promise<void>;
 
-/** Makes an activity for each of the `hooks`. Workflows call only the hooks whose activities their worker has. */
+/** Makes an activity for each of the hooks of tasks. Workflows call only the hooks whose activities their worker has. */
 export function hookActivities(
   { onQuestion, onEnd }: Hooks,
   artifacts: ArtifactStore,
   team: Omit<OwnerNote, 'id'>,
 ): Record<string, Activity> {
   const activities: Record<string, Activity> = {
-    [HOOK_FAILED_ACTIVITY]: async (request: FailedHookRequest) => {
-      log.error(`The hook ${request.failed.hook} has failed`, { task: request.task, ...request.failed });
-      await addToIndex(
-        artifacts,
-        { ...team, id: request.task },
-        { kind: 'hooks', folder: failedHooksFolder(request) },
-      );
-      await recordFailedHook(artifacts, request);
-    },
+    [HOOK_FAILED_ACTIVITY]: (request: FailedHookRequest) => reportFailedHook(request, artifacts, team),
   };
   if (onQuestion !== undefined) {
     activities[HOOK_ACTIVITIES.onQuestion] = activityOf(async (request: HookRequest<QuestionCall>) => {
@@ -50,7 +42,23 @@ export function hookActivities(
   return activities;
 }
 
-function activityOf<Request>(run: (request: Request) => Promise<void>): (request: Request) => Promise<void> {
+export async function reportFailedHook(
+  request: FailedHookRequest,
+  artifacts: ArtifactStore,
+  team: Omit<OwnerNote, 'id'>,
+): Promise<void> {
+  log.error(`The hook ${request.failed.hook} has failed`, { task: request.task, ...request.failed });
+  await addToIndex(
+    artifacts,
+    { ...team, id: request.task },
+    { kind: 'hooks', folder: failedHooksFolder(request) },
+  );
+  await recordFailedHook(artifacts, request);
+}
+
+export function activityOf<Request>(
+  run: (request: Request) => Promise<void>,
+): (request: Request) => Promise<void> {
   return (request) => run(request).catch((error: unknown) => Promise.reject(toApplicationFailure(error)));
 }
 

@@ -8,6 +8,8 @@ export interface Hooks {
   readonly onQuestion?: (event: QuestionEvent) => unknown;
   /** Called when a task or a batch has ended. It is not called for the rows of a batch. */
   readonly onEnd?: (event: EndEvent) => unknown;
+  /** Called with the messages of a chat's turn after they are stored, however the turn has ended. */
+  readonly onTurnEnd?: (event: TurnEndEvent) => unknown;
 }
 
 export interface HookEvent extends ScopeFields {
@@ -61,6 +63,29 @@ export interface EndEvent extends HookEvent {
   /** True for a batch. Its result has the numbers of `completed` and `failed` rows. */
   readonly batch: boolean;
   readonly outcome: EndOutcome;
+}
+
+/** The argument of `onTurnEnd`. */
+export interface TurnEndEvent extends HookEvent {
+  readonly thread: string;
+  /** Position of the turn in its thread, from 1. Calls can arrive in any order, so let the higher number win. */
+  readonly number: number;
+  readonly status: 'completed' | 'failed' | 'cancelled';
+  /** The turn's `UIMessage`s, as `chat.messages` returns them with default options. The answer is the last one. */
+  readonly messages: readonly {
+    readonly id: string;
+    readonly role: 'user' | 'assistant';
+    readonly parts: readonly { readonly type: string; readonly [field: string]: unknown }[];
+    readonly metadata?: unknown;
+  }[];
+  /** Ids of the messages that an edit or a regeneration has replaced. `messages` may use some again, so apply this first. */
+  readonly replaced: readonly string[];
+  /** The tokens of all model calls in the turn, including those of delegates. */
+  readonly usage: {
+    readonly inputTokens: number;
+    readonly outputTokens: number;
+    readonly totalTokens: number;
+  };
 }
 
 export type EndOutcome =

@@ -159,18 +159,19 @@ export function resolveConfig(loaded: unknown, folder: string, file?: string): L
     lease,
     onQuestion,
     onEnd,
+    onTurnEnd,
     ...rest
   } = given;
   const unknown = Object.keys(rest).filter((field) => !Object.hasOwn(EXTENSION_FIELDS, field));
   if (unknown.length > 0)
     throw invalid(
-      `only cadre, agents, tasks, embedded, budget, tenantBudget, leadership, lease, onQuestion, onEnd, dataConverter, interceptors, plugins, encryptionKeys, workflows and activities, not ${unknown.join(', ')}`,
+      `only cadre, agents, tasks, embedded, budget, tenantBudget, leadership, lease, onQuestion, onEnd, onTurnEnd, dataConverter, interceptors, plugins, encryptionKeys, workflows and activities, not ${unknown.join(', ')}`,
     );
   if (!Array.isArray(agents)) throw invalid('`agents` as a list');
   if (typeof embedded !== 'boolean') throw invalid('`embedded` as true or false');
   if (leadership !== undefined && leadership !== 'elected' && leadership !== 'server')
     throw invalid(`\`leadership\` as 'elected' or 'server', not ${JSON.stringify(leadership)}`);
-  for (const [field, hook] of Object.entries({ onQuestion, onEnd })) {
+  for (const [field, hook] of Object.entries({ onQuestion, onEnd, onTurnEnd })) {
     if (hook !== undefined && typeof hook !== 'function') throw invalid(`\`${field}\` as a function`);
   }
   const leaseMs = lease === undefined ? undefined : leaseOf(lease);
@@ -211,7 +212,7 @@ export function resolveConfig(loaded: unknown, folder: string, file?: string): L
     ...(tasksByName(tasks).size === 0 ? {} : { tasks: isTeam ? withTaskDefaults(tasks) : tasks }),
     ...(isTeam && markTeam({})),
     ...omitUndefined({ workflowsPath, activities, budget, tenantBudget, leadership, lease: leaseMs, file }),
-    ...omitUndefined({ onQuestion, onEnd }),
+    ...omitUndefined({ onQuestion, onEnd, onTurnEnd }),
     ...configExtensions(rest, (path) => findModule(path, folder)),
   };
   return isTeam ? addDefaultLeadership(resolved) : resolved;
@@ -239,7 +240,7 @@ export function workerOptions(
     cadre,
     agents,
     ...omitUndefined({ tasks, workflowsPath, activities, budget, tenantBudget, leadership, lease }),
-    ...omitUndefined({ onQuestion: config.onQuestion, onEnd: config.onEnd }),
+    ...omitUndefined({ onQuestion: config.onQuestion, onEnd: config.onEnd, onTurnEnd: config.onTurnEnd }),
     ...extensionsIn(config),
   };
 }

@@ -30,6 +30,8 @@ import { turnActivities } from '../features/thread/worker/turn-activities';
 import { sweep } from '../workers/sweep';
 import { resolveTaskActivity } from '../activities/tasks/resolve-task';
 import { passActivity } from '../activities/run/pass-activity';
+import { showTurnMessages } from '../features/thread/http/show-turn-messages';
+import { turnHookActivities } from '../features/thread/worker/turn-hook-activity';
 import { hookActivities } from '../activities/hook-activities';
 import type { Settled } from '../workers/worker-options';
 import type { WorkerActivities } from '../workers/queue-workers';
@@ -77,12 +79,15 @@ export function assembleActivities(options: Settled, serve: readonly string[]): 
   // A plugin can set a payload converter too.
   const mayConvert = Boolean(options.dataConverter?.payloadConverterPath ?? options.plugins?.length);
   const pass = passActivity({ ...team, tasks: batchTasks, artifacts });
+  const hasTurnHook = options.onTurnEnd !== undefined;
+  const turns = { temporal: options.client, cadre, artifacts, agents: team.agents, hasTurnHook };
   const all = {
     ...own,
     ...activities,
     ...accountActivities(new ClosedAccounts(artifacts, options.namespace, cadre)),
     ...hookActivities(options, artifacts, { namespace: options.namespace, cadre }),
-    ...turnActivities({ temporal: options.client, cadre, artifacts, agents: team.agents }),
+    ...turnActivities(turns),
+    ...turnHookActivities(options, turns, showTurnMessages),
     [UNDO_RANGE_ACTIVITY]: undoRangeActivity({ temporal: options.client, artifacts }),
     [UNDO_ROUND_ACTIVITY]: undoRoundActivity({ temporal: options.client, cadre, artifacts }),
     [UNDO_SAVES_ACTIVITY]: undoSavesActivity({

@@ -29,6 +29,13 @@ export interface EndCall {
   readonly batch?: true;
 }
 
+/** Names an entry of a transcript. The activity reads the messages and the scope from the store. */
+export interface TurnEndCall {
+  readonly hook: 'onTurnEnd';
+  readonly key: string;
+  readonly number: number;
+}
+
 export type StoredOutcome =
   /** `result`: the id of the output that is the result. If it is absent, all outputs are the result. */
   | {
@@ -39,12 +46,12 @@ export type StoredOutcome =
   | { readonly kind: 'failed'; readonly failure: Pick<FailureInfo, 'type' | 'message'> }
   | { readonly kind: 'cancelled' };
 
-export type HookRequest<Call = QuestionCall | EndCall> = HookSource & Call;
+export type HookRequest<Call = QuestionCall | EndCall | TurnEndCall> = HookSource & Call;
 
 /** A call of a hook that has run out of attempts. */
 export interface FailedHook {
   readonly hook: HookName;
-  /** Step that asked. Absent for `onEnd`. */
+  /** Step that asked. Absent for `onEnd` and `onTurnEnd`. */
   readonly step?: string;
   readonly idempotencyKey: string;
   readonly failure: Pick<FailureInfo, 'type' | 'message'>;

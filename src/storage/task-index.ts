@@ -21,6 +21,8 @@ export type IndexEntry =
   /** The batch of a map. */
   | { readonly kind: 'map'; readonly id: string }
   | { readonly kind: 'fork'; readonly id: string }
+  /** The workflow of a turn's `onTurnEnd`, which is not in the turn's history. */
+  | { readonly kind: 'turnHook' }
   /** A folder with failed hooks. */
   | { readonly kind: 'hooks'; readonly folder: string };
 

@@ -86,6 +86,7 @@ export class TestCadre {
       activities: true,
       onQuestion: true,
       onEnd: true,
+      onTurnEnd: true,
       ...EXTENSION_FIELDS,
     });
     const extensions = extensionsIn(options);
@@ -102,6 +103,7 @@ export class TestCadre {
       activities,
       onQuestion,
       onEnd,
+      onTurnEnd,
     } = options;
     const worker = await CadreWorker.create({
       connection: environment.nativeConnection,
@@ -116,7 +118,7 @@ export class TestCadre {
       // while an activity runs.
       term: 1,
       ...extensions,
-      ...omitUndefined({ budget, tenantBudget, workflowsPath, activities, onQuestion, onEnd }),
+      ...omitUndefined({ budget, tenantBudget, workflowsPath, activities, onQuestion, onEnd, onTurnEnd }),
     });
     const running = worker.run();
     return new TestCadre(

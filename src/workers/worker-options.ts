@@ -179,6 +179,7 @@ export function warnOfOptions(
     onTerm: true,
     onQuestion: true,
     onEnd: true,
+    onTurnEnd: true,
     identity: true,
     workflowsPath: true,
     activities: true,

@@ -181,7 +181,7 @@ test.each<[string, string, string, RegExp]>([
     'has an unknown field',
     'nowhere.js',
     'module.exports = { agent: [] };',
-    /only cadre, agents, tasks, embedded, budget, tenantBudget, leadership, lease, onQuestion, onEnd, dataConverter, interceptors, plugins, encryptionKeys, workflows and activities, not agent/,
+    /only cadre, agents, tasks, embedded, budget, tenantBudget, leadership, lease, onQuestion, onEnd, onTurnEnd, dataConverter, interceptors, plugins, encryptionKeys, workflows and activities, not agent/,
   ],
   ['has agents that are no list', 'nowhere.js', 'module.exports = { agents: {} };', /`agents` as a list/],
   [

@@ -22,6 +22,7 @@ const TEAM_FIELDS = {
   lease: true,
   onQuestion: true,
   onEnd: true,
+  onTurnEnd: true,
   workflows: true,
   activities: true,
   ...EXTENSION_FIELDS,

@@ -101,7 +101,7 @@ export class LocalTask {
       typeof options.config === 'object'
         ? resolveConfig(options.config, process.cwd())
         : await importConfig(options.config);
-    warnOfIgnored(owner, config, ['onQuestion', 'onEnd'], 'use TestCadre to test hooks');
+    warnOfIgnored(owner, config, ['onQuestion', 'onEnd', 'onTurnEnd'], 'use TestCadre to test hooks');
     const budget = options.budget && readBudget(options.budget);
     const agents = agentsByName(config.agents.map(withoutPool));
     const tasks = tasksByName(config.tasks ?? []);

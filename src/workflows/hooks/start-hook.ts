@@ -9,7 +9,7 @@ import {
 import { type TaskScope, scopeOf } from '../../core/task-scope';
 import { failureInfo } from '../../core/failure-info';
 import type { EndCall, HookRequest, QuestionCall } from '../../core/hook-request';
-import { HOOK_ACTIVITIES, HOOK_WORKFLOW, type HookName } from '../../core/hook-names';
+import { HOOK_ACTIVITIES, HOOK_WORKFLOW } from '../../core/hook-names';
 import { maybeGetActivator } from '../sdk-activator';
 import { patched } from '../patches';
 
@@ -17,7 +17,7 @@ import { patched } from '../patches';
  * Returns true if the worker has the hook. A patch marker records a positive answer, so a replay does not depend on
  * the configuration, and a team without hooks records nothing. Call it at most once per hook and run.
  */
-export function hasHook(hook: HookName): boolean {
+export function hasHook(hook: (QuestionCall | EndCall)['hook']): boolean {
   const activity = HOOK_ACTIVITIES[hook];
   // SDK 1.24 has no public list of the worker's activities.
   const mayHave =

@@ -7,7 +7,7 @@ import { lastState } from '../../../client/task/last-state';
 import { resumeExecution } from '../../../client/task/resume';
 import { undoStatusOf } from '../../../client/task/undo-status';
 import { describeRun } from '../../../client/workflow-runs';
-import { HOOK_WORKFLOW } from '../../../core/hook-names';
+import { HOOK_WORKFLOW, TURN_HOOK_MEMO } from '../../../core/hook-names';
 import { NEEDS_ATTENTION, THREAD_WORKFLOW, originalId } from '../../../core/names';
 import { openQuestions } from '../../../core/task/details';
 import { isOpen, isUnwinding, pivotPassed } from '../../../core/task/state';
@@ -17,6 +17,7 @@ import { mapConcurrently } from '../../../util/map-concurrently';
 import type { BatchClient } from '../../batch/client/batch-index';
 import { PROMPT_START } from '../../thread/client/start-turn';
 import { isRunning } from '../../thread/client/thread-client';
+import { readHold } from '../../thread/client/thread-hold';
 import { previewState } from '../../undo/client/task-undo';
 import { baseId } from './catalog';
 import type { UnfinishedRun } from './read-family';
@@ -29,6 +30,8 @@ const POLL_INTERVAL = 250;
 const AT_ONCE = 16;
 /** Number of events in the history of a workflow that no worker has taken. */
 const UNTAKEN_LENGTH = 2;
+/** Temporal's states of an activity that no worker runs: scheduled and paused. */
+const WAITING_ACTIVITY: readonly number[] = [1, 4];
 
 /** Returns the turns, jobs and forks that a deletion stops, with the effects that this takes back. */
 export async function listStopped(
@@ -102,10 +105,13 @@ async function requestEnd({ temporal, cadre, artifacts }: BatchClient, run: Unfi
 
 type Progress = 'ended' | 'running' | 'needsPerson' | 'needsWorker';
 
-async function checkEnd({ temporal }: BatchClient, id: string, waited: number): Promise<Progress> {
+async function checkEnd(client: BatchClient, id: string, waited: number): Promise<Progress> {
+  const { temporal } = client;
   const handle = temporal.workflow.getHandle(id);
   const found = await handle.describe().catch(unlessNotFound);
   if (found === undefined || !isRunning(found)) return 'ended';
+  const key = found.type === HOOK_WORKFLOW ? found.memo?.[TURN_HOOK_MEMO] : undefined;
+  if (typeof key === 'string') return stopTurnHook(client, id, key);
   if (found.type === HOOK_WORKFLOW && isWaitingForRetry(found)) {
     await handle.terminate('The thread is deleted').catch(unlessNotFound);
     return 'ended';
@@ -121,6 +127,20 @@ async function checkEnd({ temporal }: BatchClient, id: string, waited: number): 
   return (isUnwinding(state) || pivotPassed(state)) && openQuestions(state).length > 0
     ? 'needsPerson'
     : 'running';
+}
+
+/**
+ * Cancels a call of `onTurnEnd`, unless an attempt is running. An attempt that starts under the hold does not call the
+ * hook, so the hold is read first. Without it, the call is left to the next round of the deletion.
+ */
+async function stopTurnHook(client: BatchClient, id: string, key: string): Promise<Progress> {
+  if (!(await readHold(client, key)).isHeld) return 'ended';
+  const handle = client.temporal.workflow.getHandle(id);
+  const found = await handle.describe().catch(unlessNotFound);
+  if (found?.raw.pendingActivities?.some(({ state }) => !WAITING_ACTIVITY.includes(state ?? 0)))
+    return 'running';
+  await handle.terminate('The thread is deleted').catch(unlessNotFound);
+  return 'ended';
 }
 
 /** A hook that has failed would be retried for about an hour. */

@@ -7,6 +7,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { type BatchInput, batchFolder, batchRoot } from '../../batch/core/batch';
 import { taskAccount } from '../../../core/budget/budget';
+import { turnHookId } from '../../../core/hook-names';
 import { countOf } from '../../../core/count-of';
 import {
   BATCH_WORKFLOW,
@@ -320,6 +321,15 @@ class Survey {
     await mapConcurrently(parts, PARTS_AT_ONCE, async (id) => this.add(await this.read(id, family)));
     const children = new Set([...family.children, ...started, ...(await this.readIndexedChildren(family))]);
     await mapConcurrently([...children], READS_AT_ONCE, (id) => this.addChild(family, id));
+    if (await this.hasTurnHook(family.id)) await this.add(await this.read(turnHookId(family.id), family));
+  }
+
+  /** An activity starts the workflow of `onTurnEnd`, so no history names it. */
+  private async hasTurnHook(id: string): Promise<boolean> {
+    if (!isTurn(id)) return false;
+    return canDelete(this.client.artifacts)
+      ? this.entriesOf(id).some(({ kind }) => kind === 'turnHook')
+      : (await describeRun(this.client.temporal, turnHookId(id))) !== undefined;
   }
 
   private async addChild(family: ListedFamily, id: string): Promise<void> {

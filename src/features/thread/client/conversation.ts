@@ -1,6 +1,6 @@
 /** Reads the conversation of a thread: its ended and unfinished turns, without those that were replaced. */
 import type { ThreadMessage } from '../../../core/thread/message';
-import type { SentText } from '../../../core/thread/records';
+import type { EndedTurn, SentText } from '../../../core/thread/records';
 import type { ThreadMemo } from '../../../core/thread/turn';
 import { userMessage } from '../../../core/thread/user-message';
 import type { ArtifactStore } from '../../../storage/artifact-store';
@@ -49,6 +49,20 @@ export class Conversation {
     for await (const turn of this.turns(queued, READS_AT_ONCE))
       if (hasMessage(turn, id)) return turn.messages;
     return undefined;
+  }
+
+  /** Returns the messages that `entry` has removed from the conversation, oldest first. */
+  async replacedBy({ after, keptNotices = [], state }: EndedTurn): Promise<ThreadMessage[]> {
+    if (after === undefined) return [];
+    const turns: Turn['messages'][] = [];
+    for await (const entry of this.transcript.conversation(state.ended - 1, READS_AT_ONCE)) {
+      if (entry.number <= after) break;
+      turns.push(entry.messages.filter(({ notice }) => !(notice && keptNotices.includes(entry.number))));
+      for (const number of entry.keptNotices?.toReversed() ?? [])
+        if (!keptNotices.includes(number))
+          turns.push(onlyNotice(await this.transcript.entry(number).read()).messages);
+    }
+    return turns.toReversed().flat();
   }
 
   /** Yields the newest turn first. An unfinished turn already hides those that it will replace. */

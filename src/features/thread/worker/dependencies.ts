@@ -7,4 +7,6 @@ export interface TurnDependencies {
   readonly cadre: string;
   readonly artifacts: ArtifactStore;
   readonly agents: ReadonlyMap<string, AnyAgent>;
+  /** True if the team has `onTurnEnd`. */
+  readonly hasTurnHook: boolean;
 }

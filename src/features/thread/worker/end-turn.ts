@@ -8,7 +8,7 @@ import { usageByAgent } from '../../../core/cost';
 import { CadreError } from '../../../core/failures';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { type TaskState, INITIAL_TASK_STATE, isOpen, stepState } from '../../../core/task/state';
-import type { History, ThreadState } from '../../../core/thread/records';
+import type { EndedTurn, History, ThreadState } from '../../../core/thread/records';
 import { userMessage } from '../../../core/thread/user-message';
 import { addUsage } from '../../../core/usage';
 import { appendExchange } from '../../../storage/thread/history-blocks';
@@ -16,6 +16,7 @@ import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import type { TurnDependencies } from './dependencies';
 import { type TurnReport, reportAnswer } from './turn-report';
 import { endUnanswered } from './notice-turns';
+import { startTurnHook } from './start-turn-hook';
 import { WITHDRAWN } from '../../../core/thread/turn-task';
 import { reportFailure } from './failure-report';
 import { ANSWER_STEP } from '../../../core/thread/turn';
@@ -38,8 +39,16 @@ export async function endTurn(
     records.said.close(),
     knownUsage({ state: final }, artifacts),
   ]);
+  const startHook = (key: string, entry: EndedTurn): Promise<void> =>
+    startTurnHook(key, entry, task, dependencies);
   if (start?.kind === 'withdrawn' && sent?.notice)
-    return endUnanswered(artifacts, turn, { ...sent, notice: sent.notice }, start.refusal ?? WITHDRAWN);
+    return endUnanswered(
+      artifacts,
+      turn,
+      { ...sent, notice: sent.notice },
+      start.refusal ?? WITHDRAWN,
+      startHook,
+    );
   if (start?.kind !== 'started' || sent === undefined)
     throw new CadreError('ArtifactMissing', `The records of ${turn} are not in this worker's artifact store`);
   const ended = { turn, start, sent, said, task, records };
@@ -74,6 +83,7 @@ export async function endTurn(
       ...omitUndefined({ after, keptNotices, untrusted }),
     });
     if (entry.turn === turn) {
+      await startHook(start.key, entry);
       await records.end.write(entry.outcome);
       return { key: start.key, ended: state.ended };
     }

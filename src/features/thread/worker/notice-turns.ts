@@ -30,6 +30,7 @@ export async function endUnanswered(
   turn: string,
   sent: SentText & { readonly notice: Notice },
   failure: FailureInfo,
+  startHook: (key: string, entry: EndedTurn) => Promise<void>,
 ): Promise<{ readonly key: string; readonly ended: number }> {
   const { notice, answerId } = sent;
   const key = keyOf(notice);
@@ -37,10 +38,11 @@ export async function endUnanswered(
   const records = new TurnRecords(artifacts, turn);
   let state = await transcript.state(0);
   // The state was read first. If the turn is still open, only the last entry can be its own.
-  const hasEntry = (await transcript.entry(state.ended).read())?.turn === turn || !(await records.isOpen());
+  let last = await transcript.entry(state.ended).read();
+  const hasEntry = last?.turn === turn || !(await records.isOpen());
   if (!hasEntry && !(await isTakenBack(artifacts, notice))) {
     state = { ...(await addToHistory(artifacts, key, state, sent, '')), ended: state.ended + 1 };
-    await transcript.entry(state.ended).write({
+    last = await transcript.entry(state.ended).write({
       turn,
       messages: [{ id: answerId ?? turn, role: 'assistant', turn, text: '', parts: [], failure, notice }],
       outcome: { failure },
@@ -48,6 +50,7 @@ export async function endUnanswered(
       at: Date.now(),
     });
   }
+  if (last?.turn === turn) await startHook(key, last);
   await records.end.write({ failure });
   return { key, ended: state.ended };
 }

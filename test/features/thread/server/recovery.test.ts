@@ -247,7 +247,13 @@ test('a turn that the memo of `cadreThread` lacks gets a result that earlier wor
   const { temporal, artifacts } = cadre.client;
   const request = { key: 'late', turn: turnId('late', 'one'), agent: 'echo', ended: 0 };
   await new TurnRecords(artifacts, request.turn).message.write({ id: 'one', text: 'one', files: [], at: 0 });
-  const dependencies = { temporal, artifacts, cadre: 'cadre', agents: new Map([['echo', echo]]) };
+  const dependencies = {
+    temporal,
+    artifacts,
+    cadre: 'cadre',
+    agents: new Map([['echo', echo]]),
+    hasTurnHook: false,
+  };
   const begin = () => beginEarlierTurn(request, dependencies);
   expect(await begin()).toBe('waits');
   process.env['CADRE_FLAT_CALLS'] = '1';
