@@ -19,9 +19,11 @@ import { type Conversing, StepTranscript } from './loop/transcript';
 import { MEMORY_TOOLS, describeMemory, makeMemoryTools } from './memory/user-memory';
 import type { ModelAgentDefinition, WrappedAgentDefinition } from './model-definition';
 import { structured } from './output/structured';
+import { runPrepare } from './prepare';
 import { buildEarlierPrompt, buildPrompt } from './prompt';
 import { PromptFunctions } from './prompt-functions';
 import { Turn } from './thread/turn';
+import { checkActiveTools, keepActiveTools } from './tools/active-tools';
 import { addTools } from './tools/add-tools';
 import { listUsedTools } from './tools/forked-writes';
 import { ToolRun } from './tools/tool-run';
@@ -73,9 +75,11 @@ export async function openAgent<Input, Output>(
   context: AgentContext,
 ): Promise<OpenedAgent<Input, Output>> {
   const { name, output, stream } = definition;
+  const prepared = await runPrepare(definition, input, context);
+  const { activeTools } = prepared;
   const asked = output === undefined ? undefined : structured(context, output);
   const facts = per === undefined ? [] : [await describeMemory(name, per, context)];
-  const opened = await factory.open(context);
+  const opened = await factory.open(context, prepared);
   const turn = await Turn.of(definition, input, context);
 
   const attempt = readAttemptState(context);
@@ -90,9 +94,17 @@ export async function openAgent<Input, Output>(
   const ofJobs = await jobs.open(context, workspace);
   const withJobs = ofJobs ? addTools(opened, ofJobs.tools, 'background jobs') : opened;
   const own = workspace?.addTools(withJobs) ?? withJobs;
-  const { settings, ...loop } =
+  const { settings: declared, ...loop } =
     per === undefined ? own : addTools(own, makeMemoryTools(per, tools), 'the memory');
-  const delegation = new Delegation(name, delegates, transcript.context, tools);
+  if (activeTools)
+    checkActiveTools(name, activeTools, [...Object.keys(declared.tools ?? {}), ...delegates.keys()]);
+  // The list of `prepare` replaces that of a ToolLoopAgent.
+  const { activeTools: _replaced, ...withoutList } = declared;
+  const settings: LoopSettings = activeTools ? keepActiveTools(withoutList, activeTools) : declared;
+  const active = activeTools
+    ? new Map([...delegates].filter(([tool]) => activeTools.includes(tool)))
+    : delegates;
+  const delegation = new Delegation(name, active, transcript.context, tools);
   const instructions =
     typeof definition.instructions === 'function'
       ? await new PromptFunctions(name, input, context).instructions(definition.instructions)
@@ -112,8 +124,14 @@ export async function openAgent<Input, Output>(
     settings: { ...settings, ...omitUndefined({ instructions, output: asked?.output }) },
     system: [...(asked?.paragraphs ?? []), ...facts],
     hasMarkedInstructions: holdsUntrusted(instructions ?? ''),
-    maxSteps,
-    followsStepCount: 'agent' in definition && definition.maxSteps === undefined,
+    maxSteps: prepared.maxSteps ?? maxSteps,
+    followsStepCount: 'agent' in definition && (prepared.maxSteps ?? definition.maxSteps) === undefined,
+    activeTools,
+    callOptions: prepared.options,
+    breakerKeys: definition.prepare && {
+      prepared: prepared.breaker,
+      declared: definition.policy?.breaker?.key,
+    },
     ...omitUndefined({ stream }),
     read: asked === undefined ? readWithSdk<Output> : (_answer, text) => asked.read(text),
   };

@@ -188,7 +188,7 @@ function askForSummary<Value>(
     hasOwnLoop: true,
     loop: (settings) => new ToolLoopAgent(settings),
     settings: { model, instructions, ...omitUndefined({ providerOptions, headers }) },
-    ...omitUndefined({ fallbacks: outer.fallbacks }),
+    ...omitUndefined({ fallbacks: outer.fallbacks, breakerKeys: outer.breakerKeys }),
     system: [],
     prompt,
     maxSteps: 1 + REPAIRS_MAXIMUM,

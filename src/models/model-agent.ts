@@ -144,6 +144,8 @@ export function modelAgent<Input, Output, Name extends string>(
     throw invalid(definition.name, 'stream', 'true or false', stream);
   if (definition.prompt !== undefined && typeof definition.prompt !== 'function')
     throw invalid(definition.name, 'prompt', 'a function of the input', definition.prompt);
+  if (definition.prepare !== undefined && typeof definition.prepare !== 'function')
+    throw invalid(definition.name, 'prepare', 'a function of the input', typeof definition.prepare);
   if (output !== undefined) checkOutput(definition.name, output);
   warnOfUnused(definition.name, { ...definition });
   const factory = 'agent' in definition ? makeAgentLoop(definition) : makeModelLoop(definition);
@@ -203,7 +205,9 @@ export function modelAgent<Input, Output, Name extends string>(
   // The model can come from CADRE_MODEL.
   const options = { ...definition, model: factory.option ?? factory.model };
   const builtIn = markBuiltIn({ ...agent, resolvedPolicy }, 'modelAgent', options);
-  const marked = withModel(markModelAgent(markChecked(builtIn, checked)), factory.option);
+  const modelled = markModelAgent(markChecked(builtIn, checked));
+  const isChosenLater = definition.prepare !== undefined && factory.option === undefined;
+  const marked = isChosenLater ? modelled : withModel(modelled, factory.option);
   if (space === undefined) return marked;
   return markWorkspace(space.sandbox ? marked : markDefaultSandbox(marked));
 }
@@ -295,4 +299,4 @@ const MODEL_FIELDS = [
   'reasoningEffort',
   'providerOptions',
 ] as const;
-const OWN_FIELDS = [...MODEL_FIELDS, 'prompt', 'agent', 'rights', 'agents', 'handoffs'] as const;
+const OWN_FIELDS = [...MODEL_FIELDS, 'prompt', 'prepare', 'agent', 'rights', 'agents', 'handoffs'] as const;

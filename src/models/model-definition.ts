@@ -4,7 +4,8 @@ import type { AgentDefinition, AgentMemory, AnyAgent } from '../activities/defin
 import type { Delegate } from './delegation/delegates';
 import type { Model } from './loop/conversation-options';
 import type { McpServers } from './mcp/mcp-server';
-import type { PromptFunction } from './prompt-functions';
+import type { PreparedSettings } from './prepare';
+import type { MessageFunction, PromptFunction } from './prompt-functions';
 import type { ProviderOptions } from './providers/provider-options';
 import type { ReasoningEffort } from './providers/reasoning-effort';
 import type { ModelTools } from './tools/model-tools';
@@ -36,9 +37,18 @@ interface Common<Input, Output>
   /**
    * Returns the start of the conversation: text, the parts of a user message, or messages with roles. Its
    * first result is recorded, and retries use that one. Pass untrusted text through `untrusted`. Default: the
-   * goal, the step's instruction and the input as JSON. In a thread, it returns only the new message.
+   * goal, the step's instruction and the input as JSON. In a thread, it returns only the new message, and gets
+   * the data parts of the user's message as `dataParts`.
    */
-  readonly prompt?: PromptFunction<NoInfer<Input>>;
+  readonly prompt?: MessageFunction<NoInfer<Input>>;
+  /**
+   * Returns the settings for one request, such as the model that a user has picked. It runs in every attempt and in
+   * rehearsals. Its result is not recorded, so it can contain an API key. Default: the agent's settings apply.
+   *
+   * @example
+   * prepare: (_input, { context }) => ({ model: context['plan'] === 'pro' ? large : small })
+   */
+  readonly prepare?: PromptFunction<NoInfer<Input>, PreparedSettings>;
   /**
    * Schema of the answer, which must be an object, since some providers accept no other type. The model gets
    * the schema and answers with JSON. An answer that does not match is sent back with the problem, at most
@@ -66,7 +76,7 @@ interface Common<Input, Output>
 export interface ModelAgentDefinition<Input, Output, Tools> extends Common<Input, Output> {
   /**
    * `provider/model`, or a model object of the AI SDK. In a list, the next model continues the conversation if one is
-   * down, out of credit, or refused by its breaker. Default: CADRE_MODEL when the agent acts.
+   * down, out of credit, or refused by its breaker. Default: the model from `prepare`, or CADRE_MODEL.
    */
   readonly model?: Model | readonly Model[];
   /** System prompt: the agent's task and how to do it. The result of a function is recorded like `prompt`. */

@@ -146,6 +146,11 @@ const MISUSE: readonly string[] = [
   'AI_UnsupportedFunctionalityError',
 ];
 
+// The key of a model object, such as a customer's, is not in the environment. So keys are also found by their form.
+const KNOWN_KEY = /\b(?:sk-|gsk_|xai-|vck_|pplx-|AIza)[\w*-]{8,}/g;
+const NAMED_KEY =
+  /((?:key|token|bearer|credentials?)(?: provided| is)?[\s:="'`]+)(?=[\w.+=-]*\d)[\w.+=-]{16,}/gi;
+
 /**
  * Removes secrets from an error message. Some providers repeat an invalid key, and URLs may contain a
  * password.
@@ -155,5 +160,9 @@ function withoutSecrets(text: string): string {
   for (const [name, value = ''] of Object.entries(process.env)) {
     if (SECRET_NAME.test(name)) secrets.add(value, '[removed]');
   }
-  return secrets.hide(text).replaceAll(/\/\/[^\s/?#]*@/g, '//[removed]@');
+  return secrets
+    .hide(text)
+    .replaceAll(/\/\/[^\s/?#]*@/g, '//[removed]@')
+    .replaceAll(KNOWN_KEY, '[removed]')
+    .replaceAll(NAMED_KEY, '$1[removed]');
 }

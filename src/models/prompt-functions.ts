@@ -29,10 +29,29 @@ export type PromptFunction<Input, Result = Prompt> = (
   context: PromptContext,
 ) => Result | Promise<Result>;
 
+/** A data part of a user's message, in the format of the AI SDK's UI messages. */
+export interface DataPart {
+  readonly type: `data-${string}`;
+  readonly id?: string;
+  readonly data: unknown;
+}
+
+/** The function `prompt` of a model agent. */
+export type MessageFunction<Input> = (
+  input: Input,
+  context: PromptContext & {
+    /**
+     * The data parts of the user's message, in their order. Empty outside a thread. They come from the browser, so
+     * check them with a schema, and never take a right or an identity from them.
+     */
+    readonly dataParts: readonly DataPart[];
+  },
+) => Prompt | Promise<Prompt>;
+
 const ALLOWS_SYSTEM = Symbol.for('cadre.allowsSystem');
 
 /** Returns a copy of `make` that may return system messages. It has the same source, which identifies its record. */
-export function allowSystemMessages<Input>(make: PromptFunction<Input>): PromptFunction<Input> {
+export function allowSystemMessages<Input>(make: MessageFunction<Input>): MessageFunction<Input> {
   return Object.assign(make.bind(undefined), { [ALLOWS_SYSTEM]: true, toString: () => String(make) });
 }
 
@@ -45,24 +64,27 @@ export class PromptFunctions<Input> {
 
   /** Returns the system prompt. Throws ConfigInvalid if the function returns no text. */
   instructions(make: PromptFunction<Input, string>): Promise<string> {
-    return this.firstResult('instructions', make, (result) => {
+    return this.firstResult('instructions', make, {}, (result) => {
       if (typeof result === 'string' && result.trim() !== '') return result;
       throw this.invalid('instructions', 'a non-empty string', result);
     });
   }
 
   /** Returns the first messages of the conversation. Throws ConfigInvalid for an invalid result. */
-  messages(make: PromptFunction<Input>): Promise<ModelMessage[]> {
-    return this.firstResult('prompt', make, (result) => this.readMessages(result, ALLOWS_SYSTEM in make));
+  messages(make: MessageFunction<Input>, dataParts: readonly DataPart[] = []): Promise<ModelMessage[]> {
+    return this.firstResult('prompt', make, { dataParts }, (result) =>
+      this.readMessages(result, ALLOWS_SYSTEM in make),
+    );
   }
 
-  private async firstResult<Result>(
+  private async firstResult<Result, Added extends object>(
     field: string,
-    make: PromptFunction<Input, unknown>,
+    make: (input: Input, context: PromptContext & NoInfer<Added>) => unknown,
+    added: Added,
     read: (result: unknown) => Result,
   ): Promise<Result> {
     const { call: _call, ...context } = this.context;
-    const result = read(await make(this.input, context));
+    const result = read(await make(this.input, { ...context, ...added }));
     return context.calls.run({
       kind: 'tool',
       name: `${this.agent}: ${field}`,

@@ -4,7 +4,7 @@ import { filesIn } from '../core/stored-file';
 import { isRecord } from '../core/json';
 import { WORKFLOW_CODE } from '../core/task/step-inputs';
 import { withFileContents } from './file-parts';
-import { type PromptFunction, PromptFunctions } from './prompt-functions';
+import { type DataPart, type MessageFunction, PromptFunctions } from './prompt-functions';
 import { load } from '../storage/stored-values';
 import { untrusted } from '../util/untrusted';
 import { withOpening } from '../storage/transcript/view';
@@ -15,9 +15,10 @@ export const EMPTY_PROMPT = 'Follow your instructions.';
 
 /** Returns the start of an agent's conversation: the result of its function `prompt`, or the default prompt. */
 export async function buildPrompt<Input>(
-  { name, prompt }: { readonly name: string; readonly prompt?: PromptFunction<Input> },
+  { name, prompt }: { readonly name: string; readonly prompt?: MessageFunction<Input> },
   input: Input,
   context: AgentContext,
+  dataParts?: readonly DataPart[],
 ): Promise<string | ModelMessage[]> {
   const earlier = context.conversation && (await load(context.artifacts, context.conversation));
   if (prompt === undefined) {
@@ -29,7 +30,7 @@ export async function buildPrompt<Input>(
       context.artifacts,
     );
   }
-  const given = await new PromptFunctions(name, input, context).messages(prompt);
+  const given = await new PromptFunctions(name, input, context).messages(prompt, dataParts);
   const messages = await withFileContents(given, context.artifacts);
   return earlier === undefined ? messages : withOpening(`${earlier}\n\n${HANDED_OVER}`, messages);
 }
@@ -59,7 +60,7 @@ function stepPrompt(
 
 /** Returns the default prompt of 0.3.0, which also had a line for an empty instruction. Undefined if today's is the same. */
 export function buildEarlierPrompt<Input>(
-  { prompt }: { readonly prompt?: PromptFunction<Input> },
+  { prompt }: { readonly prompt?: MessageFunction<Input> },
   input: Input,
   context: AgentContext,
 ): string | undefined {

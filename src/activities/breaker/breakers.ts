@@ -9,6 +9,7 @@ import { CadreError } from '../../core/failures';
 import { canonicalJson } from '../../core/json';
 import { type OpenBreaker, fallbackOf } from '../../core/policy';
 import type { AnyAgent } from '../define-agent';
+import { ChosenBreakers } from './chosen-breakers';
 import type { Guard } from './guard';
 import type { BreakerDependencies } from './fleet-exchange';
 import { LocalBreaker } from './local-breaker';
@@ -40,6 +41,7 @@ const DEFAULT_DEPENDENCIES: Omit<BreakerDependencies, 'id'> = {
 
 export class Breakers {
   private readonly byKey = new Map<string, LocalBreaker>();
+  private readonly chosen: ChosenBreakers;
   private stopped = false;
   /** Resolves when the state of the latest model's breaker has been checked. */
   private prepared: Promise<void> | undefined;
@@ -52,6 +54,13 @@ export class Breakers {
     private readonly dependencies: BreakerDependencies = { ...DEFAULT_DEPENDENCIES, id: randomUUID() },
   ) {
     checkBreakers(agents);
+    this.chosen = new ChosenBreakers({
+      now: () => dependencies.now(),
+      // The shared breaker would take the reports of a forgotten breaker's successor for repetitions.
+      make: (key, settings) => this.make(key, settings, { ...dependencies, id: randomUUID() }),
+      check: (key, breaker) => this.withinSecond(this.checkAll(new Map([[key, breaker]]))),
+      interval: CHECK_INTERVAL,
+    });
     for (const { breakerSettings, resolvedPolicy } of agents) {
       const { key } = resolvedPolicy.breaker ?? {};
       if (key === undefined || breakerSettings === undefined || this.byKey.has(key)) continue;
@@ -60,6 +69,12 @@ export class Breakers {
   }
 
   private add(key: string, settings: BreakerSettings): LocalBreaker {
+    const breaker = this.make(key, settings, this.dependencies);
+    this.byKey.set(key, breaker);
+    return breaker;
+  }
+
+  private make(key: string, settings: BreakerSettings, dependencies: BreakerDependencies): LocalBreaker {
     const tell = (report: BreakerReport): Promise<BreakerReply> => this.shared.report(key, report);
     const changed = ({ kind, retryAfter, why }: BreakerView): void => {
       const because = why === undefined ? '' : `: ${formatReason(why)}`;
@@ -67,9 +82,7 @@ export class Breakers {
       telemetry.metrics?.breakerSeen(key, kind !== 'closed');
       this.onChange(`The breaker "${key}" is ${BREAKER_WORDS[kind]}${because}${again}`);
     };
-    const breaker = new LocalBreaker(settings, tell, this.dependencies, changed);
-    this.byKey.set(key, breaker);
-    return breaker;
+    return new LocalBreaker(settings, tell, dependencies, changed);
   }
 
   /**
@@ -94,13 +107,20 @@ export class Breakers {
     const { key, onOpen } = agent.resolvedPolicy.breaker ?? {};
     const breaker = this.byKey.get(key ?? '');
     if (key === undefined || breaker === undefined) return undefined;
-    return {
+    const guard: Guard = {
       key,
       breaker,
       fails: onOpen === 'fail',
       leaves: onOpen !== 'wait',
       classify: agent.policy?.breaker?.classify,
     };
+    const withKey = async (other: string): Promise<Guard> => ({
+      ...guard,
+      key: other,
+      breaker:
+        this.byKey.get(other) ?? (await this.chosen.find(other, agent.breakerSettings ?? BREAKER_DEFAULTS)),
+    });
+    return { ...guard, withKey };
   }
 
   /** Returns the breakers that are not closed, for the leader. Empty if the server does not answer. */
@@ -131,9 +151,13 @@ export class Breakers {
    * not notice it. No call waits for this check. Never rejects.
    */
   check(): Promise<void> {
-    return this.shared.notClosed([...this.byKey.keys()]).then(
+    return this.checkAll(this.byKey);
+  }
+
+  private checkAll(breakers: ReadonlyMap<string, LocalBreaker>): Promise<void> {
+    return this.shared.notClosed([...breakers.keys()]).then(
       (open) => {
-        for (const [key, breaker] of this.byKey) {
+        for (const [key, breaker] of breakers) {
           const isOpen = open.some((one) => one.key === key);
           if (isOpen) breaker.suspect();
           telemetry.metrics?.breakerSeen(key, isOpen);
@@ -153,7 +177,9 @@ export class Breakers {
    * still have to report a probe that it gave up.
    */
   async settled(): Promise<void> {
-    await this.withinSecond(Promise.all([...this.byKey.values()].map((breaker) => breaker.settled())));
+    await this.withinSecond(
+      Promise.all([...this.byKey.values(), ...this.chosen.all].map((breaker) => breaker.settled())),
+    );
   }
 
   private async withinSecond(work: Promise<unknown>): Promise<void> {

@@ -14,6 +14,8 @@ export interface CallGuards {
 }
 
 export interface GuardedCall<Result> {
+  /** The key of the breaker, if the agent chooses it per request. It replaces `fallback`. */
+  readonly key?: string | undefined;
   /** Absent for the agent's first model. */
   readonly fallback?: string | undefined;
   /** Aborts a probe that hangs. Default: the attempt is aborted. */
@@ -34,6 +36,8 @@ export class CallGuard {
   /** The errors that a breaker has seen or made. */
   private readonly seen = new Set<unknown>();
   private hasSucceeded = false;
+  /** The latest key that the agent has chosen. */
+  private key: string | undefined;
 
   /** `waited`: true if a breaker has refused the step before this attempt. */
   constructor(
@@ -44,9 +48,12 @@ export class CallGuard {
   ) {}
 
   /** Throws BreakerOpen, Paced, or the error of the call. */
-  async run<Result>({ fallback, abort, run }: GuardedCall<Result>): Promise<Result> {
+  async run<Result>({ key, fallback, abort, run }: GuardedCall<Result>): Promise<Result> {
     const { attempt, guards } = this;
-    const guard = fallback === undefined ? guards.own : await guards.find?.(fallback);
+    this.key = key ?? this.key;
+    const find = key === undefined ? guards.find : (guards.own?.withKey ?? guards.find);
+    const other = key ?? fallback;
+    const guard = other === undefined ? guards.own : await find?.(other);
     if (guard === undefined) return run();
     const guarded = {
       kept: () => attempt.kept(),
@@ -83,7 +90,7 @@ export class CallGuard {
     } catch {
       return error;
     }
-    return this.run({ run: rejectWith(error) }).catch((thrown: unknown) => thrown);
+    return this.run({ key: this.key, run: rejectWith(error) }).catch((thrown: unknown) => thrown);
   }
 
   private withDetails(error: unknown): unknown {

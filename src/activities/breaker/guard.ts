@@ -20,6 +20,8 @@ export interface Guard {
   readonly leaves?: boolean;
   /** Classifies errors of the agent. Undefined: the default table applies. */
   readonly classify: ((error: unknown) => Outcome | undefined) | undefined;
+  /** Returns the breaker with another key, and the same settings of the agent. */
+  readonly withKey?: (key: string) => Promise<Guard>;
 }
 
 /** Attempt that makes the call. */

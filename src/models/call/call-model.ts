@@ -43,6 +43,7 @@ import { priceOf } from '../prices';
 import { openModel } from '../providers/providers';
 import { withSdkFiles } from '../providers/sdk-files';
 import { ToolRun } from '../tools/tool-run';
+import { chooseBreakerKey } from './breaker-key';
 import {
   type Choice,
   type ModelOrder,
@@ -220,10 +221,11 @@ export class ModelCalls {
     request: Request,
     system: string[] | undefined,
   ): Promise<Answer> {
-    const { context, transcript } = this.conversation;
+    const { context, transcript, breakerKeys } = this.conversation;
+    const key = breakerKeys && chooseBreakerKey(breakerKeys, model.choice);
     const fallback = model.choice.index === 0 ? undefined : model.name;
     const guard = (run: () => Promise<Answer>): Promise<Answer> =>
-      this.attempt?.guard.run({ fallback, abort: model.abort, run }) ?? run();
+      this.attempt?.guard.run({ key, fallback, abort: model.abort, run }) ?? run();
     const placed = transcript.place(call, request, system);
     if (placed === undefined) {
       // Without a transcript, only `calls` can tell whether the call has a record. So the guard runs inside it.

@@ -13,6 +13,7 @@ import type { AgentLike } from '../../activities/tasks/step';
 import type { Exchange, History, HistoryBlock } from '../../core/thread/records';
 import type { ThreadSummaries } from '../../storage/thread/thread-summaries';
 import type { EarlierTurns } from '../../storage/transcript/entries';
+import type { BreakerKeys } from '../call/breaker-key';
 import type { Delegation } from '../delegation/delegation';
 import type { ModelObject } from '../providers/model-object';
 import type { ProviderOptions } from '../providers/provider-options';
@@ -34,7 +35,10 @@ export type LoopSettings = ToolLoopAgentSettings<never, ToolSet, Output>;
 /** The part of a `ToolLoopAgent` that a conversation uses. */
 export interface Loop {
   generate(
-    options: ({ prompt: string } | { messages: ModelMessage[] }) & { abortSignal: AbortSignal },
+    options: ({ prompt: string } | { messages: ModelMessage[] }) & {
+      abortSignal: AbortSignal;
+      options?: never;
+    },
   ): Promise<{ readonly steps: readonly Answer[] }>;
 }
 
@@ -54,6 +58,12 @@ export interface Conversation<Value> {
   readonly settings: LoopSettings;
   /** The models that answer if the one in `settings` is down, in order. */
   readonly fallbacks?: readonly Candidate[];
+  /** Present if the agent has `prepare`. The breaker of a call then follows its model. */
+  readonly breakerKeys?: BreakerKeys | undefined;
+  /** The only tools that can run, whatever a hook returns. Absent: all tools. */
+  readonly activeTools?: readonly string[] | undefined;
+  /** The `options` for the agent's `prepareCall`. */
+  readonly callOptions?: unknown;
   /** The agents that run the tools with `compensate`, by the name of the tool. */
   readonly toolSteps?: ReadonlyMap<string, AgentLike>;
   /** The instructions, if no function has made them. */

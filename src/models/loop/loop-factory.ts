@@ -19,7 +19,10 @@ import { checkModelName, chosenModel, requireModel } from '../providers/provider
 import { REASONING_EFFORTS, effortOptions } from '../providers/reasoning-effort';
 import { type AnyTools, checkAllRights, checkTools, toAiTool } from '../tools/model-tools';
 import { type ToolCompensation, makeToolAgent } from '../tools/tool-step';
+import { warnOnce } from '../../util/warn-of-options';
+import { type PreparedSettings, invalidResult, listChosenModels } from '../prepare';
 import { readAgentClass } from './agent-class';
+import { checkCallOptions } from './call-options';
 import type { Candidate, Conversation, LoopSettings, Model } from './conversation-options';
 import { createOwnLoop } from './own-loop';
 import { checkSdkSettings } from './sdk-settings';
@@ -41,6 +44,7 @@ export interface LoopFactory {
   readonly toolSteps: ReadonlyMap<string, AnyAgent>;
   readonly open: (
     context: AgentContext,
+    prepared: PreparedSettings,
   ) => Promise<Pick<Conversation<unknown>, 'settings' | 'loop' | 'rights' | 'fallbacks' | 'hasOwnLoop'>>;
 }
 
@@ -70,20 +74,23 @@ export function makeModelLoop<Input, Output>(
     throw invalid(name, 'model', 'a list of at least one model', model);
   models.forEach(checkModel);
   const [first] = models;
-  const toCandidate = (given: Model): Candidate => {
+  const toCandidate = (given: Model, prepared: PreparedSettings): Candidate => {
     const asked = languageModel(given);
     const effort = reasoningEffort && effortOptions(modelName(asked), reasoningEffort, isOwnModel(asked));
-    return { model: asked, providerOptions: mergeProviderOptions(effort, definition.providerOptions) };
+    const own = mergeProviderOptions(effort, definition.providerOptions);
+    return { model: asked, providerOptions: mergeProviderOptions(own, prepared.providerOptions) };
   };
   return {
     option: model,
-    model: first === undefined ? chosenModel() : modelName(first),
+    model: first === undefined ? (definition.prepare ? undefined : chosenModel()) : modelName(first),
     toolSteps: makeToolSteps(definition, tools, (tool) => toAiTool(tools[tool] as AnyTools[string])),
-    open: async (context) => {
+    open: async (context, prepared) => {
+      if (prepared.options !== undefined) throw refuseOptions(name);
+      const [chosen = requireDefaultModel(definition), ...fallbacks] = listChosenModels(prepared) ?? models;
       const servers = await openMcpTools(name, mcp, Object.keys(tools), context);
       const own = Object.entries(tools).map(([tool, one]) => [tool, toAiTool(one)] as const);
       const all = { ...Object.fromEntries(own), ...servers.tools };
-      const { model: asked, providerOptions } = toCandidate(first ?? requireModel());
+      const { model: asked, providerOptions } = toCandidate(chosen, prepared);
       const settings: LoopSettings = {
         model: asked,
         ...(typeof instructions === 'string' ? { instructions } : {}),
@@ -92,7 +99,7 @@ export function makeModelLoop<Input, Output>(
       };
       return {
         settings,
-        fallbacks: models.slice(1).map(toCandidate),
+        fallbacks: fallbacks.map((one) => toCandidate(one, prepared)),
         hasOwnLoop: true,
         loop: createOwnLoop,
         rights: (tool) => tools[tool] ?? servers.rights[tool] ?? {},
@@ -127,6 +134,10 @@ export function makeAgentLoop<Input, Output>(definition: WrappedAgentDefinition<
   }
   checkModel(model);
   checkSdkSettings(name, settings, (tool) => rights[tool] ?? {});
+  if (settings.callOptionsSchema !== undefined && definition.prepare === undefined)
+    warnOnce(
+      `\`callOptionsSchema\` of the agent "${name}" has no effect: return \`options\` from \`prepare\` of the model agent`,
+    );
   const loop = readAgentClass(name, agent, settings);
   return {
     option: model,
@@ -138,13 +149,46 @@ export function makeAgentLoop<Input, Output>(definition: WrappedAgentDefinition<
       (tool) => tools[tool] as AiTool,
       settings.experimental_context,
     ),
-    open: () =>
-      Promise.resolve({
-        settings,
+    open: async (_context, prepared) => {
+      if (prepared.options !== undefined) {
+        if (settings.prepareCall === undefined) throw refuseOptions(name);
+        await checkCallOptions(name, settings, prepared.options);
+      }
+      // The loop gets a recorded model in place of each, so a model of AI SDK 7 needs no adapter here.
+      const [chosen = model, ...fallbacks] = (listChosenModels(prepared) ??
+        []) as readonly Candidate['model'][];
+      const providerOptions = mergeProviderOptions(settings.providerOptions, prepared.providerOptions);
+      return {
+        settings: { ...settings, model: chosen, ...omitUndefined({ providerOptions }) },
+        fallbacks: fallbacks.map((one) => ({ model: one, providerOptions })),
         loop,
         rights: (tool) => rights[tool] ?? {},
-      }),
+      };
+    },
   };
+}
+
+/** Returns CADRE_MODEL. Throws ModelUnknown if it is not set. */
+function requireDefaultModel({
+  name,
+  prepare,
+}: {
+  readonly name: string;
+  readonly prepare?: unknown;
+}): string {
+  if (prepare === undefined || chosenModel() !== undefined) return requireModel();
+  throw new CadreError(
+    'ModelUnknown',
+    `Expected \`prepare\` of agent "${name}" to return \`model\`, got none. Return one, or set a default in \`model\` or CADRE_MODEL`,
+  );
+}
+
+function refuseOptions(agent: string): CadreError {
+  return invalidResult(
+    agent,
+    '`options` only for a ToolLoopAgent with `prepareCall`',
+    '`options` that nothing reads',
+  );
 }
 
 function checkModel(model: unknown): void {

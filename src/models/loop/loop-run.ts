@@ -114,12 +114,13 @@ export class LoopRun {
 
   /** Returns the last step. */
   async generate(): Promise<Answer> {
-    const { prompt, context } = this.conversation;
+    const { prompt, context, callOptions } = this.conversation;
     const head = await this.transcript.readHead();
     const [only] = head;
     const isText = typeof prompt === 'string' && head.length === 1 && typeof only?.content === 'string';
     const request = isText ? { prompt: only.content as string } : { messages: head };
-    const generating = this.agent.generate({ ...request, abortSignal: context.signal });
+    const options = callOptions === undefined ? {} : { options: callOptions as never };
+    const generating = this.agent.generate({ ...request, ...options, abortSignal: context.signal });
     // The loop of an attempt that waits for a delegate never ends.
     const close = (): void => void this.telemetry.close();
     context.signal.addEventListener('abort', close);

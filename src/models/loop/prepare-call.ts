@@ -3,6 +3,7 @@ import type { ModelMessage } from 'ai';
 import { CadreError } from '../../core/failures';
 import { omitUndefined } from '../../core/omit-undefined';
 import { toMessages } from '../prompt';
+import { keepActiveTools } from '../tools/active-tools';
 import { CHECK_CALL, type CallCheck } from '../tools/sdk-approvals';
 import { isSameList } from './changed-messages';
 import type { LoopSettings } from './conversation-options';
@@ -29,7 +30,8 @@ export async function prepareCall(
   models: HookModels,
   isAnswered: boolean,
 ): Promise<PreparedCall> {
-  const { settings, head, isChanged } = await runHook(conversation, options, models, isAnswered);
+  const { settings: returned, head, isChanged } = await runHook(conversation, options, models, isAnswered);
+  const settings = keepActiveTools(returned, conversation.activeTools);
   if (!conversation.hasOwnLoop)
     checkSdkSettings(conversation.tools.agent, settings, conversation.declaredRights ?? conversation.rights);
   return {
@@ -70,7 +72,7 @@ function guardOtherCalls(
 }
 
 async function runHook(
-  { settings, tools }: Conversing<unknown>,
+  { settings, tools, callOptions }: Conversing<unknown>,
   options: CallOptions,
   models: HookModels,
   isAnswered: boolean,
@@ -88,12 +90,12 @@ async function runHook(
   const returned = await models
     .runHook({ name: 'call', isAnswered }, () => settings.prepareCall?.(given))
     .catch((cause: unknown) => {
-      if (settings.callOptionsSchema === undefined || (cause as Error | undefined)?.name !== 'TypeError')
-        throw cause;
-      const problem = `\`prepareCall\` of agent "${tools.agent}" has failed without the \`options\` of \`callOptionsSchema\`, which Cadre does not pass`;
+      const lacksOptions = settings.callOptionsSchema !== undefined && callOptions === undefined;
+      if (!lacksOptions || (cause as Error | undefined)?.name !== 'TypeError') throw cause;
+      const problem = `\`prepareCall\` of agent "${tools.agent}" has failed without the \`options\` of \`callOptionsSchema\``;
       throw new CadreError(
         'ConfigInvalid',
-        `${problem}. Give them defaults in the hook, or read the task's context in a function as \`instructions\``,
+        `${problem}. Return them from \`prepare\` of the model agent, or give them defaults in the hook`,
         { cause },
       );
     });

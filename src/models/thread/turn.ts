@@ -12,14 +12,15 @@ import { CadreError } from '../../core/failures';
 import type { SentText, StartedTurn } from '../../core/thread/records';
 import { ANSWER_STEP } from '../../core/thread/turn';
 import { isTurn, turnOfTask } from '../../core/thread/turn-of-task';
-import { userMessage } from '../../core/thread/user-message';
+import { type PagePart, userMessage } from '../../core/thread/user-message';
 import { writeBlock } from '../../storage/thread/history-blocks';
 import { TurnRecords, transcriptFolder } from '../../storage/thread/thread-store';
 import { ThreadSummaries } from '../../storage/thread/thread-summaries';
+import { withModel } from '../agent-model';
 import { converse } from '../conversation';
 import { withHandedFiles } from '../handed-files';
 import { buildPrompt, toMessages } from '../prompt';
-import { type PromptFunction, PromptFunctions } from '../prompt-functions';
+import { type DataPart, type MessageFunction, PromptFunctions } from '../prompt-functions';
 import type { Conversing } from '../loop/transcript';
 import type { ConversationTrust } from '../tools/trust';
 import { partsOf } from '../../storage/thread/earlier-turns';
@@ -29,11 +30,13 @@ import type { ToolRights } from '../tools/tool-types';
 import type { StoredFolder } from '../../core/stored-folder';
 import { adoptFiles } from '../../storage/store-file';
 import { TurnEnding } from './turn-ending';
+import { refuseUnreadable } from './unreadable-files';
 
 interface Speaker<Input> {
   readonly name: string;
   readonly output?: unknown;
-  readonly prompt?: PromptFunction<Input>;
+  readonly prepare?: unknown;
+  readonly prompt?: MessageFunction<Input>;
 }
 
 type Unprompted<Value> = Omit<Conversing<Value>, 'prompt'>;
@@ -71,6 +74,12 @@ export class Turn<Input> {
     return this.start.state.workspace?.version;
   }
 
+  private get dataParts(): DataPart[] {
+    return (this.sent.ui?.parts ?? []).filter((part): part is PagePart & DataPart =>
+      part.type.startsWith('data-'),
+    );
+  }
+
   /** `mayWrite`: returns true for a tool or a delegate that may change the outside world. */
   async converse<Value>(given: Unprompted<Value>, mayWrite: (tool: string) => boolean): Promise<Value> {
     const { context, start, records } = this;
@@ -78,6 +87,7 @@ export class Turn<Input> {
     const { history, overflowed = false, refused = 0, refusedReplaced = 0, untrusted } = start.state;
     if (untrusted) tools.trust.readsAgent(start.state.untrustedOrigin ?? 'text of an earlier turn');
     const isHanded = context.step !== ANSWER_STEP;
+    if (!isHanded && this.speaker.prepare !== undefined) await this.checkFiles(given.settings.model);
     const hasEarlier = !isHanded && (history.summary !== undefined || history.blocks.length > 0);
     const ending = await this.openEnding(given, mayWrite);
     const turn: TurnHooks = {
@@ -116,7 +126,12 @@ export class Turn<Input> {
       readSummarised: () => records.summarised.read(),
     };
     const prompt = isHanded
-      ? toMessages(await withHandedFiles(await buildPrompt(this.speaker, this.input, context), context))
+      ? toMessages(
+          await withHandedFiles(
+            await buildPrompt(this.speaker, this.input, context, this.dataParts),
+            context,
+          ),
+        )
       : await this.newMessages();
     const conversation: Conversing<Value> = {
       ...given,
@@ -126,6 +141,19 @@ export class Turn<Input> {
       turn,
     };
     return converse(conversation, undefined, ending);
+  }
+
+  /** Throws InputInvalid if `model` cannot read a file. A success is recorded, so a later attempt does not fail halfway. */
+  private async checkFiles(model: unknown): Promise<void> {
+    const { context, sent, speaker } = this;
+    if (sent.files.length === 0) return;
+    const run = async (): Promise<true> => {
+      const refusal = await refuseUnreadable(withModel({}, model), sent.files, context.artifacts);
+      if (refusal !== undefined) throw new CadreError('InputInvalid', refusal.message);
+      return true;
+    };
+    const name = `${speaker.name}: files`;
+    await context.calls.run({ kind: 'tool', name, request: null, run, unpaid: () => true, trace: false });
   }
 
   /** Returns undefined if the answer needs a text: it has a schema, or a delegate has handed over and its caller reads it. */
@@ -149,7 +177,7 @@ export class Turn<Input> {
     // The agent's schema, or the overrides of a fork, may have changed the text.
     const text = typeof input === 'string' && !start.keepsInput ? input : sent.text;
     if (prompt === undefined || start.keepsInput) return [fromUser(userMessage('', { ...sent, text }).parts)];
-    const made = await new PromptFunctions(name, input, this.context).messages(prompt);
+    const made = await new PromptFunctions(name, input, this.context).messages(prompt, this.dataParts);
     if (sent.files.length === 0) return made;
     const last = made.at(-1);
     return last?.role === 'user'

@@ -30,10 +30,10 @@ export async function buildRequest(
   { name, model }: OpenModel,
   signal: AbortSignal,
 ): Promise<Request> {
-  const { step, call, change, local } = checked;
+  const { step, call, change, models } = checked;
   const recorded = await step.readConversation(call.entry);
-  const maxSteps = change.baseline ? recorded.state.maxSteps : local.maxSteps;
-  const isOnly = change.model !== undefined || [local.factory.option].flat().length === 1;
+  const maxSteps = change.baseline ? recorded.state.maxSteps : conversation.maxSteps;
+  const isOnly = change.model !== undefined || models.length <= 1;
   const { provider, modelId } = model;
   const target = { provider, modelId, supportedUrls: isOnly ? model.supportedUrls : {} };
   const settings = makeSettings(conversation, recorded, maxSteps);

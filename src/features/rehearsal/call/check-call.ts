@@ -1,20 +1,25 @@
-/** Decides whether a call can be rehearsed, and which model gets it. Runs no function of the team. */
+/** Decides whether a call can be rehearsed, and which model gets it. Runs no function of the team except `prepare`. */
 import type { LanguageModelV3CallOptions } from '@ai-sdk/provider';
+import { checkInput } from '../../../activities/agent-activity';
+import type { AgentContext } from '../../../activities/agent-context';
 import { readUserFields } from '../../../activities/built-in-mark';
 import type { AnyAgent } from '../../../activities/define-agent';
 import { wholeTeam } from '../../../activities/delegation/whole-team';
+import { deepCopy } from '../../../core/deep-copy';
 import { inputInvalid } from '../../../core/failures';
 import { valueAt } from '../../../core/json';
 import { type CheckedAgent, readChecked } from '../../../models/act';
 import { identifyOwn } from '../../../models/loop/conversation-id';
 import type { LoopSettings, Model } from '../../../models/loop/conversation-options';
 import { dependsOnScope } from '../../../models/mcp/mcp-scope';
+import { type PreparedSettings, listChosenModels, runPrepare } from '../../../models/prepare';
 import { modelName } from '../../../models/providers/model-object';
 import { PROVIDERS, checkModelName, requireModel } from '../../../models/providers/providers';
 import { conversationAt } from '../../../storage/transcript/entries';
 import { readContent } from './call-answer';
 import type { FoundCall } from './call-records';
-import { Unrehearsable } from './not-rehearsed';
+import { Unrehearsable, failSetup } from './not-rehearsed';
+import type { StepRecord } from './step-record';
 import type { CallChange } from './types';
 
 type LocalAgent = CheckedAgent<unknown, unknown>;
@@ -23,6 +28,10 @@ export interface CheckedCall extends FoundCall {
   readonly agent: AnyAgent;
   readonly local: LocalAgent;
   readonly change: CallChange;
+  /** The result of the agent's `prepare`. */
+  readonly prepared: PreparedSettings;
+  /** The agent's models for this step. Empty if it uses CADRE_MODEL. */
+  readonly models: readonly Model[];
   readonly model: Model;
 }
 
@@ -46,6 +55,7 @@ export async function checkCall(
   found: FoundCall,
   agents: readonly AnyAgent[],
   change: CallChange,
+  makeContext: (agent: AnyAgent) => AgentContext,
 ): Promise<CheckedCall> {
   checkChange(change);
   const { step, call } = found;
@@ -62,14 +72,26 @@ export async function checkCall(
   if (readContent(call.record.result).some((part) => part.type === 'tool-call' && part.providerExecuted))
     throw new Unrehearsable('providerTool');
   if (system === undefined) throw new Unrehearsable('promptNotRecorded');
-  if (runsInstructions(local, change)) {
+  if (runsInstructions(local, change) || local.definition.prepare !== undefined) {
     // The input of a row may have been corrected since the call.
     const own = identifyOwn(agent.name, await step.readInput(), step.inputs);
     if (own !== conversationAt(place)) throw new Unrehearsable('promptNotRecorded');
   }
-  const model = chooseModel(found, local, change);
+  const prepared =
+    local.definition.prepare === undefined
+      ? {}
+      : await readParsedInput(agent, step)
+          .then((input) => runPrepare(local.definition, input, makeContext(agent)))
+          .catch(failSetup);
+  const models = listChosenModels(prepared) ?? ([local.factory.option ?? []].flat() as Model[]);
+  const model = chooseModel(found, models, change);
   if (SEARCHING_MODEL.test(modelName(model))) throw new Unrehearsable('providerTool');
-  return { ...found, agent, local, change, model };
+  return { ...found, agent, local, change, prepared, models, model };
+}
+
+/** Returns the input of the step, as the local agent parses it. */
+export async function readParsedInput(agent: AnyAgent, step: StepRecord): Promise<unknown> {
+  return checkInput(agent, deepCopy(await step.readInput()));
 }
 
 /** Returns true if the rehearsal calls the agent's function `instructions`. */
@@ -128,8 +150,7 @@ function checkDefinition({ definition }: LocalAgent): void {
 }
 
 /** If the agent has a model object with the wanted name, returns that object. */
-function chooseModel({ step, call }: FoundCall, { factory }: LocalAgent, change: CallChange): Model {
-  const models = [factory.option ?? []].flat() as Model[];
+function chooseModel({ step, call }: FoundCall, models: readonly Model[], change: CallChange): Model {
   const find = (name: string): Model | undefined => models.find((one) => modelName(one) === name);
   if (change.model !== undefined) return find(change.model) ?? checkModelName(change.model);
   const { name } = call.entry;

@@ -1,12 +1,9 @@
 /** Makes the instructions and tools of the local agent for a recorded step. Its calls share them, as they did in the step. */
-import { checkInput } from '../../../activities/agent-activity';
 import type { AgentContext } from '../../../activities/agent-context';
-import { deepCopy } from '../../../core/deep-copy';
 import type { StoredFolder } from '../../../core/stored-folder';
 import { type OpenedAgent, openAgent } from '../../../models/act';
-import { makeModelLoop } from '../../../models/loop/loop-factory';
 import { modelName } from '../../../models/providers/model-object';
-import { type CheckedCall, runsInstructions } from './check-call';
+import { type CheckedCall, readParsedInput, runsInstructions } from './check-call';
 import { Recent } from './recent';
 import type { StepRecord } from './step-record';
 
@@ -30,23 +27,25 @@ export function openLocalConversation(
 }
 
 async function open(
-  { agent, local, step, change, model }: CheckedCall,
+  { agent, local, step, change, prepared, model }: CheckedCall,
   context: AgentContext,
 ): Promise<LocalConversation> {
-  const { definition, factory, space } = local;
+  const { definition, space } = local;
   // The recorded instructions later replace the text of a baseline.
   const text =
     change.baseline && typeof definition.instructions === 'function' ? 'baseline' : change.instructions;
+  // `prepare` has already run. The options for `reasoningEffort` depend on the model of the rehearsal.
+  const settings = 'agent' in definition ? prepared : { ...prepared, model };
   const changed = {
     ...local,
-    definition: text === undefined ? definition : { ...definition, instructions: () => text },
-    // The options for `reasoningEffort` depend on the model.
-    factory: 'agent' in definition ? factory : makeModelLoop({ ...definition, model }),
+    definition: {
+      ...definition,
+      prepare: () => settings,
+      ...(text !== undefined && { instructions: () => text }),
+    },
     space: space && { ...space, from: () => NO_FILES },
   };
-  const input = runsInstructions(local, change)
-    ? await checkInput(agent, deepCopy(await step.readInput()))
-    : undefined;
+  const input = runsInstructions(local, change) ? await readParsedInput(agent, step) : undefined;
   const { conversation } = await openAgent(changed, input, context);
   return { ...conversation, madeAt: Date.now() };
 }

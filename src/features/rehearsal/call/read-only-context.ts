@@ -83,7 +83,7 @@ function refusing(method: string): () => never {
   return () => {
     throw new CadreError(
       'CallInvalid',
-      `A rehearsal has no effect, so \`instructions\` cannot use \`${method}\``,
+      `A rehearsal has no effect, so \`instructions\` and \`prepare\` cannot use \`${method}\``,
     );
   };
 }
@@ -130,8 +130,10 @@ function openKnowledge(
       return replica;
     },
   });
-  return new Learning(source, 'A rehearsal has no effect, so `instructions` cannot write knowledge')
-    .knowledge;
+  return new Learning(
+    source,
+    'A rehearsal has no effect, so `instructions` and `prepare` cannot write knowledge',
+  ).knowledge;
 }
 
 /** A first read of knowledge records itself. This store drops that record, and keeps its artifacts in memory. */

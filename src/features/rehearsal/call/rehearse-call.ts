@@ -43,15 +43,24 @@ interface PreparedCall {
   readonly identity: RequestIdentity;
 }
 
+/** An estimate has no log. `prepare` runs again when the call is sent. */
+const SILENT_LOG: AgentContext['log'] = {
+  debug: () => undefined,
+  info: () => undefined,
+  warn: () => undefined,
+  error: () => undefined,
+};
+
 type SendingContext = Pick<AgentContext, 'calls' | 'signal' | 'log'>;
 
-/** Runs no function of the team, so `rehearseCall` may still find a reason against the call. */
+/** Runs no function of the team except `prepare`, so `rehearseCall` may still find a reason against the call. */
 export function estimateCall(
   source: CallSource,
   ref: CallRef,
   change: CallChange,
 ): Promise<CallEstimate | NotRehearsed> {
-  return findAndCheck(source, ref, change).then(estimate, toNotRehearsed);
+  const context = { signal: new AbortController().signal, log: SILENT_LOG };
+  return findAndCheck(source, ref, change, context).then(estimate, toNotRehearsed);
 }
 
 /** Throws the errors of models, budgets and stores. It never passes the call to another model of the agent's list. */
@@ -62,7 +71,7 @@ export async function rehearseCall(
   context: SendingContext,
 ): Promise<RehearsedCall | NotRehearsed> {
   try {
-    return await send(source, ref, await findAndCheck(source, ref, change), context);
+    return await send(source, ref, await findAndCheck(source, ref, change, context), context);
   } catch (error) {
     context.signal.throwIfAborted();
     return toNotRehearsed(error);
@@ -76,7 +85,7 @@ export function identifyCall(
   change: CallChange,
   context: Omit<SendingContext, 'calls'>,
 ): Promise<RequestIdentity | undefined> {
-  return findAndCheck(source, ref, change)
+  return findAndCheck(source, ref, change, context)
     .then((checked) => prepare(source, checked, context))
     .then(
       ({ identity }) => identity,
@@ -88,8 +97,13 @@ async function findAndCheck(
   { records, config }: CallSource,
   ref: CallRef,
   change: CallChange,
+  { signal, log }: Omit<SendingContext, 'calls'>,
 ): Promise<CheckedCall> {
-  return checkCall(await records.find(ref), config.agents ?? [], change);
+  const found = await records.find(ref);
+  const team = { temporal: records.source.temporal, cadre: config.cadre ?? DEFAULT_CADRE };
+  return checkCall(found, config.agents ?? [], change, (agent) =>
+    makeReadOnlyContext({ ...team, agent, step: found.step, signal, log }),
+  );
 }
 
 /** The provider's cache has expired since the call, so all input counts at the full price. */

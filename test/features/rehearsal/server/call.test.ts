@@ -99,6 +99,15 @@ const team = defineTeam({
     agent('coder', { workspace: { sandbox: noting('sandbox'), from: noting('from') } }),
     agent('backed', { tools, model: ['openai/gpt-6-sol', CLAUDE], reasoningEffort: 'low' }),
     agent('short', { tools, maxSteps: 2, instructions: 'Help. '.repeat(500) }),
+    agent('picked', {
+      model: undefined,
+      tools,
+      reasoningEffort: 'low',
+      prepare: (text: string, { tenant }: AgentContext) =>
+        tenant === 'acme' && text.startsWith('use:')
+          ? { model: GPT, activeTools: ['look'], maxSteps: 2 }
+          : {},
+    }),
     agent('secret', { model: GPT, providerOptions: { openai: { user: 'key-123' } } }),
     agent('personal', {
       memory: { per: 'user.id' },
@@ -203,6 +212,7 @@ describe('with an unchanged configuration, the provider gets the original reques
     ['coder', 'use:read_file', 2],
     ['backed', 'use:look,look', 3],
     ['short', 'use:look,look', 2],
+    ['picked', 'use:look,look', 2],
     ['secret', 'Hello', 1],
     ['wrapped', 'use:refund', 2],
   ])('of the agent %s, and none of its functions runs', async (name, text, count) => {

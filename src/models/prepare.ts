@@ -1,0 +1,117 @@
+/**
+ * Runs the function `prepare` of a model agent, and checks its result.
+ *
+ * The result can contain API keys. So it is never recorded, and errors name the type of a value instead of the value.
+ */
+import type { AgentContext } from '../activities/agent-context';
+import { CadreError } from '../core/failures';
+import { isRecord } from '../core/json';
+import { isKey } from '../core/key';
+import { oneLine } from '../core/one-line';
+import type { Model } from './loop/conversation-options';
+import { STEPS_RANGE } from './loop/step-count';
+import type { PromptFunction } from './prompt-functions';
+import { MODEL_OBJECTS, isModelObject } from './providers/model-object';
+import type { ProviderOptions } from './providers/provider-options';
+import { checkModelName } from './providers/providers';
+
+/** The settings of one request. A field that is absent or undefined keeps the agent's setting. */
+export interface PreparedSettings {
+  /** `provider/model`, a model object of the AI SDK, or a list with fallbacks. It replaces the agent's whole list. */
+  readonly model?: Model | readonly Model[] | undefined;
+  /** Options for the provider. They are merged into those of the agent. */
+  readonly providerOptions?: ProviderOptions | undefined;
+  /** Maximum number of model calls, 1 to 10,000. */
+  readonly maxSteps?: number | undefined;
+  /**
+   * The names of the only tools that the model sees and that can run. This also applies to delegates, handoffs, and
+   * the tools of MCP servers, the memory and the workspace. Earlier calls of other tools can still be undone.
+   */
+  readonly activeTools?: readonly string[] | undefined;
+  /** The `options` for the `prepareCall` of a `ToolLoopAgent`. Its `callOptionsSchema` checks them. */
+  readonly options?: unknown;
+  /**
+   * The key of the circuit breaker, such as a customer's id. It appears in logs and histories, so it must not be a
+   * secret. Default: `policy.breaker.key`, or the name of the chosen model.
+   */
+  readonly breaker?: string | undefined;
+}
+
+interface PreparingAgent<Input> {
+  readonly name: string;
+  readonly prepare?: PromptFunction<Input, PreparedSettings>;
+}
+
+type Rule = readonly [expected: string, isValid: (value: unknown) => boolean];
+
+const [STEPS_MINIMUM, STEPS_MAXIMUM] = STEPS_RANGE;
+const RULES: Readonly<Record<keyof PreparedSettings, Rule>> = {
+  model: [
+    `provider/model, ${MODEL_OBJECTS}, or a non-empty list of these`,
+    (value) => (Array.isArray(value) ? value.length > 0 && value.every(isModel) : isModel(value)),
+  ],
+  providerOptions: [
+    "one object per provider, such as { openai: { serviceTier: 'flex' } }",
+    (value) => isRecord(value) && Object.values(value).every(isRecord),
+  ],
+  maxSteps: [
+    `a whole number from ${STEPS_MINIMUM} to ${STEPS_MAXIMUM}`,
+    (value) => Number.isInteger(value) && Number(value) >= STEPS_MINIMUM && Number(value) <= STEPS_MAXIMUM,
+  ],
+  activeTools: [
+    'a list of tool names',
+    (value) => Array.isArray(value) && value.every((name) => typeof name === 'string'),
+  ],
+  options: ['any value', () => true],
+  breaker: ['a key of 1 to 200 characters without control characters', isKey],
+};
+
+/** Returns no settings if the agent has no `prepare`. Throws ConfigInvalid, ModelUnknown and the errors of the function. */
+export async function runPrepare<Input>(
+  { name, prepare }: PreparingAgent<Input>,
+  input: Input,
+  { call: _call, ...context }: AgentContext,
+): Promise<PreparedSettings> {
+  if (prepare === undefined) return {};
+  const result: unknown = await prepare(input, context);
+  if (!isRecord(result) || isModelObject(result))
+    throw invalidResult(name, 'an object with settings, such as { model } or {}', describeType(result));
+  for (const [field, value] of Object.entries(result)) {
+    if (!Object.hasOwn(RULES, field)) {
+      const advice =
+        field === 'tools' ? '. Declare all tools on the agent, and choose with `activeTools`' : '';
+      const fields = `only the fields ${Object.keys(RULES).join(', ')}`;
+      throw invalidResult(name, fields, `\`${oneLine(field, 80)}\`${advice}`);
+    }
+    const [expected, isValid] = RULES[field as keyof PreparedSettings];
+    if (value !== undefined && !isValid(value))
+      throw invalidResult(name, `\`${field}\` as ${expected}`, describeType(value));
+  }
+  const prepared: PreparedSettings = result;
+  for (const model of listChosenModels(prepared) ?? []) if (typeof model === 'string') checkModelName(model);
+  return prepared;
+}
+
+/** Returns undefined if `prepare` has chosen no model. */
+export function listChosenModels({ model }: PreparedSettings): readonly Model[] | undefined {
+  return model === undefined ? undefined : [model].flat();
+}
+
+export function invalidResult(agent: string, expected: string, got: string): CadreError {
+  return new CadreError(
+    'ConfigInvalid',
+    `Expected \`prepare\` of agent "${agent}" to return ${expected}, got ${got}`,
+  );
+}
+
+function isModel(value: unknown): boolean {
+  return typeof value === 'string' || isModelObject(value);
+}
+
+function describeType(value: unknown): string {
+  if (value === undefined || value === null || typeof value === 'number') return String(value);
+  if (typeof value === 'string') return `a string of ${value.length} characters`;
+  if (Array.isArray(value)) return value.length === 0 ? 'an empty list' : 'another list';
+  if (isModelObject(value)) return 'a model';
+  return typeof value === 'object' ? 'another object' : `a ${typeof value}`;
+}
