@@ -5,6 +5,7 @@ import { hasEnded } from '../../../core/streams/ui-part';
 import { UNFINISHED_TOOL } from '../../../core/thread/message';
 import { hashOf } from '../../../core/thread/turn';
 import { type PagePart, withoutReserved } from '../../../core/thread/user-message';
+import { refuseVersion4, warnOfDropped } from './dropped-fields';
 import { validId } from './thread-client';
 
 export interface ImportedMessage {
@@ -29,13 +30,16 @@ export function readImported(given: unknown): ImportedMessage[] {
     );
   const ids = new Set<string>();
   let previous = '';
-  return (JSON.parse(json) as unknown[]).map((one, index) => {
+  const parsed = JSON.parse(json) as Record<string, unknown>[];
+  const messages = parsed.map((one, index) => {
     const message = readMessage(one, `messages[${index}]`, previous);
     if (ids.has(message.id))
       throw inputInvalid(`\`messages[${index}].id\``, 'unique in the list', message.id);
     ids.add((previous = message.id));
     return message;
   });
+  warnOfDropped(parsed);
+  return messages;
 }
 
 function toJson(messages: unknown): string {
@@ -55,6 +59,7 @@ function readMessage(given: unknown, path: string, previous: string): ImportedMe
       '"user" or "assistant" (move system messages to the `instructions` of the agent)',
       role,
     );
+  refuseVersion4(given, path);
   if (!Array.isArray(parts))
     throw inputInvalid(`\`${path}.parts\``, 'a list, as in a UIMessage of the AI SDK', parts);
   // A route without `generateMessageId` saves its answers with an empty id.

@@ -148,6 +148,77 @@ test('a system message refuses the whole import', async () => {
   expect(await texts()).toEqual([]);
 });
 
+describe('a message of AI SDK 4', () => {
+  const text = { type: 'text', text: 'Found' };
+  const call = { state: 'result', toolCallId: 'c', toolName: 'find', args: {}, result: 'berth 77' };
+  const tool = {
+    type: 'tool-find',
+    toolCallId: 'c',
+    state: 'output-available',
+    input: {},
+    output: 'berth 77',
+  };
+  const attachment = { url: link.url, contentType: link.mediaType };
+  const append = (fields: object) =>
+    thread().append([...said('u1'), { id: 'old', role: 'assistant', parts: [text], ...fields } as UIMessage]);
+
+  test.each<[string, object, string]>([
+    ['content', { content: 'Found', parts: undefined }, 'text: content'],
+    ['content', { content: 'Found', parts: [] }, 'text: content'],
+    ['toolInvocations', { toolInvocations: [call] }, 'output: result'],
+    [
+      'toolInvocations',
+      { toolInvocations: [call], parts: [{ ...tool, state: 'input-available' }] },
+      'output: result',
+    ],
+    ['experimental_attachments', { experimental_attachments: [attachment] }, 'mediaType: contentType'],
+    [
+      'parts[0].toolInvocation',
+      { parts: [{ type: 'tool-invocation', toolInvocation: call }] },
+      'input: args',
+    ],
+    ['parts[0].data', { parts: [{ type: 'file', mimeType: 'image/png', data: 'AA==' }] }, 'base64'],
+    [
+      'parts[0].reasoning',
+      { parts: [{ type: 'reasoning', reasoning: 'Hmm', details: [] }] },
+      'text: reasoning',
+    ],
+    [
+      'parts[1].source',
+      { parts: [text, { type: 'source', source: { id: 's', url: link.url } }] },
+      'source-url',
+    ],
+  ])('refuses the whole import if its `%s` would be lost', async (field, fields, fix) => {
+    const error: unknown = await append(fields).catch((thrown: unknown) => thrown);
+    expect(error).toMatchObject({ type: 'InputInvalid' });
+    for (const words of ['`messages[1]` (id "old")', `\`${field}\``, fix])
+      expect(String(error)).toContain(words);
+    expect(await texts()).toEqual([]);
+  });
+
+  test('is imported without a warning if its parts repeat the old fields', async () => {
+    const warn = jest.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
+    const old = {
+      content: 'Found',
+      toolInvocations: [call],
+      experimental_attachments: [attachment],
+      annotations: [],
+    };
+    expect(await append({ ...old, parts: [tool, link, text] })).toEqual({ added: 2 });
+    expect(warn).not.toHaveBeenCalled();
+  });
+
+  test('causes one warning for its other fields', async () => {
+    const warn = jest.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
+    const fields = { createdAt: new Date(0), annotations: [1], content: 'Another text' };
+    expect(await append(fields)).toEqual({ added: 2 });
+    await append({ createdAt: new Date(0) });
+    expect(warn.mock.calls).toEqual([
+      [expect.stringContaining('createdAt, annotations, content.'), { code: 'CADRE_IMPORT_DROPS_FIELDS' }],
+    ]);
+  });
+});
+
 test('concurrent and repeated imports add each message once, also after an edit', async () => {
   const messages = said('u1', 'a1', 'u2', 'a2', 'u3', 'a3');
   await Promise.all([3, 6, 6].map((count) => thread().append(messages.slice(0, count))));
