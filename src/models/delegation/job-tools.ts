@@ -61,10 +61,22 @@ export class JobTools {
     if (!isTurn(context.task)) return { tools: makeStarts((name) => outsideThread(this.owner, name)) };
     const sent = await new TurnRecords(context.artifacts, context.task).message.read();
     if (sent?.notice) return { tools: { ...makeStarts(afterNotice), ...makeControls() } };
-    const areExempt = this.jobs.every(([, job]) => job.allowWritesAfterUntrusted);
-    const exempt = areExempt ? this.jobs.map(([, { agent }]) => agent.name) : undefined;
-    return { tools: { ...makeStarts(), ...makeControls(exempt) }, steps: this.steps };
+    return { tools: { ...makeStarts(), ...makeControls(listExempt(this.jobs)) }, steps: this.steps };
   }
+}
+
+/** Returns the tools that an agent with these delegates has in a turn that answers a user. */
+export function listJobTools(delegates: Delegates): Record<string, SdkTool> {
+  const jobs = [...delegates].filter(([, { background }]) => background);
+  if (jobs.length === 0) return {};
+  const starts = jobs.map(([tool, job]) => [tool, makeStartTool(job)] as const);
+  return { ...Object.fromEntries(starts), ...makeControls(listExempt(jobs)) };
+}
+
+/** Returns the names of the jobs if the trust rule skips all of them. */
+function listExempt(jobs: readonly (readonly [string, Delegate])[]): string[] | undefined {
+  const areExempt = jobs.every(([, job]) => job.allowWritesAfterUntrusted);
+  return areExempt ? jobs.map(([, { agent }]) => agent.name) : undefined;
 }
 
 function makeStartTool(

@@ -154,7 +154,7 @@ function toolsInvalid(agent: string, server: string, got: string): CadreError {
   );
 }
 
-function modelToolName(server: string, tool: string): string {
+export function modelToolName(server: string, tool: string): string {
   return `${server}_${tool}`.replace(/[^A-Za-z0-9_-]/g, '_');
 }
 

@@ -15,6 +15,7 @@ import { digest } from '../../util/digest';
 import { untrusted } from '../../util/untrusted';
 import type { AnyTools, ModelTool } from '../tools/model-tools';
 import type { ToolRun } from '../tools/tool-run';
+import type { ToolRights } from '../tools/tool-types';
 import { searchFacts } from './search-facts';
 import { type Json, isRecord, valueAt } from '../../core/json';
 import { refuseUnknown } from '../../activities/policy-fields';
@@ -26,7 +27,13 @@ interface Fact {
   readonly isTrusted: boolean;
 }
 
-export const MEMORY_TOOLS = ['remember', 'recall', 'forget'];
+export const MEMORY_RIGHTS: Readonly<Record<'remember' | 'recall' | 'forget', Omit<ToolRights, 'approval'>>> =
+  {
+    remember: { trusted: true, allowWritesAfterUntrusted: true },
+    recall: { effect: 'read', trusted: true },
+    forget: { trusted: true },
+  };
+export const MEMORY_TOOLS: string[] = Object.keys(MEMORY_RIGHTS);
 const FACT_MAXIMUM_LENGTH = 1000;
 /** Largest memory that is part of the instructions, in characters. */
 const PROMPT_MAXIMUM_LENGTH = 4000;
@@ -76,8 +83,7 @@ export function makeMemoryTools(per: string, run: ToolRun): AnyTools {
     description:
       'Saves one fact about the user for later conversations. Write a short sentence that needs no context.',
     input: REMEMBER,
-    trusted: true,
-    allowWritesAfterUntrusted: true,
+    ...MEMORY_RIGHTS.remember,
     async run({ fact }, { knowledge }) {
       const [trusted, others] = [knowledge.per(per).set(FACTS), knowledge.per(per).set(UNTRUSTED_FACTS)];
       if (!run.trust.hasRead) {
@@ -90,8 +96,7 @@ export function makeMemoryTools(per: string, run: ToolRun): AnyTools {
   const recall: ModelTool<z.infer<typeof RECALL>> = {
     description: 'Searches the saved facts about the user by words. An empty query returns the newest facts.',
     input: RECALL,
-    effect: 'read',
-    trusted: true,
+    ...MEMORY_RIGHTS.recall,
     async run({ query }, { knowledge }) {
       const found = searchFacts(await readFacts(knowledge.per(per)), query);
       const more =
@@ -105,7 +110,7 @@ export function makeMemoryTools(per: string, run: ToolRun): AnyTools {
   const forget: ModelTool<z.infer<typeof FORGET>> = {
     description: 'Deletes a saved fact by its id. To correct a fact, delete it and save the new one.',
     input: FORGET,
-    trusted: true,
+    ...MEMORY_RIGHTS.forget,
     async run({ id }, { knowledge }) {
       const user = knowledge.per(per);
       const found = (await readFacts(user)).filter((fact) => fact.id === id.replace(/^\[(.*)\]$/, '$1'));

@@ -7,7 +7,8 @@ import type { ToolSlot } from '../loop/open-step';
 import type { ToolApproval, ToolApprovalRequest } from './tool-approval';
 import { keepTypes } from './tool-names';
 import type { ToolRun } from './tool-run';
-import type { ToolCall } from './tool-types';
+import type { ToolCall, ToolRights } from './tool-types';
+import { isRestrictedWrite } from './trust';
 
 export interface PlannedCall {
   readonly call: ToolCall;
@@ -58,6 +59,11 @@ export function planCall(tools: ToolRun, call: ToolCall): PlannedCall | { readon
   };
 }
 
+/** Returns the tool's own rules of approval. `approval`: `needsApproval` of an AI SDK tool. */
+export function listOwnRules(rights: ToolRights, approval: ToolApproval = false): ToolApproval[] {
+  return [rights.approval ?? false, approval].filter((rule) => rule !== false);
+}
+
 interface PlannedApproval {
   readonly terms: Omit<BegunTool, keyof ToolNames>;
   readonly rules: readonly ToolApproval[];
@@ -66,14 +72,14 @@ interface PlannedApproval {
 }
 
 function planApproval(
-  { name, rights, approval = false }: ToolCall,
+  { name, rights, approval }: ToolCall,
   input: unknown,
   slot: ToolSlot | undefined,
   { trust, usedBeforeFork }: ToolRun,
 ): PlannedApproval {
-  const { effect = 'write', allowWritesAfterUntrusted = false, trusted = false } = rights;
-  const own = [rights.approval ?? false, approval].filter((rule) => rule !== false);
-  const isRestricted = effect === 'write' && !allowWritesAfterUntrusted && trust.hasRead;
+  const { effect = 'write', trusted = false } = rights;
+  const own = listOwnRules(rights, approval);
+  const isRestricted = isRestrictedWrite(rights) && trust.hasRead;
   const mayRepeat = effect === 'write' && usedBeforeFork.includes(name);
   const today = isRestricted || mayRepeat ? [true] : own;
   if (slot?.begun?.asks !== undefined) {

@@ -5,6 +5,7 @@ import type { ToolTraits } from '../../core/streams/ui-part';
 import type { Conversation } from '../loop/conversation-options';
 import { isBrowserTool } from './browser-tool';
 import type { SdkApprovals } from './sdk-approvals';
+import { isRestrictedWrite } from './trust';
 
 export function describeTool(
   { rights, tools, toolSteps, delegation }: Conversation<unknown>,
@@ -15,8 +16,8 @@ export function describeTool(
   const tool = Object.hasOwn(offered, name) ? offered[name] : undefined;
   if (tool === undefined)
     return { waitsFor: 'agent', ...(delegation?.needsApproval(name) && { mayAsk: true }) };
-  const { approval, effect, allowWritesAfterUntrusted } = rights(name);
-  const isRestricted = tools.trust.hasRead && effect !== 'read' && !allowWritesAfterUntrusted;
+  const { approval } = rights(name);
+  const isRestricted = tools.trust.hasRead && isRestrictedWrite(rights(name));
   const mayAsk = Boolean(approval || tool.needsApproval || approvals?.hasRule(name) || isRestricted);
   const waits = toolSteps?.has(name) || tools.workspace !== undefined;
   return omitUndefined({

@@ -8,6 +8,12 @@
 import type { AgentContext } from '../../activities/agent-context';
 import { WORKFLOW_CODE } from '../../core/task/step-inputs';
 import type { Trust } from '../../storage/transcript/entries';
+import type { ToolRights } from './tool-types';
+
+/** Returns true if the rule applies to a tool with these rights, once the model has read untrusted text. */
+export function isRestrictedWrite({ effect = 'write', allowWritesAfterUntrusted }: ToolRights): boolean {
+  return effect === 'write' && !allowWritesAfterUntrusted;
+}
 
 export class ConversationTrust {
   /** The form in which the transcript stores it. */

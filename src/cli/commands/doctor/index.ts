@@ -16,6 +16,7 @@ import { checkNativeConnection } from './native-connection';
 import { checkOtherTeams } from './other-teams';
 import { checkCadre, checkServer } from './server';
 import { checkArtifacts, checkLedger, checkStreams } from './storage';
+import { findOperatorWaits } from '../../../models/tools/operator-waits';
 import { withConnectionPlugins } from '../../../client/connection/connection';
 import { extendClient, keyringOf } from '../../../client/extensions/extend-client';
 
@@ -64,6 +65,8 @@ async function doctor(flags: CommonFlags, output: Output): Promise<number> {
   checkRetiredModels(config?.agents ?? [], add);
   await attempt('model', add, () => checkModel(prices, add));
   await checkAgentModels(config?.agents ?? [], add);
+  for (const warning of findOperatorWaits(config?.agents ?? []))
+    add({ check: 'trust', kind: 'warning', ...warning });
   const at = await attempt('connection', add, async () =>
     withConnectionPlugins(await locateServer(flags), config ?? {}),
   );
@@ -92,5 +95,5 @@ function print({ check, kind, message, fix }: Finding, output: Output): void {
     failed: output.paint('red', '✗'),
   }[kind];
   for (const line of table([[`${mark} ${check.padEnd(13)}`, message]])) output.line(line);
-  if (fix !== undefined) output.line(`${' '.repeat(17)}→ ${fix}`);
+  for (const line of fix?.split('\n') ?? []) output.line(`${' '.repeat(17)}→ ${line}`);
 }

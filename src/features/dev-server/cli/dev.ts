@@ -12,6 +12,7 @@ import { wholeNumber } from '../../../cli/options/whole-number';
 import { useDevelopmentEnvFiles } from '../../../storage/env-file';
 import { PageProxy } from './page-proxy';
 import { type AppFlags, runApp } from './run-app';
+import { TrustNotice } from './trust-notice';
 import { WorkerProcesses } from './worker-processes';
 
 interface DevFlags extends WatchFlags, AppFlags {
@@ -100,8 +101,10 @@ function startWorkers(
     workers.start();
   };
   const watcher = watchProject(flags, restart, () => workers.drain());
+  const trust = new TrustNotice(output);
   const workers: WorkerProcesses = new WorkerProcesses(flags, page, {
     onModules: watcher.setModules,
+    onTrust: (warnings) => trust.update(warnings),
     onFailure() {
       watcher.watchAllSources();
       output.line('Waiting for a change of a file to start the worker again.');

@@ -5,6 +5,7 @@ import { DEFAULT_GRACE, openWorker, reportReady } from '../../../cli/commands/wo
 import type { CommonFlags } from '../../../cli/options/connection-options';
 import type { Output } from '../../../cli/output';
 import { configOf } from '../../../cli/session';
+import { findOperatorWaits } from '../../../models/tools/operator-waits';
 import { extensionsIn } from '../../../storage/temporal-extensions';
 import { WorkflowThreads } from '../../../workers/workflow-worker-threads';
 import { openPage } from '../../page/cli/page';
@@ -33,6 +34,7 @@ export async function serveProject(
     const page = await openPage({ client, config, at }, { ...access, port: 0 });
     reportReady(worker, config, at.address, output, page.link());
     report({ type: 'ready', pagePort: page.port, thread: threads.settings });
+    report({ type: 'trust', warnings: findOperatorWaits(config.agents) });
     try {
       await run(worker);
     } finally {

@@ -1,5 +1,6 @@
 /** Messages between `cadre dev` and its worker processes. */
 import type { CommonFlags } from '../../../cli/options/connection-options';
+import type { OperatorWaitWarning } from '../../../models/tools/operator-waits';
 import type { ThreadSettings } from '../../../workers/workflow-worker-threads';
 
 /** Access to the page through the proxy of `cadre dev`. */
@@ -16,4 +17,5 @@ export type WorkerCommand =
 
 export type WorkerReport =
   | { readonly type: 'modules'; readonly files: readonly string[] }
+  | { readonly type: 'trust'; readonly warnings: readonly OperatorWaitWarning[] }
   | { readonly type: 'ready'; readonly pagePort: number; readonly thread: ThreadSettings | undefined };

@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { dirname, join } from 'node:path';
 import type { CommonFlags } from '../../../cli/options/connection-options';
+import type { OperatorWaitWarning } from '../../../models/tools/operator-waits';
 import type { ThreadSettings } from '../../../workers/workflow-worker-threads';
 import type { PageProxy } from './page-proxy';
 import { readVersion } from './watched-files';
@@ -13,6 +14,8 @@ const SPARE_DELAY = 1000;
 interface Listeners {
   /** Receives the files of the modules that the current worker uses. */
   onModules(files: readonly string[]): void;
+  /** Receives the tools of the current worker that can wait for an operator. */
+  onTrust(warnings: readonly OperatorWaitWarning[]): void;
   /** Called if the current worker ends unexpectedly. */
   onFailure(): void;
 }
@@ -71,6 +74,7 @@ export class WorkerProcesses {
     child.on('message', (report: WorkerReport) => {
       if (child !== this.current) return;
       if (report.type === 'modules') this.listeners.onModules(report.files);
+      if (report.type === 'trust') this.listeners.onTrust(report.warnings);
       if (report.type === 'ready') this.promote(child, report);
     });
     child.once('exit', () => {

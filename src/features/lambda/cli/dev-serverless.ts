@@ -30,6 +30,7 @@ import {
   isSource,
   watchProject,
 } from '../../dev-server/cli/watch-project';
+import { TrustNotice } from '../../dev-server/cli/trust-notice';
 import { FunctionVersions } from './function-versions';
 import { InvocationLines } from './invocation-lines';
 import { triggerOf } from './trigger';
@@ -125,12 +126,15 @@ class Team {
   private current: string | undefined;
   /** True if the last change could not be deployed. */
   private failed = false;
+  private readonly trust: TrustNotice;
 
   constructor(
     private readonly flags: ServerlessFlags,
     private readonly output: Output,
     private readonly services: Services,
-  ) {}
+  ) {
+    this.trust = new TrustNotice(output);
+  }
 
   /** Deploys the team now and after each change of a file. Rejects if the server cannot invoke its function. */
   async run(): Promise<never> {
@@ -171,7 +175,10 @@ class Team {
     // This folder is as deep as the version's folder, because source maps contain relative paths.
     const written = join(functions, '.new', randomUUID());
     try {
-      const code = await writeCode(this.flags, written, watcher.setModules);
+      const code = await writeCode(this.flags, written, ({ modules, operatorWaits }) => {
+        watcher.setModules(modules);
+        this.trust.update(operatorWaits);
+      });
       // Agents may read files other than source files when they are loaded.
       const isOther = changed !== undefined && !isSource(changed);
       if (code.digest === this.digest && !isOther) {

@@ -4,6 +4,7 @@
  */
 import { type FailureType, isCadreError } from '../../../core/failures';
 import { importConfig } from '../../../assembly/config';
+import { type OperatorWaitWarning, findOperatorWaits } from '../../../models/tools/operator-waits';
 import { teamHash } from '../../../workers/team-hash';
 import { changesBundle } from '../../../workers/extensions/bundle-extensions';
 import type { FunctionWorkflows } from '../worker/function-workflows';
@@ -18,6 +19,7 @@ export interface ConfigSummary {
   readonly workflowsPath: string | undefined;
   /** Modules to watch for changes. */
   readonly modules: readonly string[];
+  readonly operatorWaits: readonly OperatorWaitWarning[];
   /** Present if the configuration extends the bundle, because plugins cannot be sent to the parent. */
   readonly workflows?: FunctionWorkflows;
 }
@@ -39,6 +41,7 @@ async function inspect(file: string | undefined): Promise<Inspection> {
       hasShell: needsShell(agents),
       workflowsPath,
       modules,
+      operatorWaits: findOperatorWaits(agents),
     } as const;
     if (!changesBundle(config)) return summary;
     const { installRuntime } = await import('../../../workers/runtime.js');

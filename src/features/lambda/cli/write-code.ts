@@ -18,25 +18,19 @@ import { DIST } from '../../../util/package-folders';
 
 /**
  * Writes the function to the new folder `folder`. `flags` select the configuration. Throws ConfigInvalid and
- * NameInvalid. `onModules` receives the project's modules before they are bundled, which may fail.
+ * NameInvalid. `onLoaded` receives the summary before the modules are bundled, which may fail.
  */
 export async function writeCode(
   flags: CommonFlags,
   folder: string,
-  onModules?: (files: readonly string[]) => void,
+  onLoaded?: (summary: ConfigSummary) => void,
 ): Promise<FunctionCode> {
   await mkdir(folder, { recursive: true });
   const file = configFile(flags.config, process.cwd());
   const project = file === undefined ? process.cwd() : dirname(file);
-  const {
-    team,
-    hasShell,
-    workflowsPath,
-    modules,
-    cadre: configured,
-    workflows: extended,
-  } = await inspect(file);
-  onModules?.(modules);
+  const summary = await inspect(file);
+  onLoaded?.(summary);
+  const { team, hasShell, workflowsPath, cadre: configured, workflows: extended } = summary;
   const cadre = validName('cadre', flags.cadre ?? configured);
   const entry = `
     import { lambdaWorker } from ${JSON.stringify(join(DIST, 'lambda', 'index.js'))};

@@ -1,7 +1,8 @@
 // `cadre dev`: a worker that restarts when a file of the project changes.
 import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { step } from '../../../support/agents';
-import { type CliProcess, jsonLines, until } from '../../../support/cli';
+import { type CliProcess, ROOT, json, jsonLines, until } from '../../../support/cli';
 import { CliStage } from '../../../support/cli-stage';
 import { CliTeam } from '../../../support/cli-team';
 
@@ -58,4 +59,33 @@ test('the worker restarts with each change, waits while there are errors, and ta
     { changed: 'cadre.config.js' },
     { changed: 'cadre.config.js' },
   ]);
+});
+
+test('dev names the tools that can wait for an operator once, and doctor warns of them', async () => {
+  const write = (rights: string): string =>
+    cli.folder.write(
+      'trust.config.js',
+      `const { defineTeam, modelAgent } = require(${JSON.stringify(join(ROOT, 'dist'))});
+      const { z } = require(${JSON.stringify(require.resolve('zod'))});
+      const tools = { save: { description: 'Writes', input: z.object({}), run: () => 'ok', ${rights} } };
+      const desk = modelAgent({ name: 'desk', description: 'Helps', instructions: 'Help.', model: 'openai/gpt-6-luna', tools });
+      module.exports = defineTeam({ cadre: 'trust', agents: [desk] });`,
+    );
+  const flags = ['--config', write('')];
+  const doctor = json(await cli.run(['doctor', '--json', ...flags])) as { findings: object[] };
+  expect(doctor.findings).toContainEqual({
+    check: 'trust',
+    kind: 'warning',
+    message: expect.stringContaining('desk: save can wait'),
+    fix: expect.stringContaining('tools.save'),
+  });
+
+  const dev = cli.start(['dev', ...flags]);
+  await dev.says(/desk: save can wait/);
+  write('/* the same rights */');
+  await times(dev, /worker ready/g, 2);
+  write('trusted: true');
+  await dev.says(/trust warnings are resolved/);
+  dev.kill('SIGINT');
+  expect((await dev.ended).stdout.match(/can wait for an operator/g)).toHaveLength(1);
 });

@@ -54,7 +54,7 @@ test('an error names the file and the line', async () => {
 test('the configuration and the workflow module are reported before they are bundled', async () => {
   const workflows = folder.write('shared/workflows.ts', 'export {');
   const config = folder.write('team/cadre.config.ts', `export default { workflows: '../shared/workflows' };`);
-  const written = writeCode({ config }, join(folder.path, 'code'), (files) => {
+  const written = writeCode({ config }, join(folder.path, 'code'), ({ modules: files }) => {
     throw new Error(`watch ${files.filter(isProjectFile).join()}`);
   });
   await expect(written).rejects.toThrow(`watch ${config},${workflows}`);

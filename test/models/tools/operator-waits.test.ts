@@ -1,0 +1,93 @@
+// The warnings of `cadre dev` and `cadre doctor` about tools that can wait for an operator.
+import { ToolLoopAgent, tool } from 'ai';
+import { z } from 'zod';
+import { defineConfig, defineTeam, modelAgent } from '../../../src';
+import type { AnyAgent } from '../../../src/activities/define-agent';
+import { resolveConfig } from '../../../src/assembly/config';
+import { findOperatorWaits } from '../../../src/models/tools/operator-waits';
+
+const common = { description: 'For tests', instructions: 'Help.', model: 'openai/gpt-6-luna' };
+const base = { description: 'For tests', input: z.object({}), run: () => 'ok' };
+const find = { ...base, effect: 'read' } as const;
+const pay = { ...base, trusted: true };
+const sdk = tool({ inputSchema: z.object({}), execute: () => 'ok' });
+const worker = modelAgent({ ...common, name: 'worker' });
+const payer = modelAgent({ ...common, name: 'payer', trusted: true, tools: { pay } });
+const url = 'http://127.0.0.1:1/mcp';
+
+const makeAgent = (options: object): AnyAgent => modelAgent({ ...common, name: 'desk', ...options });
+const warnOf = (agent: AnyAgent) =>
+  findOperatorWaits(resolveConfig(defineTeam({ agents: [agent] }), __dirname).agents);
+
+test.each<[string, object]>([
+  ['only reads', { tools: { find } }],
+  ['reads nothing untrusted', { tools: { pay, find: { ...find, trusted: true } }, agents: [payer] }],
+  ['has only harmless writes', { tools: { find, pay: { ...pay, allowWritesAfterUntrusted: true } } }],
+  ['always asks', { tools: { pay: { ...base, approval: true }, send: { ...sdk, needsApproval: true } } }],
+  ['vouches for the input of its delegate', { tools: { find }, agents: [{ agent: payer, trusted: true }] }],
+  ['hands over', { tools: { pay }, handoffs: [worker] }],
+  [
+    'has only exempt jobs',
+    { agents: [{ agent: worker, background: true, allowWritesAfterUntrusted: true }] },
+  ],
+  ['has a workspace without a network', { workspace: true }],
+])('an agent that %s causes no warning', (_what, options) => {
+  expect(warnOf(makeAgent(options))).toEqual([]);
+});
+
+test.each<[string, string, object, string[]]>([
+  [
+    'desk: pay',
+    'find',
+    { tools: { find, pay } },
+    ['`trusted: true` on tools.find.', 'Untrusted: true` on tools.pay.'],
+  ],
+  ['desk: save', 'save', { tools: { save: { ...base, approval: () => false } } }, ['on tools.save.']],
+  ['desk: pay', 'the agent worker', { tools: { pay }, agents: [worker] }, ['on the agent worker.']],
+  ['payer: pay', 'its caller desk', { tools: { find }, agents: [payer] }, ['its entry in `agents` of desk']],
+  ['payer: pay', 'its caller desk', { tools: { find }, handoffs: [payer] }, ['on tools.pay.']],
+  ['payer: pay', 'its caller desk', { agents: [{ agent: payer, trusted: false }] }, ['on tools.pay.']],
+  [
+    'desk: worker, cancel_job',
+    'the agent worker',
+    { agents: [{ agent: worker, background: true }] },
+    ['the entry of worker in `agents`'],
+  ],
+  [
+    'desk: git_push',
+    'git_log, git_push',
+    { mcp: { git: { url, tools: { log: { effect: 'read' }, push: {} } } } },
+    ['Untrusted: true` on mcp.git.tools.push.'],
+  ],
+  ['desk: git_*', 'git_*', { mcp: { git: { url, tools: 'all' } } }, ["in place of 'all'"]],
+  ['desk: forget', 'find', { tools: { find }, memory: { per: 'user' } }, ['on tools.find.']],
+  [
+    'desk: pay',
+    'search',
+    {
+      tools: {
+        pay,
+        search: { type: 'provider', id: 'openai.web_search', args: {}, inputSchema: z.object({}) },
+      },
+    },
+    ['on tools.pay.'],
+  ],
+])('"%s" can wait after text from %s', (writes, sources, options, fixes) => {
+  const warnings = warnOf(makeAgent(options));
+  expect(warnings.map(({ message }) => message)).toEqual([
+    `${writes} can wait for an operator after untrusted text from ${sources}`,
+  ]);
+  for (const fix of fixes) expect(warnings[0]?.fix).toContain(fix);
+});
+
+test('the settings of a ToolLoopAgent are in `rights`', () => {
+  const agent = new ToolLoopAgent({ model: common.model, tools: { find: sdk, pay: sdk } });
+  const rights = { find: { effect: 'read' }, pay: { trusted: true } } as const;
+  const [warning] = warnOf(modelAgent({ name: 'desk', description: 'For tests', agent, rights }));
+  expect(warning?.fix).toMatch(/on rights\.find\.\n.*on rights\.pay\./);
+});
+
+test('a team of defineConfig causes no warning, because it refuses such writes', () => {
+  const config = defineConfig({ agents: [makeAgent({ tools: { find, pay } })] });
+  expect(findOperatorWaits(resolveConfig(config, __dirname).agents)).toEqual([]);
+});
