@@ -515,11 +515,13 @@ async function main() {
     const serving = (roles, serve) =>
       CadreWorker.create({ connection, cadre: 'missed', agents: pooled, artifacts, roles, serve });
     await recordMissedRetries(new CadreClient(temporal, { cadre: 'missed', artifacts }), temporal, serving);
-    const hooks = { onQuestion() {}, onEnd() {} };
+    const hooks = { onQuestion() {}, onEnd() {}, onTurnEnd() {} };
     const hooked = await CadreWorker.create({ connection, cadre: 'hooked', agents, artifacts, ...hooks });
-    await hooked.runUntil(() =>
-      recordHooks(new CadreClient(temporal, { cadre: 'hooked', artifacts }), temporal),
-    );
+    await hooked.runUntil(async () => {
+      const hookedClient = new CadreClient(temporal, { cadre: 'hooked', artifacts });
+      await recordHooks(hookedClient, temporal);
+      await recordTurnHook(hookedClient, temporal);
+    });
     const secret = {
       cadre: 'secret',
       artifacts,
@@ -553,6 +555,16 @@ async function recordHooks(client, temporal) {
   const hook = temporal.workflow.getHandle(children.at(-1).workflowExecution.workflowId);
   await hook.result();
   write('hook', await hook.fetchHistory());
+}
+
+/** Records the workflow of `onTurnEnd`. */
+async function recordTurnHook(client, temporal) {
+  if (isRecorded('turn-hook')) return;
+  const turn = await client.thread('hooked', { agent: 'echo' }).send('hello');
+  await turn.result();
+  const hook = temporal.workflow.getHandle(`cadreHook.${turn.id}`);
+  await hook.result();
+  write('turn-hook', await hook.fetchHistory());
 }
 
 /** Records a step whose attempts all go to polls that never answer, as those of a frozen worker do. */

@@ -1,4 +1,5 @@
 // The hook `onTurnEnd` in a team with default settings, on a real server.
+import { WorkflowClient } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
 import { NativeConnection } from '@temporalio/worker';
 import { z } from 'zod';
@@ -194,8 +195,12 @@ test.each([
       throw new Error('died');
     return record(one, bytes);
   });
-  await hookOf(await say(id, 'hello')).result();
-  expect([faults > 1, callsOf(id).length]).toEqual([true, 1]);
+  // A terminated turn has no task that would end it again.
+  const turn = await leaveAtApproval(id);
+  await client.temporal.workflow.getHandle(turn.id).terminate();
+  await until(async () => (await open(id).openTurns()).length === 0 && faults > 1, PATIENCE);
+  await hookOf(turn.id).result();
+  expect(callsOf(id)).toHaveLength(1);
 });
 
 test('a failing hook is retried with the same key and then reported, while the chat continues', async () => {
@@ -222,6 +227,20 @@ test('a failing hook is retried with the same key and then reported, while the c
   expect(await describeRun(client.temporal, turnHookId(turn))).toBeUndefined();
 });
 
+test('a refused start of the hook is reported, and the turn ends', async () => {
+  const { start } = WorkflowClient.prototype;
+  jest.spyOn(WorkflowClient.prototype, 'start').mockImplementation(function (
+    this: WorkflowClient,
+    type,
+    options,
+  ) {
+    return type === 'cadreHook' ? Promise.reject(new Error('Not allowed')) : start.call(this, type, options);
+  });
+  expect(await failedHooksOf(client, await say('refused', 'one'))).toMatchObject([
+    { hook: 'onTurnEnd', failure: { message: 'Not allowed' } },
+  ]);
+});
+
 test('a deletion waits for a running call, and makes none for the turn that it cancels', async () => {
   const order: string[] = [];
   behaviours.set('running', () => gates.pass('running').then(() => order.push('written')));
@@ -241,15 +260,26 @@ test('a deletion waits for a running call, and makes none for the turn that it c
     expect(await describeRun(client.temporal, turnHookId(id))).toBeUndefined();
 });
 
-test('a deletion cancels a pending call without a worker', async () => {
+test('a deletion cancels a failing call and one that has not begun, without a worker', async () => {
   const idle = new CadreClient(client.temporal, { cadre: 'idle', artifacts: store });
   const stop = await startWorker({ ...team, cadre: 'idle' });
   behaviours.set('pending', () => Promise.reject(new Error('Database down')));
   const turn = await say('pending', 'one', {}, idle);
   await called('pending', 1);
+  const { start } = WorkflowClient.prototype;
+  jest.spyOn(WorkflowClient.prototype, 'start').mockImplementation(function (
+    this: WorkflowClient,
+    type,
+    options,
+  ) {
+    return start.call(this, type, type === 'cadreHook' ? { ...options, startDelay: '1 hour' } : options);
+  });
+  const delayed = await say('pending', 'two', {}, idle);
   await stop();
+  expect(await describeRun(client.temporal, turnHookId(delayed))).toBeDefined();
   await idle.delete('pending', { ledger });
-  expect(await describeRun(client.temporal, turnHookId(turn))).toBeUndefined();
+  for (const id of [turn, delayed])
+    expect(await describeRun(client.temporal, turnHookId(id))).toBeUndefined();
 });
 
 test('a call that starts after the deletion reaches no hook, and removes its own history', async () => {

@@ -81,6 +81,7 @@ test('there is a recording for every kind of workflow', () => {
       'handed-over',
       'hook',
       'hooked',
+      'turn-hook',
       'large-output',
       'local',
       'lock',
