@@ -87,7 +87,7 @@ export async function runPrepare<Input>(
     if (value !== undefined && !isValid(value))
       throw invalidResult(name, `\`${field}\` as ${expected}`, describeType(value));
   }
-  const prepared: PreparedSettings = result;
+  const prepared = result as PreparedSettings;
   for (const model of listChosenModels(prepared) ?? []) if (typeof model === 'string') checkModelName(model);
   return prepared;
 }

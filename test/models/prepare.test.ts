@@ -79,6 +79,17 @@ describe.each([
     expect(output).toBe('gpt-6-sol');
   });
 
+  test('lets the chosen model write the summary', async () => {
+    const replies: ScriptedReply[] = [
+      calls('look'),
+      calls('look'),
+      { kind: 'error', status: 400, message: 'prompt is too long: 250000 tokens > 200000 maximum' },
+    ];
+    await run(make({ model: CLAUDE }), () => replies.shift() ?? 'Fine.');
+    const summary = model.calls.find(({ request }) => request.system.startsWith('Summarise'));
+    expect(summary?.request.model).toBe('claude-haiku-5-5');
+  });
+
   test('follows `maxSteps`', async () => {
     await run(make({ maxSteps: 2 }), callsOnce('look'));
     expect(model.calls[1]?.request.system).not.toBe(model.calls[0]?.request.system);

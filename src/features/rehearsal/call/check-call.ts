@@ -77,7 +77,7 @@ export async function checkCall(
     const own = identifyOwn(agent.name, await step.readInput(), step.inputs);
     if (own !== conversationAt(place)) throw new Unrehearsable('promptNotRecorded');
   }
-  const prepared =
+  const prepared: PreparedSettings =
     local.definition.prepare === undefined
       ? {}
       : await readParsedInput(agent, step)
