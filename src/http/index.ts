@@ -1,4 +1,5 @@
 /** `cadre/http`: serves threads to the AI SDK's `useChat`. */
+export type { ChatAuthorize } from '../features/thread/http/authorize';
 export {
   type ChatAccess,
   type ChatHandler,

@@ -3,7 +3,7 @@ import type { UIMessage } from 'ai';
 import { assertNever } from '../../../core/json';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { REFUSAL_HEADER } from '../transport/protocol';
-import type { ChatAccess, ChatHandlerOptions } from './chat-handler';
+import type { ChatAccess } from './chat-handler';
 import type { ChatRequest } from './chat-request';
 
 /** The second argument of `authorize`. */
@@ -23,11 +23,23 @@ export interface ChatIntent {
   readonly body?: Readonly<Record<string, unknown>>;
 }
 
+/** The type of `authorize`, for a function that you declare outside the call of `chatHandler`. */
+export type ChatAuthorize = (
+  request: Request,
+  chat: ChatIntent,
+) => ChatAccess | Response | undefined | Promise<ChatAccess | Response | undefined>;
+
+/** An `authorize` that needs no `action`, and returns no `Response`. Programs that call it rely on both. */
+export type PlainAuthorize = (
+  request: Request,
+  chat: Omit<ChatIntent, 'action'> & Partial<Pick<ChatIntent, 'action'>>,
+) => ChatAccess | undefined | Promise<ChatAccess | undefined>;
+
 export const NO_ACCESS = 'You have no access to this chat.';
 
 /** Returns the access of the caller, or the response that refuses the request. */
 export async function authorizeRequest(
-  authorize: ChatHandlerOptions['authorize'],
+  authorize: ChatAuthorize,
   request: Request,
   asked: ChatRequest,
 ): Promise<ChatAccess | Response> {

@@ -14,7 +14,14 @@ import { type JobReader, answerJob } from './job-routes';
 import { toAnswerIds, toTurnIds } from './answer-ids';
 import { AnswerMessages, type AnswerOptions } from './answer-message';
 import { OUTDATED, type Reader } from './answer-stream';
-import { type ChatIntent, NO_ACCESS, authorizeRequest, isResponse, readAction } from './authorize';
+import {
+  type ChatAuthorize,
+  NO_ACCESS,
+  type PlainAuthorize,
+  authorizeRequest,
+  isResponse,
+  readAction,
+} from './authorize';
 import type { ChatMessage } from './chat-message';
 import { type ChatRequest, readChatRequest } from './chat-request';
 import { checkRequest } from './check-request';
@@ -57,15 +64,13 @@ export interface ChatAccess extends ThreadOptions {
   readonly answerId?: string;
 }
 
-export interface ChatHandlerOptions extends AnswerOptions {
+/** Options of `chatHandler`. Write `ChatHandlerOptions<ChatAuthorize>` if your `authorize` returns a `Response`. */
+export interface ChatHandlerOptions<Authorize extends ChatAuthorize = PlainAuthorize> extends AnswerOptions {
   /**
    * Returns the access of the caller. It runs for each request. To refuse one, return undefined for status 403, or return or
    * throw a `Response`, which the page gets. `chatTransport` does not repeat a refused request.
    */
-  readonly authorize: (
-    request: Request,
-    chat: ChatIntent,
-  ) => ChatAccess | Response | undefined | Promise<ChatAccess | Response | undefined>;
+  readonly authorize: Authorize;
   /** Returns the client. It is called on first use, and again if it fails. Default: connects to the team `cadre`. */
   readonly client?: () => CadreClient | Promise<CadreClient>;
   /** Serves attachments, so that the history has them as `file` parts. Default: `data-file` parts without content. */
@@ -120,17 +125,17 @@ const NO_STORE = { 'cache-control': 'no-store' };
  * });
  */
 export function chatHandler<Message extends AnyUIMessage = ChatMessage>(
-  options: ChatHandlerOptions,
+  options: ChatHandlerOptions<ChatAuthorize>,
 ): ChatHandler<Message>;
-// The last signature decides `ReturnType<typeof chatHandler>`.
+// The last signature decides `ReturnType` and `Parameters` of `typeof chatHandler`.
 export function chatHandler(options: ChatHandlerOptions): ChatHandler;
-export function chatHandler(options: ChatHandlerOptions): ChatHandler {
+export function chatHandler(options: ChatHandlerOptions<ChatAuthorize>): ChatHandler {
   return createChatHandler(options, () => UNAVAILABLE);
 }
 
 /** @internal `describeError` returns the text that the browser gets if the handler itself fails. */
 export function createChatHandler(
-  options: ChatHandlerOptions,
+  options: ChatHandlerOptions<ChatAuthorize>,
   describeError: (error: unknown) => string,
 ): ChatHandler {
   checkOptions(options);
@@ -298,7 +303,7 @@ export function createChatHandler(
   return Object.assign(handle, { messages });
 }
 
-function checkOptions(options: ChatHandlerOptions | undefined): void {
+function checkOptions(options: ChatHandlerOptions<ChatAuthorize> | undefined): void {
   const refuse = (name: keyof ChatHandlerOptions, expected: string): never => {
     const value = options?.[name];
     const got = typeof value === 'object' ? 'an object' : shownJson(value);

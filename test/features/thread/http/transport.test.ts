@@ -155,7 +155,7 @@ test('a later message does not send the earlier ones again', async () => {
 
 test('a refused reconnect is an error, and another chat cannot read the turn', async () => {
   replies('A secret.');
-  const { chat } = open({ events: 1, failures: [403] });
+  const { chat } = open({ events: 1, failures: [403, 403] });
   await chat.sendMessage({ text: 'Go' });
   expect(chat.error?.message).toBe('Refused');
   const body = JSON.stringify({ id: 'other', trigger: 'reconnect', messages: [chat.lastMessage] });
