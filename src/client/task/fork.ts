@@ -7,6 +7,7 @@ import { isRecord } from '../../core/json';
 import { type Fork, type ForkOverrides, forkOf, hasStarted, withRoot } from '../../core/log/fork';
 import { type Point, type TaskMoment, isAfter } from '../../core/log/point';
 import { SAGA_WORKFLOW, TASK_WORKFLOW, forkId, taskQueue } from '../../core/names';
+import { isTurn } from '../../core/thread/turn-of-task';
 import { oneLine } from '../../core/one-line';
 import type { Resume } from '../../core/resume';
 import { TaskFold } from '../../core/task/fold';
@@ -88,6 +89,8 @@ export async function forkTask(
       `${id} has no plan at that event, so it cannot be changed: start a new task instead`,
     );
   }
+  if (planless && isTurn(id))
+    throw new CadreError('ForkRefused', `${id} has no plan at that event. Fork a turn at a later event`);
   const now = Date.now();
   const { beforeUndoing } = past;
   const fork = planless

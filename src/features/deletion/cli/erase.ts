@@ -28,7 +28,7 @@ export function eraseCommand(program: Command, execute: Execute): void {
       .option(
         '--memory <field=id>',
         'also delete this memory, as in user.id=ada; can be repeated',
-        (text: string, earlier: readonly string[] = []) => [...earlier, text],
+        (text: string, earlier: string[] | undefined) => [...(earlier ?? []), text],
       )
       .option('--tenant <name>', 'only the threads of this tenant')
       .option('--all-tenants', 'the threads of all tenants')

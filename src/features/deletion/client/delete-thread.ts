@@ -16,11 +16,15 @@ import { type Inventory, Surveyor, type Target } from './survey';
 /** Time in ms that a round counts at least, so that the number of surveys is limited. */
 const ROUND_MINIMUM = 1000;
 
-/** Returns undefined if the thread has no data. Throws DeletionRefused and DeletionUnfinished. */
+/**
+ * Returns undefined if the thread has no data. `onStopped` runs before the removal, when no turn can run any more.
+ * Throws DeletionRefused and DeletionUnfinished.
+ */
 export async function deleteThread(
   client: BatchClient,
   target: Required<Target>,
   stores: Stores,
+  onStopped?: () => Promise<void>,
 ): Promise<Deletion | undefined> {
   const stopped = new Map<string, StoppedTask>();
   const withdrawn = new Set<string>();
@@ -31,8 +35,10 @@ export async function deleteThread(
     const queued = inventory.queued.filter((turn) => !withdrawn.has(turn));
     const isAtRest = queued.length + inventory.unfinished.length === 0;
     const isComplete = hold !== undefined && hold.runId === inventory.families[0]?.latest?.runId;
-    if (isComplete && isAtRest && (await findNewWork(client, inventory)) === undefined)
+    if (isComplete && isAtRest && (await findNewWork(client, inventory)) === undefined) {
+      await onStopped?.();
       return withStopped(await new Removal(client, inventory, stores).run(hold), [...stopped.values()]);
+    }
     if (patience <= 0) throw unfinished(target.id, 'its turns keep starting new work');
     const began = performance.now();
     for (const task of await listStopped(client, inventory))

@@ -2,8 +2,8 @@
  * Erases the threads and memories of one user.
  *
  * 1. Nothing changes before the tenants are known, because one name may mean different people in two tenants.
- * 2. Memories are deleted before the threads, which are the only record of their tenants. They are deleted again
- *    afterwards, because a turn may have begun in between.
+ * 2. Memories are deleted before the threads, which are the only record of their tenants. A turn may begin in between, so
+ *    each thread checks them again once it has stopped.
  * 3. An erasure succeeds only if the owner's index has no thread left that it covers.
  */
 import { orLostServer } from '../../../client/connection/lost-server';
@@ -119,10 +119,9 @@ class Erasing {
     }));
     await this.deleteMemories(memories);
     for (let round = 1; threads.length > 0; round += 1) {
-      await mapConcurrently(threads, AT_ONCE, (thread) => this.deleteOne(thread, round));
+      await mapConcurrently(threads, AT_ONCE, (thread) => this.deleteOne(thread, round, memories));
       if (preview) break;
       threads = this.select(await this.readThreads());
-      await this.deleteMemories(memories);
     }
     const reason = 'they belong to another tenant, or to none';
     const spared =
@@ -186,21 +185,30 @@ class Erasing {
     if (this.options.preview) return;
     await mapConcurrently(memories, AT_ONCE, (memory) => {
       const name = formatMemory(memory);
-      this.failed.delete(name);
       return this.noteFailure(name, name, () => openMemory(this.client, memory).delete());
     });
   }
 
-  private async deleteOne({ id, key, listing, isForeign }: OwnerThread, round: number): Promise<void> {
+  private async deleteOne(
+    { id, key, listing, isForeign }: OwnerThread,
+    round: number,
+    memories: readonly MemoryName[],
+  ): Promise<void> {
     const { client, store, stores } = this;
     const { owner, preview } = this.options;
+    const onStopped = async (): Promise<void> => {
+      for (const memory of memories)
+        if (!(await isEmptyMemory(client, memory))) await openMemory(client, memory).delete();
+    };
     await this.noteFailure(listing, id ?? key, async () => {
       if (round > ROUNDS_MAXIMUM) throw new Error('it keeps getting new messages');
       if (id === undefined) return;
       const target = { id, threadKey: key, stops: { withForks: true } };
       const deletion = isForeign
         ? undefined
-        : await (preview ? previewThreadDeletion : deleteThread)(client, target, stores);
+        : await (preview
+            ? previewThreadDeletion(client, target, stores)
+            : deleteThread(client, target, stores, onStopped));
       if (deletion !== undefined) this.deletions.push(deletion);
       if (!preview) await removeFromIndex(store, { id, key, listing }, owner);
     });

@@ -7,6 +7,7 @@ import { CadreClient } from '../../../../src/assembly/cadre-client';
 import { CadreWorker } from '../../../../src/assembly/cadre-worker';
 import { connect } from '../../../../src/client/connection/connection';
 import { describeRun, listRuns } from '../../../../src/client/workflow-runs';
+import { omitUndefined } from '../../../../src/core/omit-undefined';
 import { MemoryLedger } from '../../../../src/storage/memory-ledger';
 import { installRuntime } from '../../../../src/workers/runtime';
 import { modelOfFile } from '../../../models/scripted';
@@ -85,7 +86,7 @@ beforeAll(async () => {
   const temporal = await connect({ address: server.address, namespace: server.namespace, configured: true });
   client = new CadreClient(temporal, { artifacts: store });
   const connection = await NativeConnection.connect({ address: server.address });
-  const team = defineTeam({
+  const { agents, tasks, onEnd } = defineTeam({
     agents: [desk, mailer],
     tasks: [mail, spread, wait],
     onEnd({ tenant }) {
@@ -95,7 +96,8 @@ beforeAll(async () => {
   });
   const worker = await CadreWorker.create({
     connection,
-    ...team,
+    agents,
+    ...omitUndefined({ tasks, onEnd }),
     artifacts: store,
     ledger,
     shutdownGrace: 1000,
@@ -136,7 +138,7 @@ async function forkTurn(turn: string) {
 /** Returns the places that have `text`. */
 async function find(text: string): Promise<string[]> {
   const records = [...store.contents].filter(([, content]) => Buffer.from(content).includes(text));
-  const places = new Set(records.map(([name]) => name.split('/')[0]));
+  const places = new Set(records.map(([name]) => name.replace(/\/.*/, '')));
   const actions = Reflect.get(ledger, 'entries') as Map<string, unknown>;
   if (JSON.stringify([...actions], (_key, one) => (one instanceof Map ? [...one] : one)).includes(text))
     places.add('ledger');
@@ -157,7 +159,7 @@ async function find(text: string): Promise<string[]> {
     )
       places.add('history');
   }
-  return [...places].sort() as string[];
+  return [...places].sort();
 }
 
 /** Removes the histories of all workflows that have begun since `since`, as the end of the retention does. */
@@ -269,6 +271,7 @@ test('a compensation that needs a person leaves only its thread, marked, until a
 test('a fork refuses a deletion before any change, and goes with an erasure', async () => {
   const thread = chat('eve');
   const first = await say(thread, 'EVE-FIRST');
+  await expect(client.fork(first, { at: { number: 1 } })).rejects.toMatchObject({ type: 'ForkRefused' });
   const fork = await forkTurn(first);
   await say(thread, 'wait EVE-JOB');
   await expect(client.delete(thread.id, { ledger })).rejects.toMatchObject({
@@ -290,21 +293,22 @@ test('the remains of a sender or importer that dies at any write go, and start n
     (thread: ReturnType<typeof chat>) => thread.setTitle('DEAD-TITLE'),
   ];
   for (const [index, write] of writers.entries()) {
-    for (let point = 2, hasDied = true; hasDied; point += 1) {
+    for (let point = 2; ; point += 1) {
       let writes = 0;
-      await new Promise<void>((resolve, reject) => {
-        const die = (): Promise<never> => (resolve(), new Promise(() => undefined));
+      const hasWrittenAll = await new Promise<boolean>((resolve, reject) => {
+        const die = (): Promise<never> => (resolve(false), new Promise(() => undefined));
         const artifacts = new Store(store.contents, () => (++writes < point ? undefined : die()));
         const dying = new CadreClient(client.temporal, { artifacts });
-        const start = () => ((hasDied = false), die());
+        const start = () => (resolve(true), die());
         const temporal = Object.create(dying.temporal, {
           workflow: { value: Object.create(dying.temporal.workflow, { start: { value: start } }) },
         });
         write(chat('DEAD-OWNER', `${index}-${point}`, {}, Object.assign(dying, { temporal }))).then(
-          () => ((hasDied = false), resolve()),
+          () => resolve(true),
           reject,
         );
       });
+      if (hasWrittenAll) break;
     }
   }
   expect((await erase('DEAD-OWNER')).threads.length).toBeGreaterThan(10);
@@ -341,6 +345,12 @@ test('an owner in two tenants must be named, and only named memories go', async 
   const isKept = await Promise.all(texts.map(async (text) => (await find(text)).length > 0));
   expect(isKept).toEqual([false, false, true, true, true]);
 
+  // A fact arrives after the memory's first deletion, and before the thread is closed.
+  const { workflow } = client.temporal;
+  jest.spyOn(workflow, 'start').mockImplementationOnce(async (...args) => {
+    await remember('user.id', 'kim', 'b');
+    return workflow.start(...args);
+  });
   await erase('kim', { memories });
   expect([await find('KIM-B'), await find('FACT-kim-b')]).toEqual([[], []]);
 });

@@ -89,7 +89,8 @@ async function race(points: Points) {
   const pauses = (paused: Promise<void>, work: Promise<unknown>): Promise<boolean> =>
     Promise.race([paused.then(() => true), work.then(() => false)]);
   let sending = points[0] === 0 ? undefined : send(id, 'new', sender.client);
-  if (sending && !(await pauses(sender.paused, sending))) return { turn: (await sending).id };
+  if (sending && !(await pauses(sender.paused, sending)))
+    return { turn: (await sending).id, outcome: undefined };
   const deleting = deleter.client.delete(id, { kind: 'thread', ledger });
   const isReached = (await pauses(deleter.paused, deleting)) || points[1] === Infinity;
   sender.resume();
@@ -114,7 +115,10 @@ async function race(points: Points) {
     hasFile: isKept,
     listed: isKept ? [{ id }] : [],
   });
-  return { ...(isKept && { turn: turn.id }), outcome: isReached ? (isKept ? 'kept' : 'deleted') : undefined };
+  return {
+    turn: isKept ? turn.id : undefined,
+    outcome: isReached ? (isKept ? 'kept' : 'deleted') : undefined,
+  };
 }
 
 /** Tries `few` points in CI, and all in the long suite. Returns the distinct outcomes of the deletions. */
