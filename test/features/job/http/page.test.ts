@@ -114,6 +114,10 @@ test('only an approver of the same chat can answer the approval of a job', async
   await until(() => seen.jobs[0]?.approvals.length === 1);
   const approval = { id: seen.jobs[0]?.approvals[0]?.id ?? '', approved: true };
   const guest = await open('rights', {});
+  const visitor = await open('rights', { approver: 'ada', readOnly: true });
+  await until(() => visitor.seen.jobs[0]?.status === 'waiting');
+  expect(visitor.seen.jobs[0]?.approvals).toEqual([]);
+  await expect(visitor.transport.respond('rights', approval)).rejects.toThrow('only read');
   await expect(guest.transport.respond('rights', approval)).rejects.toThrow('You cannot approve');
   const other = await open('another');
   await other.chat.sendMessage({ text: 'Research' });

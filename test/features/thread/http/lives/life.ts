@@ -5,6 +5,7 @@ import { unlessNotFound } from '../../../../../src/client/connection/grpc-status
 import { NEEDS_ATTENTION } from '../../../../../src/core/names';
 import type { Thread } from '../../../../../src/features/thread/client/thread';
 import { type ChatHandler, type ChatMessage, chatHandler } from '../../../../../src/http';
+import { readName } from './messages';
 import { Network, type Verdict } from './network';
 import { Page, type PageOptions } from './page';
 import type { Stage } from './stage';
@@ -33,6 +34,10 @@ export class Life {
   readonly world: World;
   readonly thread: Thread;
   readonly pages: Page[] = [];
+  /** The pages with read-only access. */
+  readonly visitors: Page[] = [];
+  /** The names of the messages that the quota refuses. */
+  readonly overQuota = new Set<string>();
   /** The networks of all pages so far. The request of a closed page may still be in the handler. */
   readonly networks: Network[] = [];
   readonly verdicts: Verdict[] = [];
@@ -65,15 +70,26 @@ export class Life {
     this.thread = this.user.openChat('chat');
     this.handler = chatHandler({
       client: () => stage.client,
-      authorize: (_request, { chatId }) => ({
-        ...settings,
-        thread: `${id}/${chatId}`,
-        approver: id,
-        undo: true,
-        ...(this.user.number % 2 === 0 && { answerId: randomUUID() }),
-      }),
+      authorize: ({ headers }, { chatId, action, message }) =>
+        this.applyQuota(action, message as ChatMessage | undefined) ?? {
+          ...settings,
+          thread: `${id}/${chatId}`,
+          approver: id,
+          undo: true,
+          readOnly: headers.has('visitor'),
+          ...(this.user.number % 2 === 0 && { answerId: randomUUID() }),
+        },
       onError: (error) => this.log(`The handler reports ${(error as Error).stack}`),
     });
+  }
+
+  /** Each accepted message uses up its quota, so the page must not depend on a repetition. */
+  private applyQuota(action: string, message: ChatMessage | undefined): Response | undefined {
+    const name = message && readName(message);
+    if (name === undefined || action === 'regenerate') return undefined;
+    if (this.overQuota.has(name)) return new Response('The quota is used up', { status: 503 });
+    const isCounted = this.verdicts.some((one) => one.name === name && one.status === 200);
+    return isCounted ? new Response('An accepted message was counted again', { status: 429 }) : undefined;
   }
 
   log(line: string): void {
@@ -84,10 +100,10 @@ export class Life {
     return this.handler.messages({ thread: this.thread.id });
   }
 
-  async loadPage(label: string): Promise<Page> {
+  async loadPage(label: string, isVisitor = false): Promise<Page> {
     const network = new Network(this.handler, this.verdicts, (line) => this.log(`${label}${line}`));
     this.networks.push(network);
-    return new Page(network, await this.readHistory(), this.options);
+    return new Page(network, await this.readHistory(), { ...this.options, isVisitor });
   }
 
   /** Waits until `holds` returns true. The time limit starts again when the progress changes. Throws BrokenRule. */

@@ -72,6 +72,10 @@ const KNOWN_LIVES = [
   ['A send(locate think); A output; A stop; B focus', 'send@3'],
   ['A send(research); A finishWork; A send(book); A send(book); A editFirst', 'setTitle@8'],
   ['A send(book); A expire; A retry; A stop quick', 'queue killed@2'],
+  [
+    'A send(pay) loses-response; A visit(stop); A sendOverQuota; A send(locate) loses-response; A visit(retry)',
+    '',
+  ],
 ] as const;
 
 test(

@@ -80,10 +80,20 @@ export class Network {
   };
 
   private recordVerdict(body: string | undefined, status: number): Verdict | undefined {
-    const { messages: [message] = [], cadre } = JSON.parse(body ?? '{}') as {
+    const {
+      messages: [message] = [],
+      cadre,
+      sent,
+    } = JSON.parse(body ?? '{}') as {
       messages?: ChatMessage[];
       cadre?: PageState;
+      sent?: { message?: string };
     };
+    // The check after a lost response must find the turn of the first request.
+    const first =
+      sent?.message && this.verdicts.find(({ click }) => click === (cadre?.request ?? sent.message));
+    if (first && status === 200)
+      return this.verdicts[this.verdicts.push({ name: first.name, click: first.click, status }) - 1];
     if (message?.role !== 'user') return undefined;
     const verdict = { name: readName(message), click: cadre?.request ?? message.id, status };
     this.verdicts.push(verdict);

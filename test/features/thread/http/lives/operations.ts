@@ -32,6 +32,24 @@ const ACTIONS = [
 
 export const OPERATIONS = {
   send: { weight: 7, variants: ACTIONS, run: (page, life, actions) => send(page, life, actions) },
+  sendOverQuota: {
+    weight: 1,
+    run({ chat }, { user, overQuota }) {
+      const name = user.makeName();
+      overQuota.add(name);
+      void chat.sendMessage({ text: user.makeText(name, 'book') });
+    },
+  },
+  visit: {
+    weight: 1,
+    variants: ['', 'stop', 'retry'],
+    async run(_page, life, click) {
+      const visitor = await life.loadPage('visitor', true);
+      life.visitors.push(visitor);
+      if (click === 'stop') visitor.stop();
+      if (click === 'retry' && hasMessage(visitor)) void visitor.chat.regenerate();
+    },
+  },
   editLast: {
     weight: 2,
     variants: ACTIONS,

@@ -10,6 +10,7 @@ export interface PageOptions {
   readonly sdk: 6 | 7;
   /** True: each effect runs twice, as in React's StrictMode. */
   readonly isStrict: boolean;
+  readonly isVisitor?: boolean;
 }
 
 export class Page {
@@ -22,6 +23,8 @@ export class Page {
   /** The transient parts and the errors that the app has received. */
   readonly pieces: unknown[] = [];
   readonly errors: string[] = [];
+  /** True if the page has ever got an approval or a browser call. */
+  wasAsked = false;
   private readonly transport: ReturnType<typeof chatTransport>;
   private readonly window = new EventTarget();
   private unfollow: (() => void) | undefined;
@@ -31,7 +34,8 @@ export class Page {
     private readonly history: readonly ChatMessage[],
     private readonly options: PageOptions,
   ) {
-    this.transport = chatTransport({ api: 'http://app.test/api/chat', fetch: network.fetch });
+    const headers = options.isVisitor ? { visitor: 'yes' } : {};
+    this.transport = chatTransport({ api: 'http://app.test/api/chat', headers, fetch: network.fetch });
     this.mount();
   }
 
@@ -104,6 +108,7 @@ export class Page {
 
   private readonly render = (messages: ChatMessage[]): ChatMessage[] => {
     for (const message of messages) this.shown.add(readName(message));
+    this.wasAsked ||= messages.some(({ metadata }) => metadata?.status === 'waiting');
     return messages;
   };
 

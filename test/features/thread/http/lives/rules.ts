@@ -7,9 +7,9 @@ import { formatMessage, hasEnded, listCalls, readName } from './messages';
 import { OPERATIONS, send } from './operations';
 import type { Page } from './page';
 
-/** The errors that a user may see: a refused edit or retry, and the answer of a terminated turn. */
+/** The errors that a user may see: a refused request, and the answer of a terminated turn. */
 const EXPECTED_ERROR =
-  /^The (chat has newer messages|chat has changed|last answer is not finished|answer failed)/;
+  /^The (chat has newer messages|chat has changed|last answer is not finished|answer failed|quota is used up)|You can only read/;
 
 /** A chat that needs more clicks and turns than this is in a loop. */
 const PROGRESS_MAXIMUM = 60;
@@ -73,14 +73,17 @@ async function checkPages(life: Life): Promise<ChatMessage[]> {
   for (const { waiting } of life.pages)
     check(waiting.length === 0, 'no message waits in an idle chat', waiting);
   const history = await life.readHistory();
-  life.log('Both pages get the focus');
-  for (const page of life.pages) page.focus();
+  const pages = [...life.pages, ...life.visitors];
+  life.log('All pages get the focus');
+  for (const page of pages) page.focus();
   const fresh = await life.loadPage('fresh');
-  await waitForIdle(life, [...life.pages, fresh]);
+  await waitForIdle(life, [...pages, fresh]);
   fresh.close();
   // The undo of a terminated turn may end after the turn.
   if (!isDeepStrictEqual(history, await life.readHistory())) return checkPages(life);
-  for (const { lines, pieces, errors } of [fresh, ...life.pages]) {
+  for (const { lines: all, chat, pieces, errors } of [fresh, ...pages]) {
+    // A message that the quota has refused stays on its page.
+    const lines = all.filter((_line, index) => !life.overQuota.has(chat.messages.map(readName)[index] ?? ''));
     check(
       lines.join('\n') === history.map(formatMessage).join('\n'),
       'a synchronised page equals a fresh one',
@@ -93,12 +96,16 @@ async function checkPages(life: Life): Promise<ChatMessage[]> {
       errors,
     );
   }
+  for (const visitor of life.visitors.splice(0)) {
+    check(!visitor.wasAsked, 'a visitor gets no approval and no browser call', visitor.lines);
+    visitor.close();
+  }
   return history;
 }
 
 /** Rule 2: an accepted message is stored once and gets its end. A refused one never runs. */
 function checkMessages(
-  { verdicts, pages, world, terminatedAnswers: terminated, serverErrors }: Life,
+  { verdicts, pages, overQuota, world, terminatedAnswers: terminated, serverErrors }: Life,
   history: readonly ChatMessage[],
 ): void {
   const names = history.map(readName);
@@ -117,14 +124,16 @@ function checkMessages(
       name,
     );
   for (const [index, { name, click, status, turn }] of verdicts.entries()) {
-    const repeats = verdicts.slice(index).filter((one) => one.click === click && one.status !== 503);
+    const repeats = verdicts
+      .slice(index)
+      .filter((one) => one.click === click && ![429, 503].includes(one.status));
     if (status === 200)
       check(
         repeats.every((one) => one.status === 200 && (!turn || (one.turn ?? turn) === turn)),
         'a repeated request gets the same turn',
         repeats,
       );
-    else if (verdicts.every((one) => one.name !== name || one.status === 409))
+    else if (overQuota.has(name) || verdicts.every((one) => one.name !== name || one.status === 409))
       check(!world.prompts.has(name), 'a refused message never runs', name);
   }
 }

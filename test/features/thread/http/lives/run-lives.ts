@@ -80,7 +80,7 @@ async function runLife(
   } catch (error) {
     return { seed, steps, ending, failure: reportFailure(life, { seed, steps, ending }, error) };
   } finally {
-    for (const closing of [...life.pages, ...life.networks]) closing.close();
+    for (const closing of [...life.pages, ...life.visitors, ...life.networks]) closing.close();
     life.world.finishWork();
   }
 }
