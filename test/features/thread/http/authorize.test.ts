@@ -87,10 +87,15 @@ type Host = (request: Request) => Promise<Response>;
 /** `hosts` each handle one of the next POSTs in place of the handler. */
 function open({ isVisitor = false, follows = true, messages = [] as ChatMessage[] } = {}) {
   const [hosts, errors, calls]: [Host[], Error[], string[]] = [[], [], []];
+  const watches: Response[] = [];
   const transport = chatTransport({
     api: API,
     headers: isVisitor ? { visitor: 'yes' } : {},
-    fetch: (url, init) => ((init.method === 'POST' && hosts.shift()) || handler)(new Request(url, init)),
+    async fetch(url, init) {
+      const response = await ((init.method === 'POST' && hosts.shift()) || handler)(new Request(url, init));
+      if (new Headers(init.headers).get('cadre')?.includes('watches')) watches.push(response.clone());
+      return response;
+    },
   });
   const chat: BrowserChat = new BrowserChat(handler, {
     id,
@@ -106,7 +111,7 @@ function open({ isVisitor = false, follows = true, messages = [] as ChatMessage[
       () => errors.length > 0 || (chat.status === 'ready' && chat.lastMessage?.metadata?.status === status),
     );
   const report = () => chat.addToolOutput({ tool: 'locate', toolCallId: calls.at(-1) ?? '', output: 'Oslo' });
-  return { chat, transport, hosts, errors, calls, ends, report };
+  return { chat, transport, hosts, errors, calls, watches, ends, report };
 }
 
 const loseRequest: Host = () => Promise.reject(new TypeError('Load failed'));
@@ -191,12 +196,15 @@ describe('a refusal', () => {
   });
 
   test('of an output does not make the page run its tool again', async () => {
-    const { chat, calls, errors, report, ends } = open();
+    const { chat, calls, errors, watches, report, ends } = open();
     await chat.sendMessage({ text: 'locate' });
     limitTo(0);
     await report();
-    await until(() => intents.some(({ action }) => action === 'read'));
-    await new Promise((done) => setTimeout(done, 700));
+    const resume = jest.spyOn(chat, 'resumeStream');
+    await until(() => watches.length > 0);
+    await watches[0]?.text();
+    await new Promise((done) => setTimeout(done, 50));
+    expect(resume).not.toHaveBeenCalled();
     expect([calls.length, chat.status, listChanges()]).toEqual([1, 'error', ['answer']]);
     errors.length = 0;
     limitTo(1);
@@ -228,7 +236,7 @@ describe('with a quota that its request uses up', () => {
         hosts.push(loseResponse);
         await act();
         await ends(status);
-      expect([errors, listChanges()[0]]).toEqual([[], action]);
+        expect([errors, listChanges()[0]]).toEqual([[], action]);
         if (follows) expect(listChanges()).toEqual([action]);
       }
       expect([paid, chat.shown]).toEqual([[id], ['Done.']]);
