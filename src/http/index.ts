@@ -1,7 +1,7 @@
 /** `cadre/http`: serves threads to the AI SDK's `useChat`. */
 export type { ChatAuthorize } from '../features/thread/http/authorize';
+export type { ChatAccess } from '../features/thread/http/chat-access';
 export {
-  type ChatAccess,
   type ChatHandler,
   type ChatHandlerOptions,
   chatHandler,

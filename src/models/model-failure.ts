@@ -155,7 +155,7 @@ const NAMED_KEY =
  * Removes secrets from an error message. Some providers repeat an invalid key, and URLs may contain a
  * password.
  */
-function withoutSecrets(text: string): string {
+export function withoutSecrets(text: string): string {
   const secrets = new Secrets();
   for (const [name, value = ''] of Object.entries(process.env)) {
     if (SECRET_NAME.test(name)) secrets.add(value, '[removed]');

@@ -10,6 +10,7 @@ import { isKey } from '../core/key';
 import { oneLine } from '../core/one-line';
 import type { Model } from './loop/conversation-options';
 import { STEPS_RANGE } from './loop/step-count';
+import { withoutSecrets } from './model-failure';
 import type { PromptFunction } from './prompt-functions';
 import { MODEL_OBJECTS, isModelObject } from './providers/model-object';
 import type { ProviderOptions } from './providers/provider-options';
@@ -73,7 +74,7 @@ export async function runPrepare<Input>(
   { call: _call, ...context }: AgentContext,
 ): Promise<PreparedSettings> {
   if (prepare === undefined) return {};
-  const result: unknown = await prepare(input, context);
+  const result: unknown = await (async () => prepare(input, context))().catch(rethrowWithoutSecrets);
   if (!isRecord(result) || isModelObject(result))
     throw invalidResult(name, 'an object with settings, such as { model } or {}', describeType(result));
   for (const [field, value] of Object.entries(result)) {
@@ -102,6 +103,20 @@ export function invalidResult(agent: string, expected: string, got: string): Cad
     'ConfigInvalid',
     `Expected \`prepare\` of agent "${agent}" to return ${expected}, got ${got}`,
   );
+}
+
+/** The task records the error with its causes, and `prepare` handles the keys of customers. */
+function rethrowWithoutSecrets(error: unknown): never {
+  const seen = new Set<unknown>();
+  for (let one = error; one instanceof Error && !seen.has(one); one = one.cause) {
+    seen.add(one);
+    for (const field of ['message', 'stack'] as const) {
+      const value = withoutSecrets(one[field] ?? '');
+      if (value !== one[field])
+        Reflect.defineProperty(one, field, { value, writable: true, configurable: true });
+    }
+  }
+  throw typeof error === 'string' ? withoutSecrets(error) : error;
 }
 
 function isModel(value: unknown): boolean {

@@ -90,7 +90,7 @@ afterAll(async () => {
   await server.stop();
 });
 
-const scope = { context: { user: 'ada' }, tenant: 'acme' };
+const scope = { context: { user: { id: 'ada' } }, tenant: 'acme' };
 const open = (id: string, own = client) => own.thread(id, { agent: 'desk', ...scope });
 const callsOf = (id: string) => calls.filter(({ thread }) => thread === id);
 const hookOf = (turn: string) => client.temporal.workflow.getHandle(turnHookId(turn));
@@ -148,7 +148,7 @@ test('gets the messages that a page gets, and the ids that an edit replaces', as
 });
 
 test('reports failed, cancelled and terminated turns and those of earlier clients, but no withdrawn message', async () => {
-  await expect(say('ends', 'fail')).rejects.toThrow();
+  await expect(say('ends', 'fail')).rejects.toThrow('400');
   const cancelled = await leaveAtApproval('ends');
   await (await open('ends').send('withdrawn')).cancel();
   await cancelled.cancel();
@@ -216,7 +216,7 @@ test('a failing hook is retried with the same key and then reported, while the c
   expect(retry).toEqual(first);
   expect(next?.idempotencyKey).not.toBe(first?.idempotencyKey);
   gates.open('retry');
-  await expect(hookOf(turn).result()).rejects.toThrow();
+  await expect(hookOf(turn).result()).rejects.toThrow('Workflow execution failed');
   expect(await failedHooksOf(client, turn)).toMatchObject([
     { hook: 'onTurnEnd', idempotencyKey: first?.idempotencyKey, failure: { message: 'No such table' } },
   ]);

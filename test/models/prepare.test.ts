@@ -57,11 +57,11 @@ test('the chosen model answers and is priced, with merged options', async () => 
     instructions: 'Help.',
     providerOptions: { openai: { user: 'shop' } },
     prepare: async (_input, { context, tenant }) => ({
-      model: String(context['model']),
+      model: String(Reflect.get(context, 'model')),
       providerOptions: { openai: { promptCacheKey: String(tenant) } },
     }),
   });
-  const { usage } = await run(agent, undefined, { context: { model: GPT }, tenant: 'acme' });
+  const { usage } = await run(agent, undefined, { context: { model: GPT } as object, tenant: 'acme' });
   expect(usage).toMatchObject([{ model: GPT, calls: 1 }]);
   expect(usage[0]?.microUsd).toBeGreaterThan(0);
   expect(model.calls[0]?.request.body).toMatchObject({ user: 'shop', prompt_cache_key: 'acme' });
@@ -105,11 +105,18 @@ describe.each([
   );
 });
 
+test('an error of `prepare` loses the keys in its text and its cause', async () => {
+  const error = new Error('Invalid key sk-abcdefgh12345678', { cause: new Error('sk-abcdefgh12345678') });
+  const agent = modelAgent({ ...COMMON, instructions: 'Help.', prepare: () => Promise.reject(error) });
+  await expect(run(agent)).rejects.toThrow('Invalid key [removed]');
+  expect([error.stack, (error.cause as Error).message].join()).not.toContain('sk-abc');
+});
+
 test('`activeTools` also limits delegates, handoffs and the memory', async () => {
   const [helper, next] = ['helper', 'next'].map((name) => own({}, { name }));
-  const more = { agents: [helper], handoffs: [next], memory: { per: 'user' } };
+  const more = { agents: [helper], handoffs: [next], memory: { per: 'user.id' } };
   const agent = own({ model: GPT, activeTools: ['recall'] }, more);
-  await run(agent, callsOnce('helper'), { context: { user: 'ada' } });
+  await run(agent, callsOnce('helper'), { context: { user: { id: 'ada' } } });
   expect(listOffered()).toEqual(['recall']);
   expect(model.calls).toHaveLength(2);
 });

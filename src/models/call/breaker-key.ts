@@ -1,7 +1,6 @@
 /** Chooses the circuit breaker for a call of an agent with `prepare`. */
 import { isKey } from '../../core/key';
 import { digest } from '../../util/digest';
-import type { Choice } from './choose-model';
 
 export interface BreakerKeys {
   /** The `breaker` that `prepare` has returned. */
@@ -11,7 +10,10 @@ export interface BreakerKeys {
 }
 
 /** A fallback needs a separate breaker, or it would be refused together with the first model. */
-export function chooseBreakerKey({ prepared, declared }: BreakerKeys, { index, name }: Choice): string {
+export function chooseBreakerKey(
+  { prepared, declared }: BreakerKeys,
+  { index, name }: { readonly index: number; readonly name: string },
+): string {
   if (index === 0) return prepared ?? declared ?? name;
   if (prepared === undefined) return name;
   const key = `${prepared} ${name}`;

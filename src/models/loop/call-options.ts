@@ -20,6 +20,8 @@ export async function checkCallOptions(
 }
 
 function describeIssue(issue: unknown): string {
-  const path = [valueAt(issue, ['path']) ?? []].flat().map((part) => String(valueAt(part, ['key']) ?? part));
+  const path = [valueAt(issue, ['path']) ?? []]
+    .flat()
+    .map((part) => String((valueAt(part, ['key']) ?? part) as PropertyKey));
   return `${['options', ...path].join('.')}: ${String(valueAt(issue, ['message']))}`;
 }

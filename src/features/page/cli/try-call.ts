@@ -5,8 +5,7 @@ import { logLevel } from '../../../cli/options/log-level';
 import { CadreError } from '../../../core/failures';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { CallRecords } from '../../rehearsal/call/call-records';
-import { checkCall } from '../../rehearsal/call/check-call';
-import { estimateCall } from '../../rehearsal/call/rehearse-call';
+import { estimateCall, findAndCheck } from '../../rehearsal/call/rehearse-call';
 import type { CallRef } from '../../rehearsal/call/types';
 import type { Rehearsal, RehearsalEstimate } from '../../rehearsal/client/rehearsal';
 import type { TryPreview, TryRequest, TryResult } from '../try-api';
@@ -22,7 +21,7 @@ export async function previewTry(
   const records = new CallRecords(client);
   const estimate = await estimateCall({ records, config }, ref, {});
   if (estimate.kind === 'notRehearsed') throw makeError('NotRehearsed', estimate.message);
-  const { local, step, call } = await checkCall(await records.find(ref), config.agents, {});
+  const { local, step, call } = await findAndCheck({ records, config }, ref, {});
   const { instructions } = local.definition;
   if (typeof instructions === 'string') return { ...estimate, instructions };
   const recorded = await step

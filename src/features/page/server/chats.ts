@@ -7,7 +7,8 @@ import { type TaskState, planStep, stepState } from '../../../core/task/state';
 import { ANSWER_STEP } from '../../../core/thread/turn';
 import { readScope } from '../../../core/task-scope';
 import { cellOf } from '../../../format/field';
-import { type ChatAccess, type ChatHandler, createChatHandler } from '../../thread/http/chat-handler';
+import type { ChatAccess } from '../../thread/http/chat-access';
+import { type ChatHandler, createChatHandler } from '../../thread/http/chat-handler';
 import { Refusal } from '../../thread/http/refusal';
 import {
   CHAT_OWNER,

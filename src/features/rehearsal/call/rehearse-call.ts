@@ -59,8 +59,7 @@ export function estimateCall(
   ref: CallRef,
   change: CallChange,
 ): Promise<CallEstimate | NotRehearsed> {
-  const context = { signal: new AbortController().signal, log: SILENT_LOG };
-  return findAndCheck(source, ref, change, context).then(estimate, toNotRehearsed);
+  return findAndCheck(source, ref, change).then(estimate, toNotRehearsed);
 }
 
 /** Throws the errors of models, budgets and stores. It never passes the call to another model of the agent's list. */
@@ -93,11 +92,12 @@ export function identifyCall(
     );
 }
 
-async function findAndCheck(
+/** Throws Unrehearsable. */
+export async function findAndCheck(
   { records, config }: CallSource,
   ref: CallRef,
   change: CallChange,
-  { signal, log }: Omit<SendingContext, 'calls'>,
+  { signal, log }: Omit<SendingContext, 'calls'> = { signal: new AbortController().signal, log: SILENT_LOG },
 ): Promise<CheckedCall> {
   const found = await records.find(ref);
   const team = { temporal: records.source.temporal, cadre: config.cadre ?? DEFAULT_CADRE };

@@ -108,7 +108,11 @@ export class AnswerMessages {
   /** Returns undefined unless the turn has failed. */
   showFailure({ failure }: ThreadMessage): string | undefined {
     if (failure === undefined || failure.type === 'Cancelled') return undefined;
-    return this.chooseText({ type: failure.type, message: failure.message }, 'The answer failed.');
+    const { type, message } = failure;
+    // An agent with `prepare` refuses a file during its turn. That text is written for the user.
+    const [ofFile] =
+      (type === 'InputInvalid' && /The file ".+" \(.*\) cannot be read\. .+$/.exec(message)) || [];
+    return this.chooseText({ type, message }, ofFile === undefined ? 'The answer failed.' : `${ofFile}.`);
   }
 
   private chooseText(error: Parameters<NonNullable<AnswerOptions['errorText']>>[0], general: string): string {

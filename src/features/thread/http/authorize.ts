@@ -3,7 +3,7 @@ import type { UIMessage } from 'ai';
 import { assertNever } from '../../../core/json';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { REFUSAL_HEADER } from '../transport/protocol';
-import type { ChatAccess } from './chat-handler';
+import type { ChatAccess } from './chat-access';
 import type { ChatRequest } from './chat-request';
 
 /** The second argument of `authorize`. */

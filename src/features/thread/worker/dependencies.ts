@@ -8,5 +8,5 @@ export interface TurnDependencies {
   readonly artifacts: ArtifactStore;
   readonly agents: ReadonlyMap<string, AnyAgent>;
   /** True if the team has `onTurnEnd`. */
-  readonly hasTurnHook: boolean;
+  readonly hasTurnHook?: boolean;
 }

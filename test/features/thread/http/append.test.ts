@@ -198,13 +198,13 @@ describe('a message of AI SDK 4', () => {
 
   test('is imported without a warning if its parts repeat the old fields', async () => {
     const warn = jest.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
-    const old = {
+    const repeated = {
       content: 'Found',
       toolInvocations: [call],
       experimental_attachments: [attachment],
       annotations: [],
     };
-    expect(await append({ ...old, parts: [tool, link, text] })).toEqual({ added: 2 });
+    expect(await append({ ...repeated, parts: [tool, link, text] })).toEqual({ added: 2 });
     expect(warn).not.toHaveBeenCalled();
   });
 

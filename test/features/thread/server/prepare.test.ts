@@ -2,6 +2,7 @@
 import { createOpenAICompatible } from '@ai-sdk/openai-compatible';
 import { z } from 'zod';
 import { defineTeam, modelAgent } from '../../../../src';
+import { AnswerMessages } from '../../../../src/features/thread/http/answer-message';
 import { FileArtifactStore } from '../../../../src/storage/artifact-store';
 import { chatHandler } from '../../../../src/http';
 import type { PreparedSettings } from '../../../../src/models/prepare';
@@ -123,6 +124,10 @@ test('attached files are checked against the chosen model', async () => {
   await expect((await thread().send('Listen', { files })).result()).rejects.toThrow(
     /note.wav.*cannot be read/,
   );
+  const [answer] = await thread().messages({ limit: 1 });
+  expect(answer && new AnswerMessages({}, () => undefined).showFailure(answer)).toMatch(
+    /^The file "note.wav".*DOCX\.$/,
+  );
   expect(listAsked()).toEqual([]);
   await expect(say('Hello')).resolves.toBe('gpt-6-luna');
   settings.set(id, { model: 'compatible/unlisted' });
@@ -142,10 +147,11 @@ test("a customer's model streams and is retried, and its key is stored nowhere",
   const puts = jest.spyOn(FileArtifactStore.prototype, 'put');
   const records = jest.spyOn(FileArtifactStore.prototype, 'record');
   const turn = await thread().send('Hello');
-  await expect(turn.result().finally(() => provider.close())).rejects.toThrow('provided: [removed]');
+  await expect(turn.result()).rejects.toThrow('provided: [removed]');
+  await provider.close();
   expect(provider.calls[1]?.request.body).toMatchObject({ stream: true });
   const written = [...puts.mock.calls, ...records.mock.calls].flat();
-  const stored = written.map((one) => (ArrayBuffer.isView(one) ? Buffer.from(one as Uint8Array) : '')).join();
+  const stored = written.map((one) => (ArrayBuffer.isView(one) ? Buffer.from(one) : '')).join();
   for (const text of [stored, await readHistory(turn.id)]) {
     expect(text).toContain('own/large');
     expect(text).not.toContain(key);
