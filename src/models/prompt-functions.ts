@@ -44,7 +44,7 @@ export type MessageFunction<Input> = (
      * The data parts of the user's message, in their order. Empty outside a thread. They come from the browser, so
      * check them with a schema, and never take a right or an identity from them.
      */
-    readonly dataParts: readonly DataPart[];
+    readonly dataParts?: readonly DataPart[];
   },
 ) => Prompt | Promise<Prompt>;
 

@@ -61,7 +61,7 @@ test('the chosen model answers and is priced, with merged options', async () => 
       providerOptions: { openai: { promptCacheKey: String(tenant) } },
     }),
   });
-  const { usage } = await run(agent, undefined, { context: { model: GPT } as object, tenant: 'acme' });
+  const { usage } = await run(agent, undefined, { context: { model: GPT } as never, tenant: 'acme' });
   expect(usage).toMatchObject([{ model: GPT, calls: 1 }]);
   expect(usage[0]?.microUsd).toBeGreaterThan(0);
   expect(model.calls[0]?.request.body).toMatchObject({ user: 'shop', prompt_cache_key: 'acme' });

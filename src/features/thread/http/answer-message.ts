@@ -40,6 +40,9 @@ export interface AnswerOptions {
   }) => string | undefined;
 }
 
+const REFUSED_FILE =
+  /The file ".{1,100}" \(.{0,100}\) cannot be read(?:\. Send one of these types: [\w, ]+)?/;
+
 export class AnswerMessages {
   /** `onError` gets the errors of the developer's functions. The page then gets the defaults. */
   constructor(
@@ -110,8 +113,7 @@ export class AnswerMessages {
     if (failure === undefined || failure.type === 'Cancelled') return undefined;
     const { type, message } = failure;
     // An agent with `prepare` refuses a file during its turn. That text is written for the user.
-    const [ofFile] =
-      (type === 'InputInvalid' && /The file ".+" \(.*\) cannot be read\. .+$/.exec(message)) || [];
+    const [ofFile] = REFUSED_FILE.exec(message) ?? [];
     return this.chooseText({ type, message }, ofFile === undefined ? 'The answer failed.' : `${ofFile}.`);
   }
 

@@ -29,7 +29,7 @@ const desk = modelAgent({
   description: 'For tests',
   instructions: 'Help.',
   stream: true,
-  prompt: (text, { dataParts }) => (dataParts.length === 0 ? String(text) : JSON.stringify(dataParts)),
+  prompt: (text, { dataParts = [] }) => (dataParts.length === 0 ? String(text) : JSON.stringify(dataParts)),
   prepare: async (_input, { tenant }) => settings.get(tenant) ?? { model: GPT },
   tools: {
     book: { ...tool, run: effect('book'), compensate: effect('cancel') },
