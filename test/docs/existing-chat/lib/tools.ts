@@ -1,6 +1,7 @@
-import { type UIMessageStreamWriter, tool } from 'ai';
+import { openai } from '@ai-sdk/openai';
+import { type UIMessageStreamWriter, streamText, tool } from 'ai';
 import { z } from 'zod';
-import { lastOrder } from '@/lib/db';
+import { lastOrder, saveLetter } from '@/lib/db';
 
 export const findOrder = (user: string, writer: UIMessageStreamWriter) =>
   tool({
@@ -10,6 +11,19 @@ export const findOrder = (user: string, writer: UIMessageStreamWriter) =>
       const order = await lastOrder(user);
       writer.write({ type: 'data-order', data: order });
       return order;
+    },
+  });
+
+export const draftLetter = (user: string, model: string, writer: UIMessageStreamWriter) =>
+  tool({
+    description: 'Saves the draft of a letter of complaint',
+    inputSchema: z.object({}),
+    async execute() {
+      const letter = streamText({ model: openai(model), prompt: 'Write a complaint.' });
+      for await (const data of letter.textStream)
+        writer.write({ type: 'data-letter', data, transient: true });
+      await saveLetter(user, await letter.text);
+      return 'Saved.';
     },
   });
 
