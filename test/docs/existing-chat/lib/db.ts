@@ -75,8 +75,8 @@ export async function loadMessages(chatId: string): Promise<ShopMessage[]> {
 /** Inserts or updates rows. As in SQL, the id is a UUID and the primary key, and `chatId` is a foreign key. */
 export async function saveMessages(chatId: string, messages: readonly UIMessage[]): Promise<void> {
   if (!read('chats', chatId)) throw new Error(`There is no chat ${chatId}`);
-  for (const { id, role, parts } of messages as ShopMessage[]) {
-    const row = read('messages', z.uuid().parse(id)) ?? { chatId, createdAt: Date.now() };
+  for (const [index, { id, role, parts }] of (messages as ShopMessage[]).entries()) {
+    const row = read('messages', z.uuid().parse(id)) ?? { chatId, createdAt: Date.now() + index };
     if (row.chatId !== chatId) throw new Error(`The message ${id} belongs to another chat`);
     write('messages', id, { ...row, id, role, parts });
   }
