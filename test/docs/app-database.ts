@@ -27,11 +27,13 @@ export class AppDatabase {
     writeFileSync(join(this.folder, table, `${key}.json`), JSON.stringify(row));
   }
 
-  /** Adds a chat in which `user` has just sent `count` messages. */
-  addChat(chatId: string, user: string, count: number): void {
+  /** Adds a chat in which `user` has just sent `count` messages. Returns their ids. */
+  addChat(chatId: string, user: string, count: number): string[] {
     this.write('chats', chatId, { id: chatId, user, title: chatId, shared: false });
-    for (const id of Array.from({ length: count }, () => randomUUID()))
+    const ids = Array.from({ length: count }, () => randomUUID());
+    for (const id of ids)
       this.write('messages', id, { id, chatId, role: 'user', parts: [], createdAt: Date.now() });
+    return ids;
   }
 
   share(chatId: string): void {

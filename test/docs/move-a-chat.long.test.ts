@@ -2,7 +2,6 @@
 import { randomUUID } from 'node:crypto';
 import { cpSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
-import { isDeepStrictEqual } from 'node:util';
 import type { Page } from 'playwright-core';
 import { pickPort } from '../../src/features/dev-server/worker';
 import { type Script, ScriptedModel } from '../../src/testing/scripted-model';
@@ -148,8 +147,13 @@ async function request(user: string, method: string, path: string, body?: object
   return [response.status, await response.text()];
 }
 
-function post(user: string, chatId: string, text: string): Promise<[number, string]> {
-  const message = { id: randomUUID(), role: 'user', parts: [{ type: 'text', text }] };
+function post(
+  user: string,
+  chatId: string,
+  text: string,
+  id: string = randomUUID(),
+): Promise<[number, string]> {
+  const message = { id, role: 'user', parts: [{ type: 'text', text }] };
   return request(user, 'POST', '/api/chat', { id: chatId, messages: [message] });
 }
 
@@ -162,7 +166,9 @@ const readLines = (page: Page): Promise<string[]> => page.locator('main p').allT
 
 async function expectSoon<Value>(read: () => Value | Promise<Value>, expected: Value): Promise<void> {
   let last = await read();
-  await until(async () => isDeepStrictEqual((last = await read()), expected)).catch(() => undefined);
+  // Arrays from `node:fs` have another prototype than those in Jest's sandbox, so this compares JSON.
+  const isEqual = async () => JSON.stringify((last = await read())) === JSON.stringify(expected);
+  await until(isEqual).catch(() => undefined);
   expect(last).toEqual(expected);
 }
 
@@ -188,7 +194,7 @@ async function expectRows(page: Page, chatId: string, ...texts: string[]): Promi
 /** Defines the tests that the app passes with and without Cadre. */
 function testFeatures(): void {
   browserTest(
-    'the app streams, and keeps its tool calls, data part, attachment, rows and title',
+    'the app type-checks, streams, and keeps its tool calls, data part, attachment, rows and title',
     async () => {
       const { page, pause } = await ask('features');
       pause.release();
@@ -198,6 +204,8 @@ function testFeatures(): void {
       await expectChat(page, answer('Sorry.'));
       await expectRows(page, 'features', QUESTION, answer('Sorry.'));
       expect(db.read('chats', 'features')).toMatchObject({ user: 'ada', title: QUESTION });
+      const row = db.read('messages', db.readMessages('features')[0]?.id ?? '');
+      expect(JSON.stringify(row)).toContain(PHOTO.toString('base64'));
 
       const messages = model.calls.at(-1)?.request.messages ?? [];
       expect(Buffer.from(messages[0]?.files?.[0]?.data ?? [])).toEqual(PHOTO);
@@ -206,6 +214,7 @@ function testFeatures(): void {
         expect.stringContaining('{"city":"Oslo"}'),
         expect.stringContaining('Saved.'),
       ]);
+      expect(await project.run(program('tsc'))).toBe('');
     },
   );
 
@@ -239,6 +248,9 @@ function testFeatures(): void {
 
   browserTest('the limits count a running turn, explain their refusal, and do not block Stop', async () => {
     expect(await post('ada', 'long', 'a'.repeat(2001))).toEqual([400, 'Your message is too long.']);
+    // A repeated id would add no row.
+    const [taken] = db.addChat('taken', 'bob', 1);
+    expect((await post('bob', 'again', 'Hello', taken))[0]).toBe(500);
     db.addChat('earlier', 'ada', HOURLY_LIMIT - 1);
     const { page } = await ask('last', /status of 429/);
     const calls = model.calls.length;
@@ -285,10 +297,6 @@ function testFeatures(): void {
     await reload(page);
     expect(await readLines(page)).toEqual([]);
     expect(db.readMessages('deleted')).toEqual([]);
-  });
-
-  test('the app type-checks', async () => {
-    expect(await project.run(program('tsc'))).toBe('');
   });
 }
 
