@@ -234,6 +234,7 @@ export class Removal {
       async (owner) => {
         const note = { namespace: this.temporal.options.namespace, cadre: this.client.cadre, id: owner.id };
         if (!owner.isExpired) return this.removeFolder(store, ownerFolder(owner));
+        if (!(await hasRecords(store, ownerFolder(owner)))) return;
         // Without a history, only the note shows that the rest of the folder is ours.
         await store.record(teamNote(owner, note), toRecord(note));
         await this.removeIndexLast(store, ownerFolder(owner), 'teams');

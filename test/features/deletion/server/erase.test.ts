@@ -125,7 +125,7 @@ async function say(thread: ReturnType<typeof chat>, text: string): Promise<strin
 
 async function leaveAtApproval(thread: ReturnType<typeof chat>, text: string): Promise<string> {
   const turn = await thread.send(text);
-  await until(async () => (await turn.pending()).length > 0, 100_000);
+  await until(async () => (await turn.describe()).state.phase.kind === 'awaitingAnswer', 100_000);
   return turn.id;
 }
 
@@ -168,11 +168,14 @@ async function expire(since: number, last: string): Promise<void> {
     (await listRuns(client.temporal, 'cadre')).filter(
       ({ startedAt, type }) => startedAt >= since && !['agent', 'budget'].includes(type),
     );
+  const { events } = await client.temporal.workflow.getHandle(last).fetchHistory();
+  const hooks = (events ?? []).flatMap(
+    (event) => event.childWorkflowExecutionStartedEventAttributes?.workflowExecution?.workflowId ?? [],
+  );
   await until(async () => {
     const runs = await list();
-    const ended = runs.find(({ id }) => id === last)?.endedAt ?? Infinity;
-    const hasHook = runs.some(({ type, endedAt = 0 }) => type === 'cadreHook' && endedAt >= ended - 1000);
-    return hasHook && runs.every(({ endedAt }) => endedAt);
+    const isListed = [last, ...hooks].every((id) => runs.some((run) => run.id === id));
+    return isListed && runs.every(({ endedAt }) => endedAt);
   }, 100_000);
   for (const { id, runId } of await list()) {
     const workflowExecution = { workflowId: id, runId };

@@ -171,7 +171,8 @@ export function deletionScenarios(
     expect(
       await stage.client.prune({ olderThan: 0, remove: true, expired: true, ledger: current().ledger }),
     ).toMatchObject({ deletions: [], failed: [] });
-    expect((await stage.records()).filter((name) => name.startsWith('tasks/'))).toHaveLength(8);
+    // Each task has the start and the result of a call, and an entry in its index.
+    expect((await stage.records()).filter((name) => name.startsWith('tasks/'))).toHaveLength(12);
     const ids = ['same', ...others.map(({ id }) => id)];
     for (const id of ids) stage.gates.open(id);
     await stage.settled(...ids);
