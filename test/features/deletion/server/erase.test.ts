@@ -86,7 +86,7 @@ beforeAll(async () => {
   const temporal = await connect({ address: server.address, namespace: server.namespace, configured: true });
   client = new CadreClient(temporal, { artifacts: store });
   const connection = await NativeConnection.connect({ address: server.address });
-  const { agents, tasks, onEnd } = defineTeam({
+  const { agents, tasks, onEnd, leadership } = defineTeam({
     agents: [desk, mailer],
     tasks: [mail, spread, wait],
     onEnd({ tenant }) {
@@ -97,7 +97,7 @@ beforeAll(async () => {
   const worker = await CadreWorker.create({
     connection,
     agents,
-    ...omitUndefined({ tasks, onEnd }),
+    ...omitUndefined({ tasks, onEnd, leadership }),
     artifacts: store,
     ledger,
     shutdownGrace: 1000,
@@ -166,7 +166,7 @@ async function find(text: string): Promise<string[]> {
 async function expire(since: number, last: string): Promise<void> {
   const list = async () =>
     (await listRuns(client.temporal, 'cadre')).filter(
-      ({ startedAt, type }) => startedAt >= since && !['agent', 'budget'].includes(type),
+      ({ startedAt, type }) => startedAt >= since && !['agent', 'election', 'breaker'].includes(type),
     );
   const { events } = await client.temporal.workflow.getHandle(last).fetchHistory();
   const hooks = (events ?? []).flatMap(
