@@ -334,7 +334,7 @@ describe('after the move', () => {
     await expectChat(page, answer('What a pity.'));
     await expectRows(page, 'crash', QUESTION, answer('What a pity.'));
     // Only the interrupted call is repeated. The fourth call writes the letter.
-    expect(model.calls.slice(earlier).map(({ request }) => request.turn)).toEqual([1, 2, 3, 1, 4, 4]);
+    expect(model.calls.slice(earlier).map((call) => call.request.turn)).toEqual([1, 2, 3, 1, 4, 4]);
   });
 
   browserTest('an answer continues while the user visits another chat', async () => {

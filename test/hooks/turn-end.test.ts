@@ -228,7 +228,7 @@ test('a failing hook is retried with the same key and then reported, while the c
 });
 
 test('a refused start of the hook is reported, and the turn ends', async () => {
-  const { start } = WorkflowClient.prototype;
+  const start = Reflect.get(WorkflowClient.prototype, 'start');
   jest.spyOn(WorkflowClient.prototype, 'start').mockImplementation(function (
     this: WorkflowClient,
     type,
@@ -266,7 +266,7 @@ test('a deletion cancels a failing call and one that has not begun, without a wo
   behaviours.set('pending', () => Promise.reject(new Error('Database down')));
   const turn = await say('pending', 'one', {}, idle);
   await called('pending', 1);
-  const { start } = WorkflowClient.prototype;
+  const start = Reflect.get(WorkflowClient.prototype, 'start');
   jest.spyOn(WorkflowClient.prototype, 'start').mockImplementation(function (
     this: WorkflowClient,
     type,
