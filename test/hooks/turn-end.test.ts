@@ -110,7 +110,7 @@ async function say(id: string, text: string, options: object = {}, own = client)
 
 async function leaveAtApproval(id: string) {
   const turn = await open(id).send('ask');
-  await until(async () => (await turn.pending()).length > 0, PATIENCE);
+  await until(async () => (await turn.describe()).state.phase.kind === 'awaitingAnswer', PATIENCE);
   return turn;
 }
 
