@@ -6,13 +6,20 @@
 /** Symbol under which Node's `fetch` stores its dispatcher. Programs replace it to use a proxy. */
 const DISPATCHER = Symbol.for('undici.globalDispatcher.1');
 
+const REDIRECTS = [301, 302, 303, 307, 308];
+
 interface Dispatcher {
   dispatch(options: object, handler: unknown): boolean;
 }
 
 /** Refuses redirects, since they would send the API key to another host. */
-export const providerFetch: typeof fetch = (address, init) =>
-  fetch(address, { ...init, redirect: 'error', ...withoutTimeouts() });
+export const providerFetch: typeof fetch = async (address, init) => {
+  // With `redirect: 'error'`, Node 20 ignores an abort of the response after a garbage collection.
+  const response = await fetch(address, { ...init, redirect: 'manual', ...withoutTimeouts() });
+  if (!REDIRECTS.includes(response.status)) return response;
+  await response.body?.cancel();
+  throw new TypeError('fetch failed', { cause: new Error('unexpected redirect') });
+};
 
 /** `fetch` for servers without an API key. Removes the empty key that the AI SDK would send. */
 export const keylessFetch: typeof fetch = (address, init) => {

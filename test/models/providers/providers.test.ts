@@ -96,7 +96,7 @@ describe('a redirect', () => {
     const environment = { [`${prefix}_BASE_URL`]: there, [`${prefix}_API_KEY`]: 'a key' };
     const model = await openModel(name, environment);
     const prompt = [{ role: 'user' as const, content: [{ type: 'text' as const, text: 'hi' }] }];
-    await expect(model.doGenerate({ prompt })).rejects.toThrow(/fetch failed/);
+    await expect(model.doGenerate({ prompt })).rejects.toThrow(/unexpected redirect/);
     expect(asked).toEqual([]);
   });
 });
