@@ -129,7 +129,12 @@ test('a plain text stores nothing more, and `authorize` gets the rest of the bod
   const authorize = jest.fn(() => ({ thread: id, agent: 'support' }));
   handler = makeHandler({ authorize });
   await send([text], {}, { tags: ['a', 'b'] });
-  expect(authorize).toHaveBeenCalledWith(expect.anything(), { chatId: id, body: { id, tags: ['a', 'b'] } });
+  expect(authorize).toHaveBeenCalledWith(expect.anything(), {
+    chatId: id,
+    action: 'send',
+    message: { id: 'm', role: 'user', parts: [{ type: 'text', text: 'Read this.' }] },
+    body: { id, tags: ['a', 'b'] },
+  });
   const [message] = await cadre.client.thread(id).messages({ ui: true });
   expect(message).not.toHaveProperty('ui');
 });
