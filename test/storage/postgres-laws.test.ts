@@ -1,5 +1,6 @@
 // Runs the tests of all artifact stores and ledgers on a real PostgreSQL, and searches its rows for plain text.
 import { randomUUID } from 'node:crypto';
+import { Client } from 'pg';
 import { openArtifacts } from '../../src/storage/open-artifacts';
 import { openLedger } from '../../src/storage/open-ledger';
 import { openStreams } from '../../src/storage/streams/open-streams';
@@ -60,6 +61,52 @@ async function appendLine(store: StreamStore, line: string): Promise<void> {
     const rows = await readDatabaseText(url);
     expect(rows).toContain('is public');
     expect(rows).not.toContain('is secret');
+  });
+
+  describe('concurrent calls', () => {
+    const names = Array.from({ length: 80 }, (_, index) => `notes/${index}`);
+    const open = (schema: string, name = 'first') =>
+      openArtifacts({ CADRE_ARTIFACTS: `${address}&cadre_schema=${schema}&application_name=${name}` });
+    afterEach(() => jest.restoreAllMocks());
+
+    test('share one statement for their writes and one for their reads', async () => {
+      const store = open('shared');
+      await store.recall('none');
+      const statements = jest.spyOn(Client.prototype, 'query');
+      await Promise.all(names.map((name) => store.record(name, Buffer.from(name))));
+      const found = await Promise.all([...names, 'none'].map((name) => store.recall(name)));
+      expect(found.map((content) => content?.toString())).toEqual([...names, undefined]);
+      expect(statements).toHaveBeenCalledTimes(2);
+    });
+
+    test('agree on the first write, in one process and in two that write in opposite orders', async () => {
+      const [first, second] = [open('raced'), open('raced', 'second')];
+      await first.recall('none');
+      await second.recall('none');
+      const write = (store: typeof first, text: string, order: string[]) =>
+        Promise.all(order.map(async (name) => String(await store.record(name, Buffer.from(text)))));
+      const [a, b, c] = await Promise.all([
+        write(first, 'a', names),
+        write(first, 'b', names),
+        write(second, 'c', names.toReversed()),
+      ]);
+      const stored = await Promise.all(names.map(async (name) => String(await first.recall(name))));
+      expect([a, b, c.toReversed()]).toEqual([stored, stored, stored]);
+    });
+
+    test('get their own bytes, whatever the size of the others', async () => {
+      const store = open('sizes');
+      const contents = [0, 1, 200_000, 5_000_000].map((length) => Buffer.alloc(length, 7));
+      await Promise.all(contents.map((content) => store.record(`of/${content.length}`, content)));
+      const found = await Promise.all([1, 0, 1, 200_000, 5_000_000].map((one) => store.recall(`of/${one}`)));
+      found.shift()?.fill(0);
+      expect(found.map((one, index) => one && contents[index]?.equals(one))).toEqual([
+        true,
+        true,
+        true,
+        true,
+      ]);
+    });
   });
 
   describe.each([

@@ -82,7 +82,7 @@ export class Database {
   }
 
   query<Row extends object>(outage: Outage, sql: string, values?: unknown[]): Promise<Row[]> {
-    return this.#run(outage, (query) => query<Row>(sql, values));
+    return this.connect(outage, (query) => query<Row>(sql, values));
   }
 
   /** A `read` sees one snapshot, and a `write` is durable when it returns. `work` must use only its `query`. */
@@ -91,7 +91,7 @@ export class Database {
     kind: keyof typeof BEGIN,
     work: (query: Query) => Promise<Result>,
   ): Promise<Result> {
-    return this.#run(outage, async (query) => {
+    return this.connect(outage, async (query) => {
       await query(BEGIN[kind]);
       const result = await work(query);
       await query('COMMIT');
@@ -113,7 +113,8 @@ export class Database {
     };
   }
 
-  async #run<Result>(outage: Outage, work: (query: Query) => Promise<Result>): Promise<Result> {
+  /** @internal Calls `work` when it has a connection, and again after a passing failure. */
+  async connect<Result>(outage: Outage, work: (query: Query) => Promise<Result>): Promise<Result> {
     let deadline: number | undefined;
     // After a restart of the server, each connection in the pool fails once. Those tries need no pause.
     for (let failures = -this.#pool.totalCount; ; failures += 1) {

@@ -1,20 +1,37 @@
-/** Reads and writes bytes by their path. A large object is split into chunks, which one transaction writes. */
+/**
+ * Reads and writes bytes by their path. Small objects share their statements with those of concurrent calls. A large
+ * object is split into chunks, which one transaction writes.
+ */
 import { CadreError } from '../../core/failures';
 import type { ListedRecord } from '../artifact-store';
 import { DURABLY, type Database, type Query } from './database';
+import { SharedStatement } from './shared-statement';
 
 const OUTAGE = 'ArtifactsUnavailable';
 const CHUNK_BYTES = 4 * 1024 * 1024;
 const PAGE_LENGTH = 1000;
+/** Larger objects get their own statement, so that they do not delay others. */
+const SHARED_BYTES = 128 * 1024;
+const SHARED_READS = 1000;
+const SHARED_WRITES = 100;
+
+interface NewObject {
+  readonly path: string;
+  readonly content: Buffer;
+}
 
 export class Objects {
   private readonly objects: string;
   private readonly chunks: string;
   private readonly query: Query = (sql, values) => this.database.query(OUTAGE, sql, values);
+  private readonly reads: SharedStatement<string, Map<string, Buffer | null>>;
+  private readonly writes: SharedStatement<NewObject, Set<NewObject | undefined>>;
 
   constructor(private readonly database: Database) {
     this.objects = `${database.schema}.objects`;
     this.chunks = `${database.schema}.chunks`;
+    this.reads = new SharedStatement(database, SHARED_READS, (query, all) => this.readAll(query, all));
+    this.writes = new SharedStatement(database, SHARED_WRITES, (query, all) => this.addAll(query, all));
   }
 
   /** Returns false if the path exists. `writtenAt`: in ms since 1970. Default: the server's clock. */
@@ -33,13 +50,45 @@ export class Objects {
       return true;
     };
     if (transaction !== undefined) return write(transaction);
+    if (writtenAt === undefined && bytes.length <= SHARED_BYTES) {
+      const own = { path, content: bytes };
+      return this.writes.join(own).then((added) => added.has(own));
+    }
     return bytes.length <= CHUNK_BYTES
       ? write(this.query)
       : this.database.transaction(OUTAGE, 'write', write);
   }
 
+  /** Returns the objects that were added. Of several with the same path, that is the first. */
+  private async addAll(query: Query, all: readonly NewObject[]): Promise<Set<NewObject | undefined>> {
+    const byPath = new Map(all.toReversed().map((one) => [one.path, one]));
+    // Statements that lock their paths in the same order cannot deadlock.
+    const sorted = [...byPath.values()].sort((a, b) => (a.path < b.path ? -1 : 1));
+    const rows = sorted.map((_, index) => `($${2 * index + 1}, $${2 * index + 2}::bytea)`);
+    const added = await query<{ path: string }>(
+      `INSERT INTO ${this.objects} (path, bytes, content) SELECT path, length(content), content
+       FROM (VALUES ${rows.join()}) AS given (path, content) WHERE ${DURABLY} ON CONFLICT DO NOTHING RETURNING path`,
+      sorted.flatMap(({ path, content }) => [path, content]),
+    );
+    return new Set(added.map(({ path }) => byPath.get(path)));
+  }
+
+  /** Returns the content of the objects that exist, and null for those that need their own statement. */
+  private async readAll(query: Query, paths: readonly string[]): Promise<Map<string, Buffer | null>> {
+    const rows = await query<{ path: string; content: Buffer | null }>(
+      `SELECT path, CASE WHEN bytes <= $2 THEN content END AS content FROM ${this.objects} WHERE path = ANY ($1)`,
+      [paths, paths.length === 1 ? CHUNK_BYTES : SHARED_BYTES],
+    );
+    return new Map(rows.map(({ path, content }) => [path, content]));
+  }
+
   /** Returns the first `length` bytes, or undefined if there is no such object. */
   async read(path: string, length = Infinity): Promise<Buffer | undefined> {
+    if (length === Infinity) {
+      const shared = (await this.reads.join(path)).get(path);
+      // Each caller gets its own copy, because it may change it.
+      if (shared !== null) return shared && Buffer.from(shared);
+    }
     const readStart = async (query: Query): Promise<{ wanted: number; content: Buffer } | undefined> => {
       const [row] = await query<{ bytes: string; content: Buffer }>(
         `SELECT bytes, substring(content FOR $2::int) AS content FROM ${this.objects} WHERE path = $1`,
