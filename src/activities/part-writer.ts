@@ -1,5 +1,6 @@
 /** Writes the live output of one attempt. Only an invalid data part throws, and only `end` waits for the store. */
 import { randomBytes } from 'node:crypto';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { omitUndefined } from '../core/omit-undefined';
 import {
   type DataItem,
@@ -15,6 +16,7 @@ import type { UiPart } from '../core/streams/ui-part';
 import { PartScope, isPart } from './part-scope';
 import type { AgentContext } from './agent-context';
 import type { PartWriters } from './part-writers';
+import type { WriteRounds } from './write-rounds';
 import { pause } from '../util/waiting';
 
 /** Number of unsent characters from which further output is dropped. */
@@ -42,6 +44,13 @@ export interface ToolOutput {
   readonly readData: () => Pick<StreamMark, 'data'>;
 }
 
+/** A version of a data part. `index` is its place among the unsent items, if an update may replace it. */
+interface Version {
+  readonly item: DataItem;
+  readonly length: number;
+  readonly index: number | undefined;
+}
+
 export class PartWriter {
   /** Implements `context.stream`. */
   readonly stream: AgentContext['stream'];
@@ -55,6 +64,13 @@ export class PartWriter {
   /** The answer of each tool call without a result. */
   private readonly openCalls = new Map<string, Pick<StreamMark, 'id' | 'isHeld'>>();
   private items: StreamItem[] = [];
+  /** The last version of each data part with an id, by type and id. `items` may have it. */
+  private readonly versions = new Map<string, Version>();
+  /** True if `items` has more than the continuation of parts. */
+  private isUrgent = false;
+  /** Ends the wait for a round. */
+  private release: (() => void) | undefined;
+  private writtenAt = 0;
   private unsent: string[] = [];
   private buffered = 0;
   private sending: Promise<void> | undefined;
@@ -106,7 +122,8 @@ export class PartWriter {
     const last = this.items.at(-1);
     if (last?.type === type && last.id === id && last.slot === item.slot && last.at + last.text.length === at)
       this.items[this.items.length - 1] = { ...item, at: last.at, text: last.text + text };
-    else this.push(item);
+    else this.items.push(item);
+    this.schedule(at === 0 || isLast === true);
   }
 
   /** Adds or replaces a part of the answer `id` while it streams. */
@@ -126,7 +143,9 @@ export class PartWriter {
     this.shown += Math.max(1, items[0].parts?.length ?? 1);
     for (const { toolCallId } of items[0].calls)
       this.openCalls.set(toolCallId, { id, ...(isHeld && { isHeld }) });
-    if (!isHeld) for (const item of items) this.add(item);
+    // A page already shows the parts of an answer that has streamed.
+    const isShown = this.isChat && this.begun.has(id);
+    if (!isHeld) for (const item of items) this.add(item, !isShown);
   }
 
   /** Returns the mark for the record of a tool call. Undefined unless a marked answer waits for its result. */
@@ -142,7 +161,7 @@ export class PartWriter {
     try {
       // A tool may change its object before the item is sent.
       const copy: unknown = JSON.parse(JSON.stringify(limitValue(value, true)));
-      this.add({ type: 'update', id, toolCallId, [field]: copy });
+      this.add({ type: 'update', id, toolCallId, [field]: copy }, false);
     } catch {
       // Only the last output of a tool must be JSON.
     }
@@ -152,7 +171,7 @@ export class PartWriter {
   toolResult(toolCallId: string, outcome: ToolOutcome, data: readonly DataItem[] = []): void {
     const answer = this.openCalls.get(toolCallId);
     this.openCalls.delete(toolCallId);
-    for (const item of data) this.add(item);
+    for (const item of data) this.addData(item);
     if (answer && !answer.isHeld) this.add(resultItem(answer.id, toolCallId, outcome, this.isChat));
   }
 
@@ -161,21 +180,45 @@ export class PartWriter {
     if (this.hasEnded) return;
     this.hasEnded = true;
     this.ended?.abort();
+    this.hurry();
     if (this.sending !== undefined) await this.store.waitFor(this.sending);
   }
 
   private makeStream(scope: PartScope, toolCallId?: string): AgentContext['stream'] {
     const stream = (value: unknown): void => {
       this.shown += 1;
-      if (isPart(value)) this.add(scope.add(value));
+      if (isPart(value)) this.addData(scope.add(value));
       else
         this.piece('output', (this.outputId ??= newId()), String(value), omitUndefined({ slot: toolCallId }));
     };
     return Object.defineProperty(stream, WRITER, { value: this });
   }
 
-  private add(item: StreamItem): void {
-    if (this.reserve(JSON.stringify(item).length)) this.push(item);
+  private add(item: StreamItem, isUrgent = true): void {
+    if (!this.reserve(JSON.stringify(item).length)) return;
+    this.items.push(item);
+    this.schedule(isUrgent);
+  }
+
+  /** An update replaces an unsent update of the same part. The first version and transient parts are never replaced. */
+  private addData(item: DataItem): void {
+    const { part } = item;
+    if ('transient' in part && part.transient) return this.add(item, false);
+    if (!('id' in part) || part.id === undefined) return this.add(item);
+    const key = JSON.stringify([part.type, part.id]);
+    const { length } = JSON.stringify(item);
+    if (!this.reserve(length)) return;
+    const before = this.versions.get(key);
+    // Two tool calls may write the same id. Their versions are separate blocks, whose order matters.
+    const isUpdate = before?.item.id === item.id;
+    let index = this.items.length;
+    if (isUpdate && before.index !== undefined && this.items[before.index] === before.item) {
+      index = before.index;
+      this.buffered -= before.length;
+    }
+    this.items[index] = item;
+    this.versions.set(key, { item, length, index: isUpdate ? index : undefined });
+    this.schedule(!isUpdate);
   }
 
   private reserve(characters: number): boolean {
@@ -184,16 +227,33 @@ export class PartWriter {
     return true;
   }
 
-  private push(item: StreamItem): void {
-    this.items.push(item);
+  private schedule(isUrgent: boolean): void {
+    if (isUrgent) this.hurry();
+    else if (this.release !== undefined) this.store.rounds?.startIfDue();
     this.sending ??= Promise.resolve().then(() => this.send());
+  }
+
+  private hurry(): void {
+    this.isUrgent = true;
+    if (this.release !== undefined) this.store.rounds?.leave(this.release);
+  }
+
+  private async waitForRound(rounds: WriteRounds): Promise<void> {
+    if (!this.isUrgent)
+      await new Promise<void>((resolve) => rounds.join((this.release = resolve), this.writtenAt));
+    this.release = undefined;
+    // The pieces of one network packet arrive one by one, and share one write.
+    if (!this.hasEnded) await nextTurn();
+    this.isUrgent = false;
   }
 
   private async send(): Promise<void> {
     const { signal } = (this.ended ??= new AbortController());
+    const { rounds, interval } = this.store;
     while (this.items.length > 0 || this.unsent.length > 0) {
+      if (rounds !== undefined) await this.waitForRound(rounds);
       const { items, buffered, hasEnded } = this;
-      const began = performance.now();
+      this.writtenAt = performance.now();
       this.items = [];
       if (items.length > 0) this.unsent.push(formatEntry({ ...this.source, time: Date.now(), items }));
       const isStored = await this.store.append(this.name(), this.unsent);
@@ -201,7 +261,7 @@ export class PartWriter {
         this.unsent = [];
         this.buffered -= buffered;
       }
-      const wait = isStored ? began + this.store.interval - performance.now() : RETRY_INTERVAL;
+      const wait = isStored ? this.writtenAt + interval - performance.now() : RETRY_INTERVAL;
       if (wait > 0 && !this.hasEnded) await pause(Math.ceil(wait), signal);
     }
     this.sending = undefined;

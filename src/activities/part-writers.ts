@@ -1,10 +1,13 @@
 import type { StreamStore } from '../storage/streams/stream-store';
+import { WriteRounds } from './write-rounds';
 
 /** Time in ms for which an attempt waits for its last append. A store that takes longer counts as slow. */
 const FLUSH_TIME = 1000;
 
 /** The stream store of a worker, which all its attempts share. */
 export class PartWriters {
+  /** Present if the store collects pieces for longer than `interval`. */
+  readonly rounds: WriteRounds | undefined;
   /** True if the last append failed or was slow. Attempts then end without waiting for the store. */
   private isSlow = false;
   private readonly flushing = new Set<Promise<void>>();
@@ -12,7 +15,9 @@ export class PartWriters {
   constructor(
     private readonly store: StreamStore,
     private readonly warn: (message: string, error: unknown) => void,
-  ) {}
+  ) {
+    this.rounds = store.pieceInterval === undefined ? undefined : new WriteRounds(store.pieceInterval);
+  }
 
   get interval(): number {
     return this.store.interval;

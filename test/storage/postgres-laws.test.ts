@@ -4,9 +4,11 @@ import { Client } from 'pg';
 import { openArtifacts } from '../../src/storage/open-artifacts';
 import { openLedger } from '../../src/storage/open-ledger';
 import { openStreams } from '../../src/storage/streams/open-streams';
+import { PostgresListener } from '../../src/storage/streams/postgres-listener';
 import type { StreamStore } from '../../src/storage/streams/stream-store';
 import { MemoryArtifacts } from '../../src/testing/memory-artifacts';
 import { artifactStoreLaws } from '../support/artifact-store-laws';
+import { until } from '../support/cli';
 import { readDatabaseText } from '../support/database-text';
 import { NEW_KEY, OLD_KEY } from '../support/encryption';
 import { ledgerLaws } from '../support/ledger-laws';
@@ -61,6 +63,54 @@ async function appendLine(store: StreamStore, line: string): Promise<void> {
     const rows = await readDatabaseText(url);
     expect(rows).toContain('is public');
     expect(rows).not.toContain('is secret');
+  });
+
+  describe('a reader of live output', () => {
+    const waitUntil = new AbortController().signal;
+    const open = async (): Promise<StreamStore> =>
+      openStreams(new MemoryArtifacts(), { CADRE_STREAMS: await server.createDatabase() });
+    afterEach(() => jest.restoreAllMocks());
+
+    test('makes one query per append, and misses no append between two reads', async () => {
+      const store = await open();
+      // Without the timers, only notifications wake the reader.
+      jest.spyOn(globalThis, 'setInterval').mockImplementation(() => setTimeout(() => undefined, 0));
+      const listen = jest.spyOn(PostgresListener.prototype, 'listen');
+      const stop = new AbortController();
+      const first = store.read('ab', { after: undefined, waitUntil: stop.signal });
+      const listener = listen.mock.contexts[0] as PostgresListener;
+      await until(() => listener.listen('cadre_store_stream_ab'));
+      stop.abort();
+      let { position } = await first;
+      const statements = jest.spyOn(Client.prototype, 'query');
+      for (let index = 0; index < 20; index += 1) {
+        if (index % 4 === 3) await store.append('ab', [`${index}`]);
+        const reading = store.read('ab', { after: position, waitUntil });
+        if (index % 4 !== 3) await store.append('ab', [`${index}`]);
+        const page = await reading;
+        expect(page.lines).toEqual([`${index}`]);
+        ({ position } = page);
+      }
+      const reads = statements.mock.calls.filter(([sql]) => /FROM \S+stream_pieces/.test(String(sql)));
+      expect(reads.length).toBeLessThanOrEqual(22);
+      await store.close();
+    });
+
+    test('gets many lines and large ones in order, alone and next to another reader', async () => {
+      const store = await open();
+      const lines = [...Array.from({ length: 20 }, (_, index) => `${index}`), 'x'.repeat(70_000), 'last'];
+      for (const line of lines) await Promise.all(['ab', 'cd'].map((name) => store.append(name, [line])));
+      const read = async (name: string, after?: string): Promise<string[]> => {
+        const page = await store.read(name, { after, waitUntil });
+        return [...page.lines, ...(page.lines.includes('last') ? [] : await read(name, page.position))];
+      };
+      expect([await read('ab'), ...(await Promise.all([read('ab'), read('cd')]))]).toEqual([
+        lines,
+        lines,
+        lines,
+      ]);
+      await store.close();
+    });
   });
 
   describe('concurrent calls', () => {

@@ -1,19 +1,24 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { PartWriter } from '../../src/activities/part-writer';
 import { PartWriters } from '../../src/activities/part-writers';
-import { parseEntry } from '../../src/core/streams/entry';
+import { valueAt } from '../../src/core/json';
+import { type StreamItem, parseEntry } from '../../src/core/streams/entry';
 import type { StreamStore } from '../../src/storage/streams/stream-store';
 import { until } from '../support/cli';
 
 const source = { step: 'a', agent: 'clerk', kind: 'act', scheduled: 1, retry: 1, attempt: 1 } as const;
 
-function writersOf(append: StreamStore['append'], interval = 0): () => PartWriter {
+function writersOf(
+  append: StreamStore['append'],
+  interval = 0,
+  { isChat = false, ...more }: { isChat?: boolean; pieceInterval?: number } = {},
+): () => PartWriter {
   const read = (): Promise<never> => Promise.reject(new Error('Writers do not read'));
   const writers = new PartWriters(
-    { interval, append, read, close: () => Promise.resolve() },
+    { interval, ...more, append, read, close: () => Promise.resolve() },
     () => undefined,
   );
-  return () => new PartWriter(writers, () => 'ab', source);
+  return () => new PartWriter(writers, () => 'ab', source, isChat);
 }
 
 const textOf = (lines: readonly string[]): string =>
@@ -59,4 +64,70 @@ test('only the first attempt waits for a store that hangs', async () => {
   for (const writer of [first, second]) writer.stream('one');
   await first.end();
   expect(await Promise.race([second.end().then(() => 'ended'), delay(0, 'waits')])).toBe('ended');
+});
+
+describe('with a store that collects pieces,', () => {
+  let writes: StreamItem[][];
+  let writer: PartWriter;
+  const nextWrite = async (): Promise<StreamItem[] | undefined> => {
+    await until(() => writes.length > 0);
+    return writes.shift();
+  };
+
+  beforeEach(() => {
+    writes = [];
+    const append: StreamStore['append'] = (_name, lines) =>
+      Promise.resolve(void writes.push(lines.flatMap((line) => parseEntry(line)?.items ?? [])));
+    writer = writersOf(append, 0, { pieceInterval: 3_600_000, isChat: true })();
+  });
+  afterEach(() => writer.end());
+
+  test('the start and the end of a text and a result leave at once, and the pieces between them wait', async () => {
+    writer.answer({ id: 'one' }, [{ type: 'tool-call', toolCallId: 'c', toolName: 'look', input: '{}' }]);
+    expect(await nextWrite()).toMatchObject([{ type: 'answer' }]);
+    writer.toolResult('c', { output: 1 });
+    expect(await nextWrite()).toMatchObject([{ type: 'result' }]);
+    writer.piece('text', 'two', 'a');
+    expect(await nextWrite()).toMatchObject([{ text: 'a' }]);
+    writer.piece('text', 'two', 'b');
+    await delay(20);
+    writer.piece('text', 'two', 'c', { isLast: true });
+    expect(await nextWrite()).toMatchObject([{ text: 'bc', isLast: true }]);
+  });
+
+  test('the end of the attempt writes the pieces that wait', async () => {
+    writer.stream('a');
+    await nextWrite();
+    writer.stream('b');
+    await delay(1);
+    await writer.end();
+    expect(writes).toMatchObject([[{ text: 'b' }]]);
+  });
+
+  test('quick updates of a data part merge only if they have the same id and source', async () => {
+    const { stream: ofTool } = writer.openTool('other', 'c');
+    for (const data of [1, 2, 3]) {
+      writer.stream({ type: 'data-a', id: 'x', data: `x${data}` });
+      writer.stream({ type: 'data-a', id: 'y', data: `y${data}` });
+      writer.stream({ type: 'data-a', data: `plain${data}` });
+      writer.stream({ type: 'data-a', id: 'x', data: `toast${data}`, transient: true });
+    }
+    ofTool({ type: 'data-a', id: 'x', data: 'tool' });
+    writer.stream({ type: 'data-a', id: 'x', data: 'x4' });
+    await writer.end();
+    expect(
+      writes
+        .flat()
+        .map((item) => valueAt(item, ['part', 'data']))
+        .join(' '),
+    ).toBe('x1 y1 plain1 toast1 x3 y3 plain2 toast2 plain3 toast3 tool x4');
+  });
+
+  test('replaced updates do not fill the buffer', async () => {
+    const text = 'x'.repeat(1_000_000);
+    for (let version = 1; version <= 40; version += 1)
+      writer.stream({ type: 'data-a', id: 'x', data: { version, text } });
+    await writer.end();
+    expect(writes.flat().map((item) => valueAt(item, ['part', 'data', 'version']))).toEqual([1, 40]);
+  });
 });

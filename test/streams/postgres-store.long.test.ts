@@ -121,7 +121,7 @@ test('concurrent appends share one transaction', async () => {
 });
 
 test('a notification wakes a reader without the timer', async () => {
-  jest.spyOn(globalThis, 'setInterval').mockReturnValueOnce(setTimeout(() => undefined, 0));
+  jest.spyOn(globalThis, 'setInterval').mockImplementation(() => setTimeout(() => undefined, 0));
   const page = waitForLines(open(), 'ab');
   await waitForListeners(1);
   await open().append('ab', ['one']);

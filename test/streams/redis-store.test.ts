@@ -63,6 +63,30 @@ const START = { after: undefined };
     await until(async () => (await inspect((client) => client.pubSubChannels())).length === 0);
   });
 
+  test('a reader that follows a stream subscribes once, and reads once per append', async () => {
+    const waitUntil = new AbortController().signal;
+    // A wait that reaches its time limit would subscribe again.
+    jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask'] });
+    try {
+      await writer.append('e1', ['first']);
+      let { position } = await reader.read('e1', { after: undefined, waitUntil });
+      await inspect((client) => client.configResetStat());
+      for (const line of ['one', 'two', 'three']) {
+        const [page] = await Promise.all([
+          reader.read('e1', { after: position, waitUntil }),
+          writer.append('e1', [line]),
+        ]);
+        expect(page.lines).toEqual([line]);
+        ({ position } = page);
+      }
+    } finally {
+      jest.useRealTimers();
+    }
+    const counts = await inspect((client) => client.info('commandstats'));
+    expect(counts).toContain('cmdstat_xrange:calls=3,');
+    expect(counts).not.toContain('cmdstat_subscribe');
+  });
+
   test('a wrong password rejects without showing it', async () => {
     const store = new RedisStreamStore(redis.url.replace('secret', 'hunter2'));
     const error = await store.append('c1', ['one']).catch((cause: Error) => cause.message);

@@ -18,7 +18,7 @@ function methodsOf({ plain, keyring }: Layers<StreamStore>): Pick<StreamStore, '
     const opened = whole.map(async (line) =>
       kindOfLine(line) === 'clear' ? [line] : openLines(keyring, line, contextOf(stream)),
     );
-    return { lines: (await Promise.all(opened)).flat(), position: page.position };
+    return { ...page, lines: (await Promise.all(opened)).flat() };
   };
   return {
     read,

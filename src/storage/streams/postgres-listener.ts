@@ -57,6 +57,8 @@ export class PostgresListener {
 
   private async connect(client: Client): Promise<void> {
     await client.connect();
+    // The poller's timer keeps the process alive while a reader waits. The driver's types lack this method.
+    (client as Client & { unref?: () => void }).unref?.();
     const { rows } = await client.query<{ id: number }>('SELECT pg_backend_pid() AS id');
     // A pooler announces an invented process id. `LISTEN` would stay active on a connection that other clients get.
     if (rows[0]?.id !== Reflect.get(client, 'processID')) this.drop(client, Infinity);

@@ -3,7 +3,8 @@
  *
  * 1. One query reads for many readers, and only one such query runs at a time. Large pages take turns on a second connection.
  * 2. Every reader is polled. A notification only makes its next poll earlier.
- * 3. The timer and the listener stop when no reader waits.
+ * 3. A reader that continues at the end of a stream is not polled at once, unless a notification has come since that read began.
+ * 4. The timers stop when no reader waits. The listener stops later, like an idle connection of the pool.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Database } from '../postgres/database';
@@ -15,6 +16,9 @@ import type { StreamPage } from './stream-store';
 const FAST_POLL = 25;
 const SLOW_POLL = 250;
 const SILENCE = 2000;
+/** A slow poll leaves out younger waits, because their writers are probably still collecting pieces. */
+const WRITE_PAUSE = 150;
+const LISTENER_IDLE = 5000;
 
 /** The readers at one place of a stream. */
 interface Wait extends StreamPlace {
@@ -35,20 +39,26 @@ export class PostgresPoller {
   private readonly waits = new Map<string, Wait>();
   private readonly due = new Set<Wait>();
   private readonly listener: PostgresListener;
-  private timer: NodeJS.Timeout | undefined;
-  private ticks = 0;
+  /** The number of notifications so far, by channel. */
+  private readonly changes = new Map<string, number>();
+  /** The places at which recent reads have found the end, with the `changes` of their channel before the read. */
+  private readonly ends = new Map<string, number>();
+  private slowTimer: NodeJS.Timeout | undefined;
+  private fastTimer: NodeJS.Timeout | undefined;
+  private idleTimer: NodeJS.Timeout | undefined;
   private isPolling = false;
   private lastLargeRead: Promise<unknown> = Promise.resolve();
 
   constructor(private readonly database: Database) {
-    this.listener = new PostgresListener(database, (channel) =>
-      this.poll((wait) => wait.channel === channel),
-    );
+    this.listener = new PostgresListener(database, (channel) => {
+      this.changes.set(channel, this.countChanges(channel) + 1);
+      this.poll((wait) => wait.channel === channel);
+    });
   }
 
   /** Returns the next lines, or none when one of `signals` aborts. */
   async wait(place: StreamPlace, signals: readonly AbortSignal[]): Promise<StreamPage> {
-    const key = `${place.stream}/${place.after}`;
+    const key = formatKey(place.stream, place.after);
     const channel = channelOf(this.database, place.stream);
     const wait: Wait = this.waits.get(key) ?? {
       ...place,
@@ -69,11 +79,12 @@ export class PostgresPoller {
     });
     for (const signal of signals) signal.addEventListener('abort', leave);
     this.waits.set(key, wait);
-    this.due.add(wait);
-    this.timer ??= setInterval(() => this.tick(), FAST_POLL);
+    if (this.ends.get(key) !== this.countChanges(channel)) this.due.add(wait);
+    clearTimeout(this.idleTimer);
+    this.slowTimer ??= setInterval(() => this.pollSlowly(), SLOW_POLL);
     void this.readDue();
     try {
-      this.listener.listen(channel);
+      if (!this.listener.listen(channel)) this.startFastPolls();
       return await page;
     } finally {
       for (const signal of signals) signal.removeEventListener('abort', leave);
@@ -81,18 +92,46 @@ export class PostgresPoller {
   }
 
   stopIfIdle(): void {
-    if (this.waits.size > 0) return;
-    clearInterval(this.timer);
-    this.timer = undefined;
-    this.listener.close();
+    if (this.waits.size > 0 || this.slowTimer === undefined) return;
+    clearInterval(this.slowTimer);
+    this.slowTimer = undefined;
+    this.stopFastPolls();
+    this.ends.clear();
+    this.idleTimer = setTimeout(() => this.listener.close(), LISTENER_IDLE).unref();
   }
 
-  private tick(): void {
-    this.ticks += 1;
-    const isSlowPoll = this.ticks % (SLOW_POLL / FAST_POLL) === 0;
-    if (isSlowPoll) this.stopIfIdle();
+  private pollSlowly(): void {
+    this.ends.clear();
+    this.stopIfIdle();
+    const now = performance.now();
+    if (this.listUnheard().length > 0) this.startFastPolls();
+    this.poll(({ since }) => since < now - WRITE_PAUSE);
+  }
+
+  private startFastPolls(): void {
+    this.fastTimer ??= setInterval(() => {
+      const unheard = this.listUnheard();
+      if (unheard.length === 0) this.stopFastPolls();
+      for (const wait of unheard) this.due.add(wait);
+      void this.readDue();
+    }, FAST_POLL);
+  }
+
+  private stopFastPolls(): void {
+    clearInterval(this.fastTimer);
+    this.fastTimer = undefined;
+  }
+
+  /** Returns the recent waits that get no notifications. Starts to listen if necessary. */
+  private listUnheard(): Wait[] {
     const recently = performance.now() - SILENCE;
-    this.poll(({ channel, since }) => (!this.listener.listen(channel) && since > recently) || isSlowPoll);
+    return [...this.waits.values()].filter(
+      ({ channel, since }) => !this.listener.listen(channel) && since > recently,
+    );
+  }
+
+  private countChanges(channel: string): number {
+    return this.changes.get(channel) ?? 0;
   }
 
   private poll(isDue: (wait: Wait) => boolean): void {
@@ -108,11 +147,16 @@ export class PostgresPoller {
       await nextTurn();
       const waits = [...this.due];
       this.due.clear();
+      if (waits.length === 0) continue;
+      const changes = waits.map(({ channel }) => this.countChanges(channel));
       try {
         const pages = await readSmallPages(this.database, waits);
         for (const [index, wait] of waits.entries()) {
           const page = pages.get(index);
-          if (page) this.answer(wait, page === 'large' ? this.readLarge(wait) : Promise.resolve(page));
+          if (page === undefined) continue;
+          if (page !== 'large' && page.isLast)
+            this.ends.set(formatKey(wait.stream, page.position), changes[index] ?? 0);
+          this.answer(wait, page === 'large' ? this.readLarge(wait) : Promise.resolve(page));
         }
       } catch (error) {
         for (const wait of waits) if (wait.readers.size > 0) this.answer(wait, Promise.reject(error));
@@ -139,4 +183,8 @@ export class PostgresPoller {
     if (this.waits.get(wait.key) === wait) this.waits.delete(wait.key);
     this.due.delete(wait);
   }
+}
+
+function formatKey(stream: string, after: string | undefined): string {
+  return `${stream}/${after}`;
 }

@@ -11,7 +11,9 @@ const STREAMS_PER_DELETE = 20;
 
 /** Keeps each stream in PostgreSQL, as pieces of one or more lines. */
 export class PostgresStreamStore implements StreamStore {
-  readonly interval = 20;
+  /** The appender limits the rate of writes. */
+  readonly interval = 0;
+  readonly pieceInterval = 100;
   private readonly streams: string;
   private readonly appender: PostgresAppender;
   private readonly closed = new AbortController();

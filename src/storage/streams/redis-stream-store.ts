@@ -1,9 +1,8 @@
 import { RedisConnection } from './redis-connection';
+import { RedisWatch, WAIT_MAXIMUM } from './redis-watch';
 import { STREAM_LIFETIME, type StreamPage, type StreamReadOptions, type StreamStore } from './stream-store';
 
 const ENTRIES_PER_READ = 500;
-/** Longest wait in ms for a notification, because a lost connection also loses the subscription. */
-const WAIT_MAXIMUM = 1000;
 
 /**
  * Keeps each stream in a Redis stream, with one entry per append. A blocking read would need a connection per
@@ -13,6 +12,8 @@ export class RedisStreamStore implements StreamStore {
   readonly interval = 20;
   private readonly commands: RedisConnection;
   private readonly subscriptions: RedisConnection;
+  /** The subscriptions of reads that have just returned lines, by key. Their readers probably continue. */
+  private readonly spares = new Map<string, { readonly watch: RedisWatch; readonly timer: NodeJS.Timeout }>();
 
   constructor(url: string) {
     this.commands = new RedisConnection(url);
@@ -34,27 +35,25 @@ export class RedisStreamStore implements StreamStore {
   async read(stream: string, { after, waitUntil }: StreamReadOptions): Promise<StreamPage> {
     const key = keyOf(stream);
     if (waitUntil === undefined || waitUntil.aborted) return this.readAfter(key, after);
-    let wake = (): void => undefined;
-    const changed = new Promise<void>((resolve) => {
-      wake = resolve;
-    });
-    const timer = setTimeout(wake, WAIT_MAXIMUM);
-    waitUntil.addEventListener('abort', wake);
-    let unsubscribe: (() => Promise<void>) | undefined;
+    const watch = this.takeSpare(key) ?? new RedisWatch();
+    const read = async (): Promise<StreamPage> => {
+      watch.hasChanged = false;
+      const found = await this.readAfter(key, after);
+      watch.end = found.isLast ? found.position : undefined;
+      return found;
+    };
+    let page: StreamPage = { lines: [], position: after };
     try {
       // The subscription starts before the read, so that no append is missed.
-      await this.subscriptions.use((redis) => {
-        unsubscribe = async () => redis.unsubscribe(key, wake);
-        return redis.subscribe(key, wake);
-      });
-      const page = await this.readAfter(key, after);
+      await watch.open(this.subscriptions, key);
+      if (after === undefined || watch.end !== after) page = await read();
       if (page.lines.length > 0) return page;
-      await changed;
-      return waitUntil.aborted ? page : await this.readAfter(key, after);
+      await watch.waitForChange(waitUntil);
+      if (!waitUntil.aborted) page = await read();
+      return page;
     } finally {
-      clearTimeout(timer);
-      waitUntil.removeEventListener('abort', wake);
-      void unsubscribe?.().catch(() => undefined);
+      if (page.lines.length > 0 && !watch.isSilent && !this.spares.has(key)) this.keepSpare(key, watch);
+      else watch.close();
     }
   }
 
@@ -63,7 +62,20 @@ export class RedisStreamStore implements StreamStore {
   }
 
   async close(): Promise<void> {
+    for (const key of this.spares.keys()) this.takeSpare(key);
     await Promise.all([this.commands.close(), this.subscriptions.close()]);
+  }
+
+  private keepSpare(key: string, watch: RedisWatch): void {
+    const timer = setTimeout(() => this.takeSpare(key)?.close(), WAIT_MAXIMUM).unref();
+    this.spares.set(key, { watch, timer });
+  }
+
+  private takeSpare(key: string): RedisWatch | undefined {
+    const spare = this.spares.get(key);
+    this.spares.delete(key);
+    clearTimeout(spare?.timer);
+    return spare?.watch;
   }
 
   private async readAfter(key: string, after: string | undefined): Promise<StreamPage> {
@@ -75,6 +87,7 @@ export class RedisStreamStore implements StreamStore {
     return {
       lines: entries.flatMap(({ message }) => message['lines']?.split('\n') ?? []),
       position: entries.at(-1)?.id ?? after,
+      ...(entries.length > 0 && entries.length < ENTRIES_PER_READ && { isLast: true }),
     };
   }
 }

@@ -5,6 +5,8 @@
 export interface StreamStore {
   /** Minimum time in ms between two appends of one writer. */
   readonly interval: number;
+  /** @internal Time in ms for which a writer collects output that only continues a part. Default: `interval`. */
+  readonly pieceInterval?: number;
   /**
    * Adds lines to the end of a stream, and creates it if necessary. Several processes may append at once. A name
    * consists of hexadecimal digits, and a line contains no line break. The caller repeats an append that rejects.
