@@ -121,16 +121,19 @@ function fakeApi() {
     startedAt: BEGAN - index * 60_000,
     endedAt: BEGAN - index * 60_000 + 5000,
   }));
-  const search = new TaskSearch({
-    async *list({ limit }) {
-      yield* tasks.slice(0, limit);
+  const search = new TaskSearch(
+    {},
+    {
+      async *list({ limit }) {
+        for (const summary of tasks.slice(0, limit)) yield { tasks: [{ summary }], workflows: 1 };
+      },
     },
-  });
+  );
   return {
     team: async () => ({ cadre: 'press', version: '', user: '', forms: [] }),
     waiting: async () => 0,
     calls: async () => [],
-    tasks: ({ search: words = '', limit }) => search.find(words, limit),
+    tasks: (request) => search.find(request),
     task: async ({ id }) => ({ family: { id, status: 'running', children: [] } }),
     async *feed({ id }) {
       const events = eventsOf(...SIZES[id]);

@@ -24,7 +24,7 @@ function run({ quick }) {
       ended = count;
       // A page lists the tasks of the last 30 s again. Without that delay, all tasks here count as older ones.
       const page = new TeamCost(temporal, CADRE, { lag: 0 });
-      await page.read('agent');
+      while ((await page.read('agent')).gaps.coverage?.isLoading);
       const reads = { 'a refresh': () => page.read('agent'), 'all tasks': () => readCost(temporal, CADRE) };
       for (const [name, read] of Object.entries(reads))
         results.push({ count, name, ...(await measure(read, count, pid)) });

@@ -33,6 +33,13 @@ export interface SelectionSource extends TaskSource {
   readRowLabels(batch: Pick<WorkflowExecutionInfo, 'workflowId' | 'memo'>): Promise<TaskLabels>;
 }
 
+/** A part of the list that was compared with a selection. */
+export interface CheckedTasks {
+  /** Number of workflows in the part. */
+  readonly count: number;
+  readonly matches: readonly SelectedTask[];
+}
+
 const READS_AT_ONCE = 10;
 /** A caller that stops early has caused at most this many needless reads. */
 const READ_AHEAD = 40;
@@ -44,11 +51,22 @@ export async function* selectTasks(
   selection: FixedSelection,
   needsAttention = false,
 ): AsyncGenerator<SelectedTask> {
+  for await (const { matches } of checkTasks(source, cadre, selection, needsAttention)) yield* matches;
+}
+
+/** Like {@link selectTasks}, but also yields parts without a match, so that a caller can pause at any point. */
+export async function* checkTasks(
+  source: SelectionSource,
+  cadre: string,
+  selection: FixedSelection,
+  needsAttention = false,
+): AsyncGenerator<CheckedTasks> {
   const options = { limit: Infinity, needsAttention, ...omitUndefined({ since: selection.since }) };
   // A task that ends during the listing can appear on two pages.
   const seen = new Set<string>();
   for await (const page of listPages(source.temporal, cadre, options)) {
-    const tasks = page.filter(({ execution }) => needsAttention || !undoStatusOf(execution));
+    const tasks = page.tasks.filter(({ execution }) => needsAttention || !undoStatusOf(execution));
+    if (tasks.length < page.workflows) yield { count: page.workflows - tasks.length, matches: [] };
     while (tasks.length > 0) {
       const read = await mapConcurrently(tasks.splice(0, READ_AHEAD), READS_AT_ONCE, async (task) => {
         if (seen.has(task.summary.id)) return undefined;
@@ -60,7 +78,7 @@ export async function* selectTasks(
         if ('value' in match) return match.value;
         return { ...task.summary, unreadable: { type: match.error.type, message: match.error.message } };
       });
-      yield* read.filter((task) => task !== undefined);
+      yield { count: read.length, matches: read.filter((task) => task !== undefined) };
     }
   }
 }

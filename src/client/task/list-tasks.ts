@@ -88,31 +88,50 @@ export async function* listTasks(
   cadre: string,
   options: Omit<ListOptions, keyof TaskSelection>,
 ): AsyncGenerator<TaskSummary> {
-  for await (const page of listPages(client, cadre, options)) yield* page.map(({ summary }) => summary);
+  for await (const { tasks } of listPages(client, cadre, options)) yield* tasks.map(({ summary }) => summary);
 }
 
-/** Yields the tasks of {@link listTasks} in pages. `since`: the earliest start of their last run, in ms since 1970. */
+interface PageOptions extends Omit<ListOptions, keyof TaskSelection> {
+  /** The earliest start of a task's last run, in ms since 1970. */
+  readonly since?: number;
+  readonly idPrefix?: string;
+}
+
+export interface ListedPage {
+  readonly tasks: readonly ListedTask[];
+  /** Number of workflows that were read for this page. Some workflows are not tasks. */
+  readonly workflows: number;
+}
+
+const PAGE_SIZE_MAXIMUM = 200;
+
+/** Yields the tasks of {@link listTasks} in pages. A page ends early after many other workflows, so that a caller can stop. */
 export async function* listPages(
   client: Client,
   cadre: string,
-  {
-    limit = 20,
-    needsAttention = false,
-    since,
-  }: Omit<ListOptions, keyof TaskSelection> & { readonly since?: number },
-): AsyncGenerator<ListedTask[]> {
+  { limit = 20, needsAttention = false, since, idPrefix }: PageOptions,
+): AsyncGenerator<ListedPage> {
   let left = limit;
   const which = needsAttention
     ? `ExecutionStatus = "Running" AND WorkflowType != "${BUDGET_WORKFLOW}"${(await hasAttentionAttribute(client)) ? MAY_NEED_ATTENTION : ''}`
     : `(${NOT_A_SERVICE} OR WorkflowType = "${UNDO_BATCH_WORKFLOW}") AND ExecutionStatus != "ContinuedAsNew"`;
   const from = since === undefined ? '' : ` AND StartTime >= "${new Date(since).toISOString()}"`;
-  const query = `TaskQueue = "${taskQueue(cadre)}" AND ${which}${from}`;
-  const pageSize = Math.min(Math.max(left, 1), 200);
+  const ids = idPrefix === undefined ? '' : ` AND WorkflowId STARTS_WITH ${JSON.stringify(idPrefix)}`;
+  const query = `TaskQueue = "${taskQueue(cadre)}" AND ${which}${from}${ids}`;
+  const pageSize = Math.min(Math.max(left, 1), PAGE_SIZE_MAXIMUM);
   let page: ListedExecution[] = [];
+  let workflows = 0;
   const batches = new Set<string>();
   // An undo runs or has ended after its task, so it comes first.
   const undos = new Map<string, UndoStatus>();
+  const endPage = async (): Promise<ListedPage> => {
+    const ended = { tasks: await summaries(client, page, undos), workflows };
+    [page, workflows] = [[], 0];
+    return ended;
+  };
   for await (const execution of listExecutions(client, { query, pageSize })) {
+    if (workflows - page.length >= PAGE_SIZE_MAXIMUM) yield await endPage();
+    workflows += 1;
     const [original, undo] = [originalId(execution.workflowId), undoStatusOf(execution)];
     if (undo !== undefined && undos.get(original) !== 'done') undos.set(original, undo);
     if (execution.type === UNDO_BATCH_WORKFLOW || (undo === 'done' && parseRowId(original))) continue;
@@ -124,11 +143,9 @@ export async function* listPages(
     }
     if (left-- <= 0) break;
     page.push(execution);
-    if (page.length < pageSize) continue;
-    yield await summaries(client, page, undos);
-    page = [];
+    if (page.length >= pageSize) yield await endPage();
   }
-  yield await summaries(client, page, undos);
+  yield await endPage();
 }
 
 /** Your own workflow is a task if Cadre's client has started it, which gives it a goal. */

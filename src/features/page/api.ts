@@ -3,7 +3,6 @@ import type { AccountStatus } from '../../client/budget/budgets';
 import type { AgentStatus } from '../../client/knowledge/agents';
 import type { BatchStatus, HalfDoneRow } from '../batch/client';
 import type { BreakerStatus } from '../../client/breakers';
-import type { CadreCost } from '../../client/budget/cadre-cost';
 import type { Evaluation, ScoredRow } from '../evaluation/client/read-evaluation';
 import type { ForkPreview, Forked } from '../../client/task/fork';
 import type { InboxItem } from '../../client/task/inbox';
@@ -25,7 +24,7 @@ import type { Budget } from '../../core/budget/budget';
 import type { CostKey } from '../../core/cost';
 import type { ScheduleStatus } from '../../core/schedule';
 import type { TaskSelection } from '../../core/selection';
-import type { ListApi } from './list-api';
+import type { ListApi, ShownCost } from './list-api';
 import type { Stored } from '../../core/stored';
 import type { LoggedTaskEvent } from '../../core/task/projection';
 import type { Resolution } from '../../core/task/compensation-stack';
@@ -48,9 +47,12 @@ export interface PageApi extends ChatApi, ListApi, TryApi {
   team(): Promise<TeamInfo>;
   status(): Promise<CadreStatus>;
   tasks(request: TasksRequest): Promise<TaskPage>;
+  /** The rows of a batch that continue as tasks. */
+  rowTasks(request: TaskRequest & { readonly limit: number }): Promise<TaskPage>;
   /** Number of tasks that wait for a person, up to 100. */
   waiting(): Promise<number>;
-  inbox(): Promise<readonly InboxItem[]>;
+  /** The questions of up to `limit` waiting tasks. */
+  inbox(request: { readonly limit: number }): Promise<InboxPage>;
   /** The events of a task, and what its agents do at the moment, until the task ends. */
   feed(request: FeedRequest, signal: AbortSignal): AsyncIterable<FeedItem>;
   /** Facts about a task that its log does not have. */
@@ -109,7 +111,7 @@ export interface PageApi extends ChatApi, ListApi, TryApi {
   budgets(request: {
     readonly tasks: number;
   }): Promise<readonly (AccountStatus & { readonly thread?: ThreadName })[]>;
-  cost(request: { readonly by: CostKey }): Promise<CadreCost<CostKey>>;
+  cost(request: { readonly by: CostKey }): Promise<ShownCost>;
   schedules(): Promise<readonly ScheduleStatus[]>;
   pauseSchedule(request: { readonly task: string; readonly paused: boolean }): Promise<ScheduleStatus>;
   agents(): Promise<readonly AgentStatus[]>;
@@ -147,11 +149,22 @@ export interface TasksRequest {
   readonly search?: string;
   readonly selection?: TaskSelection;
   readonly limit: number;
+  /** True: continues the search of the last request with this selection, if the server still has it. */
+  readonly continues?: boolean;
 }
 
 export interface TaskPage {
   readonly tasks: readonly TaskSummary[];
-  /** True if there are more tasks than `limit`. */
+  /** True if a higher `limit` may return more tasks. */
+  readonly more: boolean;
+  /** Present if the search has stopped early, after this number of workflows. Older tasks may match too. */
+  readonly searched?: { readonly workflows: number; readonly canContinue: boolean };
+}
+
+export interface InboxPage {
+  /** The longest wait comes first. */
+  readonly items: readonly InboxItem[];
+  /** True if further tasks wait. */
   readonly more: boolean;
 }
 
@@ -265,6 +278,8 @@ export interface ThreadSummary extends ThreadName {
 export interface ThreadPage {
   readonly threads: readonly ThreadSummary[];
   readonly more: boolean;
+  /** Present if the search has stopped early, after this number of turns. A higher `limit` reads further ones. */
+  readonly searched?: number;
 }
 
 export interface ThreadChat extends ThreadSummary {

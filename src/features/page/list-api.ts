@@ -1,5 +1,7 @@
 /** The functions of the page for its charts, and for the reports of rehearsals and of undos by selection. */
+import type { CadreCost } from '../../client/budget/cadre-cost';
 import type { ExecutionStatus } from '../../client/listing/execution-status';
+import type { CostKey } from '../../core/cost';
 import type { ModelUsage } from '../../core/usage';
 import type { Rehearsal } from '../rehearsal/client/rehearsal';
 import type { SelectionUndoReport } from '../undo/core/selection-undo';
@@ -19,8 +21,26 @@ export interface ListApi {
 export interface TeamDays {
   /** Consecutive days. The last one is today. */
   readonly days: readonly TeamDay[];
-  /** Number of tasks that are missing in the costs. */
+  readonly gaps: CostGaps;
+}
+
+export interface ShownCost extends CadreCost<CostKey> {
+  readonly gaps: CostGaps;
+}
+
+/** The tasks that the cost and the charts leave out. */
+export interface CostGaps {
+  /** Number of running, terminated or unreadable tasks whose cost was not read. */
   readonly unread: number;
+  /** Absent if all ended tasks were read. */
+  readonly coverage?: Coverage;
+}
+
+export interface Coverage {
+  /** Tasks that ended before this time are missing. In ms since 1970, and 0 if only deleted or late tasks are unchecked. */
+  readonly from: number;
+  /** True if the next request reads further tasks. */
+  readonly isLoading: boolean;
 }
 
 export interface TeamDay {
@@ -30,6 +50,8 @@ export interface TeamDay {
   readonly microUsd?: number;
   /** Present if a model of that day has no price. */
   readonly unpriced?: true;
+  /** Present if tasks of that day were not read. */
+  readonly partial?: true;
   readonly ended: number;
   readonly failed: number;
   /** Durations of the completed tasks in ms. Absent if there are none. */

@@ -24,7 +24,7 @@ function makeRun(workflowId: string, name: string, end: number, took = 10, more 
 }
 
 const summarize = (runs: TeamRun[], tasks: TaskUsage[] = []) =>
-  summarizeDays(runs, { tasks, unread: [] }, MIDNIGHT + DAY / 2).days;
+  summarizeDays(runs, { tasks, unread: [] }, MIDNIGHT + DAY / 2);
 
 test('a task counts on the day of its end in UTC, and a day without tasks has no figures', () => {
   const days = summarize([

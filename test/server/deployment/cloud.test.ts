@@ -95,7 +95,14 @@ test('the page and the list of budgets send no query and no update', async () =>
   expect(await api.budgets({ tasks: 1 })).toMatchObject([
     { task: { id: 'newer' }, state: { limits: { steps: 5 } } },
   ]);
-  await Promise.all([api.status(), api.leader(), api.agents(), api.knowledge(), api.inbox(), api.waiting()]);
+  await Promise.all([
+    api.status(),
+    api.leader(),
+    api.agents(),
+    api.knowledge(),
+    api.inbox({ limit: 10 }),
+    api.waiting(),
+  ]);
   await Promise.all([api.cost({ by: 'model' }), api.tasks({ limit: 10 }), api.task({ id: 'newer' })]);
   for (const call of calls) expect(call).not.toHaveBeenCalled();
 });

@@ -221,6 +221,7 @@ const CALLS: ReadonlySet<string> = new Set<keyof PageApi>([
   'results',
   'resume',
   'retry',
+  'rowTasks',
   'rows',
   'say',
   'schedules',

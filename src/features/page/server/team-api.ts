@@ -35,9 +35,7 @@ import type {
   ResultsRequest,
   StartRequest,
   TaskFacts,
-  TaskPage,
   TaskRequest,
-  TasksRequest,
   TeamInfo,
   UserKnowledgeReport,
   UserRequest,
@@ -46,6 +44,7 @@ import { batchRows } from './batch-rows';
 import { Chats } from './chats';
 import { listChatAgents } from './chat-agents';
 import { readFolderChanges } from './folder-changes';
+import { readInboxPage } from './inbox-page';
 import { resultsText } from './results-download';
 import { readScores } from './row-scores';
 import { storedValue } from './stored-value';
@@ -79,6 +78,7 @@ export class TeamApi implements PageApi {
   private readonly ownChats: Chats;
   private readonly search: TaskSearch;
   private readonly costs: TeamCost;
+  private readonly teamThreads: TeamThreads;
 
   constructor(
     private readonly client: CadreClient,
@@ -86,6 +86,7 @@ export class TeamApi implements PageApi {
   ) {
     this.reports = new TeamReports(client);
     this.ownChats = new Chats(client, options.info.user);
+    this.teamThreads = new TeamThreads(client);
     this.search = new TaskSearch(client);
     this.costs = new TeamCost(client.temporal, client.cadre);
   }
@@ -108,7 +109,7 @@ export class TeamApi implements PageApi {
     return { cadre: this.client.cadre, ...this.options.info, forms, agents, plans };
   }
 
-  inbox: PageApi['inbox'] = () => this.client.inbox();
+  inbox: PageApi['inbox'] = ({ limit }) => readInboxPage(this.client, limit);
   teamsWithWorkers: PageApi['teamsWithWorkers'] = () =>
     findTeamsWithWorkers(this.client.temporal, this.client.cadre);
   leader: PageApi['leader'] = () => this.client.leader.read();
@@ -118,7 +119,7 @@ export class TeamApi implements PageApi {
     const { temporal, cadre, artifacts } = this.client;
     const budgets = await new TemporalBudgets(temporal, cadre, artifacts).latest(tasks);
     const unnamed = budgets.flatMap(({ account, task }) => (task || isDaily(account) ? [] : [account]));
-    const threads = await new TeamThreads(this.client).ofAccounts(unnamed);
+    const threads = await this.teamThreads.ofAccounts(unnamed);
     return budgets.map((one) => ({ ...one, ...omitUndefined({ thread: threads.get(one.account) }) }));
   };
   agents: PageApi['agents'] = () => this.client.agents.list();
@@ -165,9 +166,8 @@ export class TeamApi implements PageApi {
     return Math.min(count + blocking.length, WAITING_MAXIMUM);
   }
 
-  tasks({ search = '', limit, selection = {} }: TasksRequest): Promise<TaskPage> {
-    return this.search.find(search, limit, selection);
-  }
+  tasks: PageApi['tasks'] = (request) => this.search.find(request);
+  rowTasks: PageApi['rowTasks'] = ({ id, limit }) => this.search.findRows(id, limit);
 
   async task({ id }: TaskRequest): Promise<TaskFacts> {
     const { client } = this;
@@ -176,15 +176,15 @@ export class TeamApi implements PageApi {
     const batch = status && { ...status, task: input.task };
     const family = await client.family(id);
     if ((await readRow(client, id))?.hasTask === false) return { family, row: true };
-    const thread = await new TeamThreads(client).ofTask(id);
+    const thread = await this.teamThreads.ofTask(id);
     const undo = await findUndo(client.temporal, id);
     return { ...omitUndefined({ webUi: this.options.webUi(id), batch, thread, undo }), family };
   }
 
   input: PageApi['input'] = ({ id }) => readTaskInput(this.client, id, this.client.task(id).log);
-  threads: PageApi['threads'] = ({ id = '', limit }) => new TeamThreads(this.client).list(id, limit);
-  parkedUndos: PageApi['parkedUndos'] = ({ key }) => new TeamThreads(this.client).parkedUndos(key);
-  thread: PageApi['thread'] = ({ key, limit }) => new TeamThreads(this.client).chat(key, limit);
+  threads: PageApi['threads'] = ({ id = '', limit }) => this.teamThreads.list(id, limit);
+  parkedUndos: PageApi['parkedUndos'] = ({ key }) => this.teamThreads.parkedUndos(key);
+  thread: PageApi['thread'] = ({ key, limit }) => this.teamThreads.chat(key, limit);
 
   handleChat: PageApi['handleChat'] = (request) => this.ownChats.handle(request);
   chatAgents: PageApi['chatAgents'] = async () => listChatAgents(this.options.agents?.() ?? []);

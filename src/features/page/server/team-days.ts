@@ -6,7 +6,7 @@ import { labelsOfMemo } from '../../../client/listing/read-labels';
 import { addCosts } from '../../../core/cost';
 import { BATCH_WORKFLOW, BUILT_IN_WORKFLOWS, UNDO_MEMO, originalId, resumeId } from '../../../core/names';
 import { parseRowId } from '../../../core/rows';
-import type { TeamDay, TeamDays } from '../list-api';
+import type { TeamDay } from '../list-api';
 
 const DAYS = 30;
 const DAY = 24 * 60 * 60 * 1000;
@@ -27,7 +27,8 @@ export function toTeamRun(run: ListedExecution): TeamRun {
   };
 }
 
-export function summarizeDays(runs: readonly TeamRun[], usage: CadreUsage, now: number): TeamDays {
+/** `from`: the time before which ended runs are missing. */
+export function summarizeDays(runs: readonly TeamRun[], usage: CadreUsage, now: number, from = 0): TeamDay[] {
   const today = Math.floor(now / DAY);
   const ended = new Map(
     Array.from({ length: DAYS }, (_, index) => [today - DAYS + 1 + index, [] as TeamRun[]]),
@@ -35,17 +36,17 @@ export function summarizeDays(runs: readonly TeamRun[], usage: CadreUsage, now: 
   for (const run of dropResumed(runs.filter(({ isTask }) => isTask)))
     if (run.closeTime) ended.get(Math.floor(run.closeTime.getTime() / DAY))?.push(run);
   const costs = addCosts(usage.tasks, 'day');
-  const days = Array.from(ended, ([number, tasks]): TeamDay => {
+  return Array.from(ended, ([number, tasks]): TeamDay => {
     const day = new Date(number * DAY).toISOString().slice(0, 'yyyy-mm-dd'.length);
     const cost = costs.find(({ key }) => key === day);
     return {
       day,
       ...((cost !== undefined || tasks.length > 0) && { microUsd: cost?.microUsd ?? 0 }),
       ...(cost?.unpriced && { unpriced: true }),
+      ...(number * DAY < from && { partial: true }),
       ...summarizeTasks(tasks),
     };
   });
-  return { days, unread: usage.unread.length };
 }
 
 /** A resumed task counts once, as its last resume. An older resume belongs to an earlier task with the same id. */

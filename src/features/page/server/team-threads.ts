@@ -22,28 +22,53 @@ import { cellOf } from '../../../format/field';
 import type { ThreadChat, ThreadName, ThreadPage, ThreadSummary } from '../api';
 import { readJobUsage } from '../../thread/client/job-usage';
 
-/** Maximum number of workflow runs that the list reads. Each turn is one of them. */
-const RUNS_MAXIMUM = 5000;
+/** Number of workflow runs that the list may read per thread that it is asked for. Each turn is one run. */
+const RUNS_PER_THREAD = 40;
 const ACCOUNT_THREADS_MAXIMUM = 200;
+const ACCOUNT_RUNS_MAXIMUM = 5000;
 const WAITING_MAXIMUM = 200;
-const READS_AT_ONCE = 8;
+/** The first page is read at once, so that a store can join its reads. */
+const READS_AT_ONCE = 25;
+/** Longest time in ms for which the row of an idle thread is used again. A new title or a job's cost is that late. */
+const ROW_AGE_MAXIMUM = 60_000;
+
+interface Row {
+  readonly summary: ThreadSummary;
+  /** The turn whose message the row shows. */
+  readonly turn: string;
+}
+
+interface KeptRow extends Row {
+  /** Time of the thread's last activity when the row was read. */
+  readonly at: number;
+  readonly until: number;
+}
 
 export class TeamThreads {
+  /** The rows of idle threads, by key. */
+  private readonly rows = new Map<string, KeptRow>();
+
   constructor(private readonly client: CadreClient) {}
 
   /** Lists the active threads first, then those whose last turn ended last. With `id`, finds that thread at any age. */
   async list(id: string, limit: number): Promise<ThreadPage> {
-    const times = id === '' ? await this.recent(limit + 1) : new Map([[this.keyOf(id), undefined]]);
+    if (id !== '') {
+      const row = await this.readRow(this.keyOf(id));
+      return { threads: row ? [row.summary] : [], more: false };
+    }
+    for (const [key, { until }] of this.rows) if (until <= Date.now()) this.rows.delete(key);
+    const { times, searched } = await this.recent(limit, limit * RUNS_PER_THREAD);
     const found = await mapConcurrently([...times].slice(0, limit), READS_AT_ONCE, async ([key, at]) => {
-      const summary = await this.summary(key);
-      return summary === undefined ? [] : [{ ...summary, ...omitUndefined({ at }) }];
+      const row = await this.recallRow(key, at);
+      return row ? [{ ...row.summary, at }] : [];
     });
-    return { threads: found.flat(), more: times.size > limit };
+    const more = times.size > limit || searched !== undefined;
+    return { threads: found.flat(), more, ...omitUndefined({ searched }) };
   }
 
   /** Returns the last `limit` messages of a thread. Throws TaskNotFound. */
   async chat(key: string, limit: number): Promise<ThreadChat> {
-    const summary = /^[0-9a-f]{32}$/.test(key) ? await this.summary(key) : undefined;
+    const summary = /^[0-9a-f]{32}$/.test(key) ? (await this.readRow(key))?.summary : undefined;
     if (summary === undefined)
       throw new CadreError('TaskNotFound', `There is no thread with the key "${key}"`);
     const thread = this.client.thread(summary.id);
@@ -94,16 +119,19 @@ export class TeamThreads {
   async ofAccounts(accounts: readonly string[]): Promise<Map<string, ThreadName>> {
     const found = new Map<string, ThreadName>();
     if (accounts.length === 0) return found;
-    for (const key of (await this.recent(ACCOUNT_THREADS_MAXIMUM)).keys()) {
+    for (const key of (await this.recent(ACCOUNT_THREADS_MAXIMUM, ACCOUNT_RUNS_MAXIMUM)).times.keys()) {
       const account = taskAccount(threadWorkflowId(this.client.cadre, key));
-      const summary = accounts.includes(account) ? await this.summary(key) : undefined;
-      if (summary !== undefined) found.set(account, { id: summary.id, key });
+      const row = accounts.includes(account) ? await this.readRow(key) : undefined;
+      if (row !== undefined) found.set(account, { id: row.summary.id, key });
     }
     return found;
   }
 
-  /** Returns the keys of up to `limit` threads, with the time of their last activity. */
-  private async recent(limit: number): Promise<Map<string, number>> {
+  /** Returns the keys of up to `limit` + 1 threads, with the time of their last activity. */
+  private async recent(
+    limit: number,
+    runsMaximum: number,
+  ): Promise<Pick<ThreadPage, 'searched'> & { times: Map<string, number> }> {
     const { temporal, cadre } = this.client;
     const query = `(WorkflowId STARTS_WITH "turn-" OR WorkflowType = "${THREAD_WORKFLOW}") AND TaskQueue = "${taskQueue(cadre)}"`;
     const times = new Map<string, number>();
@@ -112,18 +140,34 @@ export class TeamThreads {
       query,
       pageSize: 200,
     })) {
+      if (runs >= runsMaximum) return { times, searched: runs };
+      runs += 1;
       const key =
         type === THREAD_WORKFLOW
           ? workflowId.slice(threadWorkflowId(cadre, '').length)
           : (memo?.[TURN_MEMO] as TurnPlace | undefined)?.key;
       if (key !== undefined && !times.has(key)) times.set(key, (closeTime ?? startTime).getTime());
-      if (times.size >= limit || ++runs >= RUNS_MAXIMUM) break;
+      if (times.size > limit) break;
     }
-    return times;
+    return { times };
+  }
+
+  /** Reads an idle thread again when its idle time has doubled, after a new turn, and after a deletion. */
+  private async recallRow(key: string, at: number): Promise<Row | undefined> {
+    const kept = this.rows.get(key);
+    // The server still lists the turns of a deleted thread for a while.
+    if (kept?.at === at && (await new TurnRecords(this.client.artifacts, kept.turn).message.read()))
+      return kept;
+    this.rows.delete(key);
+    const now = Date.now();
+    const row = await this.readRow(key);
+    if (row?.summary.state === 'answered' || row?.summary.state === 'failed')
+      this.rows.set(key, { ...row, at, until: now + Math.min(now - at, ROW_AGE_MAXIMUM) });
+    return row;
   }
 
   /** Returns undefined for a thread without messages, and for one of another team that shares the store. */
-  private async summary(key: string): Promise<ThreadSummary | undefined> {
+  private async readRow(key: string): Promise<Row | undefined> {
     const { artifacts } = this.client;
     const queue = await new ThreadQueue(this.client, key).open();
     const transcript = new Transcript(artifacts, key);
@@ -132,14 +176,14 @@ export class TeamThreads {
     const running = queue.turns.find((turn) => turn !== entry?.turn);
     const turn = running ?? entry?.turn;
     const sent = turn === undefined ? undefined : await new TurnRecords(artifacts, turn).message.read();
-    if (sent?.thread === undefined || this.keyOf(sent.thread) !== key) return undefined;
+    if (turn === undefined || sent?.thread === undefined || this.keyOf(sent.thread) !== key) return undefined;
     const hasFailed = entry !== undefined && 'failure' in entry.outcome;
     const used = [usage, ...(await readJobUsage(this.client, key))];
     const costs = addCosts(
       used.map((one) => ({ task: '', day: '', usage: new Map(Object.entries(one)) })),
       'model',
     );
-    return {
+    const summary: ThreadSummary = {
       id: sent.thread,
       ...omitUndefined({ title: await new Titles(artifacts, key).read() }),
       key,
@@ -148,6 +192,7 @@ export class TeamThreads {
       last: cellOf(sent.text),
       microUsd: totalCost(costs).microUsd,
     };
+    return { summary, turn };
   }
 
   private async stateOf(turn: string): Promise<ThreadSummary['state']> {

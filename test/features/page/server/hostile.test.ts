@@ -162,8 +162,11 @@ function teamApi(): object {
     breakers: async () => [],
     schedules: async () => [],
     budgets: async () => each((text) => ({ account: text, rows: [], short: { message: text } })),
-    cost: async () => ({ costs: each((key) => ({ key, calls: 1, tokens: 1, microUsd: 1 })) }),
-    days: async () => ({ days: [{ day: '2026-11-22', ended: 0, failed: 0 }], unread: 0 }),
+    cost: async () => ({
+      costs: each((key) => ({ key, calls: 1, tokens: 1, microUsd: 1 })),
+      gaps: { unread: 0 },
+    }),
+    days: async () => ({ days: [{ day: '2026-11-22', ended: 0, failed: 0 }], gaps: { unread: 0 } }),
     agents: async () =>
       each((agent) => ({ agent, remembered: 1, decided: 1, decisions: [{ at: 0, rationale: agent }] })),
     userKnowledge: async () => ({
@@ -206,8 +209,9 @@ const api = {
       })),
     }),
   inbox: () =>
-    Promise.resolve(
-      names.map((name) => ({
+    Promise.resolve({
+      more: false,
+      items: names.map((name) => ({
         ...AGENT,
         kind: 'question',
         task: name,
@@ -218,7 +222,7 @@ const api = {
         hash: HASH,
         since: 0,
       })),
-    ),
+    }),
   ...teamApi(),
   task: ({ id }) => Promise.resolve({ family: { id, status: 'running', children: [] } }),
   question: ({ id, step }) =>

@@ -1,9 +1,16 @@
 // The labels and the selection of the task list, the charts and the reports, with a real server, worker and browser.
+import { defaultPayloadConverter } from '@temporalio/common';
+import { msToTs } from '@temporalio/common/lib/time';
 import { z } from 'zod';
 import { defineTask, modelAgent } from '../../../../src';
+import type { CadreClient } from '../../../../src/assembly/cadre-client';
+import { NEEDS_ATTENTION } from '../../../../src/core/names';
 import { type PageServer, servePage } from '../../../../src/features/page/server/serve-page';
+import { TaskSearch } from '../../../../src/features/page/server/task-search';
 import { TeamApi } from '../../../../src/features/page/server/team-api';
+import { TeamThreads } from '../../../../src/features/page/server/team-threads';
 import { rehearse } from '../../../../src/features/rehearsal/worker/rehearse';
+import { TurnRecords } from '../../../../src/storage/thread/thread-store';
 import { ScriptedModel } from '../../../../src/testing';
 import { checkAccessible } from '../../../support/accessible';
 import { agent, step } from '../../../support/agents';
@@ -76,6 +83,7 @@ beforeAll(async () => {
     async () => (await api.tasks({ limit: 9 })).tasks.filter(({ endedAt }) => endedAt).length === 2,
   );
 });
+afterEach(() => jest.restoreAllMocks());
 afterAll(async () => {
   gates.openAll();
   await server.close();
@@ -111,6 +119,121 @@ longTest('the list has the error of a batch, and the owner of a turn that has no
   expect(await readRow(turn.id)).toMatchObject({ owner: 'bob' });
 });
 
+/**
+ * Lets the server list `size` copies of the workflow `id`, with `changes`. Returns a function that gives the number of pages
+ * that were listed since its last call.
+ */
+async function listCopies(id: string, size: number, changes: object = {}): Promise<() => number> {
+  jest.restoreAllMocks();
+  const { workflowService, options } = cadre.client.temporal;
+  const query = `WorkflowId = "${id}" AND ExecutionStatus != "Running"`;
+  const find = async () =>
+    (await workflowService.listWorkflowExecutions({ namespace: options.namespace, query })).executions[0];
+  await until(async () => (await find()) !== undefined);
+  const original = await find();
+  let pages = 0;
+  const list = async ({ query, pageSize, nextPageToken }: ListRequest) => {
+    if (query.startsWith('WorkflowId IN') || query.startsWith('WorkflowType')) return { executions: [] };
+    pages += 1;
+    const from = Number(nextPageToken?.toString() ?? 0);
+    if (from === 1000) await gates.pass('list from 1000');
+    const to = Math.min(size, from + (pageSize || 1000));
+    const executions = Array.from({ length: to - from }, (_, at) => ({
+      ...original,
+      execution: { workflowId: `copy-${from + at}-`, runId: `run-${from + at}` },
+      ...changes,
+    }));
+    return { executions, nextPageToken: Buffer.from(to < size ? String(to) : '') };
+  };
+  jest.spyOn(workflowService, 'listWorkflowExecutions').mockImplementation(list as never);
+  return () => {
+    const counted = pages;
+    pages = 0;
+    return counted;
+  };
+}
+
+interface ListRequest {
+  readonly query: string;
+  readonly pageSize?: number;
+  readonly nextPageToken?: Buffer;
+}
+
+describe.each([500, 5000])('with %i workflows', (size) => {
+  test('a selection without a match reads one part per request, and says so', async () => {
+    const countPages = await listCopies('late', size);
+    const search = new TaskSearch(cadre.client, { step: 200 });
+    for (const workflows of [200, 400]) {
+      const page = await search.find({ selection: { tenant: 'nobody' }, limit: 5, continues: true });
+      expect(page).toEqual({ tasks: [], more: false, searched: { workflows, canContinue: true } });
+      expect(countPages()).toBe(1);
+    }
+  });
+
+  test('the list stops among workflows that are not tasks, and says so', async () => {
+    const countPages = await listCopies('late', size, { type: { name: 'other' }, memo: {} });
+    expect(await api.tasks({ limit: 50 })).toMatchObject({ more: true, searched: { workflows: 400 } });
+    expect(countPages()).toBe(8);
+  });
+
+  test('the inbox reads the histories of only its limit', async () => {
+    const fields = { [NEEDS_ATTENTION]: defaultPayloadConverter.toPayload('ask') };
+    const countPages = await listCopies('late', size, { status: 1, closeTime: null, memo: { fields } });
+    const { workflowService } = cadre.client.temporal;
+    const reads = [
+      jest.spyOn(workflowService, 'describeWorkflowExecution'),
+      jest.spyOn(workflowService, 'getWorkflowExecutionHistory'),
+    ];
+    expect(await api.inbox({ limit: 2 })).toMatchObject({ more: true });
+    const read = JSON.stringify(reads.map(({ mock }) => mock.calls)).match(/copy-\d+/g);
+    expect([countPages(), new Set(read).size]).toEqual([2, 2]);
+  });
+
+  test('the list of threads stops in a long thread, and says so', async () => {
+    const turn = await cadre.client.thread(`long-${size}`, { agent: 'greeter' }).send('Hi');
+    await turn.result();
+    const countPages = await listCopies(turn.id, size);
+    const threads = [{ id: `long-${size}` }];
+    expect(await api.threads({ limit: 4 })).toMatchObject({ threads, more: true, searched: 160 });
+    expect(countPages()).toBe(1);
+  });
+});
+
+test('a search that has failed starts again, and one that is full says so', async () => {
+  await listCopies('late', 1000);
+  const search = new TaskSearch(cadre.client, { step: 200, kept: 400 });
+  const find = () => search.find({ search: 'copy-900-', limit: 5, continues: true });
+  await find();
+  jest
+    .mocked(cadre.client.temporal.workflowService.listWorkflowExecutions)
+    .mockRejectedValueOnce(new Error('lost') as never);
+  await expect(find()).rejects.toThrow();
+  expect((await find()).searched).toEqual({ workflows: 200, canContinue: true });
+  expect((await find()).searched).toEqual({ workflows: 400, canContinue: false });
+});
+
+test('the row of an idle thread takes one read, and goes with its message', async () => {
+  const { artifacts, temporal } = cadre.client;
+  const turn = await cadre.client.thread('idle', { agent: 'greeter' }).send('Hi');
+  await turn.result();
+  // The thread has been idle since 1970, and the server keeps listing it.
+  await listCopies(turn.id, 1, { closeTime: msToTs(1000) });
+  // The worker's reads must not count.
+  const recall = jest.fn((name: string) => artifacts.recall(name));
+  const counting = Object.create(artifacts, { recall: { value: recall } }) as typeof artifacts;
+  const threads = new TeamThreads({
+    artifacts: counting,
+    temporal,
+    cadre: cadre.client.cadre,
+  } as CadreClient);
+  await threads.list('', 5);
+  recall.mockClear();
+  expect((await threads.list('', 5)).threads).toMatchObject([{ id: 'idle', last: 'Hi' }]);
+  expect(recall).toHaveBeenCalledTimes(1);
+  await new TurnRecords(artifacts, turn.id).message.remove();
+  expect((await threads.list('', 5)).threads).toEqual([]);
+});
+
 describe('in a browser', () => {
   const open = useBrowser();
   const openAt = (path: string) => open(server.link().replace('/#', `${path}#`));
@@ -125,6 +248,16 @@ describe('in a browser', () => {
     expect(await page.locator('.task-row').count()).toBe(1);
     await page.getByText(`cadre undo --tenant globex --since '2 h' --cadre ${cadre.client.cadre}`).waitFor();
     await checkAccessible(page);
+  });
+
+  browserTest('a search continues by itself, and says how far it has come', async () => {
+    await listCopies('late', 1100);
+    const page = await openAt('/?search=copy-1050-');
+    await page.getByText('This list covers only the latest 1,000 workflows. Reading more…').waitFor();
+    expect(await page.getByText('No task matches').count()).toBe(0);
+    gates.open('list from 1000');
+    await page.locator('.task-row').waitFor();
+    expect(await page.getByText('This list covers').count()).toBe(0);
   });
 
   (LONG ? describe : describe.skip)('charts and reports', () => {

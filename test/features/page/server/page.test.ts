@@ -522,6 +522,7 @@ browserTest('a cancelled batch lists its half-done rows and undoes them', async 
   const batch = await cadre.client.batch({ task: 'trips', rows: [{}], id: `trips-${randomUUID()}` });
   const page = await open(server.link(batch.id));
   await page.getByText('Rows that continue as tasks').waitFor();
+  await page.locator(`.task-row[href$="${batch.id}.row-1"]`).waitFor();
   await page.getByText('0 of 1 rows').waitFor();
   await page.getByRole('button', { name: 'Cancel…' }).click();
   await page.getByRole('button', { name: 'Cancel it' }).click();

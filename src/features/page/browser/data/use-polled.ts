@@ -12,12 +12,12 @@ export interface Polled<Value> {
 
 /**
  * Reads a value at once and then every `interval` ms, but only while the page is visible. It starts again when `key` changes.
- * Without an `interval`, reads it once.
+ * Without an `interval`, reads it once. A function chooses the interval after each request, and must be a constant.
  */
 export function usePolled<Value>(
   read: (signal: AbortSignal) => Promise<Value>,
   key: string,
-  interval?: number,
+  interval?: number | ((value: Value | undefined) => number | undefined),
 ): Polled<Value> {
   const [state, setState] = useState<{ key: string; value?: Value; error?: PageError }>({ key });
   const [round, setRound] = useState(0);
@@ -30,13 +30,16 @@ export function usePolled<Value>(
     const look = async (): Promise<void> => {
       clearTimeout(timer);
       if (document.hidden) return;
+      let value: Value | undefined;
       try {
-        const value = await latest.current(signal);
-        if (!signal.aborted) setState({ key, value });
+        const result = await latest.current(signal);
+        value = result;
+        if (!signal.aborted) setState({ key, value: result });
       } catch (error) {
         if (!signal.aborted) setState((before) => ({ ...before, key, error: error as PageError }));
       }
-      if (!signal.aborted && interval !== undefined) timer = setTimeout(() => void look(), interval);
+      const wait = typeof interval === 'function' ? interval(value) : interval;
+      if (!signal.aborted && wait !== undefined) timer = setTimeout(() => void look(), wait);
     };
     const onVisible = (): void => void (document.hidden ? undefined : look());
     void look();

@@ -4,17 +4,18 @@ import { useState } from 'preact/hooks';
 import { countOf } from '../../../../core/count-of';
 import { duration } from '../../../../format/units';
 import { dollars } from '../../../../format/usage';
-import type { TeamDay } from '../../list-api';
+import type { TeamDay, TeamDays } from '../../list-api';
 import { call } from '../data/call';
 import { usePolled } from '../data/use-polled';
 import { Failure } from '../parts/failure';
+import { Gaps, shortenWhileLoading } from './cost-gaps';
 import { DayChart, type Measure, formatDate } from './day-chart';
 
-const INTERVAL = 30_000;
+const INTERVAL = shortenWhileLoading(30_000);
 const PERIODS = [7, 14, 30];
 const NO_DATA = 'no data';
 
-const MEASURES: readonly Measure[] = [
+const OF_WHOLE_DAYS: readonly Measure[] = [
   {
     title: 'Cost',
     read: ({ microUsd }) => (microUsd === undefined ? [] : [microUsd]),
@@ -38,8 +39,19 @@ const MEASURES: readonly Measure[] = [
   },
 ];
 
+const MEASURES = OF_WHOLE_DAYS.map(
+  (measure): Measure => ({
+    ...measure,
+    formatDay(day) {
+      const text = measure.formatDay(day);
+      if (!day.partial) return text;
+      return text === NO_DATA ? 'not read' : `${text} (partial)`;
+    },
+  }),
+);
+
 export function Days(): JSX.Element {
-  const { value, error } = usePolled(() => call('days'), 'days', INTERVAL);
+  const { value, error } = usePolled<TeamDays>(() => call('days'), 'days', INTERVAL);
   const [period, setPeriod] = useState(14);
   const [pointedAt, setPointedAt] = useState<string>();
   const days = value?.days.slice(-period) ?? [];
@@ -71,11 +83,7 @@ export function Days(): JSX.Element {
               />
             ))}
           </div>
-          {value.unread > 0 && (
-            <p class="warning">
-              The cost lacks {countOf(value.unread, 'task')}. <code>cadre cost</code> has the details.
-            </p>
-          )}
+          <Gaps {...value.gaps} />
           {days.some(({ unpriced }) => unpriced) && (
             <p class="warning">The cost lacks the calls of models without a price.</p>
           )}

@@ -4,16 +4,19 @@ import { isDaily } from '../../../../core/budget/account';
 import { formatAmount } from '../../../../core/budget/format';
 import { formatUnreadable } from '../../../../format/unreadable';
 import { dollars } from '../../../../format/usage';
+import type { ShownCost } from '../../list-api';
 import { call } from '../data/call';
 import { taskPath, threadPath } from '../data/route';
 import { usePolled } from '../data/use-polled';
 import { Failure } from '../parts/failure';
 import { Link } from '../parts/link';
+import { Gaps, shortenWhileLoading } from './cost-gaps';
 import { Section } from './section';
 import { NO_TENANT } from '../../../../core/cost';
 import { displayMessage } from '../../../../core/display-names';
 
 const INTERVAL = 10_000;
+const COST_INTERVAL = shortenWhileLoading(INTERVAL);
 const TASKS_SHOWN = 20;
 
 export function Budgets(): JSX.Element {
@@ -67,13 +70,20 @@ export function Budgets(): JSX.Element {
 }
 
 export function Costs({ by }: { readonly by: 'model' | 'tenant' }): JSX.Element | null {
-  const { value: cost, error } = usePolled(() => call('cost', { by }), `cost by ${by}`, INTERVAL);
+  const { value: cost, error } = usePolled<ShownCost>(
+    () => call('cost', { by }),
+    `cost by ${by}`,
+    COST_INTERVAL,
+  );
   if (by === 'tenant' && !cost?.costs.some(({ key }) => key !== NO_TENANT)) return null;
   return (
     <Section title={`Cost by ${by}`}>
       {error !== undefined && <Failure failure={error} />}
       {cost?.unreadable && <p class="warning">Not included: {formatUnreadable(cost.unreadable)}</p>}
-      {cost?.costs.length === 0 && !cost.unreadable && <p class="faint">No model was called.</p>}
+      {cost && <Gaps {...cost.gaps} unread={cost.gaps.unread - (cost.unreadable?.length ?? 0)} />}
+      {cost?.costs.length === 0 && cost.gaps.unread === 0 && !cost.gaps.coverage && (
+        <p class="faint">No model was called.</p>
+      )}
       <table>
         <tbody>
           {cost?.costs.map(({ key, calls, tokens, microUsd }) => (

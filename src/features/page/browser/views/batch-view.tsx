@@ -22,7 +22,6 @@ import { Link } from '../parts/link';
 import { TaskList } from '../parts/task-list';
 import { Badge, summaryLook } from '../parts/tone';
 import { Trail } from '../parts/trail';
-import { rowTaskId } from '../../../../core/rows';
 import { UndoButton } from '../parts/undo-button';
 
 const INTERVAL = 5000;
@@ -122,13 +121,12 @@ export function BatchView({ id, facts, onChange }: BatchViewProps): JSX.Element 
 
 /** Rows that continue as ordinary tasks, for example because a person must answer. */
 function RowTasks({ id }: { readonly id: string }): JSX.Element {
-  const search = rowTaskId(id, 1).slice(0, -1);
-  const { value } = usePolled(() => call('tasks', { search, limit: ROWS_SHOWN }), id, INTERVAL);
+  const { value } = usePolled(() => call('rowTasks', { id, limit: ROWS_SHOWN }), id, INTERVAL);
   return (
     <>
       <h2>Rows that continue as tasks</h2>
       <TaskList tasks={value?.tasks ?? []} />
-      {value?.more === true && <p class="faint">These are the first {ROWS_SHOWN}.</p>}
+      {value?.more === true && <p class="faint">These are the first {value.tasks.length}.</p>}
     </>
   );
 }

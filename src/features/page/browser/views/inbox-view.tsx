@@ -1,5 +1,6 @@
 /** Everything that has waited a person, over all tasks. The longest wait comes first. */
 import type { JSX } from 'preact';
+import { useRef, useState } from 'preact/hooks';
 import { duration } from '../../../../format/units';
 import { call } from '../data/call';
 import { taskPath } from '../data/route';
@@ -10,17 +11,23 @@ import { Link } from '../parts/link';
 import { QuestionCard } from '../parts/question-card';
 import { GoalTitle } from '../parts/task-title';
 
+const PAGE = 50;
 const INTERVAL = 3000;
 
 export function InboxView(): JSX.Element {
-  const { value: items, error, reload } = usePolled(() => call('inbox'), 'inbox', INTERVAL);
+  const [limit, setLimit] = useState(PAGE);
+  const { value: latest, error, reload } = usePolled(() => call('inbox', { limit }), `${limit}`, INTERVAL);
+  // The cards keep typed answers while further ones are read.
+  const kept = useRef(latest);
+  if (latest !== undefined) kept.current = latest;
+  const { items, more = false } = kept.current ?? {};
   return (
     <main class="inbox">
       <header class="head">
         <h1>Waiting for you</h1>
       </header>
       {error !== undefined && <Failure failure={error} />}
-      {items?.length === 0 && <p class="empty">Nothing waits for a person.</p>}
+      {items?.length === 0 && !more && <p class="empty">Nothing waits for a person.</p>}
       {items?.map((item) => (
         <section key={`${item.task} ${item.step} ${item.kind}`}>
           <p class="trail">
@@ -43,6 +50,11 @@ export function InboxView(): JSX.Element {
           )}
         </section>
       ))}
+      {more && (
+        <button type="button" class="quiet" onClick={() => setLimit(limit + PAGE)}>
+          More tasks are waiting. Show more
+        </button>
+      )}
     </main>
   );
 }

@@ -4,6 +4,7 @@ import { useRef, useState } from 'preact/hooks';
 import type { TaskSummary } from '../../../../client/task/list-tasks';
 import { isEmptySelection } from '../../../../core/selection';
 import { flagsOfSelection } from '../../../../format/selection-flags';
+import type { TaskPage } from '../../api';
 import { CopyCommand } from '../changes/copy-command';
 import { SelectionForm, type TypedSelection, findProblem, pickSelection } from '../changes/selection-form';
 import { call } from '../data/call';
@@ -16,6 +17,8 @@ import { TaskList } from '../parts/task-list';
 
 const PAGE = 50;
 const INTERVAL = 2000;
+/** Time in ms between two parts of a search. */
+const SEARCH_PAUSE = 100;
 
 const FAILED: readonly TaskSummary['status'][] = ['failed', 'terminated', 'timedOut'];
 
@@ -41,11 +44,21 @@ export function TasksView(): JSX.Element {
   const [limit, setLimit] = useState(PAGE);
   const [round, setRound] = useState(0);
   const selected = JSON.stringify([selection, round]);
-  // A search or a selection may read all tasks, so it is not polled.
+  const unfinished = useRef('');
+  const read = async (): Promise<TaskPage | undefined> => {
+    if (problem !== undefined) return undefined;
+    const asked = `${selected} ${search}`;
+    const continues = unfinished.current === asked;
+    unfinished.current = asked;
+    const found = await call('tasks', { search, selection, limit, continues });
+    if (!found.searched?.canContinue && unfinished.current === asked) unfinished.current = '';
+    return found;
+  };
+  // A search or a selection may read all tasks, so it is polled only until it has ended.
   const { value: latest, error } = usePolled(
-    async () => (problem === undefined ? call('tasks', { search, selection, limit }) : undefined),
+    read,
     `${selected} ${limit} ${search}`,
-    search === '' && !isSelected ? INTERVAL : undefined,
+    search === '' && !isSelected ? INTERVAL : pauseWhileSearching,
   );
   const select = (next: TypedSelection): void => {
     setFields({ ...next, search: typed, show: fields['show'] ?? '' });
@@ -109,7 +122,8 @@ export function TasksView(): JSX.Element {
       )}
       {error !== undefined && <Failure failure={error} />}
       {page === undefined && error === undefined && problem === undefined && <p class="faint">Reading…</p>}
-      {page !== undefined && tasks.length === 0 && (
+      {page?.searched && <Searched {...page.searched} more={page.more} hasFailed={error !== undefined} />}
+      {page !== undefined && !page.searched && tasks.length === 0 && (
         <Empty
           among={page.more ? page.tasks.length : undefined}
           searched={isSelected || search !== '' || shown !== 'all'}
@@ -122,6 +136,25 @@ export function TasksView(): JSX.Element {
         </button>
       )}
     </main>
+  );
+}
+
+function pauseWhileSearching(page: TaskPage | undefined): number | undefined {
+  return page?.searched?.canContinue ? SEARCH_PAUSE : undefined;
+}
+
+type SearchedProps = NonNullable<TaskPage['searched']> & {
+  readonly more: boolean;
+  readonly hasFailed: boolean;
+};
+
+function Searched({ workflows, canContinue, more, hasFailed }: SearchedProps): JSX.Element {
+  return (
+    <p class="warning" role="status">
+      This list covers only the latest {workflows.toLocaleString('en')} workflows.{' '}
+      {!canContinue && !more && 'To search older ones, select them by their start time.'}
+      {canContinue && !hasFailed && 'Reading more…'}
+    </p>
   );
 }
 

@@ -43,7 +43,7 @@ export function ThreadsView(): JSX.Element {
       </div>
       {error !== undefined && <Failure failure={error} />}
       {page === undefined && error === undefined && <p class="faint">Reading…</p>}
-      {latest?.threads.length === 0 && <Empty searched={id !== ''} />}
+      {latest?.threads.length === 0 && !latest.more && <Empty searched={id !== ''} />}
       <ul class="tasks">
         {page?.threads.map((thread) => (
           <li key={thread.key}>
@@ -51,6 +51,9 @@ export function ThreadsView(): JSX.Element {
           </li>
         ))}
       </ul>
+      {page?.searched !== undefined && (
+        <p class="faint">These are the threads of the latest {page.searched.toLocaleString('en')} turns.</p>
+      )}
       {page?.more === true && (
         <button type="button" class="quiet" onClick={() => setLimit(limit + 2 * PAGE)}>
           Show more
