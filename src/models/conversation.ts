@@ -54,9 +54,14 @@ export async function converse<Value>(
   const models = new ModelCalls(conversation, order, compaction);
   const loop = new SdkLoop(conversation, models, steering, compaction, new RefusedContent(transcript, turn));
   readEarlierResults(conversation);
-  if (!(await transcript.open(conversation, toMessages(conversation.prompt), steering))) {
-    await compaction.beginTurn();
-    await beginAsking(transcript, steering);
+  // A user waits for the first text of a turn, so its reads go together.
+  const [wasBegun, hasNoTexts] = await Promise.all([
+    transcript.open(conversation, toMessages(conversation.prompt), steering),
+    turn !== undefined && steering.isEmpty(),
+  ]);
+  if (!wasBegun) {
+    const hasWaited = await compaction.beginTurn();
+    await beginAsking(transcript, steering, hasNoTexts && !hasWaited);
   } else if (
     transcript.state.unfinished === undefined &&
     (await transcript.readRecordedStep()) === undefined
@@ -103,9 +108,9 @@ export async function converse<Value>(
 }
 
 /** Inserts the texts of `task.say`, and starts the counts for the next answer. */
-async function beginAsking(transcript: StepTranscript, steering: Steering): Promise<void> {
+async function beginAsking(transcript: StepTranscript, steering: Steering, isEmpty = false): Promise<void> {
   const { state } = transcript;
-  if (steering.isDue || (await steering.check())) {
+  if (steering.isDue || (await steering.check({ isEmpty }))) {
     transcript.addText(steering.take(), transcript.lastRole === 'user', true);
     Object.assign(state, { left: Math.max(state.left, CALLS_TO_FINISH), repairs: 0, before: undefined });
   }

@@ -40,14 +40,14 @@ export class Steering {
 
   /**
    * Moves to the next position and takes its texts. Returns {@link isDue}. `isEnd`: the model has given its answer.
-   * `isAgain`: the position stays, because its call has failed.
+   * `isAgain`: the position stays, because its call has failed. `isEmpty`: the caller has just found no text.
    */
-  async check({ isEnd = false, isAgain = false } = {}): Promise<boolean> {
+  async check({ isEnd = false, isAgain = false, isEmpty = false } = {}): Promise<boolean> {
     const { calls, task } = this.context;
     if (!isAgain) this.position += 1;
     // Skipping this read leaves a row with at most one read per model call.
     const isStartOfRow = this.position === 0 && parseRowId(task) !== undefined;
-    if (calls.progress === undefined || isStartOfRow) return false;
+    if (calls.progress === undefined || isStartOfRow || isEmpty) return false;
     for (const { text } of (await this.inbox.texts.read()).slice(this.handled)) {
       const { agent, isReplaying } = await calls.progress();
       // After a change of the prompt, the conversation may end before its old records do. No text is left behind then.
@@ -60,6 +60,11 @@ export class Steering {
       this.context.decide({ type: 'steered', rationale: `The caller said: ${oneLine(text, SHOWN_LENGTH)}` });
     }
     return this.isDue;
+  }
+
+  /** Returns true if no text was ever sent to the step. */
+  async isEmpty(): Promise<boolean> {
+    return (await this.inbox.texts.read()).length === 0;
   }
 
   /** Removes the due texts, and returns them as one. */

@@ -85,12 +85,13 @@ export class Compaction {
     return isPausedAfter(this.transcript.state.failedSummary, this.transcript.steps.length);
   }
 
-  /** Summarises a thread that is too long at the start of a turn. */
-  async beginTurn(): Promise<void> {
+  /** Summarises a thread that is too long at the start of a turn. Returns true if it has tried that. */
+  async beginTurn(): Promise<boolean> {
     const { exchanges, view } = this.transcript;
-    if (exchanges.length === 0 || view.earlier?.isSummarised) return;
-    if (this.conversation.turn?.hasOverflowed || sizeOf(exchanges) > HISTORY_MAXIMUM_BYTES)
-      await this.runUnlessPaused('turns', 'nearly filled');
+    if (exchanges.length === 0 || view.earlier?.isSummarised) return false;
+    if (!this.conversation.turn?.hasOverflowed && sizeOf(exchanges) <= HISTORY_MAXIMUM_BYTES) return false;
+    await this.runUnlessPaused('turns', 'nearly filled');
+    return true;
   }
 
   /** Must run after each step. `tokens`: those of the call and its answer. `results`: the messages of its tools. */

@@ -161,7 +161,10 @@ export class StepTranscript {
       if (this.imported === undefined && !usesEarlierLayout()) this.messages = current;
     }
     const earlier = turn && this.imported ? await this.imported.readEarlierTurns(turn) : turn?.earlier;
-    await this.setView({ opening: opening.length, ...omitUndefined({ earlier }) });
+    await Promise.all([
+      this.setView({ opening: opening.length, ...omitUndefined({ earlier }) }),
+      turn && this.stored && storeFixedInstructions(conversation),
+    ]);
     return false;
   }
 

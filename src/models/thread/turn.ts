@@ -64,7 +64,12 @@ export class Turn<Input> {
     if (id === undefined || (context.step !== ANSWER_STEP && context.conversation === undefined))
       return undefined;
     const records = new TurnRecords(context.artifacts, id);
-    const [start, sent] = await Promise.all([records.start.read(), records.message.read()]);
+    // The conversation needs the journal of its calls next, and `progress` opens it.
+    const [start, sent] = await Promise.all([
+      records.start.read(),
+      records.message.read(),
+      context.calls.progress?.(),
+    ]);
     if (start?.kind !== 'started' || sent === undefined) throw missingRecords(id);
     return new Turn(speaker, input, context, records, start, sent);
   }

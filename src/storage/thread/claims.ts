@@ -55,8 +55,13 @@ export class Claims {
     return this.read({ epoch, number: number + 1 });
   }
 
+  /** The last claim that this process has seen. {@link readLast} returns the same object if it is still the last. */
+  get seen(): ClaimedQueue | undefined {
+    return lastSeen.get(this.key);
+  }
+
   async readLast(): Promise<ClaimedQueue | undefined> {
-    const seen = lastSeen.get(this.key);
+    const { seen } = this;
     const [first, next] = await Promise.all([this.readFirst(), seen && this.readNext(seen)]);
     if (first === undefined) return undefined;
     const { epoch } = first;

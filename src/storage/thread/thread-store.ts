@@ -136,6 +136,12 @@ export class Transcript {
     return next === undefined ? [] : [next, ...(await this.readUndoRequests(seen + 1))];
   }
 
+  /** Returns true if the undo of a turn was ever requested or noted. */
+  async hasUndos(): Promise<boolean> {
+    const firsts = await Promise.all([this.undoRequest(1).read(), this.undone(1).read()]);
+    return firsts.some((first) => first !== undefined);
+  }
+
   /** Adds `draft` unless it is in the list. */
   async addAppliedDraft(draft: AppliedDraft): Promise<void> {
     const { artifact } = draft.version;

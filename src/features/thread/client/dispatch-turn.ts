@@ -7,9 +7,9 @@
 import { GRPC_STATUS, hasStatus } from '../../../client/connection/grpc-status';
 import { failureInfo } from '../../../core/failure-info';
 import { outageOf } from '../../../core/store-outage';
-import type { SentText } from '../../../core/thread/records';
+import type { SentText, ThreadState } from '../../../core/thread/records';
 import type { Claim } from '../../../storage/thread/claims';
-import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
+import { TurnRecords } from '../../../storage/thread/thread-store';
 import { startTurn } from './start-turn';
 import type { ThreadClient } from './thread-client';
 import type { ThreadQueue } from './thread-queue';
@@ -25,24 +25,29 @@ export interface Dispatch {
 
 const TRANSIENT = ['cancelled', 'deadlineExceeded', 'resourceExhausted', 'internal', 'unavailable'] as const;
 
-/** `claim` is absent if an earlier request has queued the turn. Throws the error of a refusal. */
+interface ClaimedTurn {
+  readonly turn: string;
+  readonly sent: SentText;
+  /** Absent if an earlier request has queued the turn. */
+  readonly claim: Claim | undefined;
+  /** The state of the thread. Present if no turn is ahead of this one. */
+  readonly state: Promise<ThreadState> | undefined;
+}
+
+/** Throws the error of a refusal. */
 export async function dispatchTurn(
   client: ThreadClient,
   queue: ThreadQueue,
-  {
-    turn,
-    sent,
-    claim,
-  }: { readonly turn: string; readonly sent: SentText; readonly claim?: Claim | undefined },
+  { turn, sent, claim, state: reading }: ClaimedTurn,
 ): Promise<Dispatch> {
   const { key } = queue;
   const checkedAt = performance.now();
   try {
-    if (claim?.request === undefined || claim.items.length > 1) {
+    if (claim?.request === undefined || reading === undefined) {
       await queue.wake();
       return { workflowId: queue.workflowId };
     }
-    const state = await new Transcript(client.artifacts, key).state(claim.ended);
+    const state = await reading;
     return {
       workflowId: turn,
       runId: await startTurn(client, { key, claim, request: claim.request, sent, state, checkedAt }),

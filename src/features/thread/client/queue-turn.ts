@@ -1,13 +1,14 @@
 /** Adds a message to its thread: store, claim, check for a deletion, start. */
 import { callerSpan } from '../../../client/caller-span';
 import { omitUndefined } from '../../../core/omit-undefined';
-import type { SentText } from '../../../core/thread/records';
+import type { SentText, ThreadState } from '../../../core/thread/records';
 import { type QueuedTurn, QUEUE_MAXIMUM, threadIsFull } from '../../../core/thread/turn';
 import { usesEarlierLayout } from '../../../storage/owner-folder';
 import { AnswerIds } from '../../../storage/thread/answer-ids';
 import type { Claim, Claims } from '../../../storage/thread/claims';
-import { TurnRecords } from '../../../storage/thread/thread-store';
+import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import { DELETED } from '../../../storage/write-unless-deleted';
+import { readAhead } from '../../../util/read-ahead';
 import { type Dispatch, dispatchTurn, isOutage } from './dispatch-turn';
 import { hasSameContent } from './replacement';
 import type { ThreadClient } from './thread-client';
@@ -19,23 +20,30 @@ export interface SentTurn extends Omit<Registration, 'turn'> {
   readonly message: SentText;
   /** The queue on which the sender has decided. */
   readonly queued: QueueState;
+  /** False if an earlier request has sent the message, and its turn has ended. The read may still be on its way. */
+  readonly isOpen: boolean | Promise<boolean>;
   /** True if the message reuses the id of the one that it replaces. */
   readonly isRevision: boolean;
   /** True if the message is refused behind turns that are not in `queued`. */
   readonly isExclusive: boolean;
 }
 
-/** Returns `again` if another sender or a deletion came in between, and `imported` if an import has the id. Throws MessageRefused. */
+/** `again`: another sender or a deletion came in between. `imported`: an import has the id. `ended`: see `isOpen`. */
+type NotQueued = 'again' | 'imported' | 'ended';
+
+/** Throws MessageRefused. */
 export async function queueTurn(
   client: ThreadClient,
   queue: ThreadQueue,
-  { request, message, queued, isRevision, isExclusive, ...registration }: SentTurn,
-): Promise<Dispatch | 'again' | 'imported'> {
+  { request, message, queued, isOpen, isRevision, isExclusive, ...registration }: SentTurn,
+): Promise<Dispatch | NotQueued> {
   const { turn } = request;
   let claim: Claim | undefined;
+  let state: Promise<ThreadState> | undefined;
   const sent = await queue
-    .write<SentText | 'again' | 'imported'>(queued, async ({ store, claims, register }) => {
+    .write<SentText | NotQueued>(queued, async ({ store, claims, register }) => {
       await register({ ...registration, tenant: request.tenant, turn });
+      if (!(await isOpen)) return 'ended';
       const { answerId } = message;
       if (answerId !== undefined) await new AnswerIds(store, queue.key).reserve(answerId, turn);
       const stored = await new TurnRecords(store, turn).message.write(message);
@@ -47,6 +55,8 @@ export async function queueTurn(
       if (usesEarlierLayout() || queued.turns.includes(turn)) return stored;
       if (queued.turns.length >= QUEUE_MAXIMUM) throw threadIsFull();
       claim = await claimTurn(claims, queued, { ...request, ...omitUndefined({ caller: callerSpan() }) });
+      if (claim?.items.length === 1)
+        state = readAhead(new Transcript(client.artifacts, queue.key).state(claim.ended));
       return claim ? stored : 'again';
     })
     .catch((error: unknown) => {
@@ -55,7 +65,7 @@ export async function queueTurn(
     });
   if (sent === DELETED) return 'again';
   if (typeof sent === 'string' || 'outage' in sent) return sent;
-  if (!usesEarlierLayout()) return dispatchTurn(client, queue, { turn, sent, claim });
+  if (!usesEarlierLayout()) return dispatchTurn(client, queue, { turn, sent, claim, state });
   await queue.earlier.add(
     { ...request, ...(isExclusive && { onlyAfter: queued.earlierTurns }) },
     queued.ended,

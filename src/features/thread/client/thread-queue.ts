@@ -16,6 +16,7 @@ import { type ClaimedQueue, Claims, type QueueItem } from '../../../storage/thre
 import { Imports } from '../../../storage/thread/imports';
 import { TurnRecords } from '../../../storage/thread/thread-store';
 import { mapConcurrently } from '../../../util/map-concurrently';
+import { readAhead } from '../../../util/read-ahead';
 import { pollFor, pollUntil } from '../../../util/waiting';
 import { endFinishedHold } from '../../../client/deletion-hold';
 import { EarlierQueue } from './earlier-release-queue';
@@ -32,6 +33,13 @@ export interface QueueState extends ThreadMemo {
   readonly earlierTurns: readonly string[];
   /** True while a deletion holds the thread. */
   readonly isHeld: boolean;
+}
+
+/** What a sender reads once, and passes on. If it is outdated, the sender loses its claim and reads again. */
+export interface ThreadHead {
+  /** Undefined if the thread has none, or if the sender names none. */
+  readonly owner: string | undefined;
+  readonly queued: QueueState;
 }
 
 const READS_AT_ONCE = 8;
@@ -57,8 +65,23 @@ export class ThreadQueue {
 
   /** Needs no worker, and changes nothing. */
   async read(): Promise<QueueState> {
-    // The claims are read first. The earlier workflow then lacks one of its claimed turns only if that turn has left it.
+    const { seen } = this.claims;
+    const ahead = seen && readAhead(this.readAfter(seen));
     const last = await this.claims.readLast();
+    return ahead && last === seen ? ahead : this.readAfter(last);
+  }
+
+  /**
+   * `last` must exist before this read. A deletion that has missed that claim then has its hold already, and the earlier
+   * workflow lacks one of its claimed turns only if that turn has left it.
+   */
+  private async readAfter(last: ClaimedQueue | undefined): Promise<QueueState> {
+    const early = new Map(
+      (last?.items.slice(0, READS_AT_ONCE) ?? []).map(({ turn }) => [
+        turn,
+        readAhead(this.recordsOf(turn).readProgress()),
+      ]),
+    );
     const { isHeld, workflow } = await readHold(this.client, this.key);
     const earlier = this.earlier.parseMemo(workflow);
     const claimed = (last?.items ?? []).filter(
@@ -68,7 +91,7 @@ export class ThreadQueue {
     const all = [...claimed, ...unclaimed.map((turn) => ({ turn }))];
     const progress = await mapConcurrently(all, READS_AT_ONCE, async ({ turn }) => {
       const records = this.recordsOf(turn);
-      const found = await records.readProgress();
+      const found = await (early.get(turn) ?? records.readProgress());
       // A deletion removes the records of a turn before its claim.
       const isDeleted = isHeld && (await records.message.read()) === undefined;
       return { ...found, isOpen: found.isOpen && !isDeleted };

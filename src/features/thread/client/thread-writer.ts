@@ -15,6 +15,7 @@ import { type Announcement, announcementOf, ownedThreadRecord } from '../../../s
 import { findReusedRecords } from '../../../storage/thread/reused-records';
 import { JsonRecord, Transcript } from '../../../storage/thread/thread-store';
 import { type DELETED, type WriteTarget, writeUnlessDeleted } from '../../../storage/write-unless-deleted';
+import { readAhead } from '../../../util/read-ahead';
 import { pollFor } from '../../../util/waiting';
 import type { ThreadClient } from './thread-client';
 import { DELETION_WAIT, readHold } from './thread-hold';
@@ -22,6 +23,8 @@ import { DELETION_WAIT, readHold } from './thread-hold';
 export interface Registration {
   readonly thread: string;
   readonly owner?: string | undefined;
+  /** True if the caller has read that `owner` has the thread, so that the first write need not wait for that check. */
+  readonly isOwn?: boolean;
   readonly tenant?: string | undefined;
   /** Deletions find a thread by its turns, so the default is a placeholder. */
   readonly turn?: string;
@@ -60,26 +63,29 @@ class ThreadTarget implements WriteTarget {
 
   async register(
     store: ArtifactStore,
-    { thread, owner, tenant, turn = turnId(this.key, ''), upload }: Registration,
+    { thread, owner, isOwn, tenant, turn = turnId(this.key, ''), upload }: Registration,
   ): Promise<void> {
     const { temporal, cadre } = this.client;
     const team = { namespace: temporal.options.namespace, cadre };
     const transcript = new Transcript(store, this.key);
     const listing = ownedThreadRecord(team, owner ?? '', this.key);
-    const known = owner === undefined ? undefined : await transcript.owner.read();
+    const listed = new JsonRecord<string>(store, listing);
+    const reading =
+      owner === undefined ? [] : readAhead(Promise.all([transcript.owner.read(), listed.read()]));
+    if (isOwn) await transcript.addTurn(turn, thread);
+    const [known, listedId] = await reading;
     if (known !== undefined && known !== owner) throw hasOtherOwner(thread, owner);
     if (owner !== undefined && known === undefined) {
       const announcement = new JsonRecord<Announcement>(store, announcementOf(listing));
       await announcement.write({ thread, ...omitUndefined({ tenant }) });
       this.required.push(announcement);
     }
-    await transcript.addTurn(turn, thread);
+    if (!isOwn) await transcript.addTurn(turn, thread);
     this.required.push(transcript.listing(turn));
     if (owner !== undefined) {
       // An existing record must not count as late, because an interrupted deletion needs it.
       if ((known ?? (await transcript.owner.write(owner))) !== owner) throw hasOtherOwner(thread, owner);
-      const listed = new JsonRecord<string>(store, listing);
-      if ((await listed.read()) === undefined) await listed.write(thread);
+      if (listedId === undefined) await listed.write(thread);
       if (this.epoch === undefined) this.required.push(transcript.owner, listed);
     }
     await upload?.commit({ ...team, id: threadWorkflowId(cadre, this.key) }, store);

@@ -11,6 +11,7 @@ import { threadIsBusy, threadKey, turnId } from '../../../core/thread/turn';
 import { isTurn } from '../../../core/thread/turn-of-task';
 import { storeFiles } from '../../../storage/store-file';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
+import { readAhead } from '../../../util/read-ahead';
 import { warnOfUnknown } from '../../../util/warn-of-options';
 import { reportLostServer } from '../../../client/connection/lost-server';
 import { warnOfOtherTeams } from '../../../client/other-teams';
@@ -20,7 +21,7 @@ import { readThreadFiles } from '../../workspace/client/thread-files';
 import { repeatRefusal } from './dispatch-turn';
 import { confirmDispatch, watchDispatch } from './watch-dispatch';
 import { queueTurn } from './queue-turn';
-import { type QueueState, ThreadQueue } from './thread-queue';
+import { type QueueState, type ThreadHead, ThreadQueue } from './thread-queue';
 import { TurnHandle } from './turn-handle';
 import { Attachments } from './attachments';
 import { Conversation } from './conversation';
@@ -88,6 +89,8 @@ export interface Submission extends Pick<SentText, 'answers' | 'answerId'>, Thre
   readonly onDelay?: (error: unknown) => void;
   /** Tells a repeated request for a revision from a new one. Absent: they differ only while the turn is unfinished. */
   readonly request?: string | undefined;
+  /** Present if the request has just found the thread idle. */
+  readonly head?: ThreadHead | undefined;
 }
 
 /** The end of a thread at one moment. */
@@ -198,34 +201,40 @@ export class Thread<Answer = string> {
   }
 
   /** @internal */
-  async submit(given: Submission): Promise<TurnHandle<Answer>> {
+  async submit({ head, ...given }: Submission): Promise<TurnHandle<Answer>> {
     const id = given.id === undefined ? randomUUID() : given.id;
-    for (;;) {
-      const handle = await this.trySubmit(given, id);
-      if (handle !== 'again') return handle;
-    }
+    let handle = await this.trySubmit(given, id, head);
+    while (handle === 'again') handle = await this.trySubmit(given, id);
+    return handle;
   }
 
   /** Returns `again` if another sender or a deletion came in between. All writes are safe to repeat. */
-  private async trySubmit(given: Submission, id: string): Promise<TurnHandle<Answer> | 'again'> {
+  private async trySubmit(
+    given: Submission,
+    id: string,
+    head?: ThreadHead,
+  ): Promise<TurnHandle<Answer> | 'again'> {
     const { owner, agent, ...settings } = this.options;
     if (agent === undefined) throw inputInvalid('`agent` of `client.thread`', "an agent's name", agent);
     const { artifacts } = this.client;
     const upload = new Upload(artifacts);
     const made = await this.makeMessage({ ...given, id }, upload);
     const { despite, replaces } = given;
-    const queued = await this.queue.openAfterDeletion(turnId(this.key, id));
+    const [known, queued] = head
+      ? [head.owner, head.queued]
+      : await Promise.all([this.readOwner(), this.queue.openAfterDeletion(turnId(this.key, id))]);
     const { turn, message } =
       replaces === undefined
         ? { turn: turnId(this.key, id), message: made }
         : await chooseReplacement({ artifacts, key: this.key, queued }, { ...made, replaces });
     // A random id cannot repeat an earlier message.
     const isNew = given.id === undefined && replaces === undefined;
-    if (!isNew && !(await this.recordsOf(turn).isOpen())) {
-      await repeatRefusal(this.recordsOf(turn));
-      return this.handleOf(turn);
-    }
+    const isOpen = isNew || readAhead(this.recordsOf(turn).isOpen());
     const { turns } = queued;
+    const isOwn = known === owner && queued.last !== undefined;
+    // Nothing refuses such a message, and the first write of a repeated one changes nothing.
+    const isPlain = isOwn && turns.length === 0 && replaces === undefined && message.files.length === 0;
+    if (!isPlain && !(await isOpen)) return this.repeatEnded(turn);
     const ahead = turns.includes(turn) ? turns.slice(0, turns.indexOf(turn)) : turns;
     const notices = despite ? await this.filterNotices(ahead) : [];
     const isBlocking = (one: string): boolean => despite?.includes(one) === false && !notices.includes(one);
@@ -240,13 +249,16 @@ export class Thread<Answer = string> {
       request: { ...settings, agent, turn },
       thread: this.id,
       owner,
+      isOwn,
       upload,
       message,
       queued,
+      isOpen,
       isRevision: id === replaces,
       isExclusive: despite !== undefined,
     });
     if (outcome === 'imported') return this.answerImported(given, id);
+    if (outcome === 'ended') return this.repeatEnded(turn);
     if (outcome === 'again') return outcome;
     const handle = this.handleOf(turn, outcome.runId);
     handle.noticesAhead = notices.map((one) => this.handleOf(one));
@@ -264,6 +276,11 @@ export class Thread<Answer = string> {
     await confirmDispatch(this.client.temporal, outcome);
     if (checksFiles) await handle.accepted();
     return handle;
+  }
+
+  private async repeatEnded(turn: string): Promise<TurnHandle<Answer>> {
+    await repeatRefusal(this.recordsOf(turn));
+    return this.handleOf(turn);
   }
 
   private async refuseUnseen(queued: QueueState, seen: readonly string[]): Promise<void> {
@@ -375,10 +392,15 @@ export class Thread<Answer = string> {
     return new Attachments(this.client.artifacts, this.key, this.queue);
   }
 
-  /** @internal Returns true if this object names an owner, and the thread has another one. */
-  async hasOtherOwner(): Promise<boolean> {
-    const { owner } = this.options;
-    return owner !== undefined && ((await this.transcript.owner.read()) ?? owner) !== owner;
+  /** @internal Returns the stored owner, if this object names one. */
+  async readOwner(): Promise<string | undefined> {
+    return this.options.owner === undefined ? undefined : this.transcript.owner.read();
+  }
+
+  /** @internal Returns the queue, unless it has a turn or may need a repair. Changes nothing. */
+  async readIdleQueue(): Promise<QueueState | undefined> {
+    const queued = await this.queue.read();
+    return queued.turns.length > 0 || queued.isHeld || queued.last?.imported ? undefined : queued;
   }
 
   /** @internal Returns undefined unless `id` names a turn of this thread. */

@@ -9,6 +9,7 @@ import type { ThreadMessage } from '../../../core/thread/message';
 import { orLostServer } from '../../../client/connection/lost-server';
 import { warnOfOtherTeams } from '../../../client/other-teams';
 import { failureInfo } from '../../../core/failure-info';
+import { readAhead } from '../../../util/read-ahead';
 import { warnOfUnknown } from '../../../util/warn-of-options';
 import { type JobReader, answerJob } from './job-routes';
 import { toAnswerIds, toTurnIds } from './answer-ids';
@@ -34,7 +35,7 @@ import { loadFiles } from './load-files';
 import { toPageMessage } from './page-message';
 import { Refusal } from './refusal';
 import { continueAnswer, reconnect } from './continue-answer';
-import { sendMessage } from './send-message';
+import { type SentMessage, sendMessage } from './send-message';
 import { resumeWithoutPosition, sendWithoutPosition, streamJobs } from './without-position';
 
 /** Options of `chatHandler`. Write `ChatHandlerOptions<ChatAuthorize>` if your `authorize` returns a `Response`. */
@@ -170,7 +171,11 @@ export function createChatHandler(
       ...settings
     } = access;
     const thread = await threadOf(id, settings);
-    if (await thread.hasOtherOwner()) throw new Refusal(403, NO_ACCESS);
+    // Files may take long to load, so their message reads the queue afterwards.
+    const sendsText = asked.type === 'message' && !asked.check && asked.sources.length === 0;
+    const idle = sendsText ? readAhead(thread.readIdleQueue()) : undefined;
+    const owner = await thread.readOwner();
+    if (owner !== undefined && owner !== settings.owner) throw new Refusal(403, NO_ACCESS);
     const approver =
       name && !readOnly
         ? { name, ofDelegates: approvesDelegates === true, afterUntrusted: approvesAfterUntrusted === true }
@@ -179,7 +184,9 @@ export function createChatHandler(
     const ofTurns = await toTurnIds(thread.answerIds, asked);
     const rights = { approver, readOnly: Boolean(readOnly), isRead: readAction(asked) === 'read' };
     const reader = { thread, ...rights, answers, page: ofTurns.page, show, client: await connect() };
-    const source = await respond(request, ofTurns, reader, omitUndefined({ undo, answerId }));
+    const queued = await idle;
+    const head = queued && { owner, queued };
+    const source = await respond(request, ofTurns, reader, omitUndefined({ undo, answerId, head }));
     return typeof source === 'function' ? toAnswerIds(thread.answerIds, source) : source;
   }
 
@@ -187,10 +194,10 @@ export function createChatHandler(
     request: Request,
     asked: ChatRequest,
     reader: Reader & JobReader,
-    { undo, answerId }: Pick<ChatAccess, 'undo' | 'answerId'>,
+    { undo, answerId, head }: Pick<ChatAccess, 'undo' | 'answerId'> & Pick<SentMessage, 'head'>,
   ): Promise<ChunkSource | Response | undefined> {
     const { thread, page } = reader;
-    if (asked.hasEarlier && !hasWarnedOfEarlier) await warnIfEmpty(thread);
+    if (asked.hasEarlier && !hasWarnedOfEarlier && !head?.queued.last) await warnIfEmpty(thread);
     if (asked.check) {
       const accepted = await checkRequest(reader, asked);
       return accepted && withMoreSignal(reader, accepted, page?.request === undefined ? 'other' : 'edit');
@@ -210,7 +217,7 @@ export function createChatHandler(
         onDelay,
         files: loaded,
         undo: (replaces !== undefined && undo) || false,
-        ...omitUndefined({ answerId }),
+        ...omitUndefined({ answerId, head }),
       };
       const sending = page?.position
         ? sendMessage(reader, page, message)

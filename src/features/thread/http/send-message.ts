@@ -23,7 +23,7 @@ import { comparePage } from './compare-page';
 import { type Chunk, type ChunkSource, toChunk } from './event-stream';
 import { Refusal } from './refusal';
 
-export type SentMessage = UserMessage & Pick<Submission, 'undo' | 'answerId'>;
+export type SentMessage = UserMessage & Pick<Submission, 'undo' | 'answerId' | 'head'>;
 
 interface AcceptedMessage {
   readonly turn: TurnHandle<string>;

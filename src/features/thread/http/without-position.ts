@@ -24,7 +24,7 @@ const RECENT_MESSAGES = 50;
  */
 export async function sendWithoutPosition(reader: Reader, message: SentMessage): Promise<ChunkSource> {
   const { thread, approver, page } = reader;
-  const waiting = await thread.findWaitingTurn();
+  const waiting = message.head ? undefined : await thread.findWaitingTurn();
   const open = waiting ? listAsked((await waiting.describe()).state) : [];
   const isOwn = waiting && (await Promise.all(open.map((asked) => isOwnQuestion(waiting, asked, approver))));
   const passed = open.length > 0 && !isOwn?.includes(false) ? waiting : undefined;

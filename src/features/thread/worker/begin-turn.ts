@@ -14,7 +14,7 @@ import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import type { TurnDependencies } from './dependencies';
 import { isTakenBack, withTrustOf } from './notice-turns';
 import { refuseFiles } from './refuse-files';
-import { rewind } from './rewind';
+import { type Rewound, rewind } from './rewind';
 
 /** Returns `waits` while a turn that this one replaces is ending or being undone. */
 export async function beginTurn(
@@ -25,10 +25,12 @@ export async function beginTurn(
   const { artifacts, agents } = dependencies;
   const { agent: named, budget, beforeAccount } = settings;
   const records = new TurnRecords(artifacts, turn);
-  const [start, sent, ended] = await Promise.all([
+  const transcript = new Transcript(artifacts, key);
+  const [start, sent, ended, hasUndos] = await Promise.all([
     records.start.read(),
     records.message.read(),
-    new Transcript(artifacts, key).state(settings.ended),
+    transcript.state(settings.ended),
+    transcript.hasUndos(),
   ]);
   if (start !== undefined) return start;
   if (sent === undefined) {
@@ -43,7 +45,10 @@ export async function beginTurn(
   const reader = sent.files.length === 0 ? undefined : await chooseAgent(named, sent, ended, dependencies);
   const refusal = reader && (await refuseFiles(agents.get(reader.agent), sent.files, artifacts));
   if (refusal !== undefined) return records.withdraw(refusal);
-  const rewound = await rewind({ key, turn, agent: named }, sent, ended, dependencies);
+  const rewound: Rewound | 'waits' =
+    hasUndos || ended.undoing !== undefined || sent.replaces !== undefined
+      ? await rewind({ key, turn, agent: named }, sent, ended, dependencies)
+      : { state: ended };
   if (rewound === 'waits') return rewound;
   const { state: before, after, keptNotices } = rewound;
   const { agent, input, keepsInput } = await (sent.notice ? chooseForNotice : chooseAgent)(

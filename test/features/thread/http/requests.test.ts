@@ -124,7 +124,12 @@ test('onError names the team if no worker answers', async () => {
   const submit = () => Promise.reject(new CadreError('NoWorker', 'No worker answers'));
   const client = {
     cadre: 'cadre',
-    thread: () => ({ findWaitingTurn: () => Promise.resolve(), submit, hasOtherOwner: () => false }),
+    thread: () => ({
+      findWaitingTurn: () => Promise.resolve(),
+      submit,
+      readOwner: () => Promise.resolve(),
+      readIdleQueue: () => Promise.resolve(),
+    }),
   };
   const onError = jest.fn();
   const authorize = () => ({ thread: 't', agent: 'a' });
