@@ -21,7 +21,7 @@ export async function mapConcurrently<Item, Result>(
       }
     }
   };
-  await Promise.all(Array.from({ length: most }, worker));
+  await Promise.all(Array.from({ length: Math.min(most, items.length) }, worker));
   if (errors.length > 0) throw errors[0];
   return results;
 }

@@ -11,6 +11,7 @@ import type { QueuedTurn } from '../../core/thread/turn';
 import type { ClaimId } from '../../core/thread/turn-task';
 import type { ArtifactStore } from '../artifact-store';
 import { findLastRecord } from '../find-last-record';
+import { readLimitsOf } from '../read-limits';
 import { JsonRecord, transcriptFolder } from './thread-store';
 
 export interface QueueItem {
@@ -67,8 +68,10 @@ export class Claims {
     const { epoch } = first;
     const from = seen?.epoch === epoch ? next : first;
     if (from === undefined) return seen;
-    const last = await findLastRecord({ number: from.number, value: from }, (number) =>
-      this.read({ epoch, number }),
+    const last = await findLastRecord(
+      { number: from.number, value: from },
+      (number) => this.read({ epoch, number }),
+      readLimitsOf(this.artifacts).guesses,
     );
     return this.remember(last.value);
   }

@@ -26,6 +26,7 @@ import type { UiPart } from '../../core/streams/ui-part';
 import { hashOf } from '../../core/thread/turn';
 import type { ArtifactStore } from '../artifact-store';
 import { findLastRecord } from '../find-last-record';
+import { readLimitsOf } from '../read-limits';
 import { SaidTexts } from './said-texts';
 import { isTurn } from '../../core/thread/turn-of-task';
 import { mapConcurrently } from '../../util/map-concurrently';
@@ -70,7 +71,8 @@ export interface NumberedEntry extends EndedTurn {
   readonly number: number;
 }
 
-const READS_AT_ONCE = 16;
+/** Number of entries up to which a read of a conversation doubles its rounds. */
+const AHEAD_MAXIMUM = 256;
 
 export class Transcript {
   constructor(
@@ -157,17 +159,21 @@ export class Transcript {
   /** Returns the entries after `after` up to `last`, including replaced ones. */
   async readEntries(after: number, last: number): Promise<NumberedEntry[]> {
     const numbers = Array.from({ length: last - after }, (_, index) => after + index + 1);
-    const entries = await mapConcurrently(numbers, READS_AT_ONCE, async (number) => {
+    const entries = await mapConcurrently(numbers, readLimitsOf(this.artifacts).atOnce, async (number) => {
       const entry = await this.entry(number).read();
       return entry === undefined ? [] : [{ ...entry, number }];
     });
     return entries.flat();
   }
 
-  /** Yields the entries of the conversation that ends with `last`, the newest first. Reads `ahead` of them at once. */
+  /** Yields the entries of the conversation that ends with `last`, the newest first. Reads `ahead` of them first, and then more at once. */
   async *conversation(last: number, ahead: number): AsyncGenerator<NumberedEntry> {
-    for (let next = last; next > 0; ) {
-      const before = Math.max(0, next - ahead);
+    for (
+      let next = last, length = ahead;
+      next > 0;
+      length = Math.max(length, Math.min(2 * length, AHEAD_MAXIMUM))
+    ) {
+      const before = Math.max(0, next - length);
       for (const entry of (await this.readEntries(before, next)).toReversed()) {
         if (entry.number > next) continue;
         yield entry;
@@ -200,7 +206,8 @@ export class Transcript {
     const [hinted, next] = await Promise.all([hint > 0 ? read(hint) : NEW_THREAD, read(hint + 1)]);
     if (hinted !== undefined && next === undefined) return hinted;
     const known = next ?? NEW_THREAD;
-    return (await findLastRecord({ number: known.ended, value: known }, read)).value;
+    const { guesses } = readLimitsOf(this.artifacts);
+    return (await findLastRecord({ number: known.ended, value: known }, read, guesses)).value;
   }
 }
 

@@ -1,6 +1,7 @@
 /** The title of a thread. Records are written once, so each change adds one, and the last one counts. */
 import type { ArtifactStore } from '../artifact-store';
 import { type NumberedRecord, findLastRecord } from '../find-last-record';
+import { readLimitsOf } from '../read-limits';
 import { JsonRecord, transcriptFolder } from './thread-store';
 
 export class Titles {
@@ -19,7 +20,8 @@ export class Titles {
   }
 
   private readLast(): Promise<NumberedRecord<string>> {
-    return findLastRecord({ number: 0, value: '' }, (number) => this.record(number).read());
+    const { guesses } = readLimitsOf(this.artifacts);
+    return findLastRecord({ number: 0, value: '' }, (number) => this.record(number).read(), guesses);
   }
 
   private record(number: number): JsonRecord<string> {
