@@ -424,9 +424,18 @@ export class CadreClient extends DeprecatedMethods {
    * Lists the threads of `owner`, the last active one first. Also has threads that are past Temporal's retention,
    * and those whose deletion has not finished, with `deleting`. Needs no worker. Throws InputInvalid, and ConfigInvalid if the artifact store cannot list records.
    */
-  async threads(options: { readonly owner: string }): Promise<ListedThread[]> {
+  async threads(options: {
+    readonly owner: string;
+    /** Maximum number of threads. With `limit` or `before`, threads that are being deleted are omitted. Default: all. */
+    readonly limit?: number;
+    /**
+     * The last thread of the previous page. Its id alone also works, but means the place that the thread has now: a new
+     * message moves it to the top, and after its deletion the call throws InputInvalid.
+     */
+    readonly before?: string | Pick<ListedThread, 'id' | 'activeAt'> | undefined;
+  }): Promise<ListedThread[]> {
     const threads = await listThreads(this, options);
-    await warnOfOtherTeams(this, 'threads', threads.length === 0);
+    await warnOfOtherTeams(this, 'threads', threads.length === 0 && options.before === undefined);
     return threads;
   }
 

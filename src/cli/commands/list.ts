@@ -2,6 +2,7 @@ import { type Command, Option } from 'commander';
 import type { TaskSummary } from '../../client/task/list-tasks';
 import { formatRows } from '../../features/batch/format/rows';
 import { formatUnreadable } from '../../format/unreadable';
+import { CadreError } from '../../core/failures';
 import { resumeId } from '../../core/names';
 import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
@@ -26,6 +27,7 @@ interface ListFlags extends CommonFlags, SelectionFlags {
   readonly limit: number;
   readonly needsAttention?: boolean;
   readonly owner?: string;
+  readonly before?: string;
 }
 
 export function listCommand(program: Command, execute: Execute): void {
@@ -39,16 +41,30 @@ export function listCommand(program: Command, execute: Execute): void {
           ...SELECTION_KEYS,
         ]),
       )
-      .option('--limit <n>', 'maximum number of tasks, from 1 to 10,000', wholeNumber(1, 10_000), 20),
+      .option(
+        '--before <thread>',
+        'with --owner: continue after this thread, the last one of the previous page',
+      )
+      .option(
+        '--limit <n>',
+        'maximum number of tasks or threads, from 1 to 10,000',
+        wholeNumber(1, 10_000),
+        20,
+      ),
   ).action((flags: ListFlags) => execute(flags, (output) => list(flags, output)));
 }
 
 async function list(flags: ListFlags, output: Output): Promise<number> {
   const selection = selectionOfFlags(flags);
+  const { owner, limit, before } = flags;
+  if (before !== undefined && owner === undefined)
+    throw new CadreError(
+      'InputInvalid',
+      '--before continues a list of threads. Add --owner, or use --until for tasks',
+    );
   const session = await openSession(flags);
   try {
-    if (flags.owner !== undefined)
-      return await writeThreads(session.client, flags.owner, flags.limit, output);
+    if (owner !== undefined) return await writeThreads(session.client, { owner, limit, before }, output);
     const tasks: TaskSummary[] = [];
     for await (const task of session.client.list({
       ...selection,

@@ -8,10 +8,9 @@
 import type { JobRecord, Notice } from '../../core/thread/job';
 import { hashOf } from '../../core/thread/turn';
 import type { ArtifactStore } from '../artifact-store';
+import { readLimitsOf } from '../read-limits';
 import { JsonRecord, transcriptFolder } from './thread-store';
 import type { ThreadState } from '../../core/thread/records';
-
-const READS_AT_ONCE = 16;
 
 export class JobList {
   constructor(
@@ -23,10 +22,11 @@ export class JobList {
     return this.record(String(number));
   }
 
-  /** Returns all jobs, oldest first. Takes one read if there are none. */
+  /** Returns all jobs, oldest first. Takes one request if there are none. */
   async read(): Promise<JobRecord[]> {
     const jobs: JobRecord[] = [];
-    for (let length = 1; ; length = Math.min(2 * length, READS_AT_ONCE)) {
+    const { atOnce, guesses } = readLimitsOf(this.artifacts);
+    for (let length = guesses; ; length = Math.min(2 * guesses * length, atOnce)) {
       const reads = Array.from({ length }, (_, index) => this.entry(jobs.length + index + 1).read());
       for (const job of await Promise.all(reads)) {
         if (job === undefined) return jobs;

@@ -30,3 +30,12 @@ export function announcementOf(listing: string): string {
 export function ownedThreadRecord(team: Team, owner: string, key: string): string {
   return `${threadsFolderOf(team, owner)}/${key}`;
 }
+
+/** Returns the name of the record that marks the deletion of a listed thread. See `deletion-mark.ts`. */
+export function deletionMarkOf(listing: string): string {
+  return `${listing}.deleting`;
+}
+
+export function keyOfListing(listing: string): string {
+  return listing.slice(listing.lastIndexOf('/') + 1);
+}

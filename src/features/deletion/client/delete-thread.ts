@@ -6,7 +6,7 @@
  * 3. Data is removed only after a survey under the hold has found nothing unfinished. The hold stays after an error.
  */
 import type { BatchClient } from '../../batch/client/batch-index';
-import { findNewWork, holdTarget } from './hold-target';
+import { findNewWork, holdTarget, markTarget } from './hold-target';
 import { reasonOfRefusal, unfinished } from './refusal';
 import { Removal, type Stores, describeDeletion } from './remove';
 import type { Deletion, StoppedTask } from './report';
@@ -32,6 +32,7 @@ export async function deleteThread(
   let patience = STOP_TIME_LIMIT;
   while (inventory !== undefined) {
     const hold = await holdTarget(client, inventory);
+    if (hold !== undefined) await markTarget(client, inventory);
     const queued = inventory.queued.filter((turn) => !withdrawn.has(turn));
     const isAtRest = queued.length + inventory.unfinished.length === 0;
     const isComplete = hold !== undefined && hold.runId === inventory.families[0]?.latest?.runId;

@@ -1,7 +1,9 @@
 /** Takes the hold for a survey's target, and checks that nothing has started since that survey. */
 import { type HoldMemo, isHold, takeHold } from '../../../client/deletion-hold';
 import { type Run, describeRun } from '../../../client/workflow-runs';
+import { canDelete } from '../../../storage/owner-folder';
 import { Claims } from '../../../storage/thread/claims';
+import { writeDeletionMark } from '../../../storage/thread/deletion-mark';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import type { BatchClient } from '../../batch/client/batch-index';
 import type { Family } from './read-family';
@@ -18,6 +20,11 @@ export async function holdTarget(client: BatchClient, inventory: Inventory): Pro
   // The server may just have removed the hold of an earlier deletion.
   const isUnchanged = now?.runId === latest?.runId || (now === undefined && isHold(latest, cadre));
   return isUnchanged ? takeHold(temporal, cadre, id, memo) : undefined;
+}
+
+/** Shows the deletion in the list of a thread's owner. Call this only when the deletion can no longer be refused. */
+export async function markTarget({ artifacts }: BatchClient, { listing }: Inventory): Promise<void> {
+  if (listing !== undefined && canDelete(artifacts)) await writeDeletionMark(artifacts, listing);
 }
 
 /** Returns a sentence about a message, resume or fork that the survey has not seen, or undefined if there is none. */

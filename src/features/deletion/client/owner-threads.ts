@@ -3,7 +3,13 @@ import { type TaskScope, scopeOf } from '../../../core/task-scope';
 import type { DeletingStore } from '../../../storage/owner-folder';
 import { fromRecord } from '../../../storage/record-list';
 import type { Claim } from '../../../storage/thread/claims';
-import { type Announcement, announcementOf, threadsFolderOf } from '../../../storage/thread/owner-index';
+import {
+  type Announcement,
+  announcementOf,
+  deletionMarkOf,
+  keyOfListing,
+  threadsFolderOf,
+} from '../../../storage/thread/owner-index';
 import { JsonRecord, Transcript, TurnRecords, transcriptFolder } from '../../../storage/thread/thread-store';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import type { BatchClient } from '../../batch/client/batch-index';
@@ -46,7 +52,7 @@ export async function readOwnerThread(
   owner: string,
   listing: string,
 ): Promise<OwnerThread> {
-  const key = listing.slice(listing.lastIndexOf('/') + 1);
+  const key = keyOfListing(listing);
   const [listed, announced, stored = owner, { isHeld }] = await Promise.all([
     new JsonRecord<string>(store, listing).read(),
     new JsonRecord<Announcement>(store, announcementOf(listing)).read(),
@@ -75,7 +81,8 @@ export async function removeFromIndex(
 ): Promise<void> {
   const isOwned = async (): Promise<boolean> => (await new Transcript(store, key).owner.read()) === owner;
   if (await isOwned()) return;
-  for (const name of [announcementOf(listing), listing]) await store.removeRecord(name);
+  for (const name of [announcementOf(listing), deletionMarkOf(listing), listing])
+    await store.removeRecord(name);
   // A writer may have started the thread again between the check and the removal.
   if (await isOwned()) await new JsonRecord<string>(store, listing).write(id);
 }

@@ -21,14 +21,14 @@ import type { BatchClient } from '../../batch/client/batch-index';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { type Run, describeRun } from '../../../client/workflow-runs';
-import { findNewWork, holdTarget } from './hold-target';
+import { findNewWork, holdTarget, markTarget } from './hold-target';
 import type { Family } from './read-family';
 import { refusal } from './refusal';
 import type { Deletion, KeptData } from './report';
 import { type Inventory, type OwnedData, historiesOf } from './survey';
 import { flatCallsFolder } from '../../../storage/call-places';
 import { hasRecords } from './stored-owners';
-import { announcementOf } from '../../../storage/thread/owner-index';
+import { announcementOf, deletionMarkOf } from '../../../storage/thread/owner-index';
 import { removeOwnedCopies } from './stored-copies';
 import { UNOWNED, findRemaining } from './survey-copies';
 
@@ -145,8 +145,7 @@ export class Removal {
     if (canDelete(artifacts)) {
       // An account may have closed while the server was removing it.
       await this.removeFolders(artifacts, accountFolders);
-      for (const name of listing === undefined ? [] : [announcementOf(listing), listing])
-        await this.each([name], () => artifacts.removeRecord(name));
+      if (listing !== undefined) await this.removeListing(artifacts, listing);
     }
     await this.release(hold);
     const report = describeDeletion(this.client, this.inventory, this.stores);
@@ -169,9 +168,16 @@ export class Removal {
     const hold = await holdTarget(client, inventory);
     if (hold === undefined) throw refusal(`${inventory.id} has started again`);
     const after = await findNewWork(client, inventory);
-    if (after === undefined) return hold;
+    if (after === undefined) return markTarget(client, inventory).then(() => hold);
     if (hold.runId !== inventory.families[0]?.latest?.runId) await this.release(hold);
     throw refusal(after);
+  }
+
+  private async removeListing(store: DeletingStore, listing: string): Promise<void> {
+    for (const name of [announcementOf(listing), deletionMarkOf(listing), listing])
+      await this.each([name], () => store.removeRecord(name));
+    // A concurrent deletion may have written the mark again while the listing existed.
+    await store.removeRecord(deletionMarkOf(listing));
   }
 
   private async release(hold: Run): Promise<void> {

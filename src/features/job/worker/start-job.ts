@@ -14,7 +14,7 @@ import { JobList } from '../../../storage/thread/job-list';
 import type { ThreadClient } from '../../thread/client/thread-client';
 import { ThreadQueue } from '../../thread/client/thread-queue';
 import type { TurnDependencies } from '../../thread/worker/dependencies';
-import { readJobs } from '../../thread/client/read-jobs';
+import { readJobsQuickly } from '../../thread/client/read-jobs';
 import { takeBackJob } from './take-back-job';
 
 const OPEN_JOBS_MAXIMUM = 10;
@@ -58,7 +58,7 @@ export async function startJob(
 /** Concurrent starts compete for the next number, so they cannot exceed the limit together. */
 async function addJob(client: ThreadClient, list: JobList, record: JobRecord): Promise<void> {
   for (;;) {
-    const jobs = (await readJobs(client, list)).map(({ job }) => job);
+    const jobs = (await readJobsQuickly(client, list)).map(({ job }) => job);
     if (jobs.some(({ id }) => id === record.id)) return;
     if (jobs.filter(isOpenJob).length >= OPEN_JOBS_MAXIMUM)
       throw new CadreError(

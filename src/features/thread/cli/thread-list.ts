@@ -2,17 +2,20 @@
 import type { CadreClient } from '../../../assembly/cadre-client';
 import { EXIT } from '../../../cli/exit';
 import { type Output, stamp } from '../../../cli/output';
+import { warnOfOtherTeams } from '../../../client/other-teams';
 import { oneLine } from '../../../core/one-line';
+import { listThreads } from '../client/list-threads';
 
 const CELL_MAXIMUM_LENGTH = 80;
 
 export async function writeThreads(
   client: CadreClient,
-  owner: string,
-  limit: number,
+  options: { readonly owner: string; readonly limit: number; readonly before: string | undefined },
   output: Output,
 ): Promise<number> {
-  const threads = (await client.threads({ owner })).slice(0, limit);
+  const { owner, before } = options;
+  const threads = await listThreads(client, options, true);
+  await warnOfOtherTeams(client, 'threads', threads.length === 0 && before === undefined);
   for (const thread of threads) output.value(thread);
   const hasTitles = threads.some(({ title }) => title !== undefined);
   const rows = threads.map(({ id, activeAt, first, title = '', deleting }) => [
@@ -21,7 +24,10 @@ export async function writeThreads(
     ...(hasTitles ? [oneLine(title, CELL_MAXIMUM_LENGTH)] : []),
     deleting ? '(being deleted)' : oneLine(first.text, CELL_MAXIMUM_LENGTH),
   ]);
-  if (rows.length === 0) output.line(`No threads of the owner "${owner}" in the cadre "${client.cadre}".`);
+  if (rows.length === 0)
+    output.line(
+      `No ${before === undefined ? '' : 'further '}threads of the owner "${owner}" in the cadre "${client.cadre}".`,
+    );
   else
     output.table([
       ['THREAD', 'LAST ACTIVE (UTC)', ...(hasTitles ? ['TITLE'] : []), 'FIRST MESSAGE'],

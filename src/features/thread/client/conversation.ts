@@ -1,9 +1,11 @@
 /** Reads the conversation of a thread: its ended and unfinished turns, without those that were replaced. */
+import { CadreError } from '../../../core/failures';
 import type { ThreadMessage } from '../../../core/thread/message';
 import type { EndedTurn, SentText } from '../../../core/thread/records';
 import type { ThreadMemo } from '../../../core/thread/turn';
 import { userMessage } from '../../../core/thread/user-message';
 import type { ArtifactStore } from '../../../storage/artifact-store';
+import { readLimitsOf } from '../../../storage/read-limits';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import { mapConcurrently } from '../../../util/map-concurrently';
 
@@ -12,16 +14,19 @@ interface Turn extends Pick<SentText, 'replaces'> {
   readonly messages: readonly ThreadMessage[];
 }
 
-const READS_AT_ONCE = 16;
+/** Number of entries that a search reads first. */
+const SEARCH_AHEAD = 16;
 
 export class Conversation {
   private readonly transcript: Transcript;
+  private readonly atOnce: number;
 
   constructor(
     private readonly artifacts: ArtifactStore,
     key: string,
   ) {
     this.transcript = new Transcript(artifacts, key);
+    this.atOnce = readLimitsOf(artifacts).atOnce;
   }
 
   /** Returns the last `limit` messages, oldest first. */
@@ -35,9 +40,25 @@ export class Conversation {
     return turns.toReversed().flat().slice(-limit);
   }
 
+  /** Returns the last `limit` messages before the message `id`, oldest first. Throws InputInvalid if there is no such message. */
+  async messagesBefore(queued: ThreadMemo, id: string, limit: number): Promise<ThreadMessage[]> {
+    let found: ThreadMessage[] | undefined;
+    for await (const { messages } of this.turns(queued, Math.max(limit, SEARCH_AHEAD)))
+      for (const message of messages.toReversed()) {
+        if (found?.push(message) === limit) return found.toReversed();
+        if (message.id === id) found ??= [];
+      }
+    if (found !== undefined) return found.toReversed();
+    throw new CadreError(
+      'InputInvalid',
+      `Expected \`before\` to be the id of a message in the thread, got ${JSON.stringify(id)}. An edit or a deletion may have removed it. Load the last messages again`,
+      { details: { field: 'before' } },
+    );
+  }
+
   /** Adds the parts that answers keep in separate records, because they may be large. */
   withShownParts(messages: readonly ThreadMessage[]): Promise<ThreadMessage[]> {
-    return mapConcurrently(messages, READS_AT_ONCE, async (message) => {
+    return mapConcurrently(messages, this.atOnce, async (message) => {
       const { hasParts, ...ui } = message.ui ?? {};
       const parts = hasParts && (await this.recordsOf(message.turn).shown.read());
       return parts ? { ...message, ui: { ...ui, parts } } : message;
@@ -46,8 +67,7 @@ export class Conversation {
 
   /** Returns the messages of the turn that has the user's message `id`. Undefined if the conversation has none. */
   async findTurn(queued: ThreadMemo, id: string): Promise<Turn['messages'] | undefined> {
-    for await (const turn of this.turns(queued, READS_AT_ONCE))
-      if (hasMessage(turn, id)) return turn.messages;
+    for await (const turn of this.turns(queued, SEARCH_AHEAD)) if (hasMessage(turn, id)) return turn.messages;
     return undefined;
   }
 
@@ -55,7 +75,7 @@ export class Conversation {
   async replacedBy({ after, keptNotices = [], state }: EndedTurn): Promise<ThreadMessage[]> {
     if (after === undefined) return [];
     const turns: Turn['messages'][] = [];
-    for await (const entry of this.transcript.conversation(state.ended - 1, READS_AT_ONCE)) {
+    for await (const entry of this.transcript.conversation(state.ended - 1, SEARCH_AHEAD)) {
       if (entry.number <= after) break;
       turns.push(entry.messages.filter(({ notice }) => !(notice && keptNotices.includes(entry.number))));
       for (const number of entry.keptNotices?.toReversed() ?? [])
@@ -87,14 +107,18 @@ export class Conversation {
   private async *turnsWithReplaced(queued: ThreadMemo, ahead: number): AsyncGenerator<Turn> {
     // The queue was read first. A turn that ends meanwhile is then in both lists, instead of in neither.
     const open = queued.turns;
-    const { ended } = await this.transcript.state(queued.ended);
+    const [{ ended }, opened] = await Promise.all([
+      this.transcript.state(queued.ended),
+      mapConcurrently(open, this.atOnce, (turn) => this.readOpen(turn)),
+    ]);
     const latest = await this.transcript.readEntries(Math.max(0, ended - open.length), ended);
-    const unanswered = open.filter((turn) => latest.every((entry) => entry.turn !== turn));
-    yield* (await mapConcurrently(unanswered, READS_AT_ONCE, (turn) => this.readOpen(turn))).toReversed();
+    yield* opened.filter((_, index) => latest.every(({ turn }) => turn !== open[index])).toReversed();
     for await (const entry of this.transcript.conversation(ended, ahead)) {
       yield entry;
-      for (const number of entry.keptNotices?.toReversed() ?? [])
-        yield onlyNotice(await this.transcript.entry(number).read());
+      const kept = entry.keptNotices?.toReversed() ?? [];
+      yield* await mapConcurrently(kept, this.atOnce, async (number) =>
+        onlyNotice(await this.transcript.entry(number).read()),
+      );
     }
   }
 

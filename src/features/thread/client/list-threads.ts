@@ -1,16 +1,24 @@
-/** Lists the threads of an owner from the artifact store, so that the list outlives Temporal's retention. */
-import { CadreError } from '../../../core/failures';
+/** Lists the threads of an owner from the artifact store alone, so that the list outlives Temporal's retention. */
+import { CadreError, inputInvalid } from '../../../core/failures';
+import { isRecord } from '../../../core/json';
 import type { ThreadMessage } from '../../../core/thread/message';
+import { threadKey } from '../../../core/thread/turn';
 import { userMessage } from '../../../core/thread/user-message';
-import type { ListedRecord } from '../../../storage/artifact-store';
-import { fromRecord } from '../../../storage/record-list';
-import { threadsFolderOf } from '../../../storage/thread/owner-index';
-import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
+import type { ArtifactStore, ListedRecord } from '../../../storage/artifact-store';
+import { readLimitsOf } from '../../../storage/read-limits';
+import { deletionStateOf, readDeletionMark } from '../../../storage/thread/deletion-mark';
+import {
+  announcementOf,
+  deletionMarkOf,
+  keyOfListing,
+  threadsFolderOf,
+} from '../../../storage/thread/owner-index';
+import { type ThreadActivity, readActivity } from '../../../storage/thread/thread-activity';
+import { JsonRecord, Transcript } from '../../../storage/thread/thread-store';
 import { Titles } from '../../../storage/thread/titles';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { warnOfUnknown } from '../../../util/warn-of-options';
-import { type ThreadClient, validId } from './thread-client';
-import { ThreadQueue } from './thread-queue';
+import { type ThreadClient, checkLimit, validId } from './thread-client';
 
 /** A thread in the list of its owner. */
 export interface ListedThread {
@@ -25,61 +33,142 @@ export interface ListedThread {
   readonly deleting?: true;
 }
 
-const READS_AT_ONCE = 16;
+interface ListOptions {
+  readonly owner: string;
+  readonly limit?: number | undefined;
+  readonly before?: string | Pick<ListedThread, 'id' | 'activeAt'> | undefined;
+}
+
+/** A position in the list. */
+interface Place {
+  readonly key: string;
+  readonly activeAt: number;
+}
+
+interface Candidate extends Place {
+  /** Name of its record in the owner's list. */
+  readonly listing: string;
+  readonly activity: ThreadActivity;
+  readonly deletion: ReturnType<typeof deletionStateOf>;
+}
+
 const REMOVED_MESSAGE = userMessage('', { id: '', text: '' });
 
+/** `showsDeletions`: true if a page also has the threads that are being deleted. */
 export async function listThreads(
   client: ThreadClient,
-  options: { readonly owner: string },
+  options: ListOptions,
+  showsDeletions = false,
 ): Promise<ListedThread[]> {
-  const { temporal, cadre, artifacts } = client;
+  const { artifacts } = client;
   const owner = validId('`owner`', options?.owner);
-  warnOfUnknown('client.threads', options, { owner: true });
+  warnOfUnknown('client.threads', options, { owner: true, limit: true, before: true });
+  const { limit = Infinity, before } = options;
+  checkLimit(limit);
+  checkBefore(before);
+  const isPage = !showsDeletions && (options.limit ?? before) !== undefined;
+  const all = (await readCandidates(client, owner)).filter((one) => !isPage || one.deletion !== 'running');
+  const start = before === undefined ? undefined : findPlace(client, all, before);
+  const left = all.filter((one) => start === undefined || compare(one, start) > 0).sort(compare);
+  const threads: ListedThread[] = [];
+  // A deletion may remove a candidate meanwhile, and only the last page may be short.
+  while (left.length > 0 && threads.length < limit) {
+    const next = left.splice(0, limit - threads.length);
+    const read = await mapConcurrently(next, readLimitsOf(artifacts).atOnce, (one) =>
+      readThread(artifacts, one),
+    );
+    threads.push(...read.filter((one) => one !== undefined));
+  }
+  return threads;
+}
+
+function checkBefore(before: unknown): void {
+  if (before === undefined) return;
+  if (!isRecord(before)) return void validId('`before`', before);
+  validId('`before.id`', before['id']);
+  if (!Number.isFinite(before['activeAt']))
+    throw inputInvalid('`before.activeAt`', 'the number from the previous page', before['activeAt']);
+}
+
+/** Throws InputInvalid for the id of a thread that is not among `all`. */
+function findPlace(
+  { temporal, cadre }: ThreadClient,
+  all: readonly Candidate[],
+  before: NonNullable<ListOptions['before']>,
+): Place {
+  const key = threadKey(temporal.options.namespace, cadre, typeof before === 'string' ? before : before.id);
+  if (typeof before !== 'string') return { key, activeAt: before.activeAt };
+  const found = all.find((one) => one.key === key);
+  if (found !== undefined) return found;
+  throw new CadreError(
+    'InputInvalid',
+    `Expected \`before\` to be a thread in the owner's list, got ${JSON.stringify(before)}. It may have been deleted. Start again with the first page`,
+    { details: { field: 'before' } },
+  );
+}
+
+/** Sorts the last active thread first. */
+function compare(a: Place, b: Place): number {
+  return b.activeAt - a.activeAt || Number(a.key > b.key) - Number(a.key < b.key);
+}
+
+async function readCandidates(
+  { temporal, cadre, artifacts }: ThreadClient,
+  owner: string,
+): Promise<Candidate[]> {
   if (artifacts.listRecords === undefined)
     throw new CadreError(
       'ConfigInvalid',
       'Expected the artifact store to have `listRecords`, which lists the threads of an owner',
     );
-  const listings: ListedRecord[] = [];
-  for await (const listing of artifacts.listRecords(
-    threadsFolderOf({ namespace: temporal.options.namespace, cadre }, owner),
-  ))
-    if (/\/[0-9a-f]{32}$/.test(listing.name)) listings.push(listing);
-  const threads = await mapConcurrently(listings, READS_AT_ONCE, (listing) => readThread(client, listing));
-  return threads.filter((one) => one !== undefined).sort((a, b) => b.activeAt - a.activeAt);
+  const records: ListedRecord[] = [];
+  const folder = threadsFolderOf({ namespace: temporal.options.namespace, cadre }, owner);
+  for await (const record of artifacts.listRecords(folder)) records.push(record);
+  const names = new Set(records.map(({ name }) => name));
+  const listings = records.filter(({ name }) => /\/[0-9a-f]{32}$/.test(name));
+  const candidates = await mapConcurrently(listings, readLimitsOf(artifacts).atOnce, (listing) =>
+    readCandidate(artifacts, listing, names),
+  );
+  return candidates.filter((one) => one !== undefined);
 }
 
 /** Returns undefined for a thread that has accepted no message. A half-deleted one is listed, so that it can be deleted again. */
-async function readThread(
-  { temporal, cadre, artifacts }: ThreadClient,
-  { name, writtenAt }: ListedRecord,
-): Promise<ListedThread | undefined> {
-  const key = name.slice(name.lastIndexOf('/') + 1);
-  const [record, queued] = await Promise.all([
-    artifacts.recall(name),
-    new ThreadQueue({ temporal, cadre, artifacts }, key).read(),
+async function readCandidate(
+  artifacts: ArtifactStore,
+  { name: listing, writtenAt }: ListedRecord,
+  names: ReadonlySet<string>,
+): Promise<Candidate | undefined> {
+  const key = keyOfListing(listing);
+  const [activity, mark] = await Promise.all([
+    readActivity(artifacts, key),
+    names.has(deletionMarkOf(listing)) ? readDeletionMark(artifacts, listing) : undefined,
   ]);
-  if (record === undefined) return undefined;
-  const transcript = new Transcript(artifacts, key);
-  const { ended, first = 1 } = await transcript.state(queued.ended);
-  const turn = queued.turns.at(-1);
-  const [oldest, newest, sent, title] = await Promise.all([
-    transcript.entry(first).read(),
-    transcript.entry(ended).read(),
-    turn === undefined ? undefined : new TurnRecords(artifacts, turn).message.read(),
+  const activeAt = activity.at || Math.floor(writtenAt);
+  const candidate = {
+    key,
+    listing,
+    activity,
+    activeAt,
+    deletion: mark && deletionStateOf(mark, activity.claim),
+  };
+  if (activity.ended > 0 || activity.opening || candidate.deletion) return candidate;
+  // A deletion removes its mark just before the listing, and earlier releases write none.
+  const isRemnant =
+    !names.has(announcementOf(listing)) && (await new Transcript(artifacts, key).owner.read()) === undefined;
+  return isRemnant ? { ...candidate, deletion: 'running' } : undefined;
+}
+
+async function readThread(
+  artifacts: ArtifactStore,
+  { key, listing, activity, activeAt, deletion }: Candidate,
+): Promise<ListedThread | undefined> {
+  const [id, oldest, title] = await Promise.all([
+    new JsonRecord<string>(artifacts, listing).read(),
+    new Transcript(artifacts, key).entry(activity.first).read(),
     new Titles(artifacts, key).read(),
   ]);
-  const [running] = queued.turns;
-  const opening =
-    oldest || running === undefined ? undefined : await new TurnRecords(artifacts, running).message.read();
-  const message = oldest?.messages[0] ?? (opening && userMessage(running ?? '', opening));
-  if (message === undefined && !queued.isHeld) return undefined;
-  const { ui: _ui, ...shown } = message ?? REMOVED_MESSAGE;
-  return {
-    id: fromRecord<string>(record),
-    ...(title && { title }),
-    first: shown,
-    activeAt: Math.max(newest?.at ?? 0, sent?.at ?? 0) || Math.floor(writtenAt),
-    ...(queued.isHeld && { deleting: true }),
-  };
+  const message = oldest?.messages[0] ?? activity.opening ?? (deletion && REMOVED_MESSAGE);
+  if (id === undefined || message === undefined) return undefined;
+  const { ui: _ui, ...first } = message;
+  return { id, ...(title && { title }), first, activeAt, ...(deletion && { deleting: true }) };
 }

@@ -1,10 +1,11 @@
 import type { TaskSource } from '../../../client/task/task-source';
 import { type ThreadMessage, markUndone } from '../../../core/thread/message';
+import { readLimitsOf } from '../../../storage/read-limits';
 import { type Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { readEffects } from './turn-effects';
 
-const READS_AT_ONCE = 16;
+const HISTORIES_AT_ONCE = 16;
 
 /**
  * Marks the calls of ended turns that were undone, also by an undo that has not ended. `ended`: a lower bound for
@@ -18,14 +19,18 @@ export async function markUndoneCalls(
 ): Promise<ThreadMessage[]> {
   if (!messages.some(mayBeUndone)) return messages;
   const { undoing = {}, undoRequestsSeen = 0 } = await transcript.state(ended);
-  const requests = await transcript.readUndoRequests(undoRequestsSeen);
+  const [requests, stored] = await Promise.all([
+    transcript.readUndoRequests(undoRequestsSeen),
+    mapConcurrently(messages, readLimitsOf(source.artifacts).atOnce, async (message) =>
+      mayBeUndone(message) ? new TurnRecords(source.artifacts, message.turn).undone.read() : undefined,
+    ),
+  ]);
   const requested = new Set([...Object.keys(undoing), ...requests.flatMap(({ turns }) => turns)]);
-  return mapConcurrently(messages, READS_AT_ONCE, async (message) => {
+  return mapConcurrently([...messages.entries()], HISTORIES_AT_ONCE, async ([index, message]) => {
     if (!mayBeUndone(message)) return message;
     const { turn, parts } = message;
-    const effects = await (requested.has(turn)
-      ? readEffects(source, turn, parts, true)
-      : new TurnRecords(source.artifacts, turn).undone.read());
+    const effects =
+      stored[index] ?? (requested.has(turn) ? await readEffects(source, turn, parts, true) : undefined);
     return effects === undefined ? message : { ...message, parts: markUndone(parts, effects.undoneCalls) };
   });
 }

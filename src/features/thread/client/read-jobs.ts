@@ -5,6 +5,7 @@ import { undoStatusOf } from '../../../client/task/undo-status';
 import { NEEDS_ATTENTION, resumeId } from '../../../core/names';
 import type { JobRecord, Notice, ThreadJob } from '../../../core/thread/job';
 import { isOpenJob } from '../../../core/thread/job-status';
+import { readLimitsOf } from '../../../storage/read-limits';
 import { JobList } from '../../../storage/thread/job-list';
 import { TurnRecords } from '../../../storage/thread/thread-store';
 import { mapConcurrently } from '../../../util/map-concurrently';
@@ -12,6 +13,8 @@ import { type ThreadClient, isRunning } from './thread-client';
 import type { ThreadQueue } from './thread-queue';
 
 const READS_AT_ONCE = 8;
+/** Number of a thread's last failed or terminated jobs whose resumes a quick read looks for. */
+const RESUMABLE_CHECKED = 2;
 
 interface LatestTask {
   readonly task: string;
@@ -27,14 +30,66 @@ export interface JobState {
 }
 
 /** Returns the jobs, oldest first. A terminated job cannot wake its thread, so this does. */
-export async function listJobs(client: ThreadClient, queue: ThreadQueue): Promise<JobState[]> {
-  const states = await readJobs(client, new JobList(client.artifacts, queue.key));
+export async function listJobs(
+  client: ThreadClient,
+  queue: ThreadQueue,
+  read: typeof readJobs,
+): Promise<JobState[]> {
+  const states = await read(client, new JobList(client.artifacts, queue.key));
   if (states.some(({ isNoticeDue }) => isNoticeDue)) await queue.wakeUnlessWaiting();
   return states;
 }
 
 export async function readJobs(client: ThreadClient, list: JobList): Promise<JobState[]> {
   return mapConcurrently(await list.read(), READS_AT_ONCE, (record) => readJob(client, list, record));
+}
+
+/**
+ * Like {@link readJobs}, but asks Temporal only about jobs whose end the thread has not stored. So it misses a direct undo
+ * of an ended job, and it sees the resume of an older job only when that has ended.
+ */
+export async function readJobsQuickly(client: ThreadClient, list: JobList): Promise<JobState[]> {
+  const jobs = await mapConcurrently(
+    await list.read(),
+    readLimitsOf(client.artifacts).atOnce,
+    async (record) => ({
+      record,
+      end: await readStoredEnd(list, record.id),
+    }),
+  );
+  const resumable = jobs.filter(({ end }) => isResumable(end?.status)).slice(-RESUMABLE_CHECKED);
+  return mapConcurrently(jobs, READS_AT_ONCE, async (one) => {
+    const { record, end } = one;
+    const isResumed =
+      end !== undefined &&
+      resumable.includes(one) &&
+      (await client.temporal.workflow.getHandle(resumeId(end.task)).describe().catch(unlessNotFound));
+    if (end === undefined || isResumed) return readJob(client, list, record);
+    const { id, name, turn, at } = record;
+    return { job: { id, name, turn, at, ...end }, isNoticeDue: false };
+  });
+}
+
+/** Returns undefined if the job or its undo may still run. */
+async function readStoredEnd(
+  list: JobList,
+  job: string,
+): Promise<Pick<ThreadJob, 'task' | 'status'> | undefined> {
+  const readFrom = async (task: string): ReturnType<typeof readStoredEnd> => {
+    const { status } = (await list.reported(task).read()) ?? {};
+    return status && ((isResumable(status) && (await readFrom(resumeId(task)))) || { task, status });
+  };
+  const [end, isTakenBack, isUndone] = await Promise.all([
+    readFrom(job),
+    list.takenBack(job).read(),
+    list.undone(job).read(),
+  ]);
+  if (!isTakenBack) return end;
+  return isUndone && { task: end?.task ?? job, status: 'undone' };
+}
+
+function isResumable(status: ThreadJob['status'] | undefined): boolean {
+  return status === 'failed' || status === 'terminated';
 }
 
 /** Returns the last resume of `job`, or its first task. */

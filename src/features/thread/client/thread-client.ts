@@ -19,3 +19,8 @@ export function validId(what: string, id: unknown): string {
 export function isRunning({ status }: WorkflowExecutionDescription): boolean {
   return status.name === 'RUNNING' || status.name === 'CONTINUED_AS_NEW';
 }
+
+export function checkLimit(limit: number): void {
+  if (limit !== Infinity && !(Number.isInteger(limit) && limit > 0))
+    throw inputInvalid('`limit`', 'a whole number from 1', limit);
+}

@@ -29,7 +29,7 @@ import { markUndoneCalls } from './mark-undone-calls';
 import { warnOfExpiredUndo } from './warn-of-expired-undo';
 import { readEffects } from './turn-effects';
 import { chooseReplacement, readRevisions } from './replacement';
-import { type ThreadClient, validId } from './thread-client';
+import { type ThreadClient, checkLimit, validId } from './thread-client';
 import { Upload } from '../../../storage/copies/upload';
 import { omitUndefined } from '../../../core/omit-undefined';
 import type { SentText } from '../../../core/thread/records';
@@ -39,7 +39,7 @@ import { readImported } from './read-imported';
 import type { AnswerIds } from '../../../storage/thread/answer-ids';
 import { Titles } from '../../../storage/thread/titles';
 import { readJobUsage } from './job-usage';
-import { type JobState, listJobs } from './read-jobs';
+import { type JobState, listJobs, readJobs, readJobsQuickly } from './read-jobs';
 import type { ThreadJob } from '../../../core/thread/job';
 
 /** Options of `client.thread`. They apply to the messages that this object sends. */
@@ -340,6 +340,15 @@ export class Thread<Answer = string> {
     };
   }
 
+  /** @internal Returns up to `limit` messages before the one with the id `before`. Throws InputInvalid. */
+  async readBefore(before: string, limit: number): Promise<ThreadMessage[]> {
+    checkLimit(limit);
+    validId('`before`', before);
+    const queued = await this.queue.open();
+    const stored = await this.conversation.messagesBefore(queued, before, limit);
+    return markUndoneCalls(this.client, this.transcript, queued.ended, stored);
+  }
+
   /** @internal */
   withShownParts(messages: readonly ThreadMessage[]): Promise<ThreadMessage[]> {
     return this.conversation.withShownParts(messages);
@@ -365,12 +374,12 @@ export class Thread<Answer = string> {
 
   /** Returns the background jobs of the thread, oldest first. Needs no worker. */
   async jobs(): Promise<ThreadJob[]> {
-    return (await this.checkJobs()).map(({ job }) => job);
+    return (await listJobs(this.client, this.queue, readJobs)).map(({ job }) => job);
   }
 
-  /** @internal Returns the states of the jobs, and wakes the thread if a notice is due. */
+  /** @internal Like {@link jobs}, but takes the status of ended jobs from the store. */
   checkJobs(): Promise<JobState[]> {
-    return listJobs(this.client, this.queue);
+    return listJobs(this.client, this.queue, readJobsQuickly);
   }
 
   /** Returns the cost of all ended turns and of the jobs. Needs no worker. */
@@ -482,6 +491,11 @@ export class Thread<Answer = string> {
     return (await this.recordsOf(turn).message.read())?.notice;
   }
 
+  /** @internal Returns the turns of the last claim, which may have ended since. */
+  async readQueuedTurns(): Promise<string[]> {
+    return ((await this.queue.claims.readLast())?.items ?? []).map(({ turn }) => turn);
+  }
+
   private async filterNotices(turns: readonly string[]): Promise<string[]> {
     const notices = await Promise.all(turns.map((turn) => this.readNotice(turn)));
     return turns.filter((_, index) => notices[index]);
@@ -498,11 +512,6 @@ export class Thread<Answer = string> {
 }
 
 reportLostServer(Thread);
-
-function checkLimit(limit: number): void {
-  if (limit !== Infinity && !(Number.isInteger(limit) && limit > 0))
-    throw inputInvalid('`limit`', 'a whole number from 1', limit);
-}
 
 function tooManyWait(count: number): CadreError {
   const message = `${count} messages are waiting already. Wait for their answers, or stop them`;

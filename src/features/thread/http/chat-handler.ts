@@ -61,13 +61,14 @@ export interface ChatHandler<Message = ChatMessage> {
   /** Handles `POST PATH` (send, edit, regenerate or approve), `GET PATH/ID/stream` (resume) and `DELETE PATH/ID/stream` (stop). */
   (request: Request): Promise<Response>;
   /**
-   * Returns the last `limit` messages (default 100) for the first render. Does not call `authorize`. With the option
+   * Returns the last `limit` messages (default 100) for the first render, oldest first. With `before`, the id of the oldest
+   * message that the page has, it returns the messages before that one. Does not call `authorize`. With the option
    * `files`, it needs `chatId`, the `id` of `useChat`, for their links. All their calls have ended, so they
-   * also suit a `readOnly` visitor. Throws InputInvalid.
+   * also suit a `readOnly` visitor. Throws InputInvalid, also if an edit or a deletion has removed the message `before`.
    */
   messages(
     access: Pick<ChatAccess, 'thread' | 'readOnly'>,
-    options?: { readonly limit?: number; readonly chatId?: string },
+    options?: { readonly limit?: number; readonly before?: string | undefined; readonly chatId?: string },
   ): Promise<Message[]>;
 }
 
@@ -235,7 +236,8 @@ export function createChatHandler(
     if (asked.type === 'stop')
       return thread.stop(page?.stopped?.length ? page.stopped : undefined).then(() => undefined);
     if (page?.watches) return (signal) => watchThread(reader, page, signal);
-    const answer = await (page?.position ? resumeFrom(reader, page) : resumeWithoutPosition(reader));
+    if (page?.position) return resumeFrom(reader, page);
+    const answer = await resumeWithoutPosition(reader);
     return answer && withMoreSignal(reader, answer, 'resume');
   }
 
@@ -258,10 +260,11 @@ export function createChatHandler(
   }
 
   const messages: ChatHandler['messages'] = async ({ thread }, given = {}) => {
-    warnOfUnknown('chat.messages', given, { limit: true, chatId: true });
+    warnOfUnknown('chat.messages', given, { limit: true, before: true, chatId: true });
     const link = files && linkFiles(files, given.chatId);
     const opened = await threadOf(thread, {});
-    const { limit = HISTORY_LIMIT } = given;
+    const { limit = HISTORY_LIMIT, before } = given;
+    if (before !== undefined) return showMessages(opened, await opened.readBefore(before, limit), link);
     const snapshot = await opened.open(limit);
     await warnOfOtherTeams(await connect(), 'threads', snapshot.messages.length === 0);
     // A resumed stream appends the running answer, so waiting messages must not come before it.

@@ -1,6 +1,6 @@
 /** The responses to a page that follows its thread from a position. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { JobWatch, type JobReader, hasJobNews } from './job-routes';
+import { JobWatch, type JobReader, areJobsAtRest, hasJobNews } from './job-routes';
 import type { PageState } from '../transport/protocol';
 import { type Reader, recordedAnswer, streamAnswer } from './answer-stream';
 import { listOpenQuestions } from './approvals';
@@ -12,11 +12,11 @@ import { passHiddenTurns } from './send-message';
 const POLL_INTERVALS = [500, 3000] as const;
 
 /** Sends what the page lacks, and then the running answer, or the last one. Returns undefined if both are empty. */
-export async function resumeFrom(reader: Reader, page: PageState): Promise<ChunkSource | undefined> {
+export async function resumeFrom(reader: JobReader, page: PageState): Promise<ChunkSource | undefined> {
   const { thread, answers } = reader;
   const { event, turns, last } = await comparePage(reader, page);
   if (!last && !event.running && !page.position?.length && !page.unread?.length) return undefined;
-  return async function* (signal) {
+  const source: ChunkSource = async function* (signal) {
     yield [toChunk(event)];
     if (event.running !== undefined) {
       const turn = thread.handleOf(event.running);
@@ -26,6 +26,8 @@ export async function resumeFrom(reader: Reader, page: PageState): Promise<Chunk
     const [answer] = last?.role === 'assistant' && !last.imported ? await thread.withShownParts([last]) : [];
     return yield answer ? recordedAnswer(answer, answers) : [toChunk({ type: 'end' })];
   };
+  const isAtRest = turns.length === 0 && last !== undefined && (await areJobsAtRest(reader, last.turn));
+  return isAtRest ? source : withMoreSignal(reader, source, 'resume');
 }
 
 /** Sends each change, until no message waits and no job is open. The page streams answers on another connection. */
@@ -76,12 +78,13 @@ export function withMoreSignal(
   }
   return async function* (signal) {
     let turn: unknown;
-    let atStart = cause === 'resume' ? await check(undefined) : [];
+    let checksAtStart = cause === 'resume';
     for await (const chunks of source(signal)) {
       turn ??= Reflect.get(chunks[0] ?? {}, 'messageId');
       const isLast = chunks.some(({ type }) => type === 'finish');
-      yield isLast ? [...(await check(turn)), ...chunks] : [...chunks, ...atStart];
-      atStart = [];
+      if (isLast) yield [...(await check(turn)), ...chunks];
+      else yield checksAtStart ? [...chunks, ...(await check(undefined))] : chunks;
+      checksAtStart = false;
     }
   };
 }

@@ -4,6 +4,7 @@ import type { ThreadJob } from '../../../core/thread/job';
 import { isOpenJob } from '../../../core/thread/job-status';
 import { TurnRecords } from '../../../storage/thread/thread-store';
 import { mapConcurrently } from '../../../util/map-concurrently';
+import type { JobState } from '../client/read-jobs';
 import type { Reader } from './answer-stream';
 import { answerApproval } from './approvals';
 import type { Continuation } from './continue-answer';
@@ -54,9 +55,29 @@ export class JobWatch {
 
 /** Returns true if the page must watch the jobs after the answer of `turn`. */
 export async function hasJobNews(reader: JobReader, turn: unknown, isEdit: boolean): Promise<boolean> {
-  const { jobs, isBusy } = await readState(reader);
+  const states = await reader.thread.checkJobs();
   // A short job may have its answer already, and an edit has removed notices from the page.
-  return isBusy || jobs.some((job) => job.turn === turn || isEdit);
+  if (states.some((state) => isPending(state) || state.job.turn === turn || isEdit)) return true;
+  return states.length > 0 && hasOpenNotice(reader);
+}
+
+/** Returns true if no notice has come after `turn`, which has ended, and none will come. */
+export async function areJobsAtRest({ thread }: JobReader, turn: string): Promise<boolean> {
+  const states = await thread.checkJobs();
+  return states.length === 0 || (!states.some(isPending) && (await thread.readQueuedTurns()).at(-1) === turn);
+}
+
+async function hasOpenNotice({ thread, client }: JobReader): Promise<boolean> {
+  const turns = (await thread.readQueuedTurns()).map(async (turn) => {
+    const records = new TurnRecords(client.artifacts, turn);
+    const [sent, isOpen] = await Promise.all([records.message.read(), records.isOpen()]);
+    return isOpen && sent?.notice !== undefined;
+  });
+  return (await Promise.all(turns)).includes(true);
+}
+
+function isPending({ job, isNoticeDue }: JobState): boolean {
+  return isNoticeDue || isOpenJob(job);
 }
 
 /** Does nothing unless the approval is an open one of this thread's jobs, and the user may answer it. Throws Refusal. */
@@ -81,7 +102,7 @@ async function readState({ thread, client: { artifacts } }: JobReader): Promise<
     new TurnRecords(artifacts, turn).message.read(),
   );
   const notices = turns.filter((_turn, index) => sent[index]?.notice !== undefined);
-  const pending = states.filter(({ job, isNoticeDue }) => isNoticeDue || isOpenJob(job)).length;
+  const pending = states.filter(isPending).length;
   return {
     jobs,
     notices,

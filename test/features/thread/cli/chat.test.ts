@@ -93,6 +93,9 @@ test('`cadre thread` imports messages, and sets the title that `cadre list` show
   );
   expect(jsonLines(stdout)).toEqual([{ thread: 'old', added: 1, title: 'Lamps' }]);
   expect((await cli.shell('$CADRE list --owner eve')).stdout).toMatch(/TITLE.*\n.*old .* Lamps +Hi/);
+  await cli.run(['thread', 'new', '--append', 'old.json', '--owner', 'eve']);
+  const page = await cli.run(['list', '--owner', 'eve', '--before', 'new', '--json']);
+  expect(jsonLines(page.stdout)).toMatchObject([{ id: 'old' }]);
 });
 
 test('`cadre thread` without options lists the jobs', async () => {

@@ -96,8 +96,8 @@ export class Life {
     this.trace.push(`${Date.now() - this.began} ${line}`);
   }
 
-  readHistory(): Promise<ChatMessage[]> {
-    return this.handler.messages({ thread: this.thread.id });
+  readHistory(options: Parameters<ChatHandler['messages']>[1] = {}): Promise<ChatMessage[]> {
+    return this.handler.messages({ thread: this.thread.id }, options);
   }
 
   async loadPage(label: string, isVisitor = false): Promise<Page> {

@@ -23,6 +23,24 @@ export async function checkRules(life: Life): Promise<void> {
   checkMessages(life, history);
   checkRemovals(life, history);
   await checkEffects(life);
+  await checkPaging(life, history);
+}
+
+/** Rule 1: the pages of the history add up to it, and the owner's list has the chat. */
+async function checkPaging(life: Life, history: readonly ChatMessage[]): Promise<void> {
+  const ids: string[] = [];
+  while (ids.length <= history.length) {
+    const page = await life.readHistory({ limit: 3, before: ids[0] });
+    ids.unshift(...page.map(({ id }) => id));
+    if (page.length < 3) break;
+  }
+  check(ids.join() === history.map(({ id }) => id).join(), 'the pages add up to the history', ids);
+  const listed = await life.stage.client.threads({ owner: life.user.id, limit: 10 });
+  check(
+    history.length === 0 || listed.some(({ id }) => id === life.thread.id),
+    'the list has the chat',
+    listed,
+  );
 }
 
 /** Rule 1: the chat comes to rest if its user answers each question. There is no operator, and no reload. */
