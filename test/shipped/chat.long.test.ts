@@ -23,7 +23,7 @@ const ANSWER =
   'evening. The carrier has not scanned it since, and now reports it as lost. You can wait a few more days in case ' +
   'it turns up, or ask me for a refund.';
 
-const HAS_REFRESHED = "performance.getEntriesByType('resource').some(({ name }) => name.includes('_rsc='))";
+const HAS_RESUMED = "performance.getEntriesByType('resource').some(({ name }) => name.endsWith('/stream'))";
 
 const project = new InstalledProject();
 const example = join(project.folder.path, 'package', 'examples', 'chat');
@@ -173,8 +173,8 @@ async function load(page: Page, navigate: () => Promise<unknown>): Promise<void>
   const resumed = page.waitForResponse(/\/stream$/);
   await navigate();
   const response = await resumed;
-  // The page refreshes its list after an answer.
-  if (response.status() === 200) await page.waitForFunction(HAS_REFRESHED);
+  // The browser lists a request when its response has ended.
+  if (response.status() === 200) await page.waitForFunction(HAS_RESUMED);
   await page.locator('[aria-busy=false]').waitFor();
 }
 

@@ -3,7 +3,16 @@ import { useRouter } from 'next/navigation';
 import { type ReactNode, useTransition } from 'react';
 import type { ListedChat } from '../lib/chat';
 
-export function ChatList({ chats, current }: { chats: ListedChat[]; current: string }): ReactNode {
+export function ChatList({
+  chats,
+  hasMore,
+  current,
+}: {
+  chats: ListedChat[];
+  hasMore: boolean;
+  current: string;
+}): ReactNode {
+  const last = chats.at(-1);
   return (
     <nav aria-label="Chats">
       <a className="new" href="/">
@@ -14,6 +23,7 @@ export function ChatList({ chats, current }: { chats: ListedChat[]; current: str
           <Item key={chat.id} chat={chat} isCurrent={chat.id === current} />
         ))}
       </ul>
+      {hasMore && last && <a href={`/?chat=${current}&after=${last.id}&at=${last.activeAt}`}>Older chats</a>}
     </nav>
   );
 }

@@ -11,7 +11,15 @@ import { UserMessage, WaitingMessage } from './user-message';
 
 const transport = chatTransport();
 
-export function Conversation({ id, history }: { id: string; history: ChatMessage[] }): ReactNode {
+export function Conversation({
+  id,
+  history,
+  isFirstInList,
+}: {
+  id: string;
+  history: ChatMessage[];
+  isFirstInList: boolean;
+}): ReactNode {
   const router = useRouter();
   const chat = useChat({
     id,
@@ -19,8 +27,11 @@ export function Conversation({ id, history }: { id: string; history: ChatMessage
     transport,
     resume: true,
     sendAutomaticallyWhen: lastAssistantMessageIsCompleteWithApprovalResponses,
-    // Updates the list of chats.
-    onFinish: ({ isAbort }) => isAbort || router.refresh(),
+    // The list of chats changes only if a new answer moves this chat to the top, or if its first message is new.
+    onFinish({ isAbort, message, messages }) {
+      if (isAbort || message.id === history.at(-1)?.id) return;
+      if (!isFirstInList || messages.filter(({ role }) => role === 'user').length === 1) router.refresh();
+    },
   });
   const [jobs, setJobs] = useState<ChatJob[]>([]);
   const [waiting, setWaiting] = useState<ChatMessage[]>([]);

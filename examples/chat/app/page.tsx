@@ -6,11 +6,19 @@ import { ChatList } from './chat-list';
 import { Conversation } from './conversation';
 
 export default async function Page({ searchParams }: PageProps<'/'>): Promise<ReactNode> {
-  const { chat: id } = await searchParams;
+  const { chat: id, after, at } = await searchParams;
   // A new chat is only an id until its first message.
   if (typeof id !== 'string') redirect(`/?chat=${crypto.randomUUID()}`);
   const user = await signedInUser();
   const access = await authorize(id);
+  const last =
+    typeof after === 'string' && Number.isSafeInteger(Number(at))
+      ? { id: after, activeAt: Number(at) }
+      : undefined;
+  const [list, history = []] = await Promise.all([
+    user === undefined ? undefined : listChats(user, last),
+    access && chat.messages(access),
+  ]);
   return (
     <main>
       <header>
@@ -24,11 +32,16 @@ export default async function Page({ searchParams }: PageProps<'/'>): Promise<Re
           ))}
         </form>
       </header>
-      {user !== undefined && <ChatList chats={await listChats(user)} current={id} />}
+      {list && <ChatList {...list} current={id} />}
       {access === undefined ? (
         <p className="empty">{user === undefined ? 'Choose a user to start.' : 'There is no such chat.'}</p>
       ) : (
-        <Conversation key={access.thread} id={id} history={await chat.messages(access)} />
+        <Conversation
+          key={access.thread}
+          id={id}
+          history={history}
+          isFirstInList={list?.chats[0]?.id === id}
+        />
       )}
     </main>
   );

@@ -33,10 +33,20 @@ export const chat = chatHandler({ client: connect, authorize: (_request, { chatI
 export interface ListedChat {
   id: string;
   title: string;
+  activeAt: number;
 }
 
-/** Returns the user's chats, the most recently active first. */
-export async function listChats(user: string): Promise<ListedChat[]> {
-  const threads = await (await connect()).threads({ owner: user });
-  return threads.map(({ id, first }) => ({ id: id.slice(`${user}/`.length), title: first.text }));
+const PAGE_LENGTH = 50;
+
+/** Returns a page of the user's chats, the most recently active first. `after`: the last chat of the previous page. */
+export async function listChats(
+  user: string,
+  after?: Pick<ListedChat, 'id' | 'activeAt'>,
+): Promise<{ chats: ListedChat[]; hasMore: boolean }> {
+  const before = after && { id: `${user}/${after.id}`, activeAt: after.activeAt };
+  const threads = await (await connect()).threads({ owner: user, limit: PAGE_LENGTH + 1, before });
+  const chats = threads
+    .slice(0, PAGE_LENGTH)
+    .map(({ id, first, activeAt }) => ({ id: id.slice(`${user}/`.length), title: first.text, activeAt }));
+  return { chats, hasMore: threads.length > PAGE_LENGTH };
 }
