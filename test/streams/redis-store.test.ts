@@ -2,8 +2,10 @@ import { createClient } from '@redis/client';
 import { hasRedis, startRedis } from '../../scripts/redis-server';
 import { checkStreams } from '../../src/cli/commands/doctor/storage';
 import { modelAgent } from '../../src/models/model-agent';
+import { openStreams } from '../../src/storage/streams/open-streams';
 import { RedisStreamStore } from '../../src/storage/streams/redis-stream-store';
 import { STREAM_LIFETIME } from '../../src/storage/streams/stream-store';
+import { MemoryArtifacts } from '../../src/testing/memory-artifacts';
 import { startModel } from '../models/scripted';
 import { step } from '../support/agents';
 import { until } from '../support/cli';
@@ -61,6 +63,21 @@ const START = { after: undefined };
     // The writer and this check have one connection each.
     expect(await inspect((client) => client.clientList())).toHaveLength(4);
     await until(async () => (await inspect((client) => client.pubSubChannels())).length === 0);
+  });
+
+  test('the stores of a process share their connections until the last one closes', async () => {
+    const count = async (): Promise<number> => (await inspect((client) => client.clientList())).length;
+    await writer.append('f1', ['one']);
+    const before = await count();
+    const open = () => openStreams(new MemoryArtifacts(), { CADRE_STREAMS: redis.url });
+    const [last, ...others] = [open(), open(), open(), open()] as const;
+    const waitUntil = new AbortController().signal;
+    await Promise.all([last, ...others].map((store) => store.read('f1', { after: undefined, waitUntil })));
+    await until(async () => (await count()) <= before + 2);
+    await Promise.all([...others, ...others].map((store) => store.close()));
+    expect(await count()).toBeGreaterThan(before);
+    await last.close();
+    await until(async () => (await count()) <= before);
   });
 
   test('a reader that follows a stream subscribes once, and reads once per append', async () => {

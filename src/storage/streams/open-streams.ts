@@ -12,7 +12,7 @@ import { isPostgresStore } from '../postgres/postgres-artifact-store';
 import { FileStreamStore } from './file-stream-store';
 import { PostgresStreamStore } from './postgres-stream-store';
 import { RecordStreamStore } from './record-stream-store';
-import { RedisStreamStore } from './redis-stream-store';
+import { openRedisStreams } from './redis-stream-store';
 import { STREAMS_FOLDER, type StreamStore } from './stream-store';
 
 /**
@@ -30,7 +30,7 @@ export function openStreams(
     return encryptStreams(new PostgresStreamStore(openDatabase('CADRE_STREAMS', address)), keyring);
   if (address) {
     if (/^rediss?:\/\/./.test(address) && URL.canParse(address))
-      return encryptStreams(new RedisStreamStore(address), keyring);
+      return encryptStreams(openRedisStreams(address), keyring);
     // The message does not contain the address, because it may contain a password.
     throw new CadreError(
       'InputInvalid',

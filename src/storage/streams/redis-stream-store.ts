@@ -1,8 +1,27 @@
+import { withMethods } from '../with-methods';
 import { RedisConnection } from './redis-connection';
 import { RedisWatch, WAIT_MAXIMUM } from './redis-watch';
 import { STREAM_LIFETIME, type StreamPage, type StreamReadOptions, type StreamStore } from './stream-store';
 
 const ENTRIES_PER_READ = 500;
+
+/** The open stores of this process, by their URL. */
+const OPEN = new Map<string, { readonly store: RedisStreamStore; readonly users: Set<object> }>();
+
+/** Returns a store that shares its connections with all others for `url`. They close with the last of them. */
+export function openRedisStreams(url: string): StreamStore {
+  const shared = OPEN.get(url) ?? { store: new RedisStreamStore(url), users: new Set<object>() };
+  const user = {
+    async close(): Promise<void> {
+      if (!shared.users.delete(user) || shared.users.size > 0) return;
+      OPEN.delete(url);
+      await shared.store.close();
+    },
+  };
+  shared.users.add(user);
+  OPEN.set(url, shared);
+  return withMethods(shared.store, user);
+}
 
 /**
  * Keeps each stream in a Redis stream, with one entry per append. A blocking read would need a connection per
