@@ -3,6 +3,7 @@
  * `--json` also prints JSON. Full runs write `NAME.json` and `NAME.md` to bench/results, with a description
  * of the machine. Quick runs write to bench/results/latest, unless `--save` is set.
  * `streams --stores redis,postgres` measures only these stores, and also writes to bench/results/latest.
+ * `chat --systems cadre,dbos` does the same for these systems.
  * `dev-loop --against FOLDER` also measures the built Cadre in that folder.
  */
 const os = require('node:os');
@@ -11,6 +12,7 @@ const { prepare } = require('./prepare');
 
 /** The benchmarks, with their approximate duration in full and with `--quick`. */
 const BENCHMARKS = {
+  chat: ['five minutes', 'two minutes'],
   'real-work': ['15 minutes', '90 seconds'],
   'batch-growth': ['ten minutes', 'one minute'],
   run: ['five minutes', 'half a minute'],
@@ -37,6 +39,7 @@ const OPTIONS = {
   quick: { type: 'boolean', default: false },
   json: { type: 'boolean', default: false },
   stores: { type: 'string' },
+  systems: { type: 'string' },
   against: { type: 'string' },
   save: { type: 'boolean', default: false },
 };
@@ -49,6 +52,8 @@ async function main() {
   const stores = options.stores?.split(',');
   if (stores && names.join() !== 'streams')
     throw new Error('--stores applies only to the benchmark "streams".');
+  const systems = options.systems?.split(',');
+  if (systems && names.join() !== 'chat') throw new Error('--systems applies only to the benchmark "chat".');
   const { against } = options;
   if (against && names.join() !== 'dev-loop')
     throw new Error('--against applies only to the benchmark "dev-loop".');
@@ -65,10 +70,10 @@ async function main() {
     console.error(`\n${name}: up to ${BENCHMARKS[name][quick ? 1 : 0]}`);
     const before = machine();
     const benchmark = require(`../bench/${name}`);
-    const result = await benchmark.run({ quick, stores, against });
+    const result = await benchmark.run({ quick, stores, systems, against });
     results[name] = result;
     const markdown = `${[aboutMachine(before), ...takeTables().map(markdownTable)].join('\n\n')}\n`;
-    const full = options.save || (!quick && !stores);
+    const full = options.save || (!quick && !stores && !systems);
     writeResults(name, { full, markdown, machine: before, quick, results: result });
     if (full) benchmark.publish?.();
   }

@@ -26,8 +26,9 @@ async function startServer({ folder, defaults = false, flags = [] }) {
 }
 
 /** Starts the server of a driver. It syncs each commit to disk, as Restate and PostgreSQL do. */
-function startDurableServer({ folder, variant }) {
+function startDurableServer({ folder, variant, metricsPort }) {
   const flags = ['--sqlite-pragma=journal_mode=WAL', '--sqlite-pragma=synchronous=FULL'];
+  if (metricsPort !== undefined) flags.push(`--metrics-port=${metricsPort}`);
   return startServer({ folder, defaults: variant === 'defaults', flags });
 }
 
@@ -86,10 +87,10 @@ class Workers {
 
   /**
    * `settings`: passed to the program as JSON in its first argument. `environment`: added to the environment
-   * of this process.
+   * of this process. `cwd`: their working folder.
    */
-  constructor(program, settings, environment = {}) {
-    Object.assign(this, { program, settings, environment });
+  constructor(program, settings, environment = {}, cwd = undefined) {
+    Object.assign(this, { program, settings, environment, cwd });
   }
 
   get pids() {
@@ -99,6 +100,7 @@ class Workers {
   /** Starts a worker and resolves to its pid when it is ready. */
   async add() {
     const child = fork(this.program, [JSON.stringify(this.settings)], {
+      cwd: this.cwd,
       env: { ...process.env, ...this.environment },
     });
     this.children.add(child);

@@ -12,6 +12,7 @@ const { join } = require('node:path');
 const PEERS = {
   restate: 'about 10 s, 120 MB',
   dbos: 'about 5 s',
+  chat: 'about 30 s, 300 MB',
 };
 
 /** Turns off installation statistics. */

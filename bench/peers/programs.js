@@ -13,6 +13,10 @@ const START_TIMEOUT = 60_000;
 /** Time in ms for a program to stop before it is killed. */
 const STOP_TIMEOUT = 10_000;
 
+/** The programs that have been started. They are stopped if the driver fails before it could do so. */
+const children = [];
+process.once('exit', () => children.forEach((child) => child.kill()));
+
 /** Returns a free TCP port on 127.0.0.1. */
 async function freePort() {
   const server = createServer().listen(0, '127.0.0.1');
@@ -24,14 +28,13 @@ async function freePort() {
 }
 
 /**
- * Starts `command` and resolves to `{ pid, stop() }` when `ready()` no longer throws. If the program ends
+ * Starts `command` and resolves to `{ pid, stop() }` when `ready(pid)` no longer throws. If the program ends
  * before that, the error contains its standard error. `options` are those of `spawn`. `signal` stops the
  * program (default: SIGTERM).
  */
 async function start(command, args, { ready, signal = 'SIGTERM', ...options }) {
   const child = spawn(command, args, { ...options, stdio: ['ignore', 'ignore', 'pipe'] });
-  // Stops the program if the driver fails before it could do so.
-  process.once('exit', () => child.kill());
+  children.push(child);
   const said = [];
   child.stderr.on('data', (chunk) => {
     said.push(chunk);
@@ -49,7 +52,10 @@ async function start(command, args, { ready, signal = 'SIGTERM', ...options }) {
     clearTimeout(timer);
   };
   try {
-    await until(ready, () => state.over);
+    await until(
+      () => ready(child.pid),
+      () => state.over,
+    );
   } catch (error) {
     if (state.over === undefined) await stop();
     throw new Error(`${command}: ${error.message}\n${Buffer.concat(said).toString()}`, { cause: error });

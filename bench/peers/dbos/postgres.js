@@ -12,10 +12,10 @@ const { missing, postgresFolder } = require('./setup');
 
 /**
  * Starts a server with its data in a new folder within `folder`. Returns
- * `{ pid, url(database), settings, stop() }`. The server only listens on 127.0.0.1 and accepts every local
- * user. `settings` are the server's durability settings.
+ * `{ pid, port, url(database), settings, stop() }`. The server only listens on 127.0.0.1 and accepts every local
+ * user. `settings` are the server's durability settings. `parameters` are more settings, each as `name=value`.
  */
-async function startPostgres(folder) {
+async function startPostgres(folder, parameters = []) {
   const programs = postgresFolder();
   if (programs === undefined) throw new Error(missing());
   const data = join(folder, 'postgres');
@@ -27,6 +27,7 @@ async function startPostgres(folder) {
   const url = (database) => `postgresql://postgres@127.0.0.1:${port}/${database}`;
   const settings = {};
   const args = ['-D', data, '-p', String(port), '-c', 'listen_addresses=127.0.0.1', '-k', ''];
+  args.push(...parameters.flatMap((parameter) => ['-c', parameter]));
   const { pid, stop } = await start(join(programs, 'postgres'), args, {
     ...user,
     cwd: data,
@@ -34,7 +35,7 @@ async function startPostgres(folder) {
     signal: 'SIGINT',
     ready: async () => Object.assign(settings, await settingsOf(url('postgres'))),
   });
-  return { pid, url, settings, stop };
+  return { pid, port, url, settings, stop };
 }
 
 /**

@@ -1,0 +1,49 @@
+/** Cadre's Temporal server, with its counters. It syncs each commit to disk. */
+const { connect } = require('../../dist/client');
+const { startDurableServer } = require('../peers/children');
+const { freePort } = require('../peers/programs');
+
+/** Returns the requests of Cadre's processes as `calls` and `polls`, and the `actions` that Temporal Cloud would bill. */
+async function readCounters(metricsPort) {
+  const metrics = await (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text();
+  const counts = { calls: 0, polls: 0, actions: 0 };
+  for (const [, name, labels, value] of metrics.matchAll(/^(service_requests|action)\{(.*)\} (\S+)$/gm)) {
+    if (!labels.includes('namespace="default"')) continue;
+    if (name === 'action') counts.actions += Number(value);
+    else if (labels.includes('service_name="frontend"'))
+      counts[labels.includes('operation="Poll') ? 'polls' : 'calls'] += Number(value);
+  }
+  return counts;
+}
+
+async function startTemporal(folder) {
+  const metricsPort = await freePort();
+  const { pid, address, version, stop } = await startDurableServer({ folder, metricsPort });
+  const client = await connect({ address, namespace: 'default', configured: true }, 20_000);
+  return {
+    pid,
+    port: Number(address.split(':')[1]),
+    version,
+    readCounters: () => readCounters(metricsPort),
+    /** Throws unless the worker in the process `worker` polls for activities. */
+    async checkWorker(worker) {
+      const request = { namespace: 'default', taskQueue: { name: 'cadre' }, taskQueueType: 2 };
+      const { pollers } = await client.workflowService.describeTaskQueue(request);
+      if (!pollers.some(({ identity }) => identity.startsWith(`${worker}@`)))
+        throw new Error('The worker does not poll for activities');
+    },
+    /** Returns the size of the histories of the ended workflows that began between two times. */
+    async sumHistoryBytes({ from, to }) {
+      let bytes = 0;
+      for await (const { startTime, historySize = 0 } of client.workflow.list())
+        if (startTime >= from && startTime <= to) bytes += historySize;
+      return bytes;
+    },
+    async stop() {
+      await client.connection.close();
+      await stop();
+    },
+  };
+}
+
+module.exports = { startTemporal };
