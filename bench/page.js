@@ -125,7 +125,7 @@ function fakeApi() {
     {},
     {
       async *list({ limit }) {
-        for (const summary of tasks.slice(0, limit)) yield { tasks: [{ summary }], workflows: 1 };
+        for (const task of tasks.slice(0, limit)) yield { tasks: [{ summary: task }], workflows: 1 };
       },
     },
   );
