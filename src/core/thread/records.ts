@@ -59,12 +59,17 @@ export interface Passage {
 /** One turn as models read it. It has several passages after a handoff. */
 export type Exchange = readonly Passage[];
 
-/** A stored list of {@link Exchange}. It is a reference, so that earlier versions report it as a missing artifact. */
-export interface HistoryBlock extends ArtifactReference {
-  /** Name of the thread's record with the content. Absent if the block is an artifact. */
-  readonly record?: string;
+/** A stored list of {@link Exchange}. Earlier releases have stored it as an artifact. */
+export type HistoryBlock = (ArtifactReference | BlockRecord) & {
   /** Number of the block's first exchanges that count. Default: all. */
   readonly exchanges?: number;
+};
+
+/** Each turn stores the list of its blocks three times, so this is short. */
+interface BlockRecord {
+  /** Name of the thread's record with the content. */
+  readonly record: string;
+  readonly bytes: number;
 }
 
 /** The earlier turns that a model gets. */
@@ -170,12 +175,17 @@ export interface Reply {
   readonly scheduledAt?: number;
   /** Present if the page has got one text and nothing else. The end of the turn then need not read the stream. */
   readonly isOneText?: true;
+  /** Present if the page has got other parts, and all of them from this attempt. */
+  readonly groups?: readonly StoredGroup[];
   readonly stopReason?: NonNullable<ThreadMessage['stopReason']>;
   /** Present in the reply that an agent leaves for the next one at a handoff. True after a text, a file or a write. */
   readonly hasResponded?: boolean;
 }
 
-export type TurnOutcome = { readonly output: Stored } | { readonly failure: FailureInfo };
+/** `isLastText`: present in an entry if the output is the answer's last text. Read it with `entry-outcome.ts`. */
+export type TurnOutcome =
+  | { readonly output: Stored; readonly isLastText?: true }
+  | { readonly failure: FailureInfo };
 
 /** An entry of the transcript. */
 export interface EndedTurn {

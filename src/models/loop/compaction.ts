@@ -14,6 +14,7 @@ import { countOf } from '../../core/count-of';
 import { CadreError, type FailureType, isCadreError } from '../../core/failures';
 import { jsonBytes } from '../../core/json';
 import type { Exchange, FailedSummary } from '../../core/thread/records';
+import { takeNewerBlocks } from '../../storage/thread/history-blocks';
 import { asText } from '../../storage/transcript/as-text';
 import { withoutReasoning } from '../../storage/transcript/reasoning';
 import { truncateBytes } from '../cut-bytes';
@@ -139,10 +140,11 @@ export class Compaction {
     const { exchanges, view, context } = this.transcript;
     if (turn === undefined || view.earlier === undefined) throw new Error('Only a turn has earlier turns');
     const { summary = '', blocks } = view.earlier.history;
+    const newer = takeNewerBlocks(blocks);
     const isNoted = summary.endsWith(LEFT_OUT);
     const history = {
       summary: isNoted ? summary : `${summary}\n\n${LEFT_OUT}`.trimStart(),
-      blocks: blocks.length > 1 ? takeNewerHalf(blocks) : [await turn.storeTurns(takeNewerHalf(exchanges))],
+      blocks: newer.length > 0 ? newer : [await turn.storeTurns(takeNewerHalf(exchanges))],
     };
     await this.transcript.setView({ ...view, earlier: { ...view.earlier, history, isSummarised: true } });
     const rationale =

@@ -1,8 +1,11 @@
-/** Stores the earlier turns of a thread in blocks, so that a turn reads few objects and writes one small one. */
+/**
+ * Stores the earlier turns of a thread in blocks. No block is removed before its thread, because an edit or a fork can
+ * return to any entry. So a turn writes a block with only itself, and few turns copy the small blocks into a larger one.
+ */
 import { CadreError } from '../../core/failures';
 import { jsonBytes } from '../../core/json';
 import type { Exchange, History, HistoryBlock } from '../../core/thread/records';
-import { referenceOf } from '../artifact-path';
+import { digest } from '../../util/digest';
 import type { ArtifactStore } from '../artifact-store';
 import { readJson } from '../large-json';
 import { usesEarlierLayout } from '../owner-folder';
@@ -11,6 +14,13 @@ import { transcriptFolder } from './thread-store';
 
 /** A block of this size gets no more turns. */
 const BLOCK_BYTES = 32 * 1024;
+/** An import knows all its turns, and each of its entries lists the blocks before it. So its blocks are larger. */
+const PACKED_BYTES = 128 * 1024;
+/** Maximum number of smaller blocks at the end of a history. In a bucket, each costs a request per turn. */
+const OPEN_MAXIMUM = 10;
+/** An open block is copied again only if the blocks after it have this many times its size, or to fill a block. */
+const GROWTH = 3;
+const HASH_LENGTH = 24;
 /**
  * Size from which the oldest blocks are dropped. It is about a million tokens, so only a thread that no model summarises
  * reaches it.
@@ -26,7 +36,7 @@ export async function readExchanges(artifacts: ArtifactStore, { blocks }: Histor
 }
 
 async function readBlock(artifacts: ArtifactStore, block: HistoryBlock): Promise<Exchange[]> {
-  if (block.record === undefined) return load<Exchange[]>(artifacts, block);
+  if (!('record' in block)) return load<Exchange[]>(artifacts, block);
   const content = await artifacts.recall(block.record);
   if (content === undefined)
     throw new CadreError(
@@ -42,12 +52,12 @@ export async function writeBlock(
   key: string,
   exchanges: readonly Exchange[],
 ): Promise<HistoryBlock> {
-  const content = Buffer.from(JSON.stringify(exchanges));
+  const json = JSON.stringify(exchanges);
+  const content = Buffer.from(json);
   if (usesEarlierLayout()) return artifacts.put(content);
-  const reference = await referenceOf(content);
-  const record = `${transcriptFolder(key)}/blocks/${reference.artifact.replace('sha256:', '')}`;
+  const record = `${transcriptFolder(key)}/blocks/${digest(json, HASH_LENGTH)}`;
   await artifacts.record(record, content);
-  return { ...reference, record };
+  return { record, bytes: content.length };
 }
 
 export async function appendExchange(
@@ -57,11 +67,35 @@ export async function appendExchange(
   exchange: Exchange,
 ): Promise<History> {
   const blocks = [...history.blocks];
-  const open = (blocks.at(-1)?.bytes ?? Infinity) < BLOCK_BYTES ? blocks.splice(-1) : [];
+  const merged = blocks.splice(blocks.length - countMerged(blocks, jsonBytes(exchange)));
   blocks.push(
-    await writeBlock(artifacts, key, [...(await readExchanges(artifacts, { blocks: open })), exchange]),
+    await writeBlock(artifacts, key, [...(await readExchanges(artifacts, { blocks: merged })), exchange]),
   );
   return withNewestBlocks(history, blocks);
+}
+
+/** Returns the number of last blocks to copy into the block of a new turn with `added` bytes. */
+function countMerged(blocks: readonly HistoryBlock[], added: number): number {
+  const last = blocks.slice(-OPEN_MAXIMUM);
+  const open = last.slice(last.findLastIndex(({ bytes }) => bytes >= BLOCK_BYTES) + 1);
+  if (measure(open) + added >= BLOCK_BYTES) return open.length;
+  if (open.length < OPEN_MAXIMUM) return 0;
+  const first = open.findIndex(
+    ({ bytes }, index) => GROWTH * bytes <= measure(open.slice(index + 1)) + added,
+  );
+  return open.length - Math.max(0, first);
+}
+
+/** Returns the newer blocks that have a quarter to a half of the bytes. Returns none if the sizes do not allow that. */
+export function takeNewerBlocks(blocks: readonly HistoryBlock[]): HistoryBlock[] {
+  const all = measure(blocks);
+  let room = all / 2;
+  const newer = blocks.slice(blocks.findLastIndex(({ bytes }) => (room -= bytes) < 0) + 1);
+  return measure(newer) < all / 4 ? [] : newer;
+}
+
+function measure(blocks: readonly HistoryBlock[]): number {
+  return blocks.reduce((sum, { bytes }) => sum + bytes, 0);
 }
 
 /** Stores many turns in few blocks. Replaces each `exchange` with the part of its block that ends with it. */
@@ -74,7 +108,7 @@ export async function packExchanges<Turn extends { readonly exchange: Exchange }
   let bytes = 0;
   for (const [index, turn] of turns.entries()) {
     bytes += jsonBytes(turn.exchange);
-    if (bytes < BLOCK_BYTES && index < turns.length - 1) continue;
+    if (bytes < PACKED_BYTES && index < turns.length - 1) continue;
     const group = turns.slice(packed.length, index + 1);
     const block = await writeBlock(
       artifacts,
@@ -95,7 +129,6 @@ export function addPackedBlock(history: History, block: HistoryBlock): History {
 }
 
 function withNewestBlocks(history: History, blocks: HistoryBlock[]): History {
-  const measure = (): number => blocks.reduce((sum, { bytes }) => sum + bytes, 0);
-  while (blocks.length > BLOCKS_MINIMUM && measure() > HISTORY_BYTES) blocks.shift();
+  while (blocks.length > BLOCKS_MINIMUM && measure(blocks) > HISTORY_BYTES) blocks.shift();
   return { ...history, blocks };
 }

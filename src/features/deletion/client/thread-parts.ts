@@ -30,7 +30,7 @@ export async function readThreadParts(
   const transcript = new Transcript(artifacts, key);
   const entries = await transcript.readEntries(0, (await transcript.state(0)).ended);
   for (const { state, ...entry } of entries) {
-    const shared = state.history.blocks.filter(({ record }) => record === undefined);
+    const shared = state.history.blocks.filter((block) => !('record' in block));
     footprint.addArtifacts([entry, state.handoff, shared]);
   }
   const turns = new Set([...entries.map(({ turn }) => turn), ...known]);

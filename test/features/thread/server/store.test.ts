@@ -1,8 +1,16 @@
 import { type Exchange, type History, NEW_THREAD } from '../../../../src/core/thread/records';
 import { FileArtifactStore } from '../../../../src/storage/artifact-store';
 import { load } from '../../../../src/storage/stored-values';
-import { appendExchange, readExchanges } from '../../../../src/storage/thread/history-blocks';
+import {
+  addPackedBlock,
+  appendExchange,
+  packExchanges,
+  readExchanges,
+  takeNewerBlocks,
+} from '../../../../src/storage/thread/history-blocks';
 import { Transcript, TurnRecords } from '../../../../src/storage/thread/thread-store';
+import { jsonBytes } from '../../../../src/core/json';
+import { MemoryArtifacts } from '../../../../src/testing/memory-artifacts';
 import { TemporaryFolder } from '../../../support/temporary-folder';
 
 const folder = new TemporaryFolder();
@@ -32,6 +40,58 @@ test('turns share blocks and keep their order', async () => {
   for (const exchange of exchanges) history = await appendExchange(open(), 'key', history, exchange);
   expect(history.blocks).toHaveLength(3);
   expect(await readExchanges(open(), history)).toEqual(exchanges);
+});
+
+const makeExchange = (number: number, bytes: number): Exchange => [
+  { agent: `${number}`, messages: [{ role: 'user', content: 'x'.repeat(bytes) }] },
+];
+
+test.each([
+  [100, 6],
+  [700, 3],
+  [3000, 2],
+  [40_000, 1.01],
+])(
+  'turns of %i bytes are stored at most %d times, in few blocks that stay readable',
+  async (bytes, times) => {
+    const artifacts = new MemoryArtifacts();
+    const record = jest.spyOn(artifacts, 'record');
+    const exchanges = Array.from({ length: 100 }, (_, number) => makeExchange(number, bytes));
+    const histories: History[] = [];
+    for (const exchange of exchanges)
+      histories.push(await appendExchange(artifacts, 'key', histories.at(-1) ?? { blocks: [] }, exchange));
+    const written = record.mock.calls.reduce((sum, [, content]) => sum + content.length, 0);
+    expect(written / jsonBytes(exchanges)).toBeLessThanOrEqual(times);
+    for (const { blocks } of histories)
+      expect(blocks.filter((block) => block.bytes < 32 * 1024).length).toBeLessThanOrEqual(10);
+    // An edit can return to any entry.
+    for (const index of [0, 9, 10, 54, 99])
+      expect(await readExchanges(artifacts, histories[index] as History)).toEqual(
+        exchanges.slice(0, index + 1),
+      );
+  },
+);
+
+test('the entries of 1,000 imported turns list their blocks in less than half the bytes of the turns', async () => {
+  const artifacts = new MemoryArtifacts();
+  const exchanges = Array.from({ length: 1000 }, (_, number) => makeExchange(number, 3000));
+  const turns = exchanges.map((exchange) => ({ exchange }));
+  let history: History = { blocks: [] };
+  let listed = 0;
+  for (const { block } of await packExchanges(artifacts, 'f'.repeat(32), turns))
+    listed += jsonBytes((history = addPackedBlock(history, block)));
+  expect(listed).toBeLessThan(jsonBytes(exchanges) / 2);
+  history = await appendExchange(artifacts, 'key', history, makeExchange(0, 1));
+  expect(await readExchanges(artifacts, history)).toEqual([...exchanges, makeExchange(0, 1)]);
+});
+
+test.each([
+  [[40, 40, 40, 40], 2],
+  [[40, 40, 3, 3, 3], 0],
+  [[40, 40, 40, 3, 3, 3], 4],
+  [[40], 0],
+])('the newer half of blocks with the sizes %j has %i of them', (sizes, count) => {
+  expect(takeNewerBlocks(sizes.map((bytes) => ({ record: 'block', bytes })))).toHaveLength(count);
 });
 
 test('a history without a summary keeps its first turn until it exceeds 4 MiB', async () => {
