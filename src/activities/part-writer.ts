@@ -13,6 +13,8 @@ import {
 } from '../core/streams/entry';
 import { type AnswerContent, answerItems, limitValue, resultItem } from '../core/streams/items';
 import type { UiPart } from '../core/streams/ui-part';
+import type { StoredGroup } from '../core/thread/finish-answer';
+import { ChatOutput } from './chat-output';
 import { PartScope, isPart } from './part-scope';
 import type { AgentContext } from './agent-context';
 import type { PartWriters } from './part-writers';
@@ -76,6 +78,7 @@ export class PartWriter {
   private sending: Promise<void> | undefined;
   private ended: AbortController | undefined;
   private hasEnded = false;
+  private readonly output: ChatOutput | undefined;
 
   /** `isChat`: true in a turn, whose page also needs the order of parts, streamed inputs and large outputs. */
   constructor(
@@ -85,11 +88,17 @@ export class PartWriter {
     readonly isChat = false,
   ) {
     this.stream = this.makeStream(new PartScope(source.step));
+    this.output = isChat ? new ChatOutput(source.step) : undefined;
   }
 
   /** True if the step has shown one text of a model and nothing else. */
   get isOneText(): boolean {
     return this.shown === 1 && this.source.attempt === 1 && this.source.retry === 1;
+  }
+
+  /** Returns the parts that this attempt has shown in a chat. Undefined if they are large, or if an answer was held. */
+  toGroups(): StoredGroup[] | undefined {
+    return this.output?.toGroups(this.items);
   }
 
   /** `name` identifies the call in all attempts of the step. */
@@ -139,6 +148,7 @@ export class PartWriter {
   /** Writes a recorded answer. */
   answer(mark: Omit<StreamMark, 'scheduled'>, content: readonly AnswerContent[]): void {
     const { id, isHeld } = mark;
+    if (isHeld) this.output?.discard();
     const items = answerItems(mark, content, this.isChat);
     this.shown += Math.max(1, items[0].parts?.length ?? 1);
     for (const { toolCallId } of items[0].calls)
@@ -256,6 +266,7 @@ export class PartWriter {
       this.writtenAt = performance.now();
       this.items = [];
       if (items.length > 0) this.unsent.push(formatEntry({ ...this.source, time: Date.now(), items }));
+      if (items.length > 0) this.output?.add(items);
       const isStored = await this.store.append(this.name(), this.unsent);
       if (isStored || hasEnded) {
         this.unsent = [];

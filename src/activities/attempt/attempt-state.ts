@@ -44,6 +44,7 @@ export interface StepAccess {
   readonly attempt: CallingAttempt & {
     readonly guard: CallGuard;
     readonly callLimit: number | undefined;
+    readonly isFirst: boolean;
     handBackAfterProgress(): void;
   };
 }

@@ -177,6 +177,12 @@ export class Attempt {
     return (this.madeCalls ??= this.makeCalls());
   }
 
+  /** True if no earlier attempt of the step has failed, waited or asked. */
+  get isFirst(): boolean {
+    const { handedBack, answers = [], storedAnswers, resolutions = 0 } = this.start;
+    return this.attempt === 1 && !handedBack && answers.length === 0 && !storedAnswers && resolutions === 0;
+  }
+
   get guard(): CallGuard {
     const { callGuard: own, models, handedBack } = this.start;
     const guards = { own, find: models?.findGuard };

@@ -21,7 +21,7 @@ import {
   toolNameOf,
 } from '../streams/ui-part';
 import { listBrowserCalls } from './browser-calls';
-import { type PartGroup, finishAnswer } from './finish-answer';
+import { type PartGroup, type StoredGroup, finishAnswer } from './finish-answer';
 import type { ThreadMessage } from './message';
 
 export type AskedEvent = Extract<ChatEvent, { readonly type: 'question' }>;
@@ -46,6 +46,21 @@ export class AnswerView {
 
   /** `approver`: present if the reader answers approvals, and therefore sees the calls of delegates that need one. */
   constructor(private readonly approver?: { readonly ofDelegates: boolean }) {}
+
+  /** Returns a view that only lacks {@link finish}. */
+  static fromGroups(groups: readonly StoredGroup[]): AnswerView {
+    const view = new AnswerView();
+    for (const [index, { parts, ...group }] of groups.entries())
+      view.groups.set(String(index), {
+        ...group,
+        parts: new Map(parts.map((part, at) => [String(at), part])),
+      });
+    return view;
+  }
+
+  toGroups(): StoredGroup[] {
+    return [...this.groups.values()].map((group) => ({ ...group, parts: [...group.parts.values()] }));
+  }
 
   get parts(): UiPart[] {
     return [...this.groups.values()].flatMap(({ step, kind, parts, isHeld }): UiPart[] => {

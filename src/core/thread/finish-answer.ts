@@ -18,6 +18,11 @@ export interface PartGroup {
   isHeld?: boolean;
 }
 
+/** A group as JSON. */
+export interface StoredGroup extends Omit<PartGroup, 'parts'> {
+  readonly parts: readonly UiPart[];
+}
+
 /** `answer`: undefined if the turn never started. `speaks`: returns true for a step that answers the user. */
 export function finishAnswer(
   groups: readonly PartGroup[],

@@ -40,6 +40,8 @@ export interface ThreadMessage {
     readonly at?: number;
     /** @internal Present in an entry of the transcript if the parts have a separate record. */
     readonly hasParts?: true;
+    /** @internal Present in an entry if the parts are those of the message, with a `step-start` at these indexes. */
+    readonly stepStarts?: readonly number[];
   };
 }
 

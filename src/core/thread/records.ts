@@ -6,6 +6,7 @@ import type { StoredFile } from '../stored-file';
 import type { ArtifactReference, Stored } from '../stored';
 import type { TaskInput } from '../task/input';
 import type { ModelUsage } from '../usage';
+import type { StoredGroup } from './finish-answer';
 import type { Notice } from './job';
 import type { ThreadMessage } from './message';
 import type { StoredFolder } from '../stored-folder';

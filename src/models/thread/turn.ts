@@ -110,12 +110,22 @@ export class Turn<Input> {
         const scheduledAt = given.attempt.scope?.scheduledAt ?? Date.now();
         const workspace = tools.workspace?.version;
         await adoptFiles(context.artifacts, workspace);
+        const writer = partWriterOf(context);
+        const isOneText = messages.length === 2 && writer?.isOneText === true;
+        const isWhole = !isHanded && given.attempt.step?.attempt.isFirst === true;
+        const needsGroups = !isOneText || ending?.reason !== undefined || this.speaker.output !== undefined;
+        const groups = isWhole && needsGroups ? writer?.toGroups() : undefined;
         const reply = {
           messages,
           untrusted: tools.trust.hasRead,
           scheduledAt,
-          ...(messages.length === 2 && partWriterOf(context)?.isOneText && { isOneText: true as const }),
-          ...omitUndefined({ workspace, untrustedOrigin: tools.trust.cause, stopReason: ending?.reason }),
+          ...(isOneText && { isOneText: true as const }),
+          ...omitUndefined({
+            workspace,
+            groups,
+            untrustedOrigin: tools.trust.cause,
+            stopReason: ending?.reason,
+          }),
         };
         if (ending && given.delegation?.handsOver) {
           const note = { messages: [], untrusted: false, scheduledAt, hasResponded: ending.hasResponded };

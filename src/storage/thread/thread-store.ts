@@ -269,11 +269,18 @@ export class TurnRecords {
   /** Returns the reply of the latest attempt. An attempt that has timed out may write after it. */
   async lastReply(action: string, agent: string): Promise<Reply | undefined> {
     let last: Reply | undefined;
-    for (let version = 1; ; version += 1) {
-      const next = await this.reply(action, agent, version).read();
-      if (next === undefined) return last;
-      if ((next.scheduledAt ?? 0) >= (last?.scheduledAt ?? 0)) last = next;
+    for (let version = 1; ; version += 2) {
+      const read = [version, version + 1].map((one) => this.reply(action, agent, one).read());
+      for (const next of await Promise.all(read)) {
+        if (next === undefined) return last;
+        if ((next.scheduledAt ?? 0) >= (last?.scheduledAt ?? 0)) last = next;
+      }
     }
+  }
+
+  /** Call it only after the turn's entry. Removes the first version, which is nearly always the only one. */
+  removeReply(action: string, agent: string): Promise<void> {
+    return this.reply(action, agent, 1).remove();
   }
 
   private reply(action: string, agent: string, version: number): JsonRecord<Reply> {

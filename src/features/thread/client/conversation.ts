@@ -6,6 +6,7 @@ import type { ThreadMemo } from '../../../core/thread/turn';
 import { userMessage } from '../../../core/thread/user-message';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { readLimitsOf } from '../../../storage/read-limits';
+import { addShownParts } from '../../../storage/thread/shown-parts';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import { mapConcurrently } from '../../../util/map-concurrently';
 
@@ -58,11 +59,7 @@ export class Conversation {
 
   /** Adds the parts that answers keep in separate records, because they may be large. */
   withShownParts(messages: readonly ThreadMessage[]): Promise<ThreadMessage[]> {
-    return mapConcurrently(messages, this.atOnce, async (message) => {
-      const { hasParts, ...ui } = message.ui ?? {};
-      const parts = hasParts && (await this.recordsOf(message.turn).shown.read());
-      return parts ? { ...message, ui: { ...ui, parts } } : message;
-    });
+    return mapConcurrently(messages, this.atOnce, (message) => addShownParts(this.artifacts, message));
   }
 
   /** Returns the messages of the turn that has the user's message `id`. Undefined if the conversation has none. */

@@ -454,6 +454,18 @@ export class Thread<Answer = string> {
     return task?.memo?.[NEEDS_ATTENTION] ? turn : undefined;
   }
 
+  /** @internal Returns true if `turn` has begun, and no message or import has followed its own. Usually one round trip. */
+  async endsWithMessageOf(turn: string): Promise<boolean> {
+    if (!isTurn(turn)) return false;
+    const { start, said } = this.recordsOf(turn);
+    const [last, begun, texts] = await Promise.all([
+      this.queue.claims.readLast(),
+      start.read(),
+      said.accepted(),
+    ]);
+    return last?.items.at(-1)?.turn === turn && begun?.kind === 'started' && texts.length === 0;
+  }
+
   /** @internal Returns the ids of the tool calls that an unfinished turn has undone so far. */
   async readUndoneCalls(turn: string): Promise<readonly string[]> {
     return (await readEffects(this.client, turn, [], false))?.undoneCalls ?? [];

@@ -3,12 +3,14 @@ import type { Client } from '@temporalio/client';
 import { CadreError, isCadreError } from '../../../core/failures';
 import type { HistoryFact } from '../../../core/history-facts';
 import { DENIED_MEMO } from '../../../core/names';
+import { readOutcome } from '../../../core/thread/entry-outcome';
+import type { TurnOutcome, TurnStart } from '../../../core/thread/records';
 import { DROPPED, WITHDRAWN } from '../../../core/thread/turn-task';
 import { isRecord } from '../../../core/json';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { accessDenied } from '../../../core/store-outage';
 import { load } from '../../../storage/stored-values';
-import { TurnRecords } from '../../../storage/thread/thread-store';
+import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { reportLostServer } from '../../../client/connection/lost-server';
 import { withNoWorkerWarning } from '../../../client/deployment/warn-of-no-worker';
@@ -72,9 +74,7 @@ export class TurnHandle<Answer> extends TaskHandle<Answer> {
     const [own] = await Promise.allSettled([super.result()]);
     if (own.status === 'fulfilled') return own.value;
     if (!isTaskNotFound(own.reason)) throw own.reason;
-    const start = await this.#records.start.read();
-    const outcome =
-      start?.kind === 'withdrawn' ? { failure: start.refusal ?? WITHDRAWN } : await this.#records.end.read();
+    const outcome = await this.#readOutcome(await this.#records.start.read());
     if (outcome === undefined) throw own.reason;
     if ('failure' in outcome) throw new TaskFailedError(outcome.failure, undefined, undefined);
     return (await load(this.#artifacts, outcome.output)) as Answer;
@@ -93,6 +93,15 @@ export class TurnHandle<Answer> extends TaskHandle<Answer> {
     const start = await this.#records.start.read();
     if (start?.kind === 'withdrawn' && start.refusal?.type === 'InputInvalid')
       throw new CadreError('InputInvalid', start.refusal.message, { details: { field: 'files' } });
+  }
+
+  async #readOutcome(start: TurnStart | undefined): Promise<TurnOutcome | undefined> {
+    if (start?.kind === 'withdrawn') return { failure: start.refusal ?? WITHDRAWN };
+    const end = await this.#records.end.read();
+    if (start === undefined || end === undefined || !('isLastText' in end)) return end;
+    // A worker of an earlier release has repeated the end, and has copied the entry's short form.
+    const entry = await new Transcript(this.#artifacts, start.key).entry(start.state.ended + 1).read();
+    return entry && readOutcome(entry);
   }
 
   async #isWithdrawn(): Promise<boolean> {

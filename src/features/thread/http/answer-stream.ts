@@ -9,12 +9,15 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { TaskHandle } from '../../../assembly/task-handle';
+import { readNewAnswer } from '../client/read-answer';
 import type { Thread } from '../client/thread';
 import type { PlacedChatEvent } from '../../../client/streams/chat-events';
 import { isCadreError } from '../../../core/failures';
 import type { UiPart } from '../../../core/streams/ui-part';
 import { AnswerView, type AskedEvent } from '../../../core/thread/answer-view';
 import type { ThreadMessage } from '../../../core/thread/message';
+import type { TurnStart } from '../../../core/thread/records';
+import { ANSWER_STEP } from '../../../core/thread/turn';
 import { TurnRecords } from '../../../storage/thread/thread-store';
 import type { PageState } from '../transport/protocol';
 import { type AnswerMessages, listParts, showNotice } from './answer-message';
@@ -75,6 +78,8 @@ export async function* streamAnswer(answer: OpenAnswer, signal: AbortSignal): As
   const questions = new Map<string, AskedEvent>();
   const operator = new OperatorWait(turn, answer.showsWait === true, page !== undefined && !answer.readOnly);
   let isLive = start === 'new';
+  /** The record that leads to the turn's entry. It is read while the worker writes that entry. */
+  let started: Promise<TurnStart | undefined> | undefined;
   for await (const event of readEvents(answer, signal)) {
     if (event.type === 'lost') return yield OUTDATED;
     if (event.type === 'expired') {
@@ -90,6 +95,8 @@ export async function* streamAnswer(answer: OpenAnswer, signal: AbortSignal): As
       view.add(event);
       transient.collect();
       undo.add(event);
+      if (event.type === 'step' && event.step === ANSWER_STEP && event.state === 'completed')
+        started ??= new TurnRecords(turn.store, turn.id).start.read().catch(() => undefined);
       if (event.type === 'question') questions.set(event.step, event);
     }
     if (!isLive) continue;
@@ -112,7 +119,8 @@ export async function* streamAnswer(answer: OpenAnswer, signal: AbortSignal): As
   signal.throwIfAborted();
   yield operator.end();
   // A turn that was cancelled before its start is not in the transcript.
-  const recorded = yield* waitForAnswer(answer, undo, signal);
+  const recorded =
+    (await readNewAnswer(turn.store, turn.id, await started)) ?? (yield* waitForAnswer(answer, undo, signal));
   view.finish(recorded);
   // The events end at a Stop, but the transcript also has the work until the step has stopped.
   const showsRecorded = recorded?.failure !== undefined && writer.update(listParts(recorded));

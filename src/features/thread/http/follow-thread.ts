@@ -67,6 +67,7 @@ export function withMoreSignal(
   const { thread, page } = reader;
   async function hasOtherMessages(turn: unknown): Promise<boolean> {
     if (page?.position === undefined || turn === undefined) return false;
+    if (typeof turn === 'string' && (await thread.endsWithMessageOf(turn))) return false;
     const { messages, turns } = await thread.open(3);
     // A text of `turn.say` is a further message of the same turn.
     const said = messages.filter((message) => message.turn === turn && message.role === 'user');

@@ -9,12 +9,17 @@ import { CadreError } from '../../../core/failures';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { type TaskState, INITIAL_TASK_STATE, isOpen, stepState } from '../../../core/task/state';
 import type { EndedTurn, History, ThreadState } from '../../../core/thread/records';
+import { readOutcome, shortenOutcome } from '../../../core/thread/entry-outcome';
+import type { ThreadMessage } from '../../../core/thread/message';
+import { findStepStarts } from '../../../core/thread/step-starts';
 import { userMessage } from '../../../core/thread/user-message';
 import { addUsage } from '../../../core/usage';
+import { type ArtifactStore, FileArtifactStore } from '../../../storage/artifact-store';
+import { isPostgresStore } from '../../../storage/postgres/postgres-artifact-store';
 import { appendExchange } from '../../../storage/thread/history-blocks';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import type { TurnDependencies } from './dependencies';
-import { type TurnReport, reportAnswer } from './turn-report';
+import { type Speaker, type TurnReport, readSpeakers, reportAnswer } from './turn-report';
 import { endUnanswered } from './notice-turns';
 import { startTurnHook } from './start-turn-hook';
 import { WITHDRAWN } from '../../../core/thread/turn-task';
@@ -32,11 +37,12 @@ export async function endTurn(
   const { artifacts } = dependencies;
   const records = new TurnRecords(artifacts, turn);
   const final = known ?? (await readFinalState(turn, dependencies));
-  const [start, sent, summarised, said, { state: task }] = await Promise.all([
+  const [start, sent, summarised, said, speakers, { state: task }] = await Promise.all([
     records.start.read(),
     records.message.read(),
     records.summarised.read(),
     records.said.close(),
+    readSpeakers(final, records),
     knownUsage({ state: final }, artifacts),
   ]);
   const startHook = (key: string, entry: EndedTurn): Promise<void> =>
@@ -51,29 +57,29 @@ export async function endTurn(
     );
   if (start?.kind !== 'started' || sent === undefined)
     throw new CadreError('ArtifactMissing', `The records of ${turn} are not in this worker's artifact store`);
-  const ended = { turn, start, sent, said, task, records };
+  const ended = { turn, start, sent, said, task };
   const step = stepState(task, ANSWER_STEP);
   const report = await (task.phase.kind === 'completed' && step.kind === 'completed'
-    ? reportAnswer(ended, step.output, dependencies)
+    ? reportAnswer(ended, speakers, step.output, dependencies)
     : reportFailure(ended, dependencies));
   const transcript = new Transcript(artifacts, start.key);
-  const hasParts = await storeShownParts(records, report);
-  const ui = {
-    usage: addUsage(...usageByAgent(task).values()),
-    at: Date.now(),
-    ...(hasParts && { hasParts }),
-  };
+  const [shown, appended] = await Promise.all([
+    storeShownParts(records, report),
+    appendExchange(artifacts, start.key, summarised ?? start.state.history, report.exchange),
+  ]);
+  const ui = { usage: addUsage(...usageByAgent(task).values()), at: Date.now(), ...shown };
   const { notice } = sent;
   const messages = [
     ...(notice ? said : [sent, ...said]).map((one) => userMessage(turn, one)),
     { ...report.answer, id: sent.answerId ?? turn, ui, ...omitUndefined({ notice }) },
   ];
   let { state: before, after, keptNotices } = start;
-  let earlier = summarised ?? before.history;
+  let history = appended;
   for (;;) {
-    const history = await appendExchange(artifacts, start.key, earlier, report.exchange);
     const state = nextState(turn, before, history, task, report);
-    const { outcome, failedUntrusted: untrusted } = report;
+    const { failedUntrusted: untrusted } = report;
+    // Only an entry in its usual place can be found from the turn's records.
+    const outcome = before === start.state ? shortenOutcome(report.outcome, report.answer) : report.outcome;
     const entry = await transcript.entry(state.ended).write({
       turn,
       messages,
@@ -84,28 +90,48 @@ export async function endTurn(
     });
     if (entry.turn === turn) {
       await startHook(start.key, entry);
-      await records.end.write(entry.outcome);
+      await Promise.all([records.end.write(readOutcome(entry)), removeReplies(artifacts, records, speakers)]);
       return { key: start.key, ended: state.ended };
     }
     // The workflow `cadreThread` was terminated during this turn, and other turns have ended since.
     before = entry.state;
     after = undefined;
     keptNotices = undefined;
-    earlier = before.history;
+    history = await appendExchange(artifacts, start.key, before.history, report.exchange);
   }
 }
 
-/** Returns false if the history shows only the texts and calls that the model has seen. */
-async function storeShownParts(records: TurnRecords, { shown = [], answer }: TurnReport): Promise<boolean> {
-  if (shown.length === 0) return false;
+/** Returns the fields for the entry. Without any, the history shows only the texts and calls that the model has seen. */
+async function storeShownParts(
+  records: TurnRecords,
+  { shown = [], answer }: TurnReport,
+): Promise<Pick<NonNullable<ThreadMessage['ui']>, 'hasParts' | 'stepStarts'>> {
+  if (shown.length === 0) return {};
+  const stepStarts = findStepStarts(shown, answer.parts);
+  if (stepStarts !== undefined) return { stepStarts };
   if (jsonBytes(shown) > SHOWN_MAXIMUM_BYTES) {
     log.warn(
       `The answer of ${answer.turn} has more than ${SHOWN_MAXIMUM_BYTES} bytes, so the history keeps only its texts and calls`,
     );
-    return false;
+    return {};
   }
   await records.shown.write(shown);
-  return true;
+  return { hasParts: true };
+}
+
+/**
+ * Removes the copies of the messages that the entry and its block now have. A repeated end then finds no reply, but
+ * its entry loses against the first one. Workers may lack the right to delete in a bucket or a custom store.
+ */
+async function removeReplies(
+  artifacts: ArtifactStore,
+  records: TurnRecords,
+  speakers: readonly Speaker[],
+): Promise<void> {
+  if (!isPostgresStore(artifacts) && !(artifacts instanceof FileArtifactStore)) return;
+  // `task.files()` reads the workspace from the reply.
+  const copies = speakers.filter(({ reply }) => reply !== undefined && reply.workspace === undefined);
+  await Promise.allSettled(copies.map(({ action, agent }) => records.removeReply(action, agent)));
 }
 
 async function readFinalState(turn: string, { temporal }: TurnDependencies): Promise<TaskState> {

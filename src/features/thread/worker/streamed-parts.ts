@@ -7,13 +7,23 @@ import { isCadreError } from '../../../core/failures';
 import { limitValue } from '../../../core/streams/items';
 import { type UiPart, isCall, toolNameOf } from '../../../core/streams/ui-part';
 import { AnswerView } from '../../../core/thread/answer-view';
+import type { StoredGroup } from '../../../core/thread/finish-answer';
 import type { MessagePart, ThreadMessage } from '../../../core/thread/message';
 import type { TurnDependencies } from './dependencies';
+
+type Answer = Pick<ThreadMessage, 'parts' | 'failure' | 'stopReason'>;
+
+/** Like {@link readShownParts}, for a turn whose whole output is in `groups`. */
+export function finishShownParts(groups: readonly StoredGroup[], answer: Answer): UiPart[] {
+  const view = AnswerView.fromGroups(groups);
+  view.finish(answer);
+  return view.parts;
+}
 
 /** Rejects only during an outage of the artifact store: a thread must continue without its live output. */
 export async function readShownParts(
   id: string,
-  answer: Pick<ThreadMessage, 'parts' | 'failure' | 'stopReason'>,
+  answer: Answer,
   { temporal, artifacts }: TurnDependencies,
 ): Promise<UiPart[] | undefined> {
   const taskLog = new TaskLog({ id, facts: (options) => readFacts(temporal, id, options) });

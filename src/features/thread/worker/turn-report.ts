@@ -9,6 +9,7 @@ import type {
   Exchange,
   Handoff,
   Passage,
+  Reply,
   SentText,
   StartedTurn,
   TurnOutcome,
@@ -22,7 +23,7 @@ import type { SaidInTurn } from '../../../storage/thread/said-texts';
 import type { TurnRecords } from '../../../storage/thread/thread-store';
 import { joinApprovedCalls } from './approved-calls';
 import type { TurnDependencies } from './dependencies';
-import { readShownParts } from './streamed-parts';
+import { finishShownParts, readShownParts } from './streamed-parts';
 import type { UiPart } from '../../../core/streams/ui-part';
 import { untrusted } from '../../../util/untrusted';
 import { describeEffects } from '../client/turn-effects';
@@ -36,7 +37,15 @@ export interface EndedTask {
   /** The texts from `turn.say` that a model has read. */
   readonly said: readonly SaidInTurn[];
   readonly task: TaskState;
-  readonly records: TurnRecords;
+}
+
+/** A step that has answered the user. Only a model agent has a reply. */
+export interface Speaker {
+  readonly step: Step;
+  readonly agent: string;
+  /** The step's idempotency key. */
+  readonly action: string;
+  readonly reply: Reply | undefined;
 }
 
 export interface TurnReport {
@@ -58,25 +67,33 @@ export interface TurnReport {
   readonly failedUntrusted?: true;
 }
 
+/** Returns the speakers in their order, or none if the task has not completed. */
+export function readSpeakers(task: TaskState, records: TurnRecords): Promise<Speaker[]> {
+  const steps = task.phase.kind === 'completed' ? speakingSteps(task, planStep(task, ANSWER_STEP)) : [];
+  const read = async (step: Step): Promise<Speaker> => {
+    const agent = actorOf(task, step);
+    const action = idempotencyKey({ root: rootOfStep(task, step.id), step: step.id, kind: 'act' });
+    return { step, agent, action, reply: await records.lastReply(action, agent) };
+  };
+  return Promise.all(steps.map(read));
+}
+
 export async function reportAnswer(
-  { turn, start, sent, said, task, records }: EndedTask,
+  { turn, start, sent, said, task }: EndedTask,
+  speakers: readonly Speaker[],
   output: Stored,
   dependencies: TurnDependencies,
 ): Promise<TurnReport> {
   const { artifacts, agents } = dependencies;
   const value = await load(artifacts, output);
   const text = typeof value === 'string' ? value : JSON.stringify(value);
-  const steps = speakingSteps(task, planStep(task, ANSWER_STEP));
   const exchange: Passage[] = [];
   let isOneText = typeof value === 'string' && task.plan?.steps.length === 1;
   let stopReason: ThreadMessage['stopReason'];
   let isUntrusted = false;
   let untrustedOrigin: string | undefined;
   let workspace: StoredFolder | undefined;
-  for (const step of steps) {
-    const agent = actorOf(task, step);
-    const action = idempotencyKey({ root: rootOfStep(task, step.id), step: step.id, kind: 'act' });
-    const reply = await records.lastReply(action, agent);
+  for (const { step, agent, reply } of speakers) {
     const isTrusted = reply === undefined ? agents.get(agent)?.trusted === true : !reply.untrusted;
     stopReason = reply?.stopReason;
     isOneText &&= reply?.isOneText === true && stopReason === undefined;
@@ -101,7 +118,11 @@ export async function reportAnswer(
   // The text of a step that `stopWhen` has ended is already there, before its calls.
   if (stopReason === undefined) parts.push({ type: 'text', text });
   const { undoneCalls = [] } = task.compensations ? await describeEffects(task, parts, artifacts) : {};
-  const last = steps.length > 1 ? steps.at(-1) : undefined;
+  const last = speakers.length > 1 ? speakers.at(-1)?.step : undefined;
+  const recorded = { parts, ...omitUndefined({ stopReason }) };
+  // Another step, or an agent that had the step before, may have shown more.
+  const isAlone = task.plan?.steps.length === 1 && speakers[0]?.agent === start.task.plan?.steps[0]?.agent;
+  const groups = isAlone && !task.failures?.length ? speakers[0]?.reply?.groups : undefined;
   return {
     outcome: { output },
     answer: {
@@ -114,7 +135,9 @@ export async function reportAnswer(
     },
     shown: isOneText
       ? undefined
-      : await readShownParts(turn, { parts, ...omitUndefined({ stopReason }) }, dependencies),
+      : groups
+        ? finishShownParts(groups, recorded)
+        : await readShownParts(turn, recorded, dependencies),
     exchange,
     workspace,
     handoff:

@@ -1,0 +1,16 @@
+import type { ThreadMessage } from '../../core/thread/message';
+import { withStepStarts } from '../../core/thread/step-starts';
+import type { ArtifactStore } from '../artifact-store';
+import { TurnRecords } from './thread-store';
+
+/** Returns a message of an entry with its `ui.parts`. Reads them if they have a separate record. */
+export async function addShownParts(
+  artifacts: ArtifactStore,
+  message: ThreadMessage,
+): Promise<ThreadMessage> {
+  const { hasParts, stepStarts, ...ui } = message.ui ?? {};
+  const parts = stepStarts
+    ? withStepStarts(message.parts, stepStarts)
+    : hasParts && (await new TurnRecords(artifacts, message.turn).shown.read());
+  return parts ? { ...message, ui: { ...ui, parts } } : message;
+}
