@@ -15,5 +15,6 @@ export function lastCharacters(text: string, length: number): string {
 
 /** Returns `text` on one line without control characters, truncated to `maximum` characters. */
 export function oneLine(text: string, maximum: number): string {
-  return truncate(text.replace(/[\s\p{Cc}]+/gu, ' ').trim(), maximum);
+  // A single space is not matched, because each match allocates.
+  return truncate(text.replace(/[\s\p{Cc}]{2,}|[^\S ]|\p{Cc}/gu, ' ').trim(), maximum);
 }

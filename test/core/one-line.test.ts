@@ -9,3 +9,7 @@ test.each([
   expect(truncate('a😀😀b', maximum)).toBe(expected);
   expect(oneLine(' a😀😀b\n', maximum)).toBe(expected);
 });
+
+test('each run of white space and control characters becomes one space', () => {
+  expect(oneLine('a b  c\td \ne\u0000f\u00a0g \u0007 h', 100)).toBe('a b c d e f g h');
+});
