@@ -56,6 +56,9 @@ import type { Guard } from '../breaker/guard';
 import type { RecordCache } from '../../storage/record-cache';
 import { CALLS_PER_ATTEMPT } from '../../core/policy';
 import type { JobAccess } from '../job-access';
+import { makeGetterAdder } from '../../util/make-getter-adder';
+
+const withSignal = makeGetterAdder('signal');
 
 /** Options of an {@link Attempt}. */
 export interface AttemptStart extends TaskGoal {
@@ -407,7 +410,6 @@ export class Attempt {
     const { task } = scope;
     const bind = (copy: () => AgentContext): ContextModels =>
       bindModels(start.models ?? {}, this, scope, start.handedBack?.waited === true, copy);
-    const signal = (): AbortSignal => this.signal;
     const { delegation, caller, conversation, workspace } = start;
     const tracked = <Result>(work: () => Promise<Result>): Promise<Result> =>
       delegation?.uninterrupted(work) ?? work();
@@ -418,7 +420,7 @@ export class Attempt {
     const { step, term } = envelope;
     const { instruction, resolutions = 0, artifacts } = start;
     const learning = start.learning ?? new Learning(NO_KNOWLEDGE, NOTHING_KEPT);
-    const context: AgentContext = {
+    const fields: Omit<AgentContext, 'signal'> = {
       ...goalFields(start),
       instruction,
       inputFrom: listInputSteps(envelope, start),
@@ -429,9 +431,6 @@ export class Attempt {
       task,
       ...scopeFields(envelope),
       parent: { task, ...spendingOf(envelope.budget ?? { lines: [] }), ...readScope(envelope) },
-      get signal() {
-        return signal();
-      },
       idempotencyKey: idempotencyKey(envelope),
       term,
       attempt: this.attempt,
@@ -450,6 +449,7 @@ export class Attempt {
       artifacts,
       log: scope.log,
     };
+    const context = withSignal(fields, () => this.signal);
     return attachAttemptState(context, {
       scope,
       learning,

@@ -3,6 +3,9 @@ import { Context, asyncLocalStorage } from '@temporalio/activity';
 import { TimeoutFailure } from '@temporalio/common';
 import { type AttemptScope, type RowCallRecords, makeActivityScope } from '../attempt/scope';
 import { TIMER_MAXIMUM } from '../../util/waiting';
+import { makeGetterAdder } from '../../util/make-getter-adder';
+
+const withDetails = makeGetterAdder('details');
 
 /** The activity in which the work runs. */
 export type HostActivity = Context;
@@ -146,11 +149,7 @@ export class Work {
       undefined,
       host.log,
       host.metricMeter,
-      {
-        get details() {
-          return host.cancellationDetails as NonNullable<Context['cancellationDetails']>;
-        },
-      },
+      withDetails({}, () => host.cancellationDetails as NonNullable<Context['cancellationDetails']>),
     );
   }
 }
