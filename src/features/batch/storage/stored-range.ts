@@ -1,6 +1,6 @@
 /** The records of one range of a batch in the artifact store. Workers and clients read them alike. */
 import { promisify } from 'node:util';
-import { gunzip, gzip } from 'node:zlib';
+import { gunzip } from 'node:zlib';
 import {
   type BatchInput,
   type RangeRecordKind,
@@ -11,6 +11,7 @@ import {
 } from '../core/batch';
 import type { RowEntry } from '../core/row-state';
 import type { ArtifactStore } from '../../../storage/artifact-store';
+import type { EntryArchive } from './entry-archive';
 import { type Journal, type RepeatRequest, openJournal } from './journal';
 import type { BatchTotals } from '../../../core/rows';
 
@@ -54,17 +55,14 @@ export class StoredRange {
     return events && (jsonLines(await promisify(gunzip)(events)) as RowEntry[]);
   }
 
-  /** Stores results and entries (as lines of JSON), then deletes the journal. Returns the stored totals. */
+  /** Stores results and entries, then deletes the journal. Returns the stored totals. */
   async finish(
     totals: BatchTotals,
     results: readonly RowRecord[],
-    entries: readonly string[],
+    entries: EntryArchive,
   ): Promise<BatchTotals> {
     const lines = [totals, ...results].map((one) => JSON.stringify(one)).join('\n');
-    await this.artifacts.record(
-      this.nameOf('events'),
-      await promisify(gzip)(entries.join('\n'), { level: 1 }),
-    );
+    await this.artifacts.record(this.nameOf('events'), await entries.toBytes());
     // Another attempt may have been first: its results count.
     const stored = await this.artifacts.record(this.nameOf('results'), Buffer.from(lines));
     await this.journal.remove();

@@ -8,9 +8,9 @@ import type { Replicas } from '../../../core/agent/replicas';
 import {
   type RangeOutcome,
   type RangeRequest,
+  type RowOutcome,
   type RowRange,
   batchRoot,
-  countRow,
   subtractTotals,
 } from '../core/batch';
 import { wallTimeReached } from '../../../core/budget/budget';
@@ -19,6 +19,7 @@ import { CANCELLED } from '../../../core/engine/step-failure';
 import { toApplicationFailure } from '../../../core/failure-info';
 import { CadreError, type FailureType } from '../../../core/failures';
 import { toDeniedFailure } from '../../../core/store-outage';
+import { type ModelUsage, addUsage } from '../../../core/usage';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import type { RepeatRequest } from '../storage/journal';
 import { StoredRange, readInputs, readRanges } from '../storage/stored-range';
@@ -199,7 +200,7 @@ class RangeAttempt {
       ...rows.removed,
       ...rows.runs.flatMap((run) => run.result(withTasks) ?? []),
     ].sort((a, b) => a.row - b.row);
-    if (results.length === range.count) return stored.finish(totalsOf(rows), results, rows.lines);
+    if (results.length === range.count) return stored.finish(totalsOf(rows), results, rows.archive);
     if (stop.stopped !== undefined) throw stop.stopped.reason;
     if (pause !== undefined && due.every((run) => run.result(withTasks))) return totalsOf(rows);
     return { ...totalsOf(rows), open: true };
@@ -253,8 +254,18 @@ class RangeAttempt {
 }
 
 function totalsOf({ kept, runs }: RangeRows): BatchTotals {
-  const before = kept.reduce((totals, { kind }) => countRow(totals, kind, {}), NO_ROWS);
-  return runs.reduce((totals, { log }) => countRow(totals, log.kind, log.newUsage), before);
+  const logs = runs.map(({ log }) => log);
+  const count = (wanted: RowOutcome['kind']): number =>
+    [...kept, ...logs].filter(({ kind }) => kind === wanted).length;
+  const usages = logs.map((log) => log.newUsage);
+  const agents = [...new Set(usages.flatMap((usage) => Object.keys(usage)))];
+  const sumOf = (agent: string): ModelUsage[] => addUsage(usages.flatMap((usage) => usage[agent] ?? []));
+  return {
+    completed: count('completed'),
+    failed: count('failed'),
+    tasks: count('task'),
+    usage: Object.fromEntries(agents.map((agent) => [agent, sumOf(agent)])),
+  };
 }
 
 /** The list of ranges of the batch that ran last. */

@@ -5,6 +5,7 @@ import { outcomeOfTask, resumedEvent } from '../core/row-snapshots';
 import { type RowEntry, RowState, entriesByRow } from '../core/row-state';
 import type { RowTasks } from '../core/row-tasks';
 import { rememberRequest } from '../../../core/task/memory';
+import { EntryArchive } from '../storage/entry-archive';
 import { readHistory } from '../storage/range-history';
 import type { StoredRange } from '../storage/stored-range';
 import { abandonedBlocks } from './abandoned-blocks';
@@ -19,8 +20,8 @@ export interface RangeRows {
   readonly removed: readonly RowRecord[];
   /** All other rows. */
   readonly runs: readonly RowRun[];
-  /** The entries of all rows as lines of JSON. The list grows with the journal. */
-  readonly lines: readonly string[];
+  /** The entries of all rows so far. The archive grows with the journal. */
+  readonly archive: EntryArchive;
 }
 
 /** Claims the journal of the range, settles its open budget blocks, and returns its rows. */
@@ -40,11 +41,11 @@ export async function claimRows(
   const kept: RowRecord[] = [];
   const removed: RowRecord[] = [];
   const runs: RowRun[] = [];
-  const lines: string[] = [];
+  const archive = new EntryArchive();
   const append = (take: () => string): Promise<void> =>
     stored.journal.append(() => {
       const line = take();
-      lines.push(line);
+      archive.add(line);
       return line;
     });
   for (const [index, input] of inputs.entries()) {
@@ -55,7 +56,7 @@ export async function claimRows(
     const entries = journal.get(row) ?? [];
     const hasBegun = entries.some(({ version }) => version !== undefined);
     const start = hasBegun ? RUNS : await startOf(row, range, result, before, dependencies);
-    for (const entry of start.kind === 'kept' ? before : entries) lines.push(JSON.stringify(entry));
+    for (const entry of start.kind === 'kept' ? before : entries) archive.add(JSON.stringify(entry));
     if (start.kind === 'kept') {
       (isRemoved(range, row) ? removed : kept).push(start.result);
       continue;
@@ -72,7 +73,7 @@ export async function claimRows(
       new RowRun(log, input, { earlier, revision, unplanned, forked: forked.get(row) }, dependencies),
     );
   }
-  return { kept, removed, runs, lines };
+  return { kept, removed, runs, archive };
 }
 
 /** The way in which a row enters a generation. */
