@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { checkEncryption } from '../../../src/cli/commands/doctor/encryption';
 import { type ArtifactStore, FileArtifactStore } from '../../../src/storage/artifact-store';
 import { encryptArtifacts } from '../../../src/storage/encryption/encrypt-artifacts';
-import { type Journal, openJournal } from '../../../src/features/batch/storage/journal';
+import { type Journal, type JournalPosition, openJournal } from '../../../src/features/batch/storage/journal';
 import { openArtifacts } from '../../../src/storage/open-artifacts';
 import { MemoryArtifacts } from '../../../src/testing/memory-artifacts';
 import { artifactStoreLaws } from '../../support/artifact-store-laws';
@@ -188,6 +188,23 @@ describe('a journal', () => {
       );
       await expect(openJournal(open(OLD_KEY), NAME).read()).rejects.toMatchObject(CHANGED);
     }
+  });
+
+  test('reports a damaged line to a reader that gets the lines one by one', async () => {
+    await write(open(OLD_KEY), 1, 2, 3, 4);
+    const [header, first, second, third = '', fourth] = readFileSync(firstFile(), 'utf8').split('\n');
+    writeFileSync(firstFile(), `${header}\n`);
+    const journal = openJournal(open(OLD_KEY), NAME);
+    let position: JournalPosition | undefined;
+    const add = async (line: string | undefined): Promise<unknown[]> => {
+      appendFileSync(firstFile(), `${line}\n`);
+      const { content, end } = await journal.readAfter(position);
+      position = end;
+      return content.flat();
+    };
+    expect([await add(first), await add(second)]).toEqual([[1], [2]]);
+    await add(third.slice(0, -1));
+    await expect(add(fourth)).rejects.toMatchObject(CHANGED);
   });
 });
 

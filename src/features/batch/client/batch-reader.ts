@@ -12,7 +12,7 @@ import {
 } from '../core/batch';
 import { isRemoved, keepsResult } from '../core/row-revisions';
 import { lostTask, outcomeOfTask, resumedEvent } from '../core/row-snapshots';
-import { type RowEntry, RowState, entriesByRow } from '../core/row-state';
+import { RowState } from '../core/row-state';
 import { HAND_OVER_MEMO } from '../../../core/names';
 import { addUsage } from '../../../core/usage';
 import { isOpen, mustComplete } from '../../../core/task/state';
@@ -24,6 +24,7 @@ import { isNotFound, unlessNotFound } from '../../../client/connection/grpc-stat
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { type BatchTotals, NO_ROWS, rowTaskId } from '../../../core/rows';
 import { lastState } from '../../../client/task/last-state';
+import { JournalStates, omitCalls } from './journal-states';
 
 /** A row that has run some of its steps and has not ended. */
 export interface HalfDoneRow {
@@ -93,22 +94,22 @@ export class BatchReader {
     return { isFinished: true, records: await this.withTaskResults(present), states: new Map() };
   }
 
-  async rows(range: number): Promise<RangeRows> {
+  /** A caller that reads a range again and again passes the same `journal` each time. */
+  async rows(range: number, journal = new JournalStates()): Promise<RangeRows> {
     const finished = await this.finished(range);
     if (finished !== undefined) return finished;
     const stored = this.stored(range);
     this.open.set(range, stored);
-    const journal = entriesByRow((await stored.journal.read()) as RowEntry[]);
+    const states = await journal.read(stored.journal);
     // A worker deletes the journal when it has finished the range.
     const meanwhile = await this.finished(range);
     if (meanwhile !== undefined) return meanwhile;
-    const states = new Map([...journal].map(([row, entries]) => [row, stateWithoutCalls(entries)]));
     const rows = (await this.ranges())[range] as RowRange;
     const { results, entries } = await readHistory(stored.earlier());
     const isInherited = (row: number): boolean => !states.has(row) && !isRemoved(rows, row);
     for (const [row, before] of entries) {
       if (results.has(row) || !isInherited(row)) continue;
-      const halfDone = stateWithoutCalls(before);
+      const halfDone = new RowState(before.map(omitCalls));
       halfDone.apply({ facts: { counted: halfDone.usage } });
       states.set(row, halfDone);
     }
@@ -228,11 +229,6 @@ export class BatchReader {
       }
     });
   }
-}
-
-/** An overview holds the rows of all unfinished ranges at once. Their prompts and answers may not fit in memory. */
-function stateWithoutCalls(entries: readonly RowEntry[]): RowState {
-  return new RowState(entries.map(({ calls: _calls, ...entry }) => entry));
 }
 
 export function halfDoneRow(

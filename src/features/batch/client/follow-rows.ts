@@ -10,6 +10,7 @@ import { CadreError } from '../../../core/failures';
 import { orAborted } from '../../../core/or-aborted';
 import type { BatchReader, EndedRow, RangeRows } from './batch-reader';
 import { errorOfRun } from './batch-workflow';
+import { JournalStates } from './journal-states';
 import type { RowOrder } from './row-order';
 import { waitForClose } from './wait-for-close';
 import { readThroughOutage } from './read-through-outage';
@@ -90,6 +91,7 @@ export class RowFollower {
   /** Yields the rows of a range again and again. */
   private async *looks(range: number): AsyncGenerator<RangeRows> {
     const { reader, signal } = this;
+    const journal = new JournalStates();
     const began = performance.now();
     for (let journalAt = JOURNAL_INTERVAL; ; ) {
       signal.throwIfAborted();
@@ -99,7 +101,7 @@ export class RowFollower {
       const readsJournal = this.ended !== undefined || waited > journalAt;
       if (readsJournal) journalAt = waited + JOURNAL_INTERVAL;
       const rows = await readThroughOutage(this.id, signal, () =>
-        readsJournal ? reader.rows(range) : reader.finished(range),
+        readsJournal ? reader.rows(range, journal) : reader.finished(range),
       );
       if (this.ended !== undefined && this.ended.error === undefined && !rows?.isFinished) {
         throw new CadreError(

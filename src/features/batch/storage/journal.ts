@@ -22,9 +22,26 @@ import { kindOfLine, looksSealed, openLines, sealLines } from '../../../storage/
 import { folderError } from '../../../storage/folder-error';
 import { syncFolder } from '../../../storage/sync-folder';
 
+/** The end of the lines that a reader has seen. */
+export interface JournalPosition {
+  readonly part: string;
+  readonly length: number;
+}
+
+/** The result of a read from a position. */
+export interface Excerpt<Content> {
+  readonly content: Content;
+  /** True if the content starts at the beginning of the journal, and replaces all that the reader has seen. */
+  readonly isWhole: boolean;
+  /** Undefined if the next read must start at the beginning. */
+  readonly end: JournalPosition | undefined;
+}
+
 export interface Journal {
   /** Returns the lines of all parts that were written before, in order. */
   read(): Promise<unknown[]>;
+  /** Returns the lines after `position`. Returns all lines if there is none, or if another writer has taken over. */
+  readAfter(position: JournalPosition | undefined): Promise<Excerpt<unknown[]>>;
   /** Takes over from earlier writers, and returns their lines. */
   claim(): Promise<unknown[]>;
   /** Adds a line of JSON. A function is called when the write begins. Resolves when the line is durable. */
@@ -60,7 +77,7 @@ export function openJournal(
 }
 
 interface Parts {
-  read(): Promise<string>;
+  read(after?: JournalPosition): Promise<Excerpt<string>>;
   claim(): Promise<string>;
   write(text: string): Promise<void>;
   close(): Promise<void>;
@@ -78,7 +95,12 @@ class GroupedJournal implements Journal {
   constructor(private readonly parts: Parts) {}
 
   async read(): Promise<unknown[]> {
-    return parsed(await this.parts.read());
+    return parsed((await this.parts.read()).content);
+  }
+
+  async readAfter(position: JournalPosition | undefined): Promise<Excerpt<unknown[]>> {
+    const excerpt = await this.parts.read(position);
+    return { ...excerpt, content: parsed(excerpt.content) };
   }
 
   async claim(): Promise<unknown[]> {
@@ -147,8 +169,14 @@ class EncryptedParts implements Parts {
     this.context = `journal:${name}`;
   }
 
-  async read(): Promise<string> {
-    return this.decrypt(await this.parts.read());
+  async read(after?: JournalPosition): Promise<Excerpt<string>> {
+    const excerpt = await this.parts.read(after);
+    const { content, isWhole } = excerpt;
+    const lines = this.keyring === undefined ? [] : content.split('\n').filter((line) => line !== '');
+    // Only the lines around it show whether a line that is not encrypted is torn or was changed.
+    const isDoubtful = (isWhole ? lines.slice(-1) : lines).some((line) => kindOfLine(line) !== 'sealed');
+    if (isDoubtful && !isWhole) return this.read();
+    return { content: await this.decrypt(content), isWhole, end: isDoubtful ? undefined : excerpt.end };
   }
 
   async claim(): Promise<string> {
@@ -209,21 +237,35 @@ class FileParts implements Parts {
     private readonly repeat: RepeatRequest,
   ) {}
 
-  async read(): Promise<string> {
+  async read(after?: JournalPosition): Promise<Excerpt<string>> {
+    const names = await this.names();
+    if (after !== undefined && after.part === names.at(-1)) return this.readRest(after);
     let all = '';
-    for (const name of await this.names()) {
+    let end: JournalPosition | undefined;
+    for (const name of names) {
       // The journal may be deleted while a client reads it.
-      const text = await readFile(join(this.folder, name), 'utf8').catch(unlessMissing(''));
+      const bytes = await readFile(join(this.folder, name)).catch(unlessMissing(Buffer.alloc(0)));
+      const text = bytes.toString('utf8');
       const [header = '', length = all.length] = /^#(\d+)\n/.exec(text) ?? [];
       // A line that was cut off must not swallow the first line of the next part.
       if (text !== '') all = `${all.slice(0, Number(length))}\n${text.slice(header.length)}`;
+      // Without a header, the earlier files may still grow.
+      end = header !== '' && text.endsWith('\n') ? { part: name, length: bytes.length } : undefined;
     }
-    return all;
+    return { content: all, isWhole: true, end };
+  }
+
+  /** Leaves an incomplete last line to the next read. */
+  private async readRest({ part, length }: JournalPosition): Promise<Excerpt<string>> {
+    const rest = await readFrom(join(this.folder, part), length).catch(unlessMissing(Buffer.alloc(0)));
+    const complete = rest.lastIndexOf('\n') + 1;
+    const content = rest.toString('utf8', 0, complete);
+    return { content, isWhole: false, end: { part, length: length + complete } };
   }
 
   async claim(): Promise<string> {
     await this.use(() => Promise.resolve());
-    const text = await this.read();
+    const { content: text } = await this.read();
     this.prefix = `#${text.length}\n${text === '' ? '' : CONTINUED}`;
     return text;
   }
@@ -290,6 +332,16 @@ class FileParts implements Parts {
   }
 }
 
+async function readFrom(path: string, start: number): Promise<Buffer> {
+  const file = await open(path);
+  try {
+    const bytes = Buffer.allocUnsafe(Math.max(0, (await file.stat()).size - start));
+    return bytes.subarray(0, (await file.read(bytes, 0, bytes.length, start)).bytesRead);
+  } finally {
+    await file.close();
+  }
+}
+
 function unlessMissing<Value>(value: Value): (error: unknown) => Value {
   return (error) => {
     if (codeOf(error) === 'ENOENT') return value;
@@ -314,14 +366,21 @@ class RecordParts implements Parts {
   ) {}
 
   /** Fetches only the records that are new since the last read. */
-  read(): Promise<string> {
+  async read(after?: JournalPosition): Promise<Excerpt<string>> {
     const read = this.reading.then(() => this.readNew());
     this.reading = read.catch(() => undefined);
-    return read;
+    await read;
+    const { texts, writer: part } = this;
+    const from = after?.part === part ? after.length : 0;
+    return {
+      content: texts.slice(from).join('\n'),
+      isWhole: from === 0,
+      end: { part, length: texts.length },
+    };
   }
 
-  claim(): Promise<string> {
-    return this.read();
+  async claim(): Promise<string> {
+    return (await this.read()).content;
   }
 
   async write(text: string): Promise<void> {
@@ -339,12 +398,12 @@ class RecordParts implements Parts {
   }
 
   /** Looks past missing numbers, because f890a82 left a gap after each failed write. */
-  private async readNew(): Promise<string> {
+  private async readNew(): Promise<void> {
     for (let length = LOOK_AHEAD; ; length = READ_AT_ONCE) {
       const names = Array.from({ length }, (_, index) => this.nameOf(this.next + index));
       const parts = await Promise.all(names.map((name) => this.artifacts.recall(name)));
       const found = parts.slice(0, parts.findLastIndex((part) => part !== undefined) + 1);
-      if (found.length === 0) return this.texts.join('\n');
+      if (found.length === 0) return;
       for (const part of found) {
         // A writer may have stored the record between two of these requests.
         const content = part ?? (await this.artifacts.recall(this.nameOf(this.next)));

@@ -1,6 +1,7 @@
 import { appendFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { type ArtifactStore, FileArtifactStore } from '../../../../src/storage/artifact-store';
+import { JournalStates } from '../../../../src/features/batch/client/journal-states';
 import { openJournal } from '../../../../src/features/batch/storage/journal';
 import { TemporaryFolder } from '../../../support/temporary-folder';
 
@@ -85,4 +86,49 @@ test.each([
   await expect(first.append('2')).rejects.toThrow('Another worker has taken over');
   expect(await open().read()).toEqual([1, 2]);
   await Promise.all([first.close(), second.close()]);
+});
+
+test.each([
+  ['a folder', () => new FileArtifactStore(join(folder.path, 'files'))],
+  ['a store with records', recordsOnly],
+])('in %s, a read from a position returns only the new lines', async (_what, storeOf) => {
+  const writer = openJournal(storeOf(), 'batches/followed');
+  const reader = openJournal(storeOf(), 'batches/followed');
+  await writer.claim();
+  await writer.append('"ä"');
+  const first = await reader.readAfter(undefined);
+  await writer.append('2');
+  const second = await reader.readAfter(first.end);
+  expect([first, second, await reader.readAfter(second.end)]).toMatchObject([
+    { content: ['ä'], isWhole: true },
+    { content: [2], isWhole: false },
+    { content: [], isWhole: false },
+  ]);
+  await writer.close();
+});
+
+test('a reader waits for the end of a line, and forgets the lines of a replaced writer', async () => {
+  const store = new FileArtifactStore(join(folder.path, 'replaced'));
+  const open = () => openJournal(store, 'batches/one');
+  const [first, second, reader] = [open(), open(), open()];
+  const states = new JournalStates();
+  const revisions = async () => [...(await states.read(reader)).values()].map(({ facts }) => facts.revision);
+  const line = (revision: number): string =>
+    JSON.stringify({ version: 2, row: 1, at: 0, events: [], facts: { revision } });
+  const file = join(store.folder, 'batches', 'one', '000001.jsonl');
+  await first.claim();
+  await first.append(line(1));
+  await second.claim();
+  await second.close();
+  // The second writer has not written yet, so readers still see what the first one adds.
+  appendFileSync(file, `${line(2)}\n`);
+  expect(await revisions()).toEqual([2]);
+  const successor = join(store.folder, 'batches', 'one', '000002.jsonl');
+  appendFileSync(successor, `#${line(1).length + 2}\n${line(3)}\n`);
+  expect(await revisions()).toEqual([3]);
+  appendFileSync(successor, line(4).slice(0, 20));
+  expect(await revisions()).toEqual([3]);
+  appendFileSync(successor, `${line(4).slice(20)}\n`);
+  expect(await revisions()).toEqual([4]);
+  await first.close();
 });
