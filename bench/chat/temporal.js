@@ -16,6 +16,14 @@ async function readCounters(metricsPort) {
   return counts;
 }
 
+/** Throws unless the worker in the process `pid` polls for activities. */
+async function checkWorker({ workflowService }, pid) {
+  const request = { namespace: 'default', taskQueue: { name: 'cadre' }, taskQueueType: 2 };
+  const { pollers } = await workflowService.describeTaskQueue(request);
+  if (!pollers.some(({ identity }) => identity.startsWith(`${pid}@`)))
+    throw new Error('The worker does not poll for activities');
+}
+
 async function startTemporal(folder) {
   const metricsPort = await freePort();
   const { pid, address, version, stop } = await startDurableServer({ folder, metricsPort });
@@ -25,13 +33,7 @@ async function startTemporal(folder) {
     port: Number(address.split(':')[1]),
     version,
     readCounters: () => readCounters(metricsPort),
-    /** Throws unless the worker in the process `worker` polls for activities. */
-    async checkWorker(worker) {
-      const request = { namespace: 'default', taskQueue: { name: 'cadre' }, taskQueueType: 2 };
-      const { pollers } = await client.workflowService.describeTaskQueue(request);
-      if (!pollers.some(({ identity }) => identity.startsWith(`${worker}@`)))
-        throw new Error('The worker does not poll for activities');
-    },
+    checkWorker: (worker) => checkWorker(client, worker),
     /** Returns the size of the histories of the ended workflows that began between two times. */
     async sumHistoryBytes({ from, to }) {
       let bytes = 0;

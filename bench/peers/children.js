@@ -89,7 +89,7 @@ class Workers {
    * `settings`: passed to the program as JSON in its first argument. `environment`: added to the environment
    * of this process. `cwd`: their working folder.
    */
-  constructor(program, settings, environment = {}, cwd = undefined) {
+  constructor(program, settings, environment = {}, cwd) {
     Object.assign(this, { program, settings, environment, cwd });
   }
 
