@@ -64,7 +64,9 @@ export class Steering {
 
   /** Returns true if no text was ever sent to the step. */
   async isEmpty(): Promise<boolean> {
-    return (await this.inbox.texts.read()).length === 0;
+    // Another object, because a list is read by one caller at a time.
+    const { texts } = new StepInbox(this.context.artifacts, this.context.idempotencyKey);
+    return (await texts.read()).length === 0;
   }
 
   /** Removes the due texts, and returns them as one. */

@@ -9,6 +9,7 @@ import { isRefusal } from '../../core/breaker/refusal';
 import { isCadreError, isHandedBack } from '../../core/failures';
 import { omitUndefined } from '../../core/omit-undefined';
 import { isQuestionFailure } from '../../core/task/questions';
+import { readAhead } from '../../util/read-ahead';
 import type { ModelCalls } from '../call/call-model';
 import { mergeProviderOptions } from '../providers/provider-options';
 import type { Steering } from '../steering';
@@ -86,6 +87,8 @@ export class LoopRun {
   private latest: Answer | undefined;
   private lastTaken: Answer | undefined;
   private hasChangedMessages = false;
+  /** The read of the texts of `task.say` that began when the first tool of this step returned. */
+  private hasNoTexts: Promise<boolean> | undefined;
   private readonly conversation: Conversing<unknown>;
   private readonly transcript: StepTranscript;
   private readonly listeners: RunListeners;
@@ -105,6 +108,9 @@ export class LoopRun {
       reportOnce: (event, listen) => this.listeners.reportInAnswer(event, listen),
       isFailure: (error) => this.isFailure(error),
     });
+    // In a chat, this read goes together with the write of the tool's result. No hook can take time after it.
+    if (conversation.turn && conversation.hasOwnLoop)
+      conversation.tools.onReturn = () => void (this.hasNoTexts ??= readAhead(parts.steering.isEmpty()));
     this.agent = conversation.loop(this.makeSettings());
   }
 
@@ -350,7 +356,9 @@ export class LoopRun {
     const steps = stops.length === 0 ? [] : await history.readSteps();
     const results = await Promise.all(stops.map(async (stop) => stop({ steps })));
     this.isStopped = history.length >= stepCount || results.some(Boolean);
-    const isSteered = state.unfinished === undefined && (await steering.check());
+    const isEmpty = step.toolCalls.length === 1 && (await this.hasNoTexts) === true;
+    this.hasNoTexts = undefined;
+    const isSteered = state.unfinished === undefined && (await steering.check({ isEmpty }));
     if (isSteered || state.left <= 0 || this.isStopped) return true;
     const isLong =
       conversation.hasOwnLoop === true && this.taken.steps >= STEPS_PER_RUN && state.unfinished === undefined;

@@ -43,6 +43,8 @@ export class ToolRun {
   sentInputs = new Map<string, string>();
   /** In a fork, the tools that the agent has run in the original task. */
   usedBeforeFork: readonly string[] = [];
+  /** Called when the function of a tool has ended, before its result is recorded. */
+  onReturn: (() => void) | undefined;
   /** True once a call was refused because the task has no room for more steps. */
   isTaskFull = false;
   /** The order of the latest answer's calls. Present if the conversation has browser tools. */
