@@ -12,11 +12,15 @@ export function refusalIn(sent: unknown): string {
   if (!isRecord(sent)) return '';
   const { type, delta, choices, output } = sent;
   if (type === 'response.refusal.delta') return textOf(delta);
-  const said = [
-    ...recordsOf(choices).flatMap((choice) => [choice['delta'], choice['message']]),
-    ...recordsOf(output).flatMap(({ content }) => recordsOf(content)),
-  ];
-  return said.map((one) => (isRecord(one) ? textOf(one['refusal']) : '')).join('');
+  // Plain loops, because this runs for each piece of each answer.
+  let text = '';
+  for (const choice of recordsOf(choices)) text += refusalOf(choice['delta']) + refusalOf(choice['message']);
+  for (const { content } of recordsOf(output)) for (const part of recordsOf(content)) text += refusalOf(part);
+  return text;
+}
+
+function refusalOf(said: unknown): string {
+  return isRecord(said) ? textOf(said['refusal']) : '';
 }
 
 function recordsOf(value: unknown): Record<string, unknown>[] {
