@@ -62,7 +62,9 @@ export function recordedTool(
           rule && (() => rule().then(({ type, reason = '' }) => (type === 'denied' ? reason : undefined))),
         step,
         run: (context, input) =>
-          lastOf(execute?.call(tool, input, { ...options, cadre: context }), context, toolCallId).finally(tools.onReturn),
+          lastOf(execute?.call(tool, input, { ...options, cadre: context }), context, toolCallId).finally(
+            tools.onReturn,
+          ),
         toRecord: (output, input) => recordOutput(tool, { toolCallId, input, output }),
         onRecord: (record) => void records.push({ ...record, toolCallId, input: parsed }),
       });
