@@ -15,6 +15,8 @@ export interface AttemptScope {
   readonly task: string;
   /** Name of the activity, which is usually that of the agent. */
   readonly activityType: string;
+  /** The run of the workflow that has scheduled the activity. */
+  readonly runId?: string | undefined;
   /** The same for all attempts since the activity was last scheduled. */
   readonly activityKey: string;
   /** Number of the attempt since then, from 1. The request has the attempts before that. */
@@ -84,6 +86,7 @@ export function makeActivityScope(activity: Context): AttemptScope {
     task,
     activityType,
     // A step keeps its activity id when it continues after a question or a delegation.
+    runId: workflowExecution?.runId,
     activityKey: `${workflowExecution?.runId}/${activityId}/${info.scheduledTimestampMs}`,
     attempt,
     firstScheduledAt: info.scheduledTimestampMs,

@@ -32,6 +32,7 @@ import { type Sources, pack } from '../../storage/transcript/packed';
 import { TranscriptReader, listChanges } from '../../storage/transcript/read-transcript';
 import { viewMessages } from '../../storage/transcript/view';
 import { digest } from '../../util/digest';
+import { readAhead } from '../../util/read-ahead';
 import { FileContents } from '../file-parts';
 import { replacePromptText } from '../prompt';
 import type { Steering } from '../steering';
@@ -149,7 +150,13 @@ export class StepTranscript {
     const current = this.files.toReferences(opening);
     this.messages = this.files.toReferences(replacePromptText(opening, conversation.earlierPrompt));
     this.state = { ...this.state, maxSteps, left: maxSteps };
+    let reading: Promise<readonly Exchange[]> | undefined;
     if (attempt.step !== undefined && speaker !== undefined) {
+      // A user waits for the first text of a turn, so its other reads go together with that of the empty journal.
+      if (turn && attempt.step.attempt.isFirst) {
+        reading = turn.earlier && readAhead(readExchanges(this.context.artifacts, turn.earlier.history));
+        void readAhead(storeFixedInstructions(conversation));
+      }
       const { id, isOwn } = identifyConversation(conversation, speaker, this.messages);
       const opened = await attempt.step.attempt.calls.openForConversation();
       this.stored = { ...opened, id, reader: new TranscriptReader(opened.journal, this.context.artifacts) };
@@ -161,10 +168,10 @@ export class StepTranscript {
       if (this.imported === undefined && !usesEarlierLayout()) this.messages = current;
     }
     const earlier = turn && this.imported ? await this.imported.readEarlierTurns(turn) : turn?.earlier;
-    await Promise.all([
-      this.setView({ opening: opening.length, ...omitUndefined({ earlier }) }),
-      turn && this.stored && storeFixedInstructions(conversation),
-    ]);
+    await this.setView(
+      { opening: opening.length, ...omitUndefined({ earlier }) },
+      earlier === turn?.earlier ? reading : undefined,
+    );
     return false;
   }
 
@@ -195,10 +202,11 @@ export class StepTranscript {
     this.moveOn();
   }
 
-  async setView(view: View): Promise<void> {
+  /** `reading`: the content of `view.earlier`, if its read has begun. */
+  async setView(view: View, reading?: Promise<readonly Exchange[]>): Promise<void> {
     if (view.summary !== undefined || view.earlier === undefined) this.exchanges = [];
     else if (view.earlier !== this.view.earlier)
-      this.exchanges = await readExchanges(this.context.artifacts, view.earlier.history);
+      this.exchanges = await (reading ?? readExchanges(this.context.artifacts, view.earlier.history));
     this.view = view;
     if (view.summary !== undefined) this.summaries.push(view.summary);
     this.moveOn();

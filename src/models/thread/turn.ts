@@ -7,6 +7,7 @@
  */
 import type { ModelMessage } from 'ai';
 import type { AgentContext } from '../../activities/agent-context';
+import { readAttemptState } from '../../activities/attempt/attempt-state';
 import { partWriterOf } from '../../activities/part-writer';
 import { CadreError } from '../../core/failures';
 import type { SentText, StartedTurn } from '../../core/thread/records';
@@ -14,6 +15,7 @@ import { ANSWER_STEP } from '../../core/thread/turn';
 import { isTurn, turnOfTask } from '../../core/thread/turn-of-task';
 import { type PagePart, userMessage } from '../../core/thread/user-message';
 import { writeBlock } from '../../storage/thread/history-blocks';
+import { takeOpenedTurn } from '../../storage/thread/opened-turns';
 import { TurnRecords, transcriptFolder } from '../../storage/thread/thread-store';
 import { ThreadSummaries } from '../../storage/thread/thread-summaries';
 import { withModel } from '../agent-model';
@@ -64,12 +66,11 @@ export class Turn<Input> {
     if (id === undefined || (context.step !== ANSWER_STEP && context.conversation === undefined))
       return undefined;
     const records = new TurnRecords(context.artifacts, id);
-    // The conversation needs the journal of its calls next, and `progress` opens it.
-    const [start, sent] = await Promise.all([
-      records.start.read(),
-      records.message.read(),
-      context.calls.progress?.(),
-    ]);
+    const runId = readAttemptState(context).scope?.runId;
+    const opened = runId === undefined ? undefined : takeOpenedTurn(runId);
+    const [start, sent] = opened
+      ? [opened.start, opened.sent]
+      : await Promise.all([records.start.read(), records.message.read()]);
     if (start?.kind !== 'started' || sent === undefined) throw missingRecords(id);
     return new Turn(speaker, input, context, records, start, sent);
   }

@@ -1,5 +1,5 @@
 /** Records the start of a turn, with the plan of its task: one step of the agent that answers. */
-import { log } from '@temporalio/activity';
+import { activityInfo, log } from '@temporalio/activity';
 import { checkInput } from '../../../activities/agent-activity';
 import type { AnyAgent } from '../../../activities/define-agent';
 import { isModelAgent } from '../../../activities/model-agent-mark';
@@ -10,6 +10,7 @@ import type { SentText, ThreadState, TurnStart } from '../../../core/thread/reco
 import { ANSWER_STEP } from '../../../core/thread/turn';
 import { DROPPED, type TurnInput, type TurnPlace } from '../../../core/thread/turn-task';
 import { load } from '../../../storage/stored-values';
+import { keepOpenedTurn } from '../../../storage/thread/opened-turns';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import type { TurnDependencies } from './dependencies';
 import { isTakenBack, withTrustOf } from './notice-turns';
@@ -62,7 +63,7 @@ export async function beginTurn(
     result: ANSWER_STEP,
     ...(hasTeamDefaults(agents.get(agent)) && { sharesKnowledge: true }),
   };
-  return records.start.write({
+  const stored = await records.start.write({
     kind: 'started',
     key,
     agent: named,
@@ -71,6 +72,9 @@ export async function beginTurn(
     isIndexed: true,
     ...omitUndefined({ keepsInput, after, keptNotices }),
   });
+  const runId = activityInfo().workflowExecution?.runId;
+  if (stored.kind === 'started' && runId) keepOpenedTurn(runId, { start: stored, sent });
+  return stored;
 }
 
 /** Follows an earlier handoff, unless its agent has left the team or cannot read the message. */
