@@ -28,6 +28,12 @@ const LEFT_OUT = {
   long: ['the tests that CI runs (bash .ci/run)', ...LEFT_OUT_OF_LONG],
 };
 
+/**
+ * A larger young generation saves the system tests about a tenth of Jest's CPU time. Other suites keep the default, because
+ * some of their tests measure the memory of the process.
+ */
+const NODE_FLAGS = { system: ['--min-semi-space-size=64', '--max-semi-space-size=64'] };
+
 /** Returns the exit code. */
 async function main(args) {
   const options = parseOptions(args);
@@ -40,7 +46,7 @@ async function main(args) {
   const { code, results } =
     isWhole && suite === 'long'
       ? await runLongSuite(listSuite(suite), options)
-      : await runTests({ jestArgs, files: selectFiles(options) });
+      : await runTests({ jestArgs, files: selectFiles(options), nodeFlags: NODE_FLAGS[suite] });
   if (isWhole) for (const line of LEFT_OUT[suite]) say(`Left out: ${line}`);
   const [passed, failed, skipped] = ['passed', 'failed', 'skipped'].map((count) =>
     results.reduce((sum, result) => sum + result[count], 0),

@@ -68,15 +68,14 @@ async function fetchServer(options) {
 /**
  * At each start, the server computes a checksum of its executable. conda-forge's has 590 MB, so that is most of
  * the start's CPU time. Returns a script that starts a dynamically linked server through Linux's loader, which then
- * counts as its executable. Returns any other server unchanged.
+ * counts as its executable. The script also makes the server collect garbage less often. Returns any other server unchanged.
  */
 function skipChecksum(binary, folder) {
   const loader = LOADERS.find((one) => spawnSync(one, ['--verify', binary]).status === 0);
   if (loader === undefined) return binary;
   const script = path.join(folder, 'temporal');
-  writeFileSync(script, `#!/bin/sh\nexec ${loader} '${binary.replaceAll("'", "'\\''")}' "$@"\n`, {
-    mode: 0o755,
-  });
+  const command = `exec ${loader} '${binary.replaceAll("'", "'\\''")}' "$@"`;
+  writeFileSync(script, `#!/bin/sh\nexport GOGC=400\n${command}\n`, { mode: 0o755 });
   // The temporary folder may forbid programs.
   return spawnSync(script, ['--version']).status === 0 ? script : binary;
 }

@@ -13,7 +13,7 @@ const LOGS = path.join(ROOT, '.cache', 'test-logs');
  * Runs the tests that `files` and `jestArgs` select. Without `jestArgs`, it shows only the output of failing files.
  * `resultsFile` gets a line for each file that ends. Jest is stopped when `signal` aborts.
  */
-async function runTests({ files, jestArgs = [], resultsFile, signal }) {
+async function runTests({ files, jestArgs = [], nodeFlags, resultsFile, signal }) {
   checkBrowser();
   checkBubblewrap();
   checkPostgres();
@@ -35,6 +35,7 @@ async function runTests({ files, jestArgs = [], resultsFile, signal }) {
       files,
       variables,
       signal,
+      nodeFlags,
     });
     const results = readResults(file).slice(before);
     if (results.length === 0 && !isStopped) say('Jest ended without a result.');
@@ -54,11 +55,11 @@ function readResults(file) {
 }
 
 /** Resolves to Jest's exit code, or 1 if a signal ended Jest. `isStopped`: true after Ctrl-C or an abort. */
-function runJest(args, { folder, files, variables, signal }) {
+function runJest(args, { folder, files, variables, signal, nodeFlags = [] }) {
   const list = path.join(folder, 'files.json');
   writeFileSync(list, JSON.stringify(files?.map((file) => path.join(ROOT, file)) ?? []));
   const filter = files === undefined ? [] : [`--filter=${path.join(__dirname, 'filter.js')}`];
-  const child = spawn(process.execPath, [JEST, ...filter, ...args], {
+  const child = spawn(process.execPath, [...nodeFlags, JEST, ...filter, ...args], {
     cwd: ROOT,
     env: { ...process.env, ...variables, CADRE_TEST_FILES: list },
     stdio: 'inherit',
