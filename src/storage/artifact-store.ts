@@ -35,7 +35,8 @@ export interface ArtifactStore {
    */
   record(name: string, content: Uint8Array): Promise<Uint8Array>;
   /**
-   * Returns the record `name`, or undefined if there is none. Throws InputInvalid and ArtifactsUnavailable.
+   * Returns the record `name`, or undefined if there is none. Throws InputInvalid and ArtifactsUnavailable. Cadre starts
+   * independent reads together, so a store may answer them with one request. That request must start after each call.
    */
   recall(name: string): Promise<Uint8Array | undefined>;
   /**
