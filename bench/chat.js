@@ -155,6 +155,8 @@ async function restart(system, found, chats) {
 async function measureReads(system, found, chats, { sidebar }) {
   const open = () => openChat(system, chats.at(-1), found.many[0].result.at(-1).id);
   if (system.name !== 'cadre') return open();
+  // An idle worker makes requests too.
+  await system.worker.stop();
   const count = async (work) => {
     const { statements, calls } = (await system.measure(work)).used;
     return { statements, calls };
