@@ -20,6 +20,7 @@ import { AttemptKnowledge } from './knowledge/attempt-knowledge';
 import { load, loadAll, store, storeResult } from '../storage/stored-values';
 import { INLINE_MAXIMUM_BYTES, isArtifactReference } from '../core/stored';
 import { isParsed } from './attempt/parsed-values';
+import { partWriterOf } from './part-writer';
 import { validate } from './validate';
 import { AgentCalls, SUSPENDED } from './delegation/agent-calls';
 import {
@@ -141,6 +142,8 @@ async function actOn(
   let output: unknown;
   try {
     output = await agent.act(input, attempt.context);
+    const report = partWriterOf(attempt.context)?.reportLaterOutput;
+    if (report) await report();
   } catch (error) {
     throw attempt.endedBy ?? asAgentError(error);
   }

@@ -54,6 +54,8 @@ interface Version {
 }
 
 export class PartWriter {
+  /** Present after a call of {@link onLaterOutput}. Call it when the agent has returned. */
+  reportLaterOutput: (() => Promise<void>) | undefined;
   /** Implements `context.stream`. */
   readonly stream: AgentContext['stream'];
   private outputId: string | undefined;
@@ -99,6 +101,12 @@ export class PartWriter {
   /** Returns the parts that this attempt has shown in a chat. Undefined if they are large, or if an answer was held. */
   toGroups(): StoredGroup[] | undefined {
     return this.output?.toGroups(this.items);
+  }
+
+  /** `report` runs before the step completes, if the agent shows more from now on. */
+  onLaterOutput(report: () => Promise<void>): void {
+    const { shown } = this;
+    this.reportLaterOutput = async () => (this.shown > shown ? report() : undefined);
   }
 
   /** `name` identifies the call in all attempts of the step. */

@@ -10,7 +10,7 @@ import type { AgentContext } from '../../activities/agent-context';
 import { readAttemptState } from '../../activities/attempt/attempt-state';
 import { partWriterOf } from '../../activities/part-writer';
 import { CadreError } from '../../core/failures';
-import type { SentText, StartedTurn } from '../../core/thread/records';
+import type { Reply, SentText, StartedTurn } from '../../core/thread/records';
 import { ANSWER_STEP } from '../../core/thread/turn';
 import { isTurn, turnOfTask } from '../../core/thread/turn-of-task';
 import { type PagePart, userMessage } from '../../core/thread/user-message';
@@ -120,19 +120,17 @@ export class Turn<Input> {
           messages,
           untrusted: tools.trust.hasRead,
           scheduledAt,
-          ...(isOneText && { isOneText: true as const }),
-          ...omitUndefined({
-            workspace,
-            groups,
-            untrustedOrigin: tools.trust.cause,
-            stopReason: ending?.reason,
-          }),
+          ...omitUndefined({ workspace, untrustedOrigin: tools.trust.cause, stopReason: ending?.reason }),
         };
+        const add = (shown: Pick<Reply, 'isOneText' | 'groups'>): Promise<void> =>
+          records.addReply(context.idempotencyKey, this.speaker.name, { ...reply, ...shown });
+        // An agent that wraps this one may show more. The end of the turn must then read the stream.
+        writer?.onLaterOutput(() => add({}));
         if (ending && given.delegation?.handsOver) {
           const note = { messages: [], untrusted: false, scheduledAt, hasResponded: ending.hasResponded };
           await records.addReply(`${context.task}/${context.step}`, HANDOFF, note);
         }
-        return records.addReply(context.idempotencyKey, this.speaker.name, reply);
+        return add({ ...(isOneText && { isOneText }), ...omitUndefined({ groups }) });
       },
       refused,
       refusedReplaced,

@@ -1,6 +1,6 @@
 // The requests between the model's last piece and the end of the response, and the bytes that stay.
 import { z } from 'zod';
-import { modelAgent } from '../../../../src';
+import { defineAgent, modelAgent } from '../../../../src';
 import { TaskHandle } from '../../../../src/assembly/task-handle';
 import { TaskLog } from '../../../../src/client/history/task-log';
 import { CadreError } from '../../../../src/core/failures';
@@ -8,6 +8,7 @@ import { threadKey } from '../../../../src/core/thread/turn';
 import { type ChatHandler, chatHandler } from '../../../../src/http';
 import { Transcript, TurnRecords } from '../../../../src/storage/thread/thread-store';
 import type { ScriptedReply } from '../../../../src/testing/scripted-model';
+import { endTurn } from '../../../../src/features/thread/worker/end-turn';
 import { readShownParts } from '../../../../src/features/thread/worker/streamed-parts';
 import { modelOfFile } from '../../../models/scripted';
 import { until } from '../../../support/cli';
@@ -37,10 +38,26 @@ const support = modelAgent({
   },
 });
 
+const adviser = modelAgent({
+  name: 'adviser',
+  description: 'For tests',
+  model: 'openai/gpt-6-luna',
+  instructions: 'Help.',
+  tools: { order: { ...tool, run: () => 'shipped' } },
+});
+const wrapped = defineAgent({
+  ...adviser,
+  async act(input, context) {
+    const answer = await adviser.act(input, context);
+    context.stream({ type: 'data-suggestions', data: ['Track it'] });
+    return answer;
+  },
+});
+
 let cadre: ServerCadre;
 let handler: ChatHandler;
 beforeAll(async () => {
-  cadre = await startServerCadre([support]);
+  cadre = await startServerCadre([support, wrapped]);
   handler = chatHandler({
     client: () => cadre.client,
     authorize: (_request, { chatId }) => ({ thread: chatId, agent: 'support', approver: 'ada' }),
@@ -108,6 +125,35 @@ test.each<[string, ScriptedReply[]]>([
   const streamed = answer && (await readShownParts(answer.turn, answer, cadre.client as never));
   expect(streamed?.length).toBeGreaterThan(3);
   expect(answer?.ui).toEqual({ parts: streamed, usage: expect.anything(), at: expect.anything() });
+});
+
+test.each<[string, ScriptedReply[]]>([
+  ['one text', ['Shipped.']],
+  ['a call', [call('order'), 'Shipped.']],
+])('a part that follows an answer with %s is stored', async (id, all) => {
+  replies(...all);
+  const thread = cadre.client.thread(id, { agent: 'adviser' });
+  await (await thread.send('Hello')).result();
+  const [answer] = await thread.messages({ limit: 1, ui: true });
+  expect(answer?.ui?.parts?.at(-1)).toEqual({ type: 'data-suggestions', data: ['Track it'] });
+});
+
+test('an end that is repeated after the removal of the reply changes nothing', async () => {
+  replies(call('order'), 'Shipped.', 'Yes.');
+  const thread = cadre.client.thread('repeated', { agent: 'support' });
+  const turn = await thread.send('Hello');
+  await turn.result();
+  const before = await thread.messages({ ui: true });
+  const { temporal, artifacts } = cadre.client;
+  const { end } = new TurnRecords(artifacts, turn.id);
+  await end.remove();
+  await endTurn(turn.id, { temporal, artifacts, agents: new Map() } as never);
+  expect([await thread.messages({ ui: true }), await end.read()]).toEqual([
+    before,
+    { output: { value: 'Shipped.' } },
+  ]);
+  await (await thread.send('Sure?')).result();
+  expect(JSON.stringify(model.calls.at(-1))).toContain('n'.repeat(1300));
 });
 
 test('turns of 3 KB leave less than 25 KB each, and each sees the answer before it', async () => {
