@@ -91,7 +91,7 @@ async function appendLine(store: StreamStore, line: string): Promise<void> {
         expect(page.lines).toEqual([`${index}`]);
         ({ position } = page);
       }
-      const reads = statements.mock.calls.filter(([sql]) => /FROM \S+stream_pieces/.test(String(sql)));
+      const reads = statements.mock.calls.filter(([sql]) => /FROM \S+stream_pieces/.test(sql));
       expect(reads.length).toBeLessThanOrEqual(22);
       await store.close();
     });

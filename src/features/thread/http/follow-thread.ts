@@ -2,7 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { JobWatch, type JobReader, areJobsAtRest, hasJobNews } from './job-routes';
 import type { PageState } from '../transport/protocol';
-import { type Reader, recordedAnswer, streamAnswer } from './answer-stream';
+import { recordedAnswer, streamAnswer } from './answer-stream';
 import { listOpenQuestions } from './approvals';
 import { comparePage } from './compare-page';
 import { type Chunk, type ChunkSource, JOBS_SIGNAL, toChunk } from './event-stream';

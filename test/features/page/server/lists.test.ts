@@ -126,9 +126,10 @@ longTest('the list has the error of a batch, and the owner of a turn that has no
 async function listCopies(id: string, size: number, changes: object = {}): Promise<() => number> {
   jest.restoreAllMocks();
   const { workflowService, options } = cadre.client.temporal;
-  const query = `WorkflowId = "${id}" AND ExecutionStatus != "Running"`;
+  const ended = `WorkflowId = "${id}" AND ExecutionStatus != "Running"`;
   const find = async () =>
-    (await workflowService.listWorkflowExecutions({ namespace: options.namespace, query })).executions[0];
+    (await workflowService.listWorkflowExecutions({ namespace: options.namespace, query: ended }))
+      .executions[0];
   await until(async () => (await find()) !== undefined);
   const original = await find();
   let pages = 0;
@@ -206,8 +207,8 @@ test('a search that has failed starts again, and one that is full says so', asyn
   await find();
   jest
     .mocked(cadre.client.temporal.workflowService.listWorkflowExecutions)
-    .mockRejectedValueOnce(new Error('lost') as never);
-  await expect(find()).rejects.toThrow();
+    .mockRejectedValueOnce(new Error('lost'));
+  await expect(find()).rejects.toThrow('lost');
   expect((await find()).searched).toEqual({ workflows: 200, canContinue: true });
   expect((await find()).searched).toEqual({ workflows: 400, canContinue: false });
 });

@@ -168,7 +168,7 @@ test('turns of 3 KB leave less than 25 KB each, and each sees the answer before 
     if (turn > 0) expect(JSON.stringify(model.calls.at(-2))).toContain(`Answer ${turn - 1} `);
   }
   let bytes = 0;
-  for (const name of new Set(record.mock.calls.map(([name]) => name)))
+  for (const name of new Set(record.mock.calls.map(([one]) => one)))
     bytes += (await artifacts.recall(name))?.length ?? 0;
   expect(bytes / turns).toBeLessThan(25_000);
 });

@@ -113,7 +113,9 @@ test('a thread continues after blocks that are artifacts, and writes those only 
   const earlier = await appendExchange(open(), 'mixed', { blocks: [] }, exchange('a')).finally(
     () => delete process.env['CADRE_FLAT_CALLS'],
   );
-  expect(await Promise.all(earlier.blocks.map((block) => load(open(), block)))).toEqual([[exchange('a')]]);
+  expect(
+    await Promise.all(earlier.blocks.map((block) => 'artifact' in block && load(open(), block))),
+  ).toEqual([[exchange('a')]]);
   const history = await appendExchange(open(), 'mixed', earlier, exchange('b'));
   expect(await readExchanges(open(), history)).toEqual([exchange('a'), exchange('b')]);
   await open().removeRecords('threads/mixed');

@@ -55,7 +55,7 @@ export function TasksView(): JSX.Element {
     return found;
   };
   // A search or a selection may read all tasks, so it is polled only until it has ended.
-  const { value: latest, error } = usePolled(
+  const { value: latest, error } = usePolled<TaskPage | undefined>(
     read,
     `${selected} ${limit} ${search}`,
     search === '' && !isSelected ? INTERVAL : pauseWhileSearching,

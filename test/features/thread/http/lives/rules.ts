@@ -22,8 +22,8 @@ export async function checkRules(life: Life): Promise<void> {
   const history = await checkPages(life);
   checkMessages(life, history);
   checkRemovals(life, history);
-  await checkEffects(life);
   await checkPaging(life, history);
+  await checkEffects(life);
 }
 
 /** Rule 1: the pages of the history add up to it, and the owner's list has the chat. */
