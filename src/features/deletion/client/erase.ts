@@ -13,6 +13,7 @@ import { failureInfo } from '../../../core/failure-info';
 import { CadreError, inputInvalid } from '../../../core/failures';
 import { type TaskScope, readScope } from '../../../core/task-scope';
 import { type DeletingStore, canDelete } from '../../../storage/owner-folder';
+import { deletionMarkOf } from '../../../storage/thread/owner-index';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import type { BatchClient } from '../../batch/client/batch-index';
 import { validId } from '../../thread/client/thread-client';
@@ -202,7 +203,8 @@ class Erasing {
     };
     await this.noteFailure(listing, id ?? key, async () => {
       if (round > ROUNDS_MAXIMUM) throw new Error('it keeps getting new messages');
-      if (id === undefined) return;
+      // An earlier release that finishes a deletion leaves its mark.
+      if (id === undefined) return preview ? undefined : store.removeRecord(deletionMarkOf(listing));
       const target = { id, threadKey: key, stops: { withForks: true } };
       const deletion = isForeign
         ? undefined

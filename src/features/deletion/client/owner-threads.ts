@@ -31,7 +31,7 @@ export interface OwnerThread {
 
 const READS_AT_ONCE = 8;
 
-/** Returns the names of the owner's listings, including those that are only announced. */
+/** Returns the names of the owner's listings, including those that have only an announcement or a deletion mark. */
 export async function listOwnerThreads(
   { temporal, cadre }: BatchClient,
   store: DeletingStore,
@@ -40,7 +40,7 @@ export async function listOwnerThreads(
   const listings = new Set<string>();
   const folder = threadsFolderOf({ namespace: temporal.options.namespace, cadre }, owner);
   for await (const { name } of store.listRecords(folder)) {
-    const [listing] = /^.+\/[0-9a-f]{32}(?=$|\.announced$)/.exec(name) ?? [];
+    const [listing] = /^.+\/[0-9a-f]{32}(?=$|\.(?:announced|deleting)$)/.exec(name) ?? [];
     if (listing !== undefined) listings.add(listing);
   }
   return [...listings].sort();

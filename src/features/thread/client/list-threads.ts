@@ -7,12 +7,7 @@ import { userMessage } from '../../../core/thread/user-message';
 import type { ArtifactStore, ListedRecord } from '../../../storage/artifact-store';
 import { readLimitsOf } from '../../../storage/read-limits';
 import { deletionStateOf, readDeletionMark } from '../../../storage/thread/deletion-mark';
-import {
-  announcementOf,
-  deletionMarkOf,
-  keyOfListing,
-  threadsFolderOf,
-} from '../../../storage/thread/owner-index';
+import { deletionMarkOf, keyOfListing, threadsFolderOf } from '../../../storage/thread/owner-index';
 import { type ThreadActivity, readActivity } from '../../../storage/thread/thread-activity';
 import { JsonRecord, Transcript } from '../../../storage/thread/thread-store';
 import { Titles } from '../../../storage/thread/titles';
@@ -153,8 +148,7 @@ async function readCandidate(
   };
   if (activity.ended > 0 || activity.opening || candidate.deletion) return candidate;
   // A deletion removes its mark just before the listing, and earlier releases write none.
-  const isRemnant =
-    !names.has(announcementOf(listing)) && (await new Transcript(artifacts, key).owner.read()) === undefined;
+  const isRemnant = (await new Transcript(artifacts, key).owner.read()) === undefined;
   return isRemnant ? { ...candidate, deletion: 'running' } : undefined;
 }
 

@@ -9,6 +9,8 @@ import { connect } from '../../../../src/client/connection/connection';
 import { describeRun, listRuns } from '../../../../src/client/workflow-runs';
 import { omitUndefined } from '../../../../src/core/omit-undefined';
 import { MemoryLedger } from '../../../../src/storage/memory-ledger';
+import { deletionMarkOf, keyOfListing } from '../../../../src/storage/thread/owner-index';
+import { transcriptFolder } from '../../../../src/storage/thread/thread-store';
 import { installRuntime } from '../../../../src/workers/runtime';
 import { modelOfFile } from '../../../models/scripted';
 import { until } from '../../../support/cli';
@@ -269,6 +271,23 @@ test('a compensation that needs a person leaves only its thread, marked, until a
   await client.task(turn).resolve('answer.desk--book', 'skip', 'Cancelled by phone');
   await erase('bob');
   expect([await find('BOB-'), await client.threads({ owner: 'bob' })]).toEqual([[], []]);
+});
+
+test('the remains of a deletion by an earlier release are listed and erased', async () => {
+  await chat('ida').append(said('IDA-OLD'));
+  const listing = [...store.contents.keys()].find(
+    (name) => name.startsWith('thread-owners/') && String(store.contents.get(name)) === '"ida/one"',
+  ) as string;
+  const folder = listing.slice(0, listing.lastIndexOf('/'));
+  // It has removed the records of one thread without a mark, and has left the mark of another one.
+  await store.removeRecords(transcriptFolder(keyOfListing(listing)));
+  const mark = deletionMarkOf(`${folder}/${'0'.repeat(32)}`);
+  await store.record(mark, Buffer.from('{"at":0}'));
+  expect(await client.threads({ owner: 'ida' })).toMatchObject([{ id: 'ida/one', deleting: true }]);
+  await erase('ida', { preview: true });
+  expect(store.contents.has(mark)).toBe(true);
+  await erase('ida');
+  expect([...store.contents.keys()].filter((name) => name.startsWith(folder))).toEqual([]);
 });
 
 test('a fork refuses a deletion before any change, and goes with an erasure', async () => {
