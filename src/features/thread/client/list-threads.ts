@@ -5,10 +5,20 @@ import type { ThreadMessage } from '../../../core/thread/message';
 import { threadKey } from '../../../core/thread/turn';
 import { userMessage } from '../../../core/thread/user-message';
 import type { ArtifactStore, ListedRecord } from '../../../storage/artifact-store';
+import { usesEarlierLayout } from '../../../storage/owner-folder';
 import { readLimitsOf } from '../../../storage/read-limits';
 import { deletionStateOf, readDeletionMark } from '../../../storage/thread/deletion-mark';
-import { deletionMarkOf, keyOfListing, threadsFolderOf } from '../../../storage/thread/owner-index';
-import { type ThreadActivity, readActivity } from '../../../storage/thread/thread-activity';
+import {
+  announcementOf,
+  deletionMarkOf,
+  keyOfListing,
+  threadsFolderOf,
+} from '../../../storage/thread/owner-index';
+import {
+  type ThreadActivity,
+  findUnclaimedTurn,
+  readActivity,
+} from '../../../storage/thread/thread-activity';
 import { JsonRecord, Transcript } from '../../../storage/thread/thread-store';
 import { Titles } from '../../../storage/thread/titles';
 import { mapConcurrently } from '../../../util/map-concurrently';
@@ -134,10 +144,14 @@ async function readCandidate(
   names: ReadonlySet<string>,
 ): Promise<Candidate | undefined> {
   const key = keyOfListing(listing);
-  const [activity, mark] = await Promise.all([
+  const [stored, mark] = await Promise.all([
     readActivity(artifacts, key),
     names.has(deletionMarkOf(listing)) ? readDeletionMark(artifacts, listing) : undefined,
   ]);
+  const isAnnounced = names.has(announcementOf(listing));
+  const mayLackClaim =
+    stored.claim === undefined && stored.ended === 0 && (!isAnnounced || usesEarlierLayout());
+  const activity = mayLackClaim ? { ...stored, ...(await findUnclaimedTurn(artifacts, key)) } : stored;
   const activeAt = activity.at || Math.floor(writtenAt);
   const candidate = {
     key,
