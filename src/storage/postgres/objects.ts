@@ -59,7 +59,7 @@ export class Objects {
       : this.database.transaction(OUTAGE, 'write', write);
   }
 
-  /** Returns the objects that were added. Of several with the same path, that is the first. */
+  /** Returns the objects that were added. The first one with a path wins. */
   private async addAll(query: Query, all: readonly NewObject[]): Promise<Set<NewObject | undefined>> {
     const byPath = new Map(all.toReversed().map((one) => [one.path, one]));
     // Statements that lock their paths in the same order cannot deadlock.

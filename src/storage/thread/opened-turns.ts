@@ -9,7 +9,7 @@ export interface OpenedTurn {
 /** Time in ms after which a turn is dropped. Deleted data must not stay in memory. */
 const KEPT_FOR = 2000;
 
-/** By the id of the task's run, because a thread that starts again after its deletion may reuse the id of a turn. */
+/** The key is the id of the task's run, because a thread that starts again after its deletion may reuse the id of a turn. */
 const opened = new Map<string, OpenedTurn>();
 
 export function keepOpenedTurn(runId: string, turn: OpenedTurn): void {

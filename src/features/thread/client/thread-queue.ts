@@ -35,7 +35,7 @@ export interface QueueState extends ThreadMemo {
   readonly isHeld: boolean;
 }
 
-/** What a sender reads once, and passes on. If it is outdated, the sender loses its claim and reads again. */
+/** The facts that a sender reads once, and passes on. If it is outdated, the sender loses its claim and reads again. */
 export interface ThreadHead {
   /** Undefined if the thread has none, or if the sender names none. */
   readonly owner: string | undefined;
