@@ -85,8 +85,8 @@ export function makeActivityScope(activity: Context): AttemptScope {
     taskQueue,
     task,
     activityType,
-    // A step keeps its activity id when it continues after a question or a delegation.
     runId: workflowExecution?.runId,
+    // A step keeps its activity id when it continues after a question or a delegation.
     activityKey: `${workflowExecution?.runId}/${activityId}/${info.scheduledTimestampMs}`,
     attempt,
     firstScheduledAt: info.scheduledTimestampMs,
