@@ -1,5 +1,5 @@
 /** Records the start of a turn, with the plan of its task: one step of the agent that answers. */
-import { activityInfo, log } from '@temporalio/activity';
+import { log } from '@temporalio/activity';
 import { checkInput } from '../../../activities/agent-activity';
 import type { AnyAgent } from '../../../activities/define-agent';
 import { isModelAgent } from '../../../activities/model-agent-mark';
@@ -17,11 +17,12 @@ import { isTakenBack, withTrustOf } from './notice-turns';
 import { refuseFiles } from './refuse-files';
 import { type Rewound, rewind } from './rewind';
 
-/** Returns `waits` while a turn that this one replaces is ending or being undone. */
+/** Returns `waits` while a turn that this one replaces is ending or being undone. `runId`: that of the turn's task. */
 export async function beginTurn(
   { key, turn }: Pick<TurnPlace, 'key' | 'turn'>,
   { turn: settings, ...task }: TurnInput,
   dependencies: TurnDependencies,
+  runId?: string,
 ): Promise<TurnStart | 'waits'> {
   const { artifacts, agents } = dependencies;
   const { agent: named, budget, beforeAccount } = settings;
@@ -72,7 +73,6 @@ export async function beginTurn(
     isIndexed: true,
     ...omitUndefined({ keepsInput, after, keptNotices }),
   });
-  const runId = activityInfo().workflowExecution?.runId;
   if (stored.kind === 'started' && runId) keepOpenedTurn(runId, { start: stored, sent });
   return stored;
 }

@@ -1,4 +1,5 @@
 /** The local activities of turns, and of their undo. All are safe to repeat. */
+import { activityInfo } from '@temporalio/activity';
 import { readFacts } from '../../../client/history/history-reader';
 import { TaskLog } from '../../../client/history/task-log';
 import { BEGIN_TURN_ACTIVITY, END_TURN_ACTIVITY, TURN_UNDONE_ACTIVITY } from '../../../core/names';
@@ -49,7 +50,7 @@ async function openTurn(
   input: TurnInput,
   dependencies: TurnDependencies,
 ): Promise<TurnOpening> {
-  const start = await beginTurn(place, input, dependencies);
+  const start = await beginTurn(place, input, dependencies, activityInfo().workflowExecution?.runId);
   if (start === 'waits') return start;
   return start.kind === 'started'
     ? omitUndefined({ plan: start.task.plan })
