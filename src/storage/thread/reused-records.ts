@@ -3,7 +3,7 @@ import { turnId } from '../../core/thread/turn';
 import type { ArtifactStore } from '../artifact-store';
 import { Claims } from './claims';
 import { Imports } from './imports';
-import { Transcript, TurnRecords, transcriptFolder } from './thread-store';
+import { Transcript, TurnRecords, transcriptFolder, turnFolder } from './thread-store';
 
 interface DeletedThread {
   readonly key: string;
@@ -22,7 +22,8 @@ export async function findReusedRecords(
   for await (const { name } of artifacts.listRecords?.(folder) ?? []) if (!own.has(name)) others.add(name);
   const last = await new Claims(artifacts, key).readLast();
   const claim = last?.epoch === epoch ? undefined : last;
-  if (claim === undefined && (isHeld || others.size === 0)) return [];
+  if (claim === undefined && (isHeld || others.size === 0))
+    return findNeededListings(artifacts, folder, late);
 
   const transcript = new Transcript(artifacts, key);
   const staged = await new Imports(artifacts, key).readStaged(claim);
@@ -53,4 +54,18 @@ export async function findReusedRecords(
   const reused: string[] = [];
   for (const name of late) if (await isReused(name)) reused.push(name);
   return reused;
+}
+
+/** Returns the listings of messages that an earlier request has stored. An interrupted deletion finds those by them. */
+async function findNeededListings(
+  artifacts: ArtifactStore,
+  folder: string,
+  late: readonly string[],
+): Promise<string[]> {
+  const needed: string[] = [];
+  for (const name of late.filter((one) => one.startsWith(`${folder}/turns/`))) {
+    const message = `${turnFolder(name.slice(name.lastIndexOf('/') + 1))}/message`;
+    if (!late.includes(message) && (await artifacts.recall(message)) !== undefined) needed.push(name);
+  }
+  return needed;
 }

@@ -8,6 +8,7 @@ import {
   readExchanges,
   takeNewerBlocks,
 } from '../../../../src/storage/thread/history-blocks';
+import { findReusedRecords } from '../../../../src/storage/thread/reused-records';
 import { Transcript, TurnRecords } from '../../../../src/storage/thread/thread-store';
 import { jsonBytes } from '../../../../src/core/json';
 import { MemoryArtifacts } from '../../../../src/testing/memory-artifacts';
@@ -134,4 +135,16 @@ test('the reply of a later attempt replaces an earlier one', async () => {
   for (const untrusted of [false, false, true])
     await records.addReply('action', 'agent', { messages: [], untrusted });
   expect(await records.lastReply('action', 'agent')).toEqual({ messages: [], untrusted: true });
+});
+
+test('a repeated message leaves its listing to a deletion that has not removed its first copy', async () => {
+  const artifacts = new MemoryArtifacts();
+  const [listing, message] = ['threads/held/turns/turn-a', 'turns/turn-a/message'];
+  const findKept = (late: string[]) =>
+    findReusedRecords(artifacts, { key: 'held', epoch: undefined, isHeld: true }, late);
+  await artifacts.record(listing, Buffer.from('"chat"'));
+  expect(await findKept([listing])).toEqual([]);
+  await artifacts.record(message, Buffer.from('{}'));
+  expect(await findKept([listing])).toEqual([listing]);
+  expect(await findKept([listing, message])).toEqual([]);
 });
