@@ -115,7 +115,7 @@ test('a thread continues after blocks that are artifacts, and writes those only 
     () => delete process.env['CADRE_FLAT_CALLS'],
   );
   expect(
-    await Promise.all(earlier.blocks.map((block) => 'artifact' in block && load(open(), block))),
+    await Promise.all(earlier.blocks.map(async (block) => 'artifact' in block && load(open(), block))),
   ).toEqual([[exchange('a')]]);
   const history = await appendExchange(open(), 'mixed', earlier, exchange('b'));
   expect(await readExchanges(open(), history)).toEqual([exchange('a'), exchange('b')]);
