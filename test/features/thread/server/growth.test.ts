@@ -96,7 +96,7 @@ async function resume(id: string, history: readonly { id: string; role: string }
     const measure = async (owner: string) => {
       const thread = `${owner}/chat`;
       await say(thread);
-      const sending = await count(() => open(thread).submit({ text: 'Hi', onDelay: () => undefined }));
+      const sending = await count(() => open(thread).send('Hi'));
       await sending.value.result();
       await until(async () => {
         const turns = (await listRuns(client.temporal, 'cadre')).filter(({ id }) => id.startsWith('turn-'));
