@@ -208,7 +208,7 @@ test('a search that has failed starts again, and one that is full says so', asyn
   jest
     .mocked(cadre.client.temporal.workflowService.listWorkflowExecutions)
     .mockRejectedValueOnce(new Error('lost'));
-  await expect(find()).rejects.toThrow('lost');
+  await expect(find()).rejects.toThrow('gRPC request');
   expect((await find()).searched).toEqual({ workflows: 200, canContinue: true });
   expect((await find()).searched).toEqual({ workflows: 400, canContinue: false });
 });
