@@ -251,14 +251,16 @@ describe('in a browser', () => {
     await checkAccessible(page);
   });
 
-  browserTest('a search continues by itself, and says how far it has come', async () => {
-    await listCopies('late', 1100);
-    const page = await openAt('/?search=copy-1050-');
-    await page.getByText('This list covers only the latest 1,000 workflows. Reading more…').waitFor();
-    expect(await page.getByText('No task matches').count()).toBe(0);
-    gates.open('list from 1000');
-    await page.locator('.task-row').waitFor();
-    expect(await page.getByText('This list covers').count()).toBe(0);
+  (LONG ? describe : describe.skip)('with many workflows,', () => {
+    browserTest('a search continues, and says how far it has come', async () => {
+      await listCopies('late', 1100);
+      const page = await openAt('/?search=copy-1050-');
+      await page.getByText('This list covers only the latest 1,000 workflows. Reading more…').waitFor();
+      expect(await page.getByText('No task matches').count()).toBe(0);
+      gates.open('list from 1000');
+      await page.locator('.task-row').waitFor();
+      expect(await page.getByText('This list covers').count()).toBe(0);
+    });
   });
 
   (LONG ? describe : describe.skip)('charts and reports', () => {
