@@ -3,6 +3,7 @@
  * terminal, in CI and in a README.
  */
 import { styleText } from 'node:util';
+import { isRecord } from '../core/json';
 
 type Style = Parameters<typeof styleText>[0];
 
@@ -19,6 +20,8 @@ function escapeBidi(text: string): string {
 
 /** Writes results to standard output. With `--json`, standard output only contains JSON. */
 export class Output {
+  private added: object | undefined;
+
   constructor(readonly json: boolean) {}
 
   /**
@@ -43,7 +46,14 @@ export class Output {
 
   /** Writes a value as JSON on one line. Does nothing without `--json`. */
   value(value: unknown): void {
-    if (this.json) process.stdout.write(`${JSON.stringify(value)}\n`);
+    if (!this.json) return;
+    const isResult = this.added !== undefined && isRecord(value) && !('type' in value);
+    process.stdout.write(`${JSON.stringify(isResult ? { ...value, ...this.added } : value)}\n`);
+  }
+
+  /** Adds fields to the later JSON values, except to events, which have a `type`. */
+  addToResult(fields: object): void {
+    this.added = { ...this.added, ...fields };
   }
 
   /** Returns `text` in a style if the terminal supports colours and NO_COLOR is not set. */

@@ -28,6 +28,8 @@ export interface Session {
   readonly client: CadreClient;
   readonly config: LoadedConfig;
   readonly at: { readonly address: string; readonly namespace: string; readonly uiUrl?: string | undefined };
+  /** Present if the command would start a server. */
+  readonly server?: TemporalServer;
   /** Closes the connection. */
   close(): Promise<void>;
 }

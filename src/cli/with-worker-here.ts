@@ -3,6 +3,7 @@ import { loadPrices } from '../models/prices';
 import { CadreWorker } from '../assembly/cadre-worker';
 import { workerOptions } from '../assembly/config';
 import { installRuntime } from '../workers/runtime';
+import type { CadreWorkerOptions } from '../workers/worker-options';
 import { logLevel } from './options/log-level';
 import type { Output } from './output';
 import type { Session } from './session';
@@ -15,6 +16,7 @@ export async function withWorkerHere<Result>(
   output: Output,
   started: (worker: CadreWorker) => void,
   work: () => Promise<Result>,
+  options: Pick<CadreWorkerOptions, 'sweep'> = {},
 ): Promise<Result> {
   // Report unreadable prices now, not at the first call that costs money.
   loadPrices();
@@ -22,7 +24,7 @@ export async function withWorkerHere<Result>(
   installRuntime(logLevel('ERROR'));
   const connection = await NativeConnection.connect(session.at);
   try {
-    const worker = await startWorker(session, connection, output);
+    const worker = await startWorker(session, connection, output, options);
     started(worker);
     return await worker.runUntil(work);
   } finally {
@@ -34,6 +36,7 @@ async function startWorker(
   { client, config, at }: Session,
   connection: NativeConnection,
   output: Output,
+  options: Pick<CadreWorkerOptions, 'sweep'>,
 ): Promise<CadreWorker> {
   const { agents, file } = config;
   warnModelConfig(config, output);
@@ -43,6 +46,7 @@ async function startWorker(
     namespace: at.namespace,
     artifacts: client.artifacts,
     ...workerOptions(config),
+    ...options,
   });
   const from = file === undefined ? '' : ` (${file})`;
   const names = listOwnAgents(agents).join(', ');

@@ -10,6 +10,7 @@ import { teamHash } from '../workers/team-hash';
 import type { CadreWorker } from '../assembly/cadre-worker';
 import { warnWithoutWorker } from './no-worker-warning';
 import type { Output } from './output';
+import type { Repair } from './repair/repair';
 import type { Session } from './session';
 import { isSameTeam } from '../core/same-team';
 
@@ -24,46 +25,67 @@ export interface WorkerNeeds {
    * none runs.
    */
   readonly detached?: boolean;
+  /** Present if the work is a repair. In that case, a worker starts here only if it would take no other work. */
+  readonly repair?: Repair | undefined;
+  /** True for `--worker`, which starts a worker here in any case. */
+  readonly isForced?: boolean;
+  /** True to write nothing about the workers that run already. */
+  readonly isQuiet?: boolean;
 }
 
 /**
  * Runs `work` with the workers that run already, or with functions that Temporal invokes. If there is
- * neither, or if the last worker stops during `work`, starts a worker in this process. `started` gets that
- * worker.
+ * neither, or if the last worker stops during `work`, starts a worker in this process. `setWorker` gets that
+ * worker, and undefined if it stops before the end of `work`.
  */
 export async function withWorker<Result>(
   session: Session,
   output: Output,
-  started: (worker: CadreWorker) => void,
+  setWorker: (worker: CadreWorker | undefined) => void,
   work: () => Promise<Result>,
   needs: WorkerNeeds,
 ): Promise<Result> {
   const { client, config } = session;
+  const { detached, repair, isQuiet } = needs;
+  let working: Promise<Result> | undefined;
+  const begin = (): Promise<Result> => (working ??= work());
+  // Loading the worker library takes most of the start time, so load it only if it is needed.
+  const runHere = async (): Promise<Result> =>
+    (await import('./with-worker-here.js')).withWorkerHere(session, output, setWorker, begin);
+  if (needs.isForced && !detached) return runHere();
   const queue = taskQueue(config.cadre);
   if (await isServerless(client.temporal, config.cadre)) {
-    output.line(`${output.paint('green', '✓')} Temporal invokes a function for the work`);
+    if (!isQuiet) output.line(`${output.paint('green', '✓')} Temporal invokes a function for the work`);
     return work();
   }
   const others = await livePollers(client.temporal, queue);
-  let working: Promise<Result> | undefined;
   if (others.length > 0) {
-    const names = others.map(({ identity }) => identity).join(', ');
-    output.line(`${output.paint('green', '✓')} worker already running: ${names}`);
-    warnOfOtherBuilds(others, queue, output);
-    if (needs.leader) await warnOfNoCandidate(client, output);
-    if (others.every(({ version }) => version !== undefined)) await warnOfNoVersion(client, output);
-    working = work();
-    // Loading the agents here takes a moment. The running worker can start the task in the meantime.
-    setImmediate(() => warnOfOtherAgents(others, config, output));
-    if (!(await othersGone(working, () => livePollers(client.temporal, queue)))) return working;
-    output.line('The other worker has stopped; starting one here.');
-  } else if (needs.detached) {
+    if (!isQuiet) await writeOthers(others, session, needs, output);
+    if (detached || !(await othersGone(begin(), () => livePollers(client.temporal, queue)))) return begin();
+    output.line(`The other worker has stopped${repair === undefined ? '; starting one here' : ''}.`);
+  } else if (detached) {
     await warnWithoutWorker(session, output);
     return work();
   }
-  // Loading the worker library takes most of the start time, so load it only if it is needed.
-  const { withWorkerHere } = await import('./with-worker-here.js');
-  return withWorkerHere(session, output, started, () => working ?? work());
+  if (repair === undefined) return runHere();
+  const { withCheckedWorker } = await import('./repair/with-checked-worker.js');
+  return withCheckedWorker(session, output, setWorker, begin, repair);
+}
+
+/** Names the workers that run already, and warns if they cannot do the work as expected. */
+async function writeOthers(
+  others: readonly Poller[],
+  { client, config }: Session,
+  { leader }: WorkerNeeds,
+  output: Output,
+): Promise<void> {
+  const names = others.map(({ identity }) => identity).join(', ');
+  output.line(`${output.paint('green', '✓')} worker already running: ${names}`);
+  warnOfOtherBuilds(others, taskQueue(config.cadre), output);
+  if (leader) await warnOfNoCandidate(client, output);
+  if (others.every(({ version }) => version !== undefined)) await warnOfNoVersion(client, output);
+  // Loading the agents here takes a moment. The running worker can start the task in the meantime.
+  setImmediate(() => warnOfOtherAgents(others, config, output));
 }
 
 /**

@@ -5,38 +5,47 @@ import { cancelBatch } from '../../features/batch/cli/batch-cancel';
 import { cancelSelectionUndo } from '../../features/undo/cli/undo-selection';
 import { findSelectionUndo } from '../../features/undo/client/selection/read-report';
 import { type CommonFlags, withCommonOptions } from '../options/connection-options';
+import { type WorkerFlags, withWorkerOptions } from '../options/worker-flags';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import { warnOfFlag } from '../options/ignored-flags';
 import type { Output } from '../output';
+import { withRepairWorker } from '../repair/with-repair-worker';
 import { hasWorker } from '../with-worker';
 import { warnWithoutWorker } from '../no-worker-warning';
 import { openSession } from '../session';
 
-interface CancelFlags extends CommonFlags {
+interface CancelFlags extends CommonFlags, WorkerFlags {
   readonly undo?: boolean;
 }
 
 export function cancelCommand(program: Command, execute: Execute): void {
   withCommonOptions(
-    program
-      .command('cancel')
-      .description('cancel a task or a batch')
-      .argument('<id>', 'id of the task or batch')
-      .option('--undo', 'also undo the half-done rows of a batch (a cancelled task is always undone)'),
+    withWorkerOptions(
+      program
+        .command('cancel')
+        .description('cancel a task or a batch')
+        .argument('<id>', 'id of the task or batch')
+        .option('--undo', 'also undo the half-done rows of a batch (a cancelled task is always undone)'),
+    ),
   ).action((id: string, flags: CancelFlags) => execute(flags, (output) => cancel(id, flags, output)));
 }
 
 async function cancel(id: string, flags: CancelFlags, output: Output): Promise<number> {
   const session = await openSession(flags);
   try {
+    // The request comes before the worker, which would otherwise continue the work.
+    const runHere = (): Promise<void> =>
+      withRepairWorker(session, output, { ids: [id], worker: true }, () => Promise.resolve());
     const undo = await findSelectionUndo(session.client, id);
     if (undo !== undefined) {
       if (flags.undo) warnOfFlag('--undo', 'on an undo');
-      return await cancelSelectionUndo(session, undo, output);
+      const code = await cancelSelectionUndo(session, undo, output);
+      if (flags.worker) await runHere();
+      return code;
     }
     const batch = await session.client.openBatch(id);
-    if (batch !== undefined) return await cancelBatch(session, batch, flags.undo ?? false, output);
+    if (batch !== undefined) return await cancelBatch(session, batch, flags, output);
     const task = session.client.task(id);
     const { state } = await task.describe();
     if (!isOpen(state.phase)) {
@@ -46,7 +55,10 @@ async function cancel(id: string, flags: CancelFlags, output: Output): Promise<n
       return EXIT.done;
     }
     await task.cancel();
-    if (await hasWorker(session)) {
+    if (flags.worker) {
+      output.line(`Asked ${id} to stop.`);
+      await runHere();
+    } else if (await hasWorker(session)) {
       output.line(`Asked ${id} to stop: its agents get the request with their next heartbeat.`);
     } else {
       output.line(`Asked ${id} to stop.`);

@@ -4,6 +4,7 @@ import { TaskFailedError } from '../../client/task/task-failed-error';
 import { inputInvalid } from '../../core/failures';
 import { BUDGET_FLAG, BUDGET_HELP, budgetOf } from '../options/budget-flag';
 import { type CommonFlags, withCommonOptions } from '../options/connection-options';
+import { type WorkerFlags, withWorkerOptions } from '../options/worker-flags';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import { follow, withTeam, writeTask } from '../task/follow';
@@ -16,14 +17,13 @@ import type { Session } from '../session';
 import { parseJson } from '../../core/json';
 import { displayStep } from '../../core/display-names';
 
-interface ForkFlags extends CommonFlags {
+interface ForkFlags extends CommonFlags, WorkerFlags {
   readonly at?: string;
   readonly budget?: string;
   readonly set?: readonly string[];
   readonly agent?: readonly string[];
   readonly detach?: boolean;
   readonly follow?: boolean;
-  readonly worker: boolean;
 }
 
 export function forkCommand(program: Command, execute: Execute): void {
@@ -43,13 +43,15 @@ export function forkCommand(program: Command, execute: Execute): void {
     )
     .option('--agent <step=agent>', 'give a step to another agent (repeatable)', collect)
     .option('--follow', 'print every event and the text of models as they happen')
-    .option('--detach', 'start the fork, print its id, and do not wait')
-    .option('--no-worker', 'start no worker here, and use those that run elsewhere');
-  withCommonOptions(fork).action((id: string, flags: ForkFlags) =>
+    .option('--detach', 'start the fork, print its id, and do not wait');
+  withCommonOptions(withWorkerOptions(fork)).action((id: string, flags: ForkFlags) =>
     execute(flags, (output) => {
       const overrides = overridesOf(flags);
-      return withTeam(flags, output, (session, signal) =>
-        run(id, session, { flags, overrides, output, signal }),
+      return withTeam(
+        flags,
+        output,
+        (session, signal) => run(id, session, { flags, overrides, output, signal }),
+        { repair: () => ({}) },
       );
     }),
   );

@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import type { Budget } from '../../core/budget/budget';
 import { BUDGET_FLAG, BUDGET_HELP, budgetOf } from '../options/budget-flag';
 import { type CommonFlags, withCommonOptions } from '../options/connection-options';
+import { type WorkerFlags, withWorkerOptions } from '../options/worker-flags';
 import type { Execute } from '../execute';
 import { withTeam, writeTask } from '../task/follow';
 import { webUiLink } from '../links';
@@ -9,30 +10,32 @@ import type { Output } from '../output';
 import type { Session } from '../session';
 import { followToEnd } from '../task/task-end';
 
-interface ResumeFlags extends CommonFlags {
+interface ResumeFlags extends CommonFlags, WorkerFlags {
   readonly budget?: string;
   readonly detach?: boolean;
   readonly follow?: boolean;
-  readonly worker: boolean;
   readonly reports: string;
 }
 
 export function resumeCommand(program: Command, execute: Execute): void {
   withCommonOptions(
-    program
-      .command('resume')
-      .description('resume a task that has reached its budget, with higher limits')
-      .argument('<id>', 'id of the task')
-      .option(BUDGET_FLAG, `new limits in total, ${BUDGET_HELP}`)
-      .option('--follow', 'print every event and the text of models as they happen')
-      .option('--detach', 'resume the task, print its new id, and do not wait')
-      .option('--no-worker', 'start no worker here, and use those that run elsewhere')
-      .option('--reports <folder>', 'folder for the report', 'reports'),
+    withWorkerOptions(
+      program
+        .command('resume')
+        .description('resume a task that has reached its budget, with higher limits')
+        .argument('<id>', 'id of the task')
+        .option(BUDGET_FLAG, `new limits in total, ${BUDGET_HELP}`)
+        .option('--follow', 'print every event and the text of models as they happen')
+        .option('--detach', 'resume the task, print its new id, and do not wait'),
+    ).option('--reports <folder>', 'folder for the report', 'reports'),
   ).action((id: string, flags: ResumeFlags) =>
     execute(flags, (output) => {
       const more = flags.budget === undefined ? {} : budgetOf(flags.budget);
-      return withTeam(flags, output, (session, signal) =>
-        resume(id, more, session, { flags, output, signal }),
+      return withTeam(
+        flags,
+        output,
+        (session, signal) => resume(id, more, session, { flags, output, signal }),
+        { repair: () => ({ ids: [id] }) },
       );
     }),
   );

@@ -37,6 +37,7 @@ const RULES: readonly Rule[] = [
     ignored: ['--follow', '--ui', '--reports'],
     ...withFlag('detach'),
   },
+  { commands: ['undo', 'resume', 'fork', 'saga resume'], ignored: ['--worker'], ...withFlag('detach') },
   {
     commands: ['answer'],
     ignored: ['--as', '--note'],

@@ -8,6 +8,8 @@ import type { TemporalServer } from '../../features/dev-server/worker';
 import type { PageServer } from '../../features/page/server/serve-page';
 import { omitUndefined } from '../../core/omit-undefined';
 import type { CommonFlags } from '../options/connection-options';
+import type { WorkerFlags } from '../options/worker-flags';
+import type { Repair } from '../repair/repair';
 import { EventLines } from './event-lines';
 import { EXIT } from '../exit';
 import { onInterrupt, untilAborted } from '../interrupt';
@@ -29,21 +31,26 @@ export type TeamSession = Session & {
   readonly worker: () => CadreWorker | undefined;
 };
 
+interface TeamOptions extends Partial<Pick<WorkerNeeds, 'leader'>> {
+  /** In a terminal, a server of this command runs until Ctrl-C. Default: true. */
+  readonly keepsLinks?: boolean;
+  /** Returns the work that the command repairs. A repair starts no worker that would take other work. */
+  readonly repair?: ((session: Session) => Repair | Promise<Repair>) | undefined;
+}
+
 /** Interval in ms between checks for failed attempts. */
 const LOOK_INTERVAL = 2000;
 
 /**
  * Runs `work` with the workers that run already, or with one in this process unless `worker` is false. Ctrl-C
  * before the start prevents `work`. Later, Ctrl-C aborts its `signal`, and agents that run here may finish.
- * `keepsLinks`: in a terminal, a server of this command runs until Ctrl-C. Returns the exit code.
+ * Returns the exit code.
  */
 export async function withTeam(
-  flags: CommonFlags & { readonly worker: boolean; readonly detach?: boolean; readonly ui?: boolean },
+  flags: CommonFlags & WorkerFlags & { readonly detach?: boolean; readonly ui?: boolean },
   output: Output,
   work: (session: TeamSession, signal: AbortSignal) => Promise<number>,
-  { leader, keepsLinks = true }: Pick<WorkerNeeds, 'leader'> & { readonly keepsLinks?: boolean } = {
-    leader: true,
-  },
+  { leader = true, keepsLinks = true, repair }: TeamOptions = {},
 ): Promise<number> {
   let worker: CadreWorker | undefined;
   let server: TemporalServer | undefined;
@@ -59,7 +66,7 @@ export async function withTeam(
     () => server?.kill(),
   );
   try {
-    if (flags.worker && leader) writeModel(await configOf(flags), output);
+    if (flags.worker !== false && leader) writeModel(await configOf(flags), output);
     const session = await openSessionWithServer(flags, output, interrupt.signal);
     server = session.server;
     output.line(serverLine(server, output));
@@ -87,10 +94,12 @@ export async function withTeam(
         await keepForLinks(output, { stays, ownServer }, interrupt.signal);
         return code;
       };
-      if (flags.worker) {
-        const started = (own: CadreWorker) => void (worker = own);
-        const needs = { leader, detached: flags.detach === true };
-        return await withWorker(session, output, started, workThenLinger, needs);
+      if (flags.worker !== false) {
+        const setWorker = (own: CadreWorker | undefined) => void (worker = own);
+        // In commands that only have `--no-worker`, `worker` is true by default.
+        const isForced = repair !== undefined && flags.worker === true;
+        const needs = { leader, detached: flags.detach === true, isForced, repair: await repair?.(session) };
+        return await withWorker(session, output, setWorker, workThenLinger, needs);
       }
       if (!(await hasWorker(session))) await warnWithoutWorker(session, output);
       return await workThenLinger();

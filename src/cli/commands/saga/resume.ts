@@ -4,6 +4,7 @@ import type { TaskHandle } from '../../../assembly/task-handle';
 import type { FailureType } from '../../../core/failures';
 import { safeToResumeAt } from '../../../core/task/saga-resume';
 import { type CommonFlags, withCommonOptions } from '../../options/connection-options';
+import { type WorkerFlags, withWorkerOptions } from '../../options/worker-flags';
 import type { Execute } from '../../execute';
 import { EXIT } from '../../exit';
 import { follow, withTeam, writeTask } from '../../task/follow';
@@ -13,10 +14,9 @@ import { reportError } from '../../report-error';
 import type { Session } from '../../session';
 import { formatUndone } from './undone';
 
-interface ResumeFlags extends CommonFlags {
+interface ResumeFlags extends CommonFlags, WorkerFlags {
   readonly detach?: boolean;
   readonly follow?: boolean;
-  readonly worker: boolean;
 }
 
 export function sagaResumeCommand(saga: Command, execute: Execute): void {
@@ -25,12 +25,12 @@ export function sagaResumeCommand(saga: Command, execute: Execute): void {
     .description('undo a terminated or timed-out saga, or complete it if its pivot was passed')
     .argument('<id>', 'id of the terminated task, saga or workflow with sagas')
     .option('--follow', 'print every event and the text of models as they happen')
-    .option('--detach', 'resume the saga, print its new id, and do not wait')
-    .option('--no-worker', 'start no worker here, and use those that run elsewhere');
-  withCommonOptions(resume).action((id: string, flags: ResumeFlags) =>
+    .option('--detach', 'resume the saga, print its new id, and do not wait');
+  withCommonOptions(withWorkerOptions(resume)).action((id: string, flags: ResumeFlags) =>
     execute(flags, (output) =>
       withTeam(flags, output, (session, signal) => run(id, session, { flags, output, signal }), {
         leader: false,
+        repair: () => ({ ended: [id] }),
       }),
     ),
   );

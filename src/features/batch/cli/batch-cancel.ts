@@ -8,6 +8,8 @@ import { warnOfFlag } from '../../../cli/options/ignored-flags';
 import { onInterrupt } from '../../../cli/interrupt';
 import { type Output, count } from '../../../cli/output';
 import type { Session } from '../../../cli/session';
+import type { WorkerFlags } from '../../../cli/options/worker-flags';
+import { withRepairWorker } from '../../../cli/repair/with-repair-worker';
 import { hasWorker, withWorker } from '../../../cli/with-worker';
 import { warnWithoutWorker } from '../../../cli/no-worker-warning';
 import { pollFor } from '../../../util/waiting';
@@ -20,7 +22,7 @@ const CHECK_INTERVAL = 250;
 export async function cancelBatch(
   session: Session,
   batch: BatchHandle,
-  undo: boolean,
+  { undo = false, worker }: WorkerFlags & { readonly undo?: boolean },
   output: Output,
 ): Promise<number> {
   const { id } = batch;
@@ -35,7 +37,7 @@ export async function cancelBatch(
   }
   let report: UndoReport | undefined;
   if (undo && (cancelRequested || hasStopped(status))) {
-    report = await undoRows(session, batch, output);
+    report = await undoRows(session, batch, worker, output);
     if (report === undefined) {
       output.line('Interrupted. To finish the undo, run the same command again.');
       output.value({ batch: id, cancelRequested, interrupted: true });
@@ -46,6 +48,8 @@ export async function cancelBatch(
   } else if (!cancelRequested) {
     output.line(`${id} has ended already: ${status.status}, ${formatRows(status)}.`);
     if (undo) warnOfFlag('--undo', `on a completed batch: run \`cadre undo ${id}\``);
+  } else if (worker) {
+    status = await withRepairWorker(session, output, { ids: [id], worker }, () => waitForStop(batch));
   } else if (await hasWorker(session)) status = await waitForStop(batch);
   else await warnWithoutWorker(session, output);
   const halfDone = await batch.halfDone();
@@ -67,10 +71,11 @@ function waitForStop(batch: BatchHandle): Promise<BatchStatus> {
   );
 }
 
-/** Undoes the half-done rows, with a worker here if none runs. Returns undefined after Ctrl-C. */
+/** Undoes the half-done rows. Returns undefined after Ctrl-C. */
 async function undoRows(
   session: Session,
   batch: BatchHandle,
+  worker: WorkerFlags['worker'],
   output: Output,
 ): Promise<UndoReport | undefined> {
   const interrupt = onInterrupt(() => output.line('Stopping. Press Ctrl-C again to stop at once.'));
@@ -80,7 +85,12 @@ async function undoRows(
     return session.client.temporal.withAbortSignal(signal, () => batch.cancel({ undo: true }));
   };
   try {
-    return await withWorker(session, output, () => undefined, undo, { leader: false });
+    if (worker === false) {
+      if (!(await hasWorker(session))) await warnWithoutWorker(session, output);
+      return await undo();
+    }
+    const needs = { leader: false, isForced: worker === true, repair: { ids: [batch.id] } };
+    return await withWorker(session, output, () => undefined, undo, needs);
   } catch (error) {
     if (signal.aborted) return undefined;
     throw error;

@@ -21,6 +21,7 @@ import { hasStopped, writeStop } from './batch-stop';
 import { writeCauses, writeProgress } from './batch-format';
 import { BUDGET_FLAG, BUDGET_HELP, budgetOf } from '../../../cli/options/budget-flag';
 import { type CommonFlags, withCommonOptions } from '../../../cli/options/connection-options';
+import { WORKER_OPTION, type WorkerFlags, formatWorkerFlag } from '../../../cli/options/worker-flags';
 import type { Execute } from '../../../cli/execute';
 import { EXIT } from '../../../cli/exit';
 import { type TeamSession, withTeam } from '../../../cli/task/follow';
@@ -40,7 +41,7 @@ import {
 } from '../../../cli/options/scope-flags';
 import { pollUntil } from '../../../util/waiting';
 
-interface BatchFlags extends CommonFlags, ScopeFlags {
+interface BatchFlags extends CommonFlags, ScopeFlags, WorkerFlags {
   readonly task: string;
   readonly out?: string;
   readonly atOnce?: number;
@@ -51,7 +52,6 @@ interface BatchFlags extends CommonFlags, ScopeFlags {
   readonly rerunChanged?: boolean;
   readonly check?: boolean;
   readonly limit?: number;
-  readonly worker: boolean;
 }
 
 const PROGRESS_INTERVAL = 5000;
@@ -108,6 +108,7 @@ export function batchCommand(program: Command, execute: Execute): void {
         '--rerun-changed',
         'like --update, and run changed rows again even if their effects still stand',
       )
+      .option(...WORKER_OPTION)
       .option('--no-worker', 'leave the work to workers that run elsewhere'),
   ).action((file: string, flags: BatchFlags) =>
     execute(flags, (output) => {
@@ -120,7 +121,8 @@ export function batchCommand(program: Command, execute: Execute): void {
 
 async function check(file: string, flags: BatchFlags, output: Output): Promise<number> {
   for (const [name, flag] of Object.entries(FLAGS)) if (name in flags) warnOfFlag(flag, 'with --check');
-  if (!flags.worker) warnOfFlag('--no-worker', 'with --check');
+  const workerFlag = formatWorkerFlag(flags);
+  if (workerFlag !== undefined) warnOfFlag(workerFlag, 'with --check');
   const { tasks = [] } = await configOf(flags);
   return checkOnly(file, taskNamed(tasksByName(tasks), flags.task), output);
 }
@@ -141,11 +143,13 @@ async function runBatch(file: string, flags: BatchFlags, output: StartOutput): P
     ...scopeOfFlags(flags),
     ...omitUndefined({ id, atOnce, budget, retryFailed, update, rerunChanged, limit }),
   });
-  if (flags.worker && acceptsChanges(options)) {
+  let repaired: string | undefined;
+  if (flags.worker !== false && acceptsChanges(options)) {
     const interrupt = onInterrupt(() => undefined);
-    await stopBeforeWorker(file, task, options, flags, output).finally(() => interrupt.release());
+    repaired = await stopBeforeWorker(file, task, options, flags, output).finally(() => interrupt.release());
     if (interrupt.signal.aborted) return notStarted(output);
   }
+  const ids = repaired === undefined ? [] : [repaired];
   return withTeam(
     flags,
     output,
@@ -174,7 +178,7 @@ async function runBatch(file: string, flags: BatchFlags, output: StartOutput): P
         await results.close();
       }
     },
-    { leader: false },
+    { leader: false, repair: ids.length > 0 || flags.worker ? () => ({ ids }) : undefined },
   );
 }
 
@@ -183,20 +187,22 @@ function notStarted(output: Output): number {
   return EXIT.interrupted;
 }
 
-/** Requests the stop of an interrupted batch first. The worker of this command would continue it with the old rows. */
+/**
+ * Requests the stop of an interrupted batch first. The worker of this command would continue it with the old rows.
+ * Returns the id of the batch, unless it is new.
+ */
 async function stopBeforeWorker(
   file: string,
   task: Task | undefined,
   options: BatchOptions,
   flags: BatchFlags,
   output: Output,
-): Promise<void> {
+): Promise<string | undefined> {
   const session = await openSessionWithServer(flags, output);
   try {
-    await stopForUpdate(
-      session.client,
-      await findBatch(session.client, options, task && (() => checkFields(file, task))),
-    );
+    const found = await findBatch(session.client, options, task && (() => checkFields(file, task)));
+    await stopForUpdate(session.client, found);
+    return found.known === undefined ? undefined : found.id;
   } finally {
     await session.close();
     await session.server.stop();

@@ -10,6 +10,9 @@ import { ChatNotices, RECENT_MESSAGES, formatNoticeLine } from './chat-notices';
 import { Keyboard } from './keyboard';
 import { followTurn } from './follow-turn';
 import { type CommonFlags, withCommonOptions } from '../../../cli/options/connection-options';
+import { WORKER_OPTION, type WorkerFlags } from '../../../cli/options/worker-flags';
+import type { Repair } from '../../../cli/repair/repair';
+import { nextTurnWorkflowId, threadKey } from '../../../core/thread/turn';
 import type { Execute } from '../../../cli/execute';
 import { EXIT } from '../../../cli/exit';
 import { withTeam } from '../../../cli/task/follow';
@@ -21,15 +24,14 @@ import {
   scopeOfFlags,
 } from '../../../cli/options/scope-flags';
 import type { Advise } from '../../../cli/report-error';
-import { configOf } from '../../../cli/session';
+import { type Session, configOf } from '../../../cli/session';
 
-interface ChatFlags extends CommonFlags, ScopeFlags {
+interface ChatFlags extends CommonFlags, ScopeFlags, WorkerFlags {
   readonly thread?: string;
   readonly budget?: string;
   readonly owner?: string;
   readonly replaces?: string;
   readonly undo?: true | string;
-  readonly worker: boolean;
 }
 
 const ALL_QUESTIONS = ['browser', 'approval', 'untrusted', 'delegate', 'question'] as const;
@@ -52,6 +54,7 @@ export function chatCommand(program: Command, execute: Execute): void {
       .option(BUDGET_FLAG, `limits for all turns together, ${BUDGET_HELP}`)
       .option(...CONTEXT_OPTION)
       .option(...TENANT_OPTION)
+      .option(...WORKER_OPTION)
       .option('--no-worker', 'start no worker here, and use those that run elsewhere'),
   ).action((named: string | undefined, given: ChatFlags, command: Command) => {
     // In `cadre chat --undo AGENT`, the parser takes the agent for the value of the flag.
@@ -87,8 +90,13 @@ async function chat(agent: string, flags: ChatFlags, output: Output): Promise<nu
   if (undo && flags.replaces === undefined)
     throw new CadreError('InputInvalid', '--undo needs a message: add --replaces last');
   const names = (await configOf(flags)).agents.map(({ name }) => name);
-  if (flags.worker && !names.includes(agent))
+  if (flags.worker !== false && !names.includes(agent))
     throw inputInvalid('the agent', `one of ${names.join(', ')}`, agent);
+  const repair = async ({ client }: Session): Promise<Repair> => {
+    const turns = await client.thread(id, options).openTurns();
+    const key = threadKey(client.temporal.options.namespace, client.cadre, id);
+    return { ids: [nextTurnWorkflowId(client.cadre, key), ...turns.map((turn) => turn.id)] };
+  };
   return withTeam(
     flags,
     output,
@@ -138,6 +146,6 @@ async function chat(agent: string, flags: ChatFlags, output: Output): Promise<nu
       output.line(`To see its turns and their cost, run \`cadre cost ${id}\`.`);
       return signal.aborted ? EXIT.interrupted : code;
     },
-    { leader: true, keepsLinks: false },
+    { leader: true, keepsLinks: false, repair: undo || flags.worker ? repair : undefined },
   );
 }

@@ -6,6 +6,8 @@ import {
   formatUnknownNames,
   selectionOfFlags,
 } from '../../../cli/options/selection-flags';
+import { type WorkerFlags, formatWorkerFlag } from '../../../cli/options/worker-flags';
+import type { Repair } from '../../../cli/repair/repair';
 import { flagsOfSelection } from '../../../format/selection-flags';
 import type { Output } from '../../../cli/output';
 import { type Session, openSessionWithServer } from '../../../cli/session';
@@ -15,16 +17,16 @@ import { omitUndefined } from '../../../core/omit-undefined';
 import type { TaskSelection } from '../../../core/selection';
 import { shellWord } from '../../../format/shell-word';
 import { fixUndoSelection } from '../client/selection/preview-selection';
+import { UndoRecords } from '../client/selection/undo-records';
 import { followUndo, validToken } from '../client/selection/undo-selection';
-import type { SelectionUndoPreview, SelectionUndoReport } from '../core/selection-undo';
+import { type SelectionUndoPreview, type SelectionUndoReport, selectionUndoId } from '../core/selection-undo';
 import { formatCounts, formatSelectionPreview, formatSelectionReport } from '../format/selection';
 
-export interface UndoFlags extends CommonFlags, SelectionFlags {
+export interface UndoFlags extends CommonFlags, SelectionFlags, WorkerFlags {
   readonly yes?: boolean;
   readonly token?: string;
   readonly atOnce?: number;
   readonly detach?: boolean;
-  readonly worker: boolean;
 }
 
 export async function undoBySelection(flags: UndoFlags, output: Output): Promise<number> {
@@ -50,7 +52,14 @@ export async function undoBySelection(flags: UndoFlags, output: Output): Promise
     if (report.status === 'undone') return EXIT.done;
     return signal.aborted ? EXIT.interrupted : EXIT.failed;
   };
-  return withTeam(flags, output, run, { leader: false, keepsLinks: false });
+  const repair = (session: Session): Promise<Repair> => readRepair(session, options.token);
+  return withTeam(flags, output, run, { leader: false, keepsLinks: false, repair });
+}
+
+async function readRepair({ client }: Session, token: string): Promise<Repair> {
+  const { runs = [] } = (await new UndoRecords(client, token).readPreview())?.preview ?? {};
+  const ended = runs.flatMap((run) => [run, ...(run.jobs ?? [])].map(({ id }) => id));
+  return { ids: [selectionUndoId(token)], ended };
 }
 
 async function showPreview(selection: TaskSelection, flags: UndoFlags, output: Output): Promise<number> {
@@ -100,13 +109,14 @@ export async function cancelSelectionUndo(
 function formatCommand({ selection, token }: SelectionUndoPreview, flags: Partial<UndoFlags>): string {
   const { address, namespace, profile, cadre, config, atOnce } = flags;
   const values = { address, namespace, profile, cadre, config, 'at-once': atOnce };
+  const workerFlag = formatWorkerFlag(flags);
   return [
     'npx --no-install cadre undo',
     ...flagsOfSelection(selection),
     ...Object.entries(values).flatMap(([name, value]) =>
       value === undefined ? [] : `--${name} ${shellWord(String(value))}`,
     ),
-    ...(flags.worker === false ? ['--no-worker'] : []),
+    ...(workerFlag === undefined ? [] : [workerFlag]),
     ...(flags.detach ? ['--detach'] : []),
     `--yes --token ${token}`,
   ].join(' ');

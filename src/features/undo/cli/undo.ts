@@ -3,6 +3,7 @@ import type { Execute } from '../../../cli/execute';
 import { EXIT } from '../../../cli/exit';
 import { webUiLink } from '../../../cli/links';
 import { withCommonOptions } from '../../../cli/options/connection-options';
+import { formatWorkerFlag, withWorkerOptions } from '../../../cli/options/worker-flags';
 import { warnOfFlag } from '../../../cli/options/ignored-flags';
 import { type Output, count } from '../../../cli/output';
 import { type Session, openSessionWithServer } from '../../../cli/session';
@@ -18,21 +19,22 @@ import { type UndoFlags, undoBySelection } from './undo-selection';
 
 export function undoCommand(program: Command, execute: Execute): void {
   withCommonOptions(
-    withSelectionOptions(
-      program
-        .command('undo')
-        .description('undo a completed task, turn or batch, or a selection of them')
-        .argument('[id]', 'id of the task, turn or batch'),
-    )
-      .option('--yes', 'undo it (default: only list what would be undone and what would stay)')
-      .option('--token <token>', 'with a selection and --yes: the token that the preview has printed')
-      .option(
-        '--at-once <number>',
-        `with a selection: undos that run at the same time (default: ${UNDOS_AT_ONCE.default})`,
-        wholeNumber(1, UNDOS_AT_ONCE.maximum),
+    withWorkerOptions(
+      withSelectionOptions(
+        program
+          .command('undo')
+          .description('undo a completed task, turn or batch, or a selection of them')
+          .argument('[id]', 'id of the task, turn or batch'),
       )
-      .option('--detach', 'start the undo, print its id, and do not wait')
-      .option('--no-worker', 'start no worker here, and use those that run elsewhere'),
+        .option('--yes', 'undo it (default: only list what would be undone and what would stay)')
+        .option('--token <token>', 'with a selection and --yes: the token that the preview has printed')
+        .option(
+          '--at-once <number>',
+          `with a selection: undos that run at the same time (default: ${UNDOS_AT_ONCE.default})`,
+          wholeNumber(1, UNDOS_AT_ONCE.maximum),
+        )
+        .option('--detach', 'start the undo, print its id, and do not wait'),
+    ),
   ).action((id: string | undefined, flags: UndoFlags) =>
     execute(flags, (output) =>
       id === undefined ? undoBySelection(flags, output) : undoById(id, flags, output),
@@ -50,12 +52,14 @@ async function undoById(id: string, flags: UndoFlags, output: Output): Promise<n
   return withTeam(flags, output, (session, signal) => undo(id, flags, session, output, signal), {
     leader: false,
     keepsLinks: false,
+    repair: () => ({ ended: [id] }),
   });
 }
 
 async function preview(id: string, flags: UndoFlags, output: Output): Promise<number> {
   if (flags.detach) warnOfFlag('--detach', 'without --yes');
-  if (!flags.worker) warnOfFlag('--no-worker', 'without --yes');
+  const workerFlag = formatWorkerFlag(flags);
+  if (workerFlag !== undefined) warnOfFlag(workerFlag, 'without --yes');
   const session = await openSessionWithServer(flags, output);
   try {
     const found = await session.client.task(id).previewUndo();
