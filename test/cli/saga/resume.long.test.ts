@@ -124,7 +124,8 @@ test('resume starts its own worker, shows the undone steps, and can be repeated'
   const [before, list] = await runAll(['saga', 'show', 'trip'], ['list']);
   expect(before?.stdout).toMatch(/→ To undo or complete its steps, run cadre saga resume trip\n/);
   expect(list?.stdout).toMatch(/→ .* cadre saga sweep/);
-  const resumed = await cli.run(['saga', 'resume', 'trip']);
+  // The resume of `long` is still open.
+  const resumed = await cli.run(['saga', 'resume', 'trip', '--worker']);
   sane(resumed);
   expect(resumed.code).toBe(0);
   expect(resumed.stdout).toMatch(/worker ready on cadre/);
