@@ -54,7 +54,15 @@ export class TemporaryFolder {
     rmSync(join(this.path, name));
   }
 
+  /** A process that is ending may still add a file. Node's own retries do not list the folder again. */
   remove(): void {
-    rmSync(this.path, { recursive: true, force: true });
+    for (let tries = 1; ; tries += 1) {
+      try {
+        return rmSync(this.path, { recursive: true, force: true });
+      } catch (error) {
+        if ((error as NodeJS.ErrnoException).code !== 'ENOTEMPTY' || tries === 50) throw error;
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 100);
+      }
+    }
   }
 }
