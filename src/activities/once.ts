@@ -6,15 +6,18 @@
  * 2. If there is only an intent, the effect runs again only if `reconcile` reports that it did not happen, or
  *    if a person chose `retry`. An attempt that is older than the intent does not call `reconcile`.
  * 3. If the action was undone, no effect starts and no outcome is returned.
+ * 4. If the ledger has lost the last effect of earlier attempts, no effect starts.
  */
 import { randomUUID } from 'node:crypto';
 import { CadreError } from '../core/failures';
 import { assertNever } from '../core/json';
+import type { RecordedEffect } from '../core/recorded';
 import { INLINE_MAXIMUM_BYTES, type Stored } from '../core/stored';
 import type { ArtifactStore } from '../storage/artifact-store';
-import type { Effect, EffectLedger, Intent } from '../storage/effect-ledger';
+import type { Effect, EffectLedger, EffectStanding, Intent } from '../storage/effect-ledger';
 import { load, store } from '../storage/stored-values';
 import type { AgentLog } from './agent-log';
+import type { RecordCheck } from './attempt/record-check';
 
 /** Options of {@link Once}. All fields are optional. */
 export interface OnceOptions<Result> {
@@ -50,6 +53,8 @@ export interface OnceScope
   readonly log: AgentLog;
   /** Runs before the ledger gets an intent. */
   readonly onBegin?: () => Promise<void>;
+  /** Absent: a lost record counts as an effect that never began. */
+  readonly check?: RecordCheck | undefined;
   /** Called when an outcome has been recorded. */
   readonly onSettled?: () => void;
 }
@@ -57,6 +62,7 @@ export interface OnceScope
 /** Makes the `once` function of one attempt. */
 export function makeOnce(scope: OnceScope): Once {
   const taken = new Set<string>();
+  const last = new LastEffect(scope);
   return async (name, run, options = {}) => {
     checkEffect(name, run);
     if (taken.has(name)) {
@@ -67,7 +73,7 @@ export function makeOnce(scope: OnceScope): Once {
     }
     taken.add(name);
     try {
-      return await new EffectRun(scope, name, run, options).execute();
+      return await new EffectRun(scope, last, name, run, options).execute();
     } catch (error) {
       taken.delete(name);
       throw error;
@@ -102,12 +108,47 @@ function checkEffect(name: unknown, run: unknown): void {
   }
 }
 
+/** Finds out whether the ledger still has the last effect of earlier attempts. */
+class LastEffect {
+  private isKept: Promise<boolean> | undefined;
+
+  constructor(private readonly scope: OnceScope) {}
+
+  /**
+   * Throws RecordsMissing unless the effect `name` may go on. An agent that runs again from its start reaches the
+   * last effect before any new one, and then needs no request.
+   */
+  async check(name: string, standing: EffectStanding): Promise<void> {
+    const { check } = this.scope;
+    const last = check?.expected.effect;
+    if (check === undefined || last === undefined) return;
+    if (name === last.name) this.isKept ??= Promise.resolve(shows(standing, last));
+    if (standing.kind === 'done' || standing.kind === 'undone') return;
+    if (!(await (this.isKept ??= this.read(last)))) check.failForEffect(last);
+  }
+
+  /** A ledger has no method that only reads, so this begins the effect, and withdraws it if that was possible. */
+  private async read(last: RecordedEffect): Promise<boolean> {
+    const { ledger, action, agent, resolutions, attemptAt } = this.scope;
+    const [effect, id] = [{ action, agent, name: last.name }, randomUUID()];
+    const standing = await ledger.begin(effect, { id, resolutions, attemptAt });
+    if (standing.kind === 'fresh') await ledger.withdraw(effect, id);
+    return shows(standing, last);
+  }
+}
+
+/** Returns true if the ledger has all that an attempt wrote of the effect. An erased action counts as undone. */
+function shows({ kind }: EffectStanding, { settled }: RecordedEffect): boolean {
+  return kind === 'unknown' ? settled !== true : kind !== 'fresh';
+}
+
 class EffectRun<Result> {
   private readonly effect: Effect;
   private readonly intent: Intent;
 
   constructor(
     private readonly scope: OnceScope,
+    private readonly last: LastEffect,
     name: string,
     private readonly run: () => Promise<Result> | Result,
     private readonly options: OnceOptions<Result>,
@@ -123,8 +164,15 @@ class EffectRun<Result> {
     await onBegin?.();
     signal.throwIfAborted();
     const standing = await ledger.begin(this.effect, this.intent, replaces);
+    try {
+      await this.last.check(this.effect.name, standing);
+    } catch (error) {
+      if (standing.kind === 'fresh') await ledger.withdraw(this.effect, this.intent.id);
+      throw error;
+    }
     switch (standing.kind) {
       case 'fresh':
+        this.scope.check?.effectBegun(this.effect.name);
         return this.settle(await this.act());
       case 'done':
         return load(artifacts, standing.outcome as Stored<Result>);
@@ -142,6 +190,7 @@ class EffectRun<Result> {
       return await this.run();
     } catch (error) {
       if (this.options.notApplied?.(error) === true) {
+        this.scope.check?.effectWithdrawn(this.effect.name);
         await this.scope.ledger.withdraw(this.effect, this.intent.id);
       }
       throw error;
@@ -164,6 +213,7 @@ class EffectRun<Result> {
     const given: Stored<Result> =
       result === undefined ? { value: result } : await store(artifacts, result, INLINE_MAXIMUM_BYTES);
     const { outcome, undone } = await ledger.settle(this.effect, given);
+    this.scope.check?.effectSettled(this.effect.name);
     if (undone) {
       log.warn('An effect finished after its action was undone, and may still be in place', {
         ...this.effect,

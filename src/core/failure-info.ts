@@ -22,6 +22,7 @@ import {
 } from './failures';
 import { isRecord, jsonBytes, valueAt } from './json';
 import { truncate } from './one-line';
+import { type Recorded, type RecordedField, recordedField } from './recorded';
 import { DAMAGED, STORES } from './store-outage';
 import { type ModelUsage, usageField } from './usage';
 import { unreadHandedBack } from './handed-back';
@@ -63,11 +64,12 @@ export function failureInfo(error: unknown): FailureInfo {
   return { type: 'Error', message: textOf(cause) };
 }
 
-/** Returns the field `needsPerson` for damaged data and for a permission that a store has refused. */
+/** Returns the field `needsPerson` for missing or damaged data, and for a permission that a store has refused. */
 function needsPersonField(
   type: string | null | undefined,
   details: unknown,
 ): Pick<FailureInfo, 'needsPerson'> {
+  if (type === ('RecordsMissing' satisfies FailureType)) return { needsPerson: true };
   const isOfStore = DAMAGED.includes(type) || Object.hasOwn(STORES, String(type));
   return isOfStore && valueAt(details, ['needsPerson']) === true ? { needsPerson: true } : {};
 }
@@ -125,6 +127,13 @@ export function failureDetails(error: unknown): unknown {
   return (isReturned ? unreadHandedBack(details) : undefined) ?? details[0];
 }
 
+/** Returns the field `recorded` for the event of an attempt that has failed or timed out. */
+export function recordedOfFailure(error: unknown): RecordedField {
+  const cause = error instanceof ActivityFailure ? error.cause : error;
+  if (cause instanceof TimeoutFailure) return recordedField(cause.lastHeartbeatDetails);
+  return cause instanceof ApplicationFailure ? recordedField(cause.details?.at(-1)) : {};
+}
+
 const MESSAGE_MAXIMUM_LENGTH = 2000;
 const STACK_MAXIMUM_LENGTH = 4000;
 const DETAILS_MAXIMUM_BYTES = 64 * 1024;
@@ -136,6 +145,7 @@ interface CallsMade {
   readonly usage: readonly ModelUsage[];
   /** Decisions about calls that were paid twice, or may have been. */
   readonly decisions: readonly Decision[];
+  readonly recorded?: Recorded | undefined;
 }
 
 /**
@@ -194,13 +204,14 @@ function optionsOf(error: unknown): ApplicationFailureOptions {
 
 function withCalls(
   options: ApplicationFailureOptions,
-  { usage, decisions }: CallsMade,
+  { usage, decisions, recorded }: CallsMade,
   fields: ErrorFields,
 ): ApplicationFailureOptions {
   const repeated = decisions.slice(0, REPEATED_MAXIMUM);
   const made = {
     ...(usage.length === 0 ? {} : { usage }),
     ...(repeated.length === 0 ? {} : { repeated }),
+    ...(recorded && { recorded }),
     ...(Object.keys(fields).length === 0 ? {} : { errorFields: fields }),
   };
   if (Object.keys(made).length === 0) return options;

@@ -98,6 +98,10 @@ export const FAILURES = {
     retryable: false,
     fix: 'Check whether the effect happened. If it did, run `cadre saga resolve ID STEP skip`. If not, use `retry` instead of `skip`. A `reconcile` function automates this check.',
   },
+  RecordsMissing: {
+    retryable: false,
+    fix: 'Check in your own systems what the step has done. If its work is done, run `cadre saga resolve ID STEP skip`. With `retry`, it repeats the calls and effects whose records are lost. If a worker only used the wrong store, correct that first. For a batch, export its results, and start the rows that have not run under another id.',
+  },
   ActionUndone: {
     retryable: false,
     fix: 'Nothing to do: the step had already been undone when this attempt ran.',

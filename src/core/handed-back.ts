@@ -1,5 +1,6 @@
 import { isRecord } from './json';
 import { omitUndefined } from './omit-undefined';
+import { type Recorded, recordedField } from './recorded';
 
 /**
  * State that a stopping worker returns with an unfinished step. It is in the details of a `HandedBack`
@@ -11,6 +12,8 @@ export interface HandedBack {
   readonly checkpoint?: unknown;
   /** Present if an attempt made recorded calls. */
   readonly called?: true;
+  /** @internal Present if an attempt has written records. */
+  readonly recorded?: Recorded;
   /** Present if a breaker refused the step, and the step has waited since. */
   readonly waited?: true;
   /** Time in ms that the step has waited for reserved budget to be released. Default 0. */
@@ -41,10 +44,12 @@ export function unreadHandedBack([counts, request, heartbeat]: readonly unknown[
   if (!isRecord(counts) || counts['unread'] !== true) return undefined;
   const before = handedBackIn(request);
   const { attemptsUsed, held = before.held } = readHandedBack(counts);
-  const { checkpoint, called } = isRecord(heartbeat) ? (heartbeat as Partial<HandedBack>) : before;
+  const last = isRecord(heartbeat) ? (heartbeat as Partial<HandedBack>) : before;
+  const { checkpoint, called } = last;
   return {
     attemptsUsed: before.attemptsUsed + attemptsUsed,
     ...omitUndefined({ checkpoint, called, held }),
+    ...recordedField(last),
   };
 }
 
@@ -64,6 +69,7 @@ export function handedBackOf({
   attemptsUsed,
   checkpoint,
   called,
+  recorded,
   held,
   missed,
   outages,
@@ -73,6 +79,6 @@ export function handedBackOf({
     attemptsUsed,
     ...omitUndefined({ checkpoint }),
     ...(called === true ? { called } : {}),
-    ...omitUndefined({ held, missed, outages, throttled }),
+    ...omitUndefined({ recorded, held, missed, outages, throttled }),
   };
 }

@@ -87,6 +87,7 @@ const OWN: readonly string[] = [
   'DecryptionFailed',
   'EffectInvalid',
   'OutcomeUnknown',
+  'RecordsMissing',
   'ActionUndone',
   'LedgerUnavailable',
   'BudgetReached',

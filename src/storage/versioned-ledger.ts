@@ -141,9 +141,11 @@ export class VersionedLedger implements EffectLedger {
     action: string,
     decide: (record: ActionRecord) => Change<Result>,
   ): Promise<Result> {
-    let standing = this.known.get(action) ?? (await this.read(action));
+    const remembered = this.known.get(action);
+    let standing = remembered ?? (await this.read(action));
     for (let tries = 1; tries <= CONFLICTS_MAXIMUM; tries += 1) {
-      const { to, result } = decide(standing.record);
+      const record = withLostOutcomes(standing.record, remembered?.record);
+      const { to = record === standing.record ? undefined : record, result } = decide(record);
       if (to === undefined) {
         // The remembered record may be out of date, so read it again before answering that nothing changes.
         if (this.known.get(action) !== standing) return result;
@@ -207,6 +209,19 @@ export function encodeAction(action: string, { undoneAt, effects }: ActionRecord
     effects,
   };
   return JSON.stringify(object);
+}
+
+/**
+ * Adds the outcomes that this process has written and a restore has removed. Otherwise its next effect would hide the
+ * loss from later attempts. Only an erasure removes an outcome, and that leaves a tombstone.
+ */
+function withLostOutcomes(stored: ActionRecord, written: ActionRecord | undefined): ActionRecord {
+  if (written === undefined || written === stored || stored.undoneAt !== undefined) return stored;
+  const isStored = ({ agent, name }: EffectRecord): boolean =>
+    stored.effects.some((one) => one.agent === agent && one.name === name && one.outcome !== undefined);
+  return written.effects
+    .filter((one) => one.outcome !== undefined && !isStored(one))
+    .reduce(withEffect, stored);
 }
 
 function keyOf({ effects }: ActionRecord, effect: Effect): Pick<Effect, 'agent' | 'name'> {

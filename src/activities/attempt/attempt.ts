@@ -7,12 +7,19 @@
  * 3. The limits in `perCall` start again with each recorded call.
  */
 import { ApplicationFailure } from '@temporalio/common';
-import type { GivenAnswer } from '../../core/task/questions';
+import { type GivenAnswer, isQuestionFailure } from '../../core/task/questions';
+import { isRefusal } from '../../core/breaker/refusal';
 import { spendingOf } from '../../core/budget/budget';
 import type { Decision } from '../../core/decision';
 import { type Envelope, idempotencyKey } from '../../core/envelope';
-import { toApplicationFailure } from '../../core/failure-info';
-import { CadreError, EARLIER_ATTEMPT, isCadreError } from '../../core/failures';
+import { failureInfo, toApplicationFailure } from '../../core/failure-info';
+import {
+  CadreError,
+  EARLIER_ATTEMPT,
+  type FailureInfo,
+  isCadreError,
+  isHandedBack,
+} from '../../core/failures';
 import { isRecord } from '../../core/json';
 import { outageOf, toDeniedFailure } from '../../core/store-outage';
 import { FAILURES_BEFORE_START } from '../../core/task/compensation-stack';
@@ -27,7 +34,8 @@ import { deferForKey, deferForStore, deferUndo } from './defer';
 import type { StoreRetries } from './store-retries';
 import type { Charge } from '../calls/charge';
 import { AttemptCalls, type CallReport, NO_CALLS } from '../calls/recorded-calls';
-import { Heartbeat } from './heartbeat';
+import { Heartbeat, readDetails } from './heartbeat';
+import { RecordCheck } from './record-check';
 import { Learning, NO_KNOWLEDGE } from '../knowledge/learning';
 import { ownerOfAction } from '../../storage/owner-folder';
 import { addToIndex } from '../../storage/task-index';
@@ -76,6 +84,7 @@ export interface AttemptStart extends TaskGoal {
   /** Present if another agent undoes the step. */
   readonly undoes?: ActRequest['undoes'];
   readonly handedBack?: HandedBack | undefined;
+  readonly recorded?: ActRequest['recorded'];
   readonly attemptsAllowed?: ActRequest['attemptsAllowed'];
   readonly perCall?: ActRequest['perCall'];
   readonly ballot?: ActRequest['ballot'];
@@ -135,6 +144,7 @@ export class Attempt {
   private madeController: AbortController | undefined;
   private madeCalls: AttemptCalls | undefined;
   private madeOnce: Once | undefined;
+  private madeCheck: RecordCheck | undefined;
   private madeGuard: CallGuard | undefined;
   /** Stops following the signals that abort this attempt. */
   private readonly unfollow: (() => void)[] = [];
@@ -154,7 +164,10 @@ export class Attempt {
     const { handedBack } = start;
     this.attempt = (handedBack?.attemptsUsed ?? 0) + scope.attempt;
     const begun = start.attemptsAllowed !== undefined && this.attempt > 1 ? this.attempt : undefined;
-    this.heartbeat = new Heartbeat(scope, scope.lastHeartbeat ?? handedBack, begun);
+    const last = scope.lastHeartbeat ?? handedBack;
+    // An agent that calls Temporal's `heartbeat` itself replaces the details.
+    const recorded = readDetails(last).recorded ?? handedBack?.recorded ?? start.recorded;
+    this.heartbeat = new Heartbeat(scope, recorded ? { ...readDetails(last), recorded } : last, begun);
     this.parts = this.makePartWriter();
     this.context = this.makeContext();
     if (start.perCall?.time === undefined) return;
@@ -297,7 +310,12 @@ export class Attempt {
       // An agent that calls Temporal's `heartbeat` itself has replaced the number of this retry.
       if (this.start.attemptsAllowed !== undefined && this.attempt > 1) this.heartbeat.send();
       const cause = this.deferIfNotAtFault(error) ?? withEarlierAttempts(error, this.attempt);
-      return markSource(toApplicationFailure(cause, await this.reportForFailure(error)), cause);
+      const report = await this.reportForFailure(error);
+      // The details of a wait have the records already.
+      const recorded = isWait(failureInfo(cause)) ? undefined : this.heartbeat.kept.recorded;
+      if (recorded !== undefined) this.heartbeat.sendRecords();
+      const calls = recorded === undefined ? report : { ...(report ?? NO_CALLS), recorded };
+      return markSource(toApplicationFailure(cause, calls), cause);
     }
     if (readCancellation()?.workerShutdown !== true) return signal.reason;
     const ran = performance.now() - this.began;
@@ -359,6 +377,18 @@ export class Attempt {
     this.controller.abort(error);
   }
 
+  /** Undefined for the leader's agents, which have no effects and cannot wait for a person. */
+  private get check(): RecordCheck | undefined {
+    const { effects } = this.start;
+    if (effects === undefined) return undefined;
+    return (this.madeCheck ??= new RecordCheck(
+      `${idempotencyKey(this.envelope)}\n${effects.agent}`,
+      this.heartbeat.kept.recorded,
+      (recorded) => this.heartbeat.noteRecords(recorded),
+      (error) => this.end(error),
+    ));
+  }
+
   private makeCalls(): AttemptCalls {
     const { artifacts, effects, charge } = this.start;
     const { rowCalls } = this.scope;
@@ -372,6 +402,7 @@ export class Attempt {
       signal: this.signal,
       log: this.scope.log,
       cache: this.start.cache,
+      check: this.check,
       onOvertaken: () =>
         new CadreError('HandedBack', 'Another attempt has continued the conversation', {
           details: this.kept(),
@@ -494,6 +525,7 @@ export class Attempt {
       artifacts,
       signal: this.signal,
       log: this.scope.log,
+      check: this.check,
       onSettled: () => (this.hasRecorded = true),
     });
   }
@@ -511,6 +543,10 @@ export class Attempt {
         void logQuestion({ task: this.scope.task, log: this.scope.log, artifacts }, question),
     });
   }
+}
+
+function isWait(failure: FailureInfo): boolean {
+  return isRefusal(failure) || isHandedBack(failure) || isQuestionFailure(failure);
 }
 
 const NOTHING_KEPT = 'Only an agent that runs a step can write to its knowledge';

@@ -7,6 +7,7 @@ import { CadreError } from '../../core/failures';
 import { isRecord, jsonBytes } from '../../core/json';
 import { omitUndefined } from '../../core/omit-undefined';
 import { DEFAULT_HEARTBEAT_TIMEOUT } from '../../core/policy';
+import { type Recorded, recordedField } from '../../core/recorded';
 import type { ModelUsage } from '../../core/usage';
 import type { AttemptScope } from './scope';
 
@@ -30,6 +31,7 @@ interface HeartbeatDetails {
   readonly begun?: number;
   /** Present if this attempt or an earlier one has made a recorded call. */
   readonly called?: true;
+  readonly recorded?: Recorded;
   /** Last recorded call, and the usage of all known calls so far. */
   readonly lastCall?: { readonly call: string; readonly usage: readonly ModelUsage[] };
 }
@@ -38,6 +40,8 @@ export class Heartbeat {
   /** Checkpoint of the previous attempt. */
   readonly lastCheckpoint: unknown;
   private details: HeartbeatDetails;
+  /** True if the records have changed since the last heartbeat. */
+  private hasUnsentRecords = false;
   private timer: NodeJS.Timeout | undefined;
 
   /** Sends heartbeats until {@link stop}. `last`: details of the previous attempt. */
@@ -53,9 +57,9 @@ export class Heartbeat {
   }
 
   /** Progress that the next attempt continues from. */
-  get kept(): Pick<HeartbeatDetails, 'checkpoint' | 'called'> {
-    const { checkpoint, called } = this.details;
-    return omitUndefined({ checkpoint, called });
+  get kept(): Pick<HeartbeatDetails, 'checkpoint' | 'called' | 'recorded'> {
+    const { checkpoint, called, recorded } = this.details;
+    return omitUndefined({ checkpoint, called, recorded });
   }
 
   get hasNewCheckpoint(): boolean {
@@ -66,6 +70,7 @@ export class Heartbeat {
     const { details } = this;
     // Temporal Cloud bills each heartbeat, so the interval starts again.
     this.restartTimer();
+    this.hasUnsentRecords = false;
     this.scope.heartbeat(Object.keys(details).length === 0 ? undefined : details);
   }
 
@@ -89,6 +94,17 @@ export class Heartbeat {
     if (hasNewUsage) this.send();
   }
 
+  /** Adds the state of the records to the next heartbeat. */
+  noteRecords(recorded: Recorded): void {
+    this.details = { ...this.details, recorded };
+    this.hasUnsentRecords = true;
+  }
+
+  /** Sends the state of the records, unless a heartbeat has it. Temporal gives a retry only the last heartbeat. */
+  sendRecords(): void {
+    if (this.hasUnsentRecords) this.send();
+  }
+
   stop(): void {
     beating.delete(this);
     clearInterval(this.timer);
@@ -110,7 +126,8 @@ function intervalOf(timeout: number): number {
 /** Returns the details of the previous attempt. */
 export function readDetails(last: unknown): HeartbeatDetails {
   const { checkpoint, called, lastCall } = isRecord(last) ? (last as HeartbeatDetails) : {};
-  return omitUndefined({ checkpoint, called: called === true ? called : undefined, lastCall });
+  const fields = { checkpoint, called: called === true ? called : undefined, lastCall };
+  return { ...omitUndefined(fields), ...recordedField(last) };
 }
 
 /**

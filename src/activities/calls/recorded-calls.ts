@@ -6,6 +6,7 @@
  * 2. A recorded call is never repeated: not by a retry, by another worker, or by a resumed task.
  * 3. A call that started but has no record may have been paid. It is repeated. The first try counts as
  *    `unseen`, and the log has a warning.
+ * 4. No call begins if the store has lost records of earlier attempts.
  */
 import { randomUUID } from 'node:crypto';
 import type { MaximumCost } from '../../core/budget/account';
@@ -23,6 +24,7 @@ import {
   Overtaken,
   callIndex,
 } from '../../storage/call-journal';
+import type { RecordCheck } from '../attempt/record-check';
 import type { AgentLog } from '../agent-log';
 import type { Call, CallProgress, RecordedCalls } from './call';
 import { CallCharges } from './call-charges';
@@ -50,6 +52,8 @@ export interface CallOptions extends Pick<ConcurrentCallsOptions, 'onHeld' | 'si
   readonly charge?: Charge | undefined;
   readonly log: AgentLog;
   readonly cache?: RecordCache | undefined;
+  /** Absent: a lost record counts as a call that was never made. */
+  readonly check?: RecordCheck | undefined;
   /** Returns the error that ends the attempt if another one has continued its conversation. */
   readonly onOvertaken?: () => unknown;
   /** Called before each call, when the records have been read. */
@@ -104,11 +108,12 @@ export class AttemptCalls implements RecordedCalls {
     const key = call.placed?.key ?? this.keys.next(call);
     for (;;) {
       this.options.signal.throwIfAborted();
-      await this.open();
+      await this.openAndCheck();
       this.options.onOpen?.();
       const tries = this.journal.countTries(key);
       const known = tries === 0 ? undefined : await this.recall(key);
       if (known !== undefined) return known.result as Result;
+      if (tries > 0) await this.checkLastResult(call);
       if (await this.mayBePaid(key, tries)) this.warn(key, call);
       const entry = this.makeEntry(key, call, tries + 1, payer);
       this.madeUnordered ||= entry.unordered === 'direct';
@@ -124,7 +129,7 @@ export class AttemptCalls implements RecordedCalls {
   /** Reads the journal for a conversation. The calls that its totals leave out are read and charged now. */
   async openForConversation(): Promise<OpenedCalls> {
     const { journal, keys } = this;
-    await this.open();
+    await this.openAndCheck();
     if (journal.begun.length > 0) this.options.onOpen?.();
     const placed = journal.listUncounted().filter(({ place }) => place !== undefined);
     await Promise.all(placed.map(({ call }) => this.recall(call)));
@@ -143,6 +148,18 @@ export class AttemptCalls implements RecordedCalls {
   private async open(): Promise<void> {
     await this.journal.open();
     this.usage ??= this.journal.totalUsage;
+  }
+
+  private async openAndCheck(): Promise<void> {
+    await this.open();
+    this.options.check?.checkEntries(this.journal.begun.length);
+  }
+
+  /** A call without a result was interrupted only if the store has all results of earlier attempts. */
+  private async checkLastResult({ name }: Pick<Call<unknown>, 'name'>): Promise<void> {
+    const { check } = this.options;
+    const last = check?.expected.result;
+    if (last !== undefined && (await this.journal.recall(last)) === undefined) check?.failForResult(name);
   }
 
   async progress(): Promise<CallProgress> {
@@ -238,11 +255,13 @@ export class AttemptCalls implements RecordedCalls {
     const sent = call.messages && packPrompt(call.messages(), this.journal.begun);
     const shown = omitUndefined({ at, attempt: this.options.attempt, sent });
     if (!(await this.begin({ ...entry, ...shown }, call.placed))) return undefined;
+    this.options.check?.callBegun(this.journal.begun.length);
     const result = await this.send(call, entry);
     const given = call.usageOf?.(result);
     const usage = given && roundUp(given, 'the result of `usageOf`', call);
     const record = { result, try: entry.try, ms: Math.max(0, Date.now() - at), ...omitUndefined({ usage }) };
     const standing = await this.journal.record(entry.call, copyAsJson(record, call));
+    this.options.check?.callRecorded(entry.call);
     this.charges.settle(entry, usage ?? NOTHING);
     this.hasAdvanced ||= entry.place !== undefined;
     this.keep(entry.call, standing, true);

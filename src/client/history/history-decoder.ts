@@ -12,7 +12,8 @@ import { historyFromJSON } from '@temporalio/common/lib/proto-utils';
 import { temporal } from '@temporalio/proto';
 import { isQuestionFailure } from '../../core/task/questions';
 import { isRefusal } from '../../core/breaker/refusal';
-import { failureDetails, failureInfo } from '../../core/failure-info';
+import { failureDetails, failureInfo, recordedOfFailure } from '../../core/failure-info';
+import type { RecordedField } from '../../core/recorded';
 import { type FailureInfo, isHandedBack, isTermTooLow } from '../../core/failures';
 import type { HistoryFact } from '../../core/history-facts';
 import { isRecord } from '../../core/json';
@@ -378,13 +379,14 @@ class Decoder {
    */
   async refusal(
     failure: ProtoFailure | null | undefined,
-  ): Promise<{ failure: FailureInfo; details?: unknown } & SourceField> {
+  ): Promise<{ failure: FailureInfo; details?: unknown } & SourceField & RecordedField> {
     try {
       const error = await decodeOptionalFailureToOptionalError(this.converter, failure, this.context);
       const read = failureInfo(error);
       return {
         failure: read,
         ...sourceOfFailure(error),
+        ...recordedOfFailure(error),
         ...(isRefusal(read) || isQuestionFailure(read) || isTermTooLow(read) || isHandedBack(read)
           ? { details: failureDetails(error) }
           : {}),

@@ -7,6 +7,7 @@ import type { FailureInfo, FailureType } from '../failures';
 import { isRecord } from '../json';
 import { type HandedBack, handedBackOf } from '../handed-back';
 import { omitUndefined } from '../omit-undefined';
+import { recordedField } from '../recorded';
 import { STORES } from '../store-outage';
 
 /**
@@ -91,6 +92,7 @@ export function readRefusal(details: unknown): Refusal {
     attemptsUsed: Math.max(0, used),
     ...omitUndefined({ checkpoint }),
     ...(called === true ? { called } : {}),
+    ...recordedField(fields),
     ...(typeof held === 'number' && held > 0 ? { held } : {}),
     ...(typeof throttled === 'number' && throttled > 0 ? { throttled } : {}),
     ...(began === true ? { began } : {}),

@@ -58,7 +58,7 @@ export function actRequest(
     ...(restarted.length === 0 ? {} : { restarted }),
     ...(called.length === 0 ? {} : { called }),
     ...(isUndoable(state, { step: id, agent }) ? { undoable: true } : {}),
-    ...resolutionsField(state, id),
+    ...retryFields(state, id),
     ...(answers.length === 0 ? {} : { answers }),
     ...omitUndefined({ handedBack, logged, learned, knowledgeOf }),
     ...omitUndefined({ storedAnswers: storedAnswersTo(state, id), room: estimateRoom(state, id) }),
@@ -122,7 +122,7 @@ export function stepToUndo(state: TaskState, { step, agent }: StackEntry, reason
 /** Returns the request for the `compensate` function of the agent that ran the step. */
 export function compensateRequest(state: TaskState, { planned, undoes }: StepToUndo): CompensateRequest {
   const { agent: _agent, ...known } = undoes;
-  return { ...stepInputs(state, planned), ...known, ...resolutionsField(state, undoStep(planned.id)) };
+  return { ...stepInputs(state, planned), ...known, ...retryFields(state, undoStep(planned.id)) };
 }
 
 /** Returns the request for another agent that undoes the step with `input`. */
@@ -135,7 +135,7 @@ export function undoRequest(state: TaskState, { planned, undoes }: StepToUndo, i
     outputs: undoes.output === undefined ? outputs : { ...outputs, [planned.id]: undoes.output },
     inlineMaximum: INLINE_MAXIMUM_BYTES,
     undoes,
-    ...resolutionsField(state, undoStep(planned.id)),
+    ...retryFields(state, undoStep(planned.id)),
   };
 }
 
@@ -143,7 +143,9 @@ export function undoInstruction({ instruction }: Step): string {
   return `undo ${instruction}`.trim();
 }
 
-function resolutionsField(state: TaskState, id: string): { resolutions?: number } {
+/** Returns what the next attempt must know of the failures of a step or a compensation. */
+function retryFields(state: TaskState, id: string): Pick<ActRequest, 'resolutions' | 'recorded'> {
   const resolutions = resolutionsOf(state, id);
-  return resolutions === 0 ? {} : { resolutions };
+  const recorded = state.recorded && Object.hasOwn(state.recorded, id) ? state.recorded[id] : undefined;
+  return { ...(resolutions === 0 ? {} : { resolutions }), ...(recorded && { recorded }) };
 }

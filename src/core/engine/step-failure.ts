@@ -15,6 +15,7 @@ const NOT_REASSIGNABLE: readonly FailureType[] = [
   'ApprovalTimedOut',
   'QuestionExpired',
   'OutcomeUnknown',
+  'RecordsMissing',
   'BudgetReached',
 ];
 

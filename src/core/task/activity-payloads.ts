@@ -5,6 +5,7 @@ import type { Operation } from '../crdt/replica';
 import type { Decision } from '../decision';
 import type { FailureInfo } from '../failures';
 import type { HandedBack } from '../handed-back';
+import type { Recorded } from '../recorded';
 import { oneLine } from '../one-line';
 import type { AgentStep, Step } from './plan';
 import type { PerCallLimits, ResolvedPolicy } from '../policy';
@@ -64,6 +65,8 @@ export interface ActRequest extends StepInputs {
   readonly madeByCode?: true;
   /** State that earlier attempts left when a stopping worker handed the step back. */
   readonly handedBack?: HandedBack;
+  /** @internal The records of the attempts before a failure. `handedBack` may know later ones. */
+  readonly recorded?: Recorded;
   /** Attempts that the step's policy allows. Present if only retries that begin count. */
   readonly attemptsAllowed?: number;
   /** Number of times that a person chose `retry` for this step. Default 0. */
@@ -137,6 +140,8 @@ export interface CompensateRequest extends StepInputs, Pick<ActRequest, 'handedB
   readonly output?: Stored;
   /** The failure that caused the undo. */
   readonly reason: FailureInfo;
+  /** @internal See {@link ActRequest.recorded}. */
+  readonly recorded?: Recorded;
   /** Number of times that a person chose `retry` for this compensation. Default 0. */
   readonly resolutions?: number;
 }

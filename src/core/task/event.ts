@@ -22,6 +22,7 @@ import type { Save } from './save-state';
 import type { Stored } from '../stored';
 import type { PinOutcome, Suspension } from './activity-payloads';
 import type { HandedBack } from '../handed-back';
+import type { Recorded } from '../recorded';
 import type { QueueEvent } from './queue';
 import type { TaskState } from './state';
 import type { ModelUsage } from '../usage';
@@ -198,9 +199,21 @@ export type TaskEvent =
       readonly knowledge?: Stored<readonly Operation[]>;
       readonly usage?: Usage;
     }
-  | ({ readonly type: 'stepFailed'; readonly step: string; readonly failure: FailureInfo } & SourceField)
+  | ({
+      readonly type: 'stepFailed';
+      readonly step: string;
+      readonly failure: FailureInfo;
+      /** @internal */
+      readonly recorded?: Recorded;
+    } & SourceField)
   /** The step ran out of attempts, but may neither fail the task nor be undone. A person has to decide. */
-  | ({ readonly type: 'stepParked'; readonly step: string; readonly failure: FailureInfo } & SourceField)
+  | ({
+      readonly type: 'stepParked';
+      readonly step: string;
+      readonly failure: FailureInfo;
+      /** @internal */
+      readonly recorded?: Recorded;
+    } & SourceField)
   /**
    * A person decided about a parked step. `skip`: the step counts as completed, with the output null. `fail`:
    * the step had no effect and fails.
@@ -291,7 +304,13 @@ export type TaskEvent =
     } & StackEntry)
   | ({ readonly type: 'compensated'; readonly decisions?: Decisions; readonly usage?: Usage } & StackEntry)
   /** All attempts of the compensation failed. The task waits for a person to decide. */
-  | ({ readonly type: 'compensationFailed'; readonly failure: FailureInfo } & StackEntry & SourceField)
+  | ({
+      readonly type: 'compensationFailed';
+      readonly failure: FailureInfo;
+      /** @internal */
+      readonly recorded?: Recorded;
+    } & StackEntry &
+      SourceField)
   | {
       readonly type: 'compensationResolved';
       readonly step: string;

@@ -22,6 +22,7 @@ import type { FailureType } from '../failures';
 import { assertNever } from '../json';
 import { omitUndefined } from '../omit-undefined';
 import { CALL_CHANGES, settleCalls, withoutSuspended } from './fold/calls';
+import { withRecorded } from './fold/records';
 import { orderOf, withoutView } from './learned';
 
 /** Returns the state after `event`. */
@@ -32,7 +33,7 @@ export function evolve(state: TaskState, event: TaskEvent): TaskState {
 function evolveBy(put: Put, state: TaskState, event: TaskEvent): TaskState {
   const change = CHANGES[event.type] as ((...of: [TaskState, TaskEvent, Put]) => TaskState) | undefined;
   if (change === undefined) return assertNever(event as never);
-  const changed = change(state, event, put);
+  const changed = change(withRecorded(state, event, put), event, put);
   const next =
     'step' in event && typeof event.step === 'string' && changed !== state
       ? withoutEnded(settleCalls(changed, event.step, put))

@@ -10,6 +10,7 @@ import { isQuestionFailure, readQuestionFailure } from './questions';
 import { isRefusal } from '../breaker/refusal';
 import { type Envelope, isEnvelope } from '../envelope';
 import { type FailureInfo, isHandedBack } from '../failures';
+import { type RecordedField, recordedField } from '../recorded';
 import type { HistoryFact } from '../history-facts';
 import { assertNever, isRecord } from '../json';
 import {
@@ -354,13 +355,14 @@ export class TaskProjection {
     const continues = lastTimeout && afterLastTimeout(request, lastTimeout.heartbeat);
     const failure = continues ? { ...fact.failure, type: 'HandedBack' } : fact.failure;
     if (envelope.kind === 'act') {
-      yield* this.readActFailed(envelope.step, agent, { failure, details }, number);
+      yield* this.readActFailed(envelope.step, agent, { ...fact, failure }, number);
       return;
     }
     if (envelope.kind === 'undo') {
       const { step } = envelope;
       if (isHandedBack(failure)) return;
-      yield { event: { type: 'compensationFailed', step, agent, failure }, actor: agent, cause: number };
+      const event: TaskEvent = { type: 'compensationFailed', step, agent, failure, ...recordedField(fact) };
+      yield { event, actor: agent, cause: number };
       return;
     }
     const why = returnReason(failure);
@@ -374,16 +376,17 @@ export class TaskProjection {
   private *readActFailed(
     step: string,
     agent: string,
-    { failure, details }: { failure: FailureInfo; details?: unknown },
+    ended: { failure: FailureInfo; details?: unknown } & RecordedField,
     cause: number,
   ): Generator<Reading> {
+    const { failure, details } = ended;
     const ballot = readBallotStep(step);
     const asked = isQuestionFailure(failure) ? readQuestionFailure(details) : undefined;
     if (asked !== undefined && ballot === undefined) {
-      const ended = { agent, number: cause, asked, ...usageField(failure) };
+      const attempt = { agent, number: cause, asked, ...usageField(failure) };
       // The time limit of the question is in the workflow's memo. The question of a closed call never gets there.
-      if (!isClosed(this.current, step)) this.asked.set(step, ended);
-      else yield { event: questionAskedEvent(step, ended, undefined), actor: agent, cause };
+      if (!isClosed(this.current, step)) this.asked.set(step, attempt);
+      else yield { event: questionAskedEvent(step, attempt, undefined), actor: agent, cause };
     } else if (isHandedBack(failure)) {
       const why = hasProgressed(details) ? ({ progressed: true } as const) : {};
       if (ballot === undefined)
@@ -397,7 +400,7 @@ export class TaskProjection {
       yield { event, actor: agent, cause };
       yield* this.readQuorum(ballot.step);
     } else if (ballot === undefined) {
-      yield { event: failureEvent(this.current, step, failure), actor: agent, cause };
+      yield { event: failureEvent(this.current, step, failure, ended), actor: agent, cause };
     } else {
       yield { event: { type: 'ballotSpoiled', ...ballot, agent, failure }, actor: agent, cause };
       yield* this.readQuorum(ballot.step);

@@ -13,6 +13,7 @@ import type { ResolvedPolicy } from '../policy';
 import type { Compensation, SagaOptions, StackEntry, StackedEntry } from './compensation-stack';
 import type { Stored } from '../stored';
 import type { HandedBack } from '../handed-back';
+import type { Recorded } from '../recorded';
 import type { ModelUsage } from '../usage';
 import type { CastBallot, Undecided } from './vote';
 import type { CallsState, Mailbox, Mapped } from '../delegation/types';
@@ -152,6 +153,8 @@ export interface TaskState extends TaskScope, SaveState {
   readonly attempted?: Readonly<Record<string, true>>;
   /** Number of times that a person chose to retry, by step id or {@link undoStep}. */
   readonly resolutions?: Readonly<Record<string, number>>;
+  /** @internal The records of work that has failed, by step id or {@link undoStep}. */
+  readonly recorded?: Readonly<Record<string, Recorded>>;
   /** People's answers for the next attempts of a step, by step id. Removed when the step completes. */
   readonly answers?: Readonly<Record<string, readonly GivenAnswer[]>>;
   /** The id of the earlier answers that a step has moved to the artifact store, by step id. */

@@ -15,6 +15,7 @@ import { callStep, callersOf, callsOf } from '../delegation/call-tree';
 import { callsProblem, selectFittingCalls } from '../delegation/call-limits';
 import type { MapOutcome } from '../delegation/map';
 import { guardRepeatedCalls } from '../delegation/repeated-calls';
+import type { RecordedField } from '../recorded';
 import { countOf } from '../count-of';
 
 /** Returns the events of an attempt that returned: its step completes, or waits for its calls. */
@@ -93,8 +94,14 @@ export function compensatedEvent({ step, agent }: StackEntry, outcome: unknown):
 }
 
 /** Returns the event of a failed `step`: it fails, or is parked if it must not fail. */
-export function failureEvent(state: TaskState, step: string, failure: FailureInfo): TaskEvent {
-  return { type: mustPark(state, step, failure) ? 'stepParked' : 'stepFailed', step, failure };
+export function failureEvent(
+  state: TaskState,
+  step: string,
+  failure: FailureInfo,
+  { recorded }: RecordedField = {},
+): TaskEvent {
+  const type = mustPark(state, step, failure) ? 'stepParked' : 'stepFailed';
+  return { type, step, failure, ...omitUndefined({ recorded }) };
 }
 
 /**
@@ -147,7 +154,7 @@ export function refusalEvents(
   if (onOpen === 'wait') return [wait];
   const begun = refusal.began === true || state.attempted?.[step] === true;
   if (onOpen === 'fail') {
-    return [failureEvent(state, step, refusal.began ? { ...failure, began: true } : failure)];
+    return [failureEvent(state, step, refusal.began ? { ...failure, began: true } : failure, refusal)];
   }
   const stays = (planStep(state, step)?.kind === 'pivot' && begun) || callsOf(state, step).length > 0;
   if (stays || policyOf(state, onOpen.fallback) === undefined) return [wait];

@@ -19,7 +19,7 @@ import {
   mapRequest,
 } from '../../core/engine/requests';
 import type { Envelope } from '../../core/envelope';
-import { failureDetails, failureInfo } from '../../core/failure-info';
+import { failureDetails, failureInfo, recordedOfFailure } from '../../core/failure-info';
 import { type FailureInfo, isHandedBack } from '../../core/failures';
 import { type HandedBack, readHandedBack } from '../../core/handed-back';
 import { allowedAttempts } from '../../core/missed-retries';
@@ -177,7 +177,7 @@ async function undo(task: TaskRecord, one: Prepared, { handedBack }: Unwinding):
   } catch (error) {
     const failure = failureInfo(error);
     if (isHandedBack(failure)) handedBack.set(step, readHandedBack(failureDetails(error)));
-    else task.record({ type: 'compensationFailed', step, agent, failure });
+    else task.record({ type: 'compensationFailed', step, agent, failure, ...recordedOfFailure(error) });
   }
 }
 

@@ -9,7 +9,7 @@ import { isQuestionFailure, readQuestionFailure } from '../../core/task/question
 import { actRequest } from '../../core/engine/requests';
 import { type StepAction, stepAction, isShielded } from '../../core/engine/step-action';
 import { type Refusal, afterRefusal, isRefusal, isWakeable } from '../../core/breaker/refusal';
-import { failureDetails, failureInfo } from '../../core/failure-info';
+import { failureDetails, failureInfo, recordedOfFailure } from '../../core/failure-info';
 import { type FailureInfo, isHandedBack, type FailureType } from '../../core/failures';
 import type { AgentStep } from '../../core/task/plan';
 import { approvalSubject } from '../../core/task/step-inputs';
@@ -392,7 +392,7 @@ export class StepRun {
         this.task.record(event);
       }
     } else if (!isCancellation(error)) {
-      this.task.record(failureEvent(this.task.state, id, failure));
+      this.task.record(failureEvent(this.task.state, id, failure, recordedOfFailure(error)));
     } else if (workflowInfo().historyLength === historyLength) {
       // The step was cancelled in the workflow task that scheduled it. It was never sent to Temporal, so
       // remove it from the state.

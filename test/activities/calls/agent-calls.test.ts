@@ -165,6 +165,7 @@ test('each heartbeat contains whether calls were made, the last call and the tot
     {
       checkpoint: 'here',
       called: true,
+      recorded: expect.objectContaining({ calls: 1 }) as unknown,
       lastCall: { call: expect.stringMatching(/^000000-/) as string, usage: [one] },
     },
   ]);

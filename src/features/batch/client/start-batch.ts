@@ -22,6 +22,7 @@ import { errorOfRun, inputOfRun, startRun } from './batch-workflow';
 import { type FoundBatch, findBatch, givenRanges } from './find-batch';
 import type { TaskView } from './row-meanings';
 import { RowOrder } from './row-order';
+import { refuseLostRows } from './refuse-lost-rows';
 import { updateRows } from './update-rows';
 import { scopeOf } from '../../../core/task-scope';
 import { Upload } from '../../../storage/copies/upload';
@@ -152,6 +153,9 @@ async function nextRun(
   if (state === 'stopping') context.waits?.(id, 'stop');
   const cause = state === 'expired' ? undefined : await errorOfRun(temporal, id);
   const isComplete = state !== 'expired' && cause === undefined;
+  const reader = readerOf(client, id, input);
+  const startsAgain = !isComplete || retryFailed || update !== undefined;
+  if (startsAgain && state !== 'expired') await refuseLostRows(client, { id, input }, reader, cause);
   if (update === undefined) {
     if (isComplete && !retryFailed) return { kind: 'done', input, isNeeded: false };
     const isStoppedRetry =
@@ -167,7 +171,6 @@ async function nextRun(
       );
     }
   }
-  const reader = readerOf(client, id, input);
   const { keepsFailed: _keepsFailed, ...rest } = input;
   const generation: BatchInput = {
     ...rest,

@@ -124,12 +124,16 @@ export interface RangeRequest {
   readonly changed?: readonly number[];
   /** Totals of the range that the batch has counted already. Heartbeats leave them out. */
   readonly counted?: BatchTotals;
+  /** Number of entries that earlier runs of the range have written to its journal. Default 0. */
+  readonly entries?: number;
 }
 
 /** The result of the activity that runs a range. */
 export interface RangeOutcome extends BatchTotals {
   /** Present if some rows have not ended. */
   readonly open?: true;
+  /** Number of entries in the journal of an open range. */
+  readonly entries?: number;
 }
 
 /** The progress that a run of the workflow passes to the next run. */
@@ -146,6 +150,8 @@ export interface BatchProgress {
 export interface OpenRange {
   readonly range: number;
   readonly totals: BatchTotals;
+  /** See {@link RangeRequest.entries}. */
+  readonly entries?: number;
   /** Rows whose tasks have changed since the range last ran. Absent if there are none. */
   readonly changed?: readonly number[] | 'all';
 }

@@ -16,8 +16,9 @@ import {
 import { wallTimeReached } from '../../../core/budget/budget';
 import type { RowTasks } from '../core/row-tasks';
 import { CANCELLED } from '../../../core/engine/step-failure';
-import { toApplicationFailure } from '../../../core/failure-info';
+import { failureInfo, toApplicationFailure } from '../../../core/failure-info';
 import { CadreError, type FailureType } from '../../../core/failures';
+import { valueAt } from '../../../core/json';
 import { toDeniedFailure } from '../../../core/store-outage';
 import { type ModelUsage, addUsage } from '../../../core/usage';
 import type { ArtifactStore } from '../../../storage/artifact-store';
@@ -30,7 +31,7 @@ import { type LocalTeam, type LocalTeamOptions, localTeam } from '../../../activ
 import { StoreRetries } from '../../../activities/attempt/store-retries';
 import type { Task } from '../../../activities/tasks/define-task';
 import { withSharedReads } from './range-knowledge';
-import { type RangeRows, claimRows } from './range-rows';
+import { type RangeRows, claimRows, recordsMissing } from './range-rows';
 import { RangeRun } from './range-run';
 import { RangeSaves } from './range-saves';
 import type { RowRun } from './row-run';
@@ -142,7 +143,8 @@ class RangeAttempt {
     const timer = setInterval(() => this.heartbeat(), HEARTBEAT_INTERVAL);
     this.watchWallTime();
     try {
-      const outcome = (await stored.totals()) ?? (await this.runRows());
+      const outcome =
+        (await stored.totals()) ?? (await this.runRows().catch((error: unknown) => this.checkLoss(error)));
       await this.counts.end({ ...outcome, range: this.request.range });
       return outcome;
     } catch (error) {
@@ -179,7 +181,13 @@ class RangeAttempt {
       blocks,
       isOver,
     };
-    const rows = await claimRows(stored, await readInputs(artifacts, range), range, shared);
+    const rows = await claimRows(
+      stored,
+      await readInputs(artifacts, range),
+      range,
+      shared,
+      this.knownEntries(),
+    );
     // An earlier attempt may have finished the range and deleted its journal just before the claim.
     const finished = await stored.totals();
     if (finished !== undefined) return finished;
@@ -203,7 +211,29 @@ class RangeAttempt {
     if (results.length === range.count) return stored.finish(totalsOf(rows), results, rows.archive);
     if (stop.stopped !== undefined) throw stop.stopped.reason;
     if (pause !== undefined && due.every((run) => run.result(withTasks))) return totalsOf(rows);
-    return { ...totalsOf(rows), open: true };
+    return { ...totalsOf(rows), open: true, entries: rows.countEntries() };
+  }
+
+  /** Throws `error`, or RecordsMissing if a restore is its cause. */
+  private async checkLoss(error: unknown): Promise<RangeOutcome> {
+    const { type } = failureInfo(error);
+    if (
+      type !== ('RecordsMissing' satisfies FailureType) &&
+      type !== ('ArtifactMissing' satisfies FailureType)
+    )
+      throw error;
+    const isBehind = (await this.stored.journal.read()).length < this.knownEntries();
+    if (!isBehind) throw error;
+    // An earlier attempt may have just finished the range, and deleted its journal.
+    const finished = await this.stored.totals();
+    if (finished === undefined) throw recordsMissing(this.request.range, this.knownEntries());
+    return finished;
+  }
+
+  /** Returns the number of entries in the journal that Temporal knows of, by a heartbeat or the range's last run. */
+  private knownEntries(): number {
+    const heard = valueAt(this.activity.info.heartbeatDetails, ['entries']);
+    return Math.max(typeof heard === 'number' ? heard : 0, this.request.entries ?? 0);
   }
 
   /** A row whose save has failed continues as a task. That task saves the rest, unless the row is undone here. */
@@ -240,7 +270,9 @@ class RangeAttempt {
     const totals = rows && totalsOf(rows);
     if (totals) void this.counts.update({ ...totals, range: request.range });
     activity.heartbeat(
-      totals ? subtractTotals(totals, request.counted ?? NO_ROWS) : activity.info.heartbeatDetails,
+      totals
+        ? { ...subtractTotals(totals, request.counted ?? NO_ROWS), entries: rows.countEntries() }
+        : activity.info.heartbeatDetails,
     );
   }
 

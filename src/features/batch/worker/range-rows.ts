@@ -4,6 +4,7 @@ import { isRemoved, keepsResult, removedRecord } from '../core/row-revisions';
 import { outcomeOfTask, resumedEvent } from '../core/row-snapshots';
 import { type RowEntry, RowState, entriesByRow } from '../core/row-state';
 import type { RowTasks } from '../core/row-tasks';
+import { CadreError } from '../../../core/failures';
 import { rememberRequest } from '../../../core/task/memory';
 import { EntryArchive } from '../storage/entry-archive';
 import { readHistory } from '../storage/range-history';
@@ -22,17 +23,25 @@ export interface RangeRows {
   readonly runs: readonly RowRun[];
   /** The entries of all rows so far. The archive grows with the journal. */
   readonly archive: EntryArchive;
+  /** Returns the number of durable entries in the journal. */
+  countEntries(): number;
 }
 
-/** Claims the journal of the range, settles its open budget blocks, and returns its rows. */
+/**
+ * Claims the journal of the range, settles its open budget blocks, and returns its rows. Throws RecordsMissing if the
+ * journal has fewer entries than Temporal knows of (`expected`).
+ */
 export async function claimRows(
   stored: StoredRange,
   inputs: readonly unknown[],
   range: RowRange,
   dependencies: RowDependencies,
+  expected = 0,
 ): Promise<RangeRows> {
   const history = await readHistory(stored.earlier());
   const claimed = (await stored.journal.claim()) as RowEntry[];
+  if (claimed.length < expected) throw recordsMissing(dependencies.request.range, expected);
+  let durable = claimed.length;
   const journal = entriesByRow(claimed);
   await dependencies.blocks?.recover(
     await abandonedBlocks(stored, claimed, [...history.entries.values()].flat()),
@@ -42,12 +51,14 @@ export async function claimRows(
   const removed: RowRecord[] = [];
   const runs: RowRun[] = [];
   const archive = new EntryArchive();
-  const append = (take: () => string): Promise<void> =>
-    stored.journal.append(() => {
+  const append = async (take: () => string): Promise<void> => {
+    await stored.journal.append(() => {
       const line = take();
       archive.add(line);
       return line;
     });
+    durable += 1;
+  };
   for (const [index, input] of inputs.entries()) {
     const row = range.first + index;
     const revision = range.revisions?.[row];
@@ -73,7 +84,15 @@ export async function claimRows(
       new RowRun(log, input, { earlier, revision, unplanned, forked: forked.get(row) }, dependencies),
     );
   }
-  return { kept, removed, runs, archive };
+  return { kept, removed, runs, archive, countEntries: () => durable };
+}
+
+export function recordsMissing(range: number, entries: number): CadreError {
+  return new CadreError(
+    'RecordsMissing',
+    'Records are missing: rows of the batch got further than the artifact store shows. It was probably restored from a backup, or this worker uses another one',
+    { details: { range, entries } },
+  );
 }
 
 /** The way in which a row enters a generation. */

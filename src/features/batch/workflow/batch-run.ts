@@ -34,6 +34,7 @@ import { countOf } from '../../../core/count-of';
 import { failureInfo, toApplicationFailure } from '../../../core/failure-info';
 import { CadreError } from '../../../core/failures';
 import { PROGRESS_MEMO, RANGE_ACTIVITY, USAGE_MEMO } from '../../../core/names';
+import { omitUndefined } from '../../../core/omit-undefined';
 import { DEFAULT_HEARTBEAT_TIMEOUT } from '../../../core/policy';
 import type { RowAddress } from '../../../core/task/state';
 import { type BatchTotals, NO_ROWS } from '../../../core/rows';
@@ -161,9 +162,10 @@ export class BatchRun {
         );
         continue;
       }
-      const { range, totals, changed = 'all' } = due;
+      const { changed = 'all', ...started } = due;
+      const { range, totals, entries } = started;
       this.next = Math.max(this.next, range + 1);
-      this.open.set(range, { range, totals });
+      this.open.set(range, started);
       this.running.add(range);
       try {
         const request = {
@@ -171,6 +173,7 @@ export class BatchRun {
           range,
           atOnce,
           counted: totals,
+          ...omitUndefined({ entries }),
           retryFollows: this.retryFollows,
         };
         const run = this.lanes().length > 1 ? shareRange : runRange;
@@ -198,8 +201,8 @@ export class BatchRun {
     return this.isDone() || this.stop !== undefined || workflowInfo().continueAsNewSuggested;
   }
 
-  private count(range: number, { open, ...totals }: RangeOutcome): void {
-    if (open) this.open.set(range, { ...this.open.get(range), range, totals });
+  private count(range: number, { open, entries, ...totals }: RangeOutcome): void {
+    if (open) this.open.set(range, { ...this.open.get(range), range, totals, ...omitUndefined({ entries }) });
     else {
       this.open.delete(range);
       this.finished = addTotals(this.finished, totals);
@@ -238,8 +241,8 @@ export class BatchRun {
   private async forOpenRanges(work: (request: RangeRequest) => Promise<void>): Promise<void> {
     const ranges = [...this.open.values()].values();
     const lane = async (atOnce: number): Promise<void> => {
-      for (const { range, totals } of ranges)
-        await work({ batch: this.batch, range, atOnce, counted: totals });
+      for (const { range, totals, entries } of ranges)
+        await work({ batch: this.batch, range, atOnce, counted: totals, ...omitUndefined({ entries }) });
     };
     await CancellationScope.nonCancellable(() => Promise.all(this.lanes().map(lane)));
   }
