@@ -36,6 +36,8 @@ import type * as deleting from '../features/deletion/client/delete';
 import type * as previewing from '../features/undo/client/selection/preview-selection';
 import type * as undoing from '../features/undo/client/selection/undo-selection';
 import type { SelectionUndoPreview } from '../features/undo/core/selection-undo';
+import type * as bulk from '../features/bulk/client/bulk';
+import type { BulkPreview, BulkReport } from '../features/bulk/core/bulk';
 import type { TaskSelection } from '../core/selection';
 import type * as erasing from '../features/deletion/client/erase';
 import type { EraseOptions, Erasure } from '../features/deletion/client/erasure';
@@ -517,6 +519,35 @@ export class CadreClient extends DeprecatedMethods {
     );
   }
 
+  /**
+   * Lists the steps and compensations of a selection that wait for a retry, and stores that list under a token. Changes
+   * no task, and needs no worker. Throws InputInvalid if the selection is empty, and InputTooLarge.
+   */
+  async previewRetry(selection: TaskSelection): Promise<BulkPreview> {
+    return loadBulk().previewBulk(this, 'retry', selection);
+  }
+
+  /**
+   * Retries the waits that `previewRetry` has listed, each at most once, also if the call is repeated. Does not wait
+   * for the steps. Check `complete` of the result. Throws InputInvalid if the token is not from this selection and team.
+   */
+  async retry(selection: TaskSelection, options: bulk.BulkOptions): Promise<BulkReport> {
+    return loadBulk().runBulk(this, 'retry', selection, options);
+  }
+
+  /** Like {@link previewRetry}, but lists the running tasks, turns, jobs and batches that {@link cancel} would cancel. */
+  async previewCancel(selection: TaskSelection): Promise<BulkPreview> {
+    return loadBulk().previewBulk(this, 'cancel', selection);
+  }
+
+  /**
+   * Cancels the tasks that `previewCancel` has listed. Safe to repeat. Does not wait for their end. Check `complete` of
+   * the result. Throws InputInvalid if the token is not from this selection and team.
+   */
+  async cancel(selection: TaskSelection, options: bulk.BulkOptions): Promise<BulkReport> {
+    return loadBulk().runBulk(this, 'cancel', selection, options);
+  }
+
   /** Returns a task with its forks and the tasks that resumed it, starting at the oldest. Needs no worker. */
   family(id: string): Promise<TaskLineage> {
     return readLineage(this.temporal, id);
@@ -623,6 +654,10 @@ export class CadreClient extends DeprecatedMethods {
 }
 
 reportLostServer(CadreClient);
+
+function loadBulk(): typeof bulk {
+  return require('../features/bulk/client/bulk') as typeof bulk;
+}
 
 /** The options that become part of a task's input. */
 type StartSettings = Omit<StartOptions, 'id' | 'upgrade'>;

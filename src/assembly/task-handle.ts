@@ -324,6 +324,11 @@ export class TaskHandle<Result = Record<string, unknown>> {
     await this.update(RESOLVE_UPDATE, { step, how, note });
   }
 
+  /** @internal Like {@link resolve} with `retry`. Throws NotParked unless the step is still in the wait with this id. */
+  async retryWait(step: string, wait: string, note: string): Promise<void> {
+    await this.update(RESOLVE_UPDATE, { step, how: 'retry', note, wait });
+  }
+
   /**
    * Returns the question of `step`: an approval, or a question of its agent. Needs no worker. Throws NotAsked
    * if there is no question, ArtifactMissing, TaskNotFound.

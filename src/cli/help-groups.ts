@@ -21,7 +21,7 @@ const EVERYDAY = [
 const GROUPS: Readonly<Record<string, readonly string[]>> = {
   'Everyday commands:': EVERYDAY,
   'Start work:': ['tasks', 'batch', 'eval', 'rehearse', 'schedules', 'saga', 'thread'],
-  'Steer a task:': ['send', 'undo', 'resume'],
+  'Steer a task:': ['send', 'retry', 'undo', 'resume'],
   'Explain a task:': ['files', 'why', 'state', 'diff', 'fork', 'export', 'verify'],
   'Watch the team:': ['status', 'budget', 'breakers', 'breaker', 'leader'],
   'Shared knowledge:': ['knowledge', 'agents', 'agent'],

@@ -33,6 +33,7 @@ const COMMANDS: Readonly<Record<string, () => Promise<AddCommand>>> = {
   diff: async () => (await import('./commands/diff.js')).diffCommand,
   why: async () => (await import('./commands/why.js')).whyCommand,
   cancel: async () => (await import('./commands/cancel.js')).cancelCommand,
+  retry: async () => (await import('../features/bulk/cli/retry.js')).retryCommand,
   undo: async () => (await import('../features/undo/cli/undo.js')).undoCommand,
   fork: async () => (await import('./commands/fork.js')).forkCommand,
   inbox: async () => (await import('./commands/inbox.js')).inboxCommand,

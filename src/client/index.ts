@@ -117,6 +117,7 @@ export type { TaskLineage } from './task/task-lineage';
 export type * from './deprecated-names';
 export { firstParting } from './deprecated-names';
 export type { ForkOptions, Forked } from './task/fork';
+export type { BulkPreview, BulkReport } from '../features/bulk/core/bulk';
 export type { UndoResult } from '../core/task/take-back';
 export type { SelectionUndo } from '../features/undo/client/selection/undo-selection';
 export type { SelectionUndoPreview, SelectionUndoReport } from '../features/undo/core/selection-undo';

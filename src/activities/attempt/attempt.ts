@@ -89,6 +89,7 @@ export interface AttemptStart extends TaskGoal {
   readonly perCall?: ActRequest['perCall'];
   readonly ballot?: ActRequest['ballot'];
   readonly resolutions?: number;
+  readonly singleRetry?: number;
   /** Signal that also aborts the agent, in addition to the activity's own signal. */
   readonly signal?: AbortSignal;
   /** Answers to the step's questions so far. Absent: the agent cannot ask. */
@@ -520,7 +521,7 @@ export class Attempt {
         if (!isIndexed) await addToIndex(artifacts, task, { kind: 'action', action });
         isIndexed = true;
       },
-      resolutions,
+      resolutions: this.start.singleRetry ?? resolutions,
       attemptAt: this.scope.scheduledAt,
       artifacts,
       signal: this.signal,

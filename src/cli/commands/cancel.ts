@@ -2,10 +2,11 @@ import type { Command } from 'commander';
 import { formatPhase } from '../../core/task/details';
 import { isOpen } from '../../core/task/state';
 import { cancelBatch } from '../../features/batch/cli/batch-cancel';
+import { refuseSelection, runBySelection, withBulkOptions } from '../../features/bulk/cli/bulk';
+import type { ConfirmFlags } from '../../features/undo/cli/confirmation';
 import { cancelSelectionUndo } from '../../features/undo/cli/undo-selection';
 import { findSelectionUndo } from '../../features/undo/client/selection/read-report';
-import { type CommonFlags, withCommonOptions } from '../options/connection-options';
-import { type WorkerFlags, withWorkerOptions } from '../options/worker-flags';
+import { withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import { warnOfFlag } from '../options/ignored-flags';
@@ -15,23 +16,27 @@ import { hasWorker } from '../with-worker';
 import { warnWithoutWorker } from '../no-worker-warning';
 import { openSession } from '../session';
 
-interface CancelFlags extends CommonFlags, WorkerFlags {
+interface CancelFlags extends ConfirmFlags {
   readonly undo?: boolean;
 }
 
 export function cancelCommand(program: Command, execute: Execute): void {
   withCommonOptions(
-    withWorkerOptions(
+    withBulkOptions(
       program
         .command('cancel')
-        .description('cancel a task or a batch')
-        .argument('<id>', 'id of the task or batch')
-        .option('--undo', 'also undo the half-done rows of a batch (a cancelled task is always undone)'),
+        .description('cancel a task or a batch, or a selection of them')
+        .argument('[id]', 'id of the task or batch'),
+    ).option('--undo', 'also undo the half-done rows of a batch (a cancelled task is always undone)'),
+  ).action((id: string | undefined, flags: CancelFlags) =>
+    execute(flags, (output) =>
+      id === undefined ? runBySelection('cancel', flags, output) : cancel(id, flags, output),
     ),
-  ).action((id: string, flags: CancelFlags) => execute(flags, (output) => cancel(id, flags, output)));
+  );
 }
 
 async function cancel(id: string, flags: CancelFlags, output: Output): Promise<number> {
+  refuseSelection(id, flags);
   const session = await openSession(flags);
   try {
     // The request comes before the worker, which would otherwise continue the work.

@@ -44,14 +44,16 @@ const READS_AT_ONCE = 10;
 /** A caller that stops early has caused at most this many needless reads. */
 const READ_AHEAD = 40;
 
-/** Yields every match in the order of the list. Workflows that undo a task are left out: that task has `undo`. */
+/** Yields every match in the order of the list. Workflows that undo a task are left out: that task has `undo`. `isWanted` skips tasks before any history is read. */
 export async function* selectTasks(
   source: SelectionSource,
   cadre: string,
   selection: FixedSelection,
   needsAttention = false,
+  isWanted?: (task: TaskSummary) => boolean,
 ): AsyncGenerator<SelectedTask> {
-  for await (const { matches } of checkTasks(source, cadre, selection, needsAttention)) yield* matches;
+  for await (const { matches } of checkTasks(source, cadre, selection, needsAttention, isWanted))
+    yield* matches;
 }
 
 /** Like {@link selectTasks}, but also yields parts without a match, so that a caller can pause at any point. */
@@ -60,12 +62,15 @@ export async function* checkTasks(
   cadre: string,
   selection: FixedSelection,
   needsAttention = false,
+  isWanted: (task: TaskSummary) => boolean = () => true,
 ): AsyncGenerator<CheckedTasks> {
   const options = { limit: Infinity, needsAttention, ...omitUndefined({ since: selection.since }) };
   // A task that ends during the listing can appear on two pages.
   const seen = new Set<string>();
   for await (const page of listPages(source.temporal, cadre, options)) {
-    const tasks = page.tasks.filter(({ execution }) => needsAttention || !undoStatusOf(execution));
+    const tasks = page.tasks.filter(
+      ({ execution, summary }) => (needsAttention || !undoStatusOf(execution)) && isWanted(summary),
+    );
     if (tasks.length < page.workflows) yield { count: page.workflows - tasks.length, matches: [] };
     while (tasks.length > 0) {
       const read = await mapConcurrently(tasks.splice(0, READ_AHEAD), READS_AT_ONCE, async (task) => {

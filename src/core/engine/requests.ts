@@ -13,6 +13,7 @@ import {
   agentOf,
   answersTo,
   isUndoable,
+  lastSingleRetry,
   planStep,
   resolutionsOf,
   rootOfStep,
@@ -144,8 +145,16 @@ export function undoInstruction({ instruction }: Step): string {
 }
 
 /** Returns what the next attempt must know of the failures of a step or a compensation. */
-function retryFields(state: TaskState, id: string): Pick<ActRequest, 'resolutions' | 'recorded'> {
+function retryFields(
+  state: TaskState,
+  id: string,
+): Pick<ActRequest, 'resolutions' | 'singleRetry' | 'recorded'> {
   const resolutions = resolutionsOf(state, id);
+  const singleRetry = lastSingleRetry(state, id);
   const recorded = state.recorded && Object.hasOwn(state.recorded, id) ? state.recorded[id] : undefined;
-  return { ...(resolutions === 0 ? {} : { resolutions }), ...(recorded && { recorded }) };
+  return {
+    ...(resolutions === 0 ? {} : { resolutions }),
+    ...(singleRetry < resolutions && { singleRetry }),
+    ...(recorded && { recorded }),
+  };
 }

@@ -71,6 +71,8 @@ export interface ActRequest extends StepInputs {
   readonly attemptsAllowed?: number;
   /** Number of times that a person chose `retry` for this step. Default 0. */
   readonly resolutions?: number;
+  /** Present after a bulk retry: `resolutions` at the last single retry. Only that one may repeat an effect of unknown outcome. */
+  readonly singleRetry?: number;
   /** People's answers to the questions of earlier attempts. Default: none. */
   readonly answers?: readonly GivenAnswer[];
   /** The id of further answers in the artifact store. */
@@ -134,7 +136,9 @@ export interface UndoneStep {
 }
 
 /** Second argument of the activity that undoes a step. */
-export interface CompensateRequest extends StepInputs, Pick<ActRequest, 'handedBack' | 'attemptsAllowed'> {
+export interface CompensateRequest
+  extends StepInputs,
+    Pick<ActRequest, 'handedBack' | 'attemptsAllowed' | 'singleRetry'> {
   readonly outcome: StepOutcome;
   /** The step's output. Present if the outcome is `completed`. */
   readonly output?: Stored;

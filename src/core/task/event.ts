@@ -216,9 +216,15 @@ export type TaskEvent =
     } & SourceField)
   /**
    * A person decided about a parked step. `skip`: the step counts as completed, with the output null. `fail`:
-   * the step had no effect and fails.
+   * the step had no effect and fails. `inBulk`: present for `cadre retry`, which repeats no effect of unknown outcome.
    */
-  | { readonly type: 'stepResolved'; readonly step: string; readonly how: Resolution; readonly note: string }
+  | {
+      readonly type: 'stepResolved';
+      readonly step: string;
+      readonly how: Resolution;
+      readonly note: string;
+      readonly inBulk?: true;
+    }
   | { readonly type: 'stepCancelled'; readonly step: string }
   /** The breaker of the step's agent refused the call. The step waits and uses no attempt. */
   | ({ readonly type: 'stepRefused'; readonly step: string; readonly agent: string } & Refusal)
@@ -316,6 +322,7 @@ export type TaskEvent =
       readonly step: string;
       readonly how: Resolution;
       readonly note: string;
+      readonly inBulk?: true;
     }
   /** The task's agents have stored their decisions and new knowledge. */
   | { readonly type: 'remembered'; readonly agents: readonly string[]; readonly saves?: readonly Save[] }

@@ -23,18 +23,20 @@ export interface HumanDecision {
   readonly how: Resolution;
   /** Reason, shown in the log. Up to 500 characters. Empty if there is none. */
   readonly note: string;
+  /** @internal Present in a bulk retry: the only wait to which the decision applies. See `waitId`. */
+  readonly wait?: string;
 }
 
 /** Returns `candidate` as a decision. Throws InputInvalid, which names the field. */
 export function readHumanDecision(candidate: unknown): HumanDecision {
-  const { step, how, note = '' } = isRecord(candidate) ? candidate : {};
+  const { step, how, note = '', wait } = isRecord(candidate) ? candidate : {};
   const known = RESOLUTIONS.find((one) => one === how);
   if (typeof step !== 'string') throw inputInvalid('`step`', 'the id of a step', step);
   if (known === undefined) throw inputInvalid('`how`', RESOLUTIONS.join(' or '), how);
   if (typeof note !== 'string' || note.length > NOTE_MAXIMUM_LENGTH) {
     throw inputInvalid('`note`', `a text of at most ${NOTE_MAXIMUM_LENGTH} characters`, note);
   }
-  return { step, how: known, note };
+  return { step, how: known, note, ...(typeof wait === 'string' && { wait }) };
 }
 
 /** Returns `candidate` as a decision, or undefined if it is invalid. */
@@ -64,10 +66,10 @@ export function isParked(state: TaskState, step: string): boolean {
 }
 
 /** Returns the event of a person's decision about a parked step, a failed compensation or a failed save. */
-export function resolvedEvent(state: TaskState, resolving: HumanDecision): TaskEvent {
-  if (state.parkedSave !== undefined)
-    return { type: 'saveResolved', how: resolving.how, note: resolving.note };
-  return { type: isUnwinding(state) ? 'compensationResolved' : 'stepResolved', ...resolving };
+export function resolvedEvent(state: TaskState, { step, how, note, wait }: HumanDecision): TaskEvent {
+  if (state.parkedSave !== undefined) return { type: 'saveResolved', how, note };
+  const type = isUnwinding(state) ? 'compensationResolved' : 'stepResolved';
+  return { type, step, how, note, ...(wait !== undefined && { inBulk: true }) };
 }
 
 /**

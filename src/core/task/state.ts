@@ -275,6 +275,16 @@ export function resolutionsOf({ resolutions = {} }: TaskState, step: string): nu
   return Object.hasOwn(resolutions, step) ? (resolutions[step] ?? 0) : 0;
 }
 
+/** Returns the key in `resolutions` for {@link lastSingleRetry}. It exists only after a bulk retry of `step`. */
+export function singleRetryKey(step: string): string {
+  return `${step}/single`;
+}
+
+/** Returns the value that {@link resolutionsOf} had after the last retry that was not part of a bulk retry. */
+export function lastSingleRetry(state: TaskState, step: string): number {
+  return state.resolutions?.[singleRetryKey(step)] ?? resolutionsOf(state, step);
+}
+
 /** Returns the root of the idempotency keys of `step`, which may also be a ballot. */
 export function rootOfStep({ root, reruns }: Pick<TaskState, 'root' | 'reruns'>, step: string): string {
   if (reruns === undefined) return root;

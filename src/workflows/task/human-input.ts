@@ -16,6 +16,7 @@ import { withApplicationFailure } from '../../core/failure-info';
 import { CadreError, inputInvalid } from '../../core/failures';
 import { canonicalJson } from '../../core/json';
 import { HAS_ATTRIBUTE, NEEDS_ATTENTION, NEEDS_ATTENTION_ATTRIBUTE } from '../../core/names';
+import { waitId } from '../../core/task/bulk-retry';
 import { openQuestions } from '../../core/task/details';
 import { type TaskPhase, isUnwinding, pivotPassed, stepState, planStep } from '../../core/task/state';
 import {
@@ -143,6 +144,23 @@ export class HumanInput {
         throw inputInvalid('`how`', 'retry or fail, since the task would end without its result', how);
       }
       return resolving;
+    });
+  }
+
+  /**
+   * Validates an update like {@link checkResolving}, and refuses a bulk retry of an earlier wait. A replay must not
+   * make that check, because workers of 0.3.0 accept such a retry.
+   */
+  validateResolving(candidate: unknown): void {
+    const { step, wait } = this.checkResolving(candidate);
+    const { state } = this.task;
+    if (
+      wait === undefined ||
+      openQuestions(state).some((one) => one.step === step && waitId(state, one) === wait)
+    )
+      return;
+    withApplicationFailure(() => {
+      throw new CadreError('NotParked', `The step "${step}" has failed again since the preview`);
     });
   }
 

@@ -31,7 +31,7 @@ export function handleMessages(state: () => TaskState, humanInput: HumanInput): 
     description: "The task's state, and the length of the history that it was computed from",
   });
   setHandler(resolveUpdate, (resolving) => humanInput.resolve(resolving), {
-    validator: (resolving) => void humanInput.checkResolving(resolving),
+    validator: (resolving) => humanInput.validateResolving(resolving),
     description: 'Retries, skips or fails a step or compensation that has run out of attempts',
   });
   setHandler(answerUpdate, (answering) => humanInput.answer(answering), {

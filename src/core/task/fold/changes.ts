@@ -13,7 +13,9 @@ import {
   isUnwinding,
   keepsTime,
   planStep,
+  lastSingleRetry,
   resolutionsOf,
+  singleRetryKey,
 } from '../state';
 import { SAVE_STEP } from '../saves';
 import type { FailureInfo } from '../../failures';
@@ -47,8 +49,15 @@ export function withAttempt(state: TaskState, step: string, put: Put, failure?: 
   return { ...state, attempted: put(state.attempted, step, true) };
 }
 
-export function resolvedOnceMore(state: TaskState, step: string, put: Put): TaskState {
-  return { ...state, resolutions: put(state.resolutions, step, resolutionsOf(state, step) + 1) };
+export function resolvedOnceMore(state: TaskState, step: string, put: Put, inBulk = false): TaskState {
+  const count = resolutionsOf(state, step) + 1;
+  const single = inBulk ? lastSingleRetry(state, step) : count;
+  const key = singleRetryKey(step);
+  const resolutions = put(state.resolutions, step, count);
+  return {
+    ...state,
+    resolutions: inBulk || key in resolutions ? put(resolutions, key, single) : resolutions,
+  };
 }
 
 export function withStack(state: TaskState, stack: readonly StackedEntry[]): TaskState {

@@ -49,6 +49,11 @@ function resolved(
     return withPhaseOfQuestions(undoing(state, { step, agent, outcome, kind: 'skipped', failure, note }));
   }
   return withPhaseOfQuestions(
-    undoing(resolvedOnceMore(state, undoStep(step), put), { step, agent, outcome, kind: 'retry' }),
+    undoing(resolvedOnceMore(state, undoStep(step), put, event.inBulk), {
+      step,
+      agent,
+      outcome,
+      kind: 'retry',
+    }),
   );
 }

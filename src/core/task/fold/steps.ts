@@ -188,11 +188,11 @@ function resolved(state: TaskState, event: TaskEvent & { type: 'stepResolved' },
     const end = { kind: 'completed' as const, output: { value: null }, skipped: note };
     return withPhaseOfQuestions(completed(state, step, end, put));
   }
-  return withPhaseOfQuestions(retried(state, step, put));
+  return withPhaseOfQuestions(retried(state, step, put, event.inBulk));
 }
 
 /** Lets a step run again. So do the call whose failure it did not catch, and the calls that were cancelled with it. */
-function retried(state: TaskState, step: string, put: Put): TaskState {
+function retried(state: TaskState, step: string, put: Put, inBulk = false): TaskState {
   const now = stepState(state, step);
   const failure = 'failure' in now ? now.failure : undefined;
   const cause = failure && uncaughtCall(state, { id: step }, failure);
@@ -200,11 +200,11 @@ function retried(state: TaskState, step: string, put: Put): TaskState {
     ({ id }) => id === cause?.id || stepState(state, id).kind === 'cancelled',
   );
   // The person has decided only about the failure. An unknown effect of a cancelled call is not repeated.
-  const counted = failure === undefined ? state : resolvedOnceMore(state, step, put);
+  const counted = failure === undefined ? state : resolvedOnceMore(state, step, put, inBulk);
   // Remove expired questions, so that the step can ask them again.
   const again = withAnswers(counted, step, ({ kind }) => kind === 'answered');
   return calls.reduce(
-    (next, { id }) => retried(withoutFailure(next, id), id, put),
+    (next, { id }) => retried(withoutFailure(next, id), id, put, inBulk),
     withStep(again, step, { kind: calls.length === 0 ? 'waiting' : 'suspended' }, put),
   );
 }

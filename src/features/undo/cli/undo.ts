@@ -15,7 +15,8 @@ import { isEmptySelection } from '../../../core/selection';
 import { UNDOS_AT_ONCE } from '../core/selection-undo';
 import type { UndoPreview } from '../core/preview';
 import { formatForks, formatItem, formatStaying } from '../format/preview';
-import { type UndoFlags, undoBySelection } from './undo-selection';
+import type { ConfirmFlags } from './confirmation';
+import { undoBySelection } from './undo-selection';
 
 export function undoCommand(program: Command, execute: Execute): void {
   withCommonOptions(
@@ -35,14 +36,14 @@ export function undoCommand(program: Command, execute: Execute): void {
         )
         .option('--detach', 'start the undo, print its id, and do not wait'),
     ),
-  ).action((id: string | undefined, flags: UndoFlags) =>
+  ).action((id: string | undefined, flags: ConfirmFlags) =>
     execute(flags, (output) =>
       id === undefined ? undoBySelection(flags, output) : undoById(id, flags, output),
     ),
   );
 }
 
-async function undoById(id: string, flags: UndoFlags, output: Output): Promise<number> {
+async function undoById(id: string, flags: ConfirmFlags, output: Output): Promise<number> {
   if (!isEmptySelection(selectionOfFlags(flags)) || (flags.token ?? flags.atOnce) !== undefined)
     throw new CadreError(
       'InputInvalid',
@@ -56,7 +57,7 @@ async function undoById(id: string, flags: UndoFlags, output: Output): Promise<n
   });
 }
 
-async function preview(id: string, flags: UndoFlags, output: Output): Promise<number> {
+async function preview(id: string, flags: ConfirmFlags, output: Output): Promise<number> {
   if (flags.detach) warnOfFlag('--detach', 'without --yes');
   const workerFlag = formatWorkerFlag(flags);
   if (workerFlag !== undefined) warnOfFlag(workerFlag, 'without --yes');
@@ -75,7 +76,7 @@ async function preview(id: string, flags: UndoFlags, output: Output): Promise<nu
 
 async function undo(
   id: string,
-  flags: UndoFlags,
+  flags: ConfirmFlags,
   { client, at }: Session,
   output: Output,
   signal: AbortSignal,

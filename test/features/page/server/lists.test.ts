@@ -247,7 +247,10 @@ describe('in a browser', () => {
     await page.reload();
     await page.locator('.task-row').getByText('The card was stolen').waitFor();
     expect(await page.locator('.task-row').count()).toBe(1);
-    await page.getByText(`cadre undo --tenant globex --since '2 h' --cadre ${cadre.client.cadre}`).waitFor();
+    for (const verb of ['undo', 'retry', 'cancel'])
+      await page
+        .getByText(`cadre ${verb} --tenant globex --since '2 h' --cadre ${cadre.client.cadre}`)
+        .waitFor();
     await checkAccessible(page);
   });
 

@@ -170,6 +170,8 @@ function SelectionCommands({ selection, isNarrowed }: SelectionCommandsProps): J
     <>
       <CopyCommand label="Estimate a rehearsal" words={['rehearse', ...flags]} />
       <CopyCommand label="Preview an undo" words={['undo', ...flags]} />
+      <CopyCommand label="Preview a retry" words={['retry', ...flags]} />
+      <CopyCommand label="Preview a cancellation" words={['cancel', ...flags]} />
       {isNarrowed && (
         <p class="warning">
           The commands cover the whole selection, including tasks that the search or the status filter hides.

@@ -39,7 +39,7 @@ export async function findCallers(
 }
 
 /** A task that an agent has started with `parent` has no caller here, because the undo of its parent leaves it. */
-async function findOutermost(client: UndoClient, id: string, isBatch = false): Promise<string> {
+export async function findOutermost(client: UndoClient, id: string, isBatch = false): Promise<string> {
   const batch = parseRowId(id)?.batch;
   if (batch !== undefined && (await inputOfRun(client.temporal, batch)))
     return findOutermost(client, batch, true);

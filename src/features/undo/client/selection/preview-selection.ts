@@ -1,47 +1,22 @@
 /** Makes and stores the list of an undo by selection. */
 import type { SelectionSource } from '../../../../client/listing/select-tasks';
-import { CadreError, inputInvalid } from '../../../../core/failures';
 import { originalId } from '../../../../core/names';
-import {
-  type FixedSelection,
-  type TaskSelection,
-  SELECTION_FIELDS,
-  SELECTION_KEYS,
-  fixSelection,
-  isEmptySelection,
-} from '../../../../core/selection';
+import type { TaskSelection } from '../../../../core/selection';
 import { isTurn } from '../../../../core/thread/turn-of-task';
 import { JobList } from '../../../../storage/thread/job-list';
 import { Transcript, TurnRecords } from '../../../../storage/thread/thread-store';
-import { digest } from '../../../../util/digest';
 import { mapConcurrently } from '../../../../util/map-concurrently';
 import { Tally, type UndoItem } from '../../core/preview';
 import { type SelectedRun, type SelectionUndoPreview, selectionUndoId } from '../../core/selection-undo';
 import { findCallers } from './find-callers';
 import { orderRuns } from './order-runs';
+import { makeToken, requireSelection } from './preview-records';
 import { type RunPreview, previewRun } from './preview-run';
 import { READS_AT_ONCE } from './run-undo';
-import { type UndoClient, UndoRecords, undosFolder } from './undo-records';
+import { type UndoClient, UndoRecords } from './undo-records';
 
 /** `before`: the number of earlier turns in its thread. */
 type SelectedTurn = { readonly run: SelectedRun; readonly before: number };
-
-/** Throws InputInvalid, also for an empty selection. */
-export function fixUndoSelection(given: TaskSelection = {}): FixedSelection {
-  // A misspelled field would select more than the caller wants.
-  if (
-    typeof given !== 'object' ||
-    given === null ||
-    Object.keys(given).some((field) => !Object.hasOwn(SELECTION_FIELDS, field))
-  )
-    throw inputInvalid('the selection', `an object with some of ${SELECTION_KEYS.join(', ')}`, given);
-  const selection = fixSelection(given, Date.now());
-  if (!isEmptySelection(selection)) return selection;
-  throw new CadreError(
-    'InputInvalid',
-    'Expected an id or a selection to undo, got neither. Select with --task, --agent, --tenant, --deployment and --build-id, --since or --until',
-  );
-}
 
 /** Throws InputInvalid, InputTooLarge. */
 export async function previewSelection(
@@ -49,7 +24,7 @@ export async function previewSelection(
   given: TaskSelection,
 ): Promise<SelectionUndoPreview> {
   const client = { temporal: source.temporal, artifacts: source.artifacts, cadre: source.cadre };
-  const selection = fixUndoSelection(given);
+  const selection = requireSelection('undo', given);
   const { selected, unreadable } = await findCallers(source, selection);
   const { previews, laterTurns } = await previewAll(client, selected);
   const undoable = previews.filter((one) => one.kind === 'undoable').sort((a, b) => b.at - a.at);
@@ -63,7 +38,7 @@ export async function previewSelection(
     laterTurns,
     forks: [...new Set(undoable.flatMap(({ forks }) => forks))].filter((fork) => !ids.has(fork)),
   };
-  const token = digest(JSON.stringify([undosFolder(client), list]), 20);
+  const token = makeToken(client, list);
   const preview = { id: selectionUndoId(token), token, ...list };
   await new UndoRecords(client, token).writePreview({
     preview,

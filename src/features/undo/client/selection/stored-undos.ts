@@ -1,15 +1,22 @@
-/** Prunes undos by selection, and removes the ids of deleted tasks from them. An id may contain words of its goal. */
+/** Prunes the lists of undos, retries and cancellations by selection, and removes the ids of deleted tasks from them. An id may contain words of its goal. */
 import { owningId } from '../../../../storage/copies/copies';
 import { canDelete } from '../../../../storage/owner-folder';
 import { type SelectedRun, type SelectionUndoPreview, selectionUndoId } from '../../core/selection-undo';
+import { PreviewRecords, type TaskList, listWrites } from './preview-records';
 import { describeWorkflow, isOutage } from './run-undo';
-import { type UndoClient, UndoRecords, listWrites } from './undo-records';
+import { type UndoClient, UndoRecords } from './undo-records';
 
 const DELETED = '(deleted)';
+const TASK_LISTS = ['retry', 'cancel'] as const;
+
+interface IndexEntry {
+  readonly listed: ReadonlySet<string>;
+  erase(ids: readonly string[]): Promise<void>;
+}
 
 export class StoredUndos {
-  /** The ids in each preview, by its token. Read once, for all deletions of a `prune`. */
-  private index: Promise<Map<string, Set<string>>> | undefined;
+  /** The ids in each preview. Read once, for all deletions of a `prune`. */
+  private index: Promise<IndexEntry[]> | undefined;
 
   constructor(private readonly client: UndoClient) {}
 
@@ -26,30 +33,56 @@ export class StoredUndos {
       if (removes) await new UndoRecords(client, token).remove();
       old.push(id);
     }
+    for (const part of TASK_LISTS)
+      for (const [token, writtenAt] of await listWrites(client, part)) {
+        if (writtenAt >= before) continue;
+        if (removes) await new PreviewRecords(client, part, token).remove();
+        old.push(`${part}-${token}`);
+      }
     return old.sort();
   }
 
   async erase(ids: readonly string[]): Promise<void> {
     if (!canDelete(this.client.artifacts)) return;
-    for (const [token, listed] of await (this.index ??= this.readIndex()))
-      if (ids.some((id) => listed.has(id)))
-        await new UndoRecords(this.client, token).replacePreview((preview) => hideIds(preview, ids));
+    for (const entry of await (this.index ??= this.readIndex()))
+      if (ids.some((id) => entry.listed.has(id))) await entry.erase(ids);
   }
 
-  private async readIndex(): Promise<Map<string, Set<string>>> {
-    const index = new Map<string, Set<string>>();
-    for (const token of (await listWrites(this.client, 'previews')).keys()) {
-      // A preview that can no longer be decrypted must not prevent a deletion.
-      const stored = await new UndoRecords(this.client, token)
-        .readPreview()
-        .catch((error: unknown) => (isOutage(error) ? Promise.reject(error) : undefined));
-      if (stored === undefined) continue;
-      const { runs, left, forks, laterTurns } = stored.preview;
-      const ids = [...runs, ...left].flatMap(({ id, called = [] }) => [id, ...called]);
-      index.set(token, new Set([...ids, ...forks, ...laterTurns].map(owningId)));
-    }
+  private async readIndex(): Promise<IndexEntry[]> {
+    const { client } = this;
+    const index: IndexEntry[] = [];
+    for (const token of (await listWrites(client, 'previews')).keys())
+      index.push(await readEntry(new UndoRecords(client, token), listIds, hideIds));
+    for (const part of TASK_LISTS)
+      for (const token of (await listWrites(client, part)).keys())
+        index.push(
+          await readEntry(
+            new PreviewRecords<TaskList>(client, part, token),
+            ({ tasks }) => tasks.map(({ id }) => id),
+            (list, ids) => ({ ...list, tasks: list.tasks.filter(({ id }) => !ids.includes(owningId(id))) }),
+          ),
+        );
     return index;
   }
+}
+
+async function readEntry<Preview extends Pick<TaskList, 'selection'>>(
+  records: PreviewRecords<Preview>,
+  list: (preview: Preview) => string[],
+  hide: (preview: Preview, ids: readonly string[]) => Preview,
+): Promise<IndexEntry> {
+  // A preview that can no longer be decrypted must not prevent a deletion.
+  const stored = await records
+    .readPreview()
+    .catch((error: unknown) => (isOutage(error) ? Promise.reject(error) : undefined));
+  return {
+    listed: new Set(stored && list(stored.preview).map(owningId)),
+    erase: (ids) => records.replacePreview((preview) => hide(preview, ids)),
+  };
+}
+
+function listIds({ runs, left, forks, laterTurns }: SelectionUndoPreview): string[] {
+  return [...[...runs, ...left].flatMap(({ id, called = [] }) => [id, ...called]), ...forks, ...laterTurns];
 }
 
 function hideIds(preview: SelectionUndoPreview, ids: readonly string[]): SelectionUndoPreview {

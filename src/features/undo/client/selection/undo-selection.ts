@@ -4,17 +4,15 @@ import { unlessNotFound } from '../../../../client/connection/grpc-status';
 import { backoff } from '../../../../core/backoff';
 import { CadreError, inputInvalid } from '../../../../core/failures';
 import { UNDO_SELECTION_WORKFLOW, taskQueue } from '../../../../core/names';
-import type { FixedSelection, TaskSelection } from '../../../../core/selection';
+import type { TaskSelection } from '../../../../core/selection';
 import { warnOfUnknown } from '../../../../util/warn-of-options';
 import {
   type SelectionUndoPreview,
   type SelectionUndoReport,
   UNDOS_AT_ONCE,
   type UndoSelectionInput,
-  selectionUndoId,
-  tokenOfId,
 } from '../../core/selection-undo';
-import { fixUndoSelection } from './preview-selection';
+import { validToken } from './preview-records';
 import { readReport } from './read-report';
 import { describeWorkflow } from './run-undo';
 import { type UndoClient, UndoRecords } from './undo-records';
@@ -40,16 +38,6 @@ export interface SelectionUndo {
 /** First and longest time in ms between two reads of the progress. */
 const READ_INTERVALS = [200, 2000] as const;
 
-/** Returns `token`, or throws InputInvalid. */
-export function validToken(token: unknown): string {
-  if (typeof token === 'string' && tokenOfId(selectionUndoId(token))) return token;
-  throw inputInvalid(
-    '--token (`token` in code)',
-    'the token that the command prints without --yes (`previewUndo` in code)',
-    token,
-  );
-}
-
 /** Throws InputInvalid. */
 export async function undoSelection(
   client: UndoClient,
@@ -60,7 +48,7 @@ export async function undoSelection(
   const { atOnce } = options;
   if (atOnce !== undefined && !(Number.isInteger(atOnce) && atOnce >= 1 && atOnce <= UNDOS_AT_ONCE.maximum))
     throw inputInvalid('`atOnce`', `a whole number from 1 to ${UNDOS_AT_ONCE.maximum}`, atOnce);
-  const preview = await readShown(client, selection, validToken(options.token));
+  const preview = await new UndoRecords(client, validToken(options.token)).readShown(selection, 'undo');
   const { id } = preview;
   if ((await readReport(client, preview, { isPolled: true })).status !== 'undone')
     await start(client, preview, atOnce);
@@ -94,31 +82,6 @@ export async function followUndo(
     onReport?.(report);
     await delay(backoff(reads, ...READ_INTERVALS), undefined, { signal }).catch(() => undefined);
   }
-}
-
-async function readShown(
-  client: UndoClient,
-  given: TaskSelection,
-  token: string,
-): Promise<SelectionUndoPreview> {
-  const selection = fixUndoSelection(given);
-  const stored = await new UndoRecords(client, token).readPreview();
-  if (stored === undefined)
-    throw new CadreError(
-      'InputInvalid',
-      `The team "${client.cadre}" in namespace "${client.temporal.options.namespace}" has no preview with the token ${token} in this artifact store. Make a new preview`,
-    );
-  const shown = stored.preview.selection;
-  for (const field of Object.keys({ ...shown, ...selection }) as (keyof FixedSelection)[]) {
-    // A duration keeps the meaning that it had in the preview.
-    const isSameText = (field === 'since' || field === 'until') && given[field] === stored.given[field];
-    if (selection[field] !== shown[field] && !isSameText)
-      throw new CadreError(
-        'InputInvalid',
-        `The token ${token} belongs to a selection with another \`${field}\`: ${JSON.stringify(shown)}. Repeat that selection, or make a new preview`,
-      );
-  }
-  return stored.preview;
 }
 
 async function start(

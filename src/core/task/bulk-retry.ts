@@ -1,0 +1,29 @@
+/** The rule for commands that act on many tasks: which waits they may end, and how they identify one. */
+import type { FailureType } from '../failures';
+import type { Question } from './details';
+import { type TaskState, resolutionsOf, undoStep } from './state';
+
+/** A retry after these failures may repeat an effect, or overrules the answer of a person. */
+const DECIDED_SINGLY: readonly string[] = [
+  'OutcomeUnknown',
+  'RecordsMissing',
+  'ApprovalRefused',
+  'ApprovalTimedOut',
+  'QuestionExpired',
+] satisfies FailureType[];
+
+/** Returns true if a command may retry this wait along with others. A person decides all other waits singly. */
+export function mayRetryInBulk(question: Question): boolean {
+  return question.kind === 'parked' && !DECIDED_SINGLY.includes(question.failure.type);
+}
+
+/** Identifies a wait among those of its step, so that a retry cannot reach a later one. Undefined for approvals and questions. */
+export function waitId(state: TaskState, question: Question): string | undefined {
+  if (question.kind !== 'parked') return undefined;
+  const { step, undoing, isSave, failure } = question;
+  const retries = isSave
+    ? (state.saving?.retries ?? 0)
+    : resolutionsOf(state, undoing ? undoStep(step) : step);
+  // A caller whose code has changed is checked again without a retry, and may then fail in another way.
+  return `${undoing ? 'undo' : 'act'}/${retries}/${failure.type}`;
+}

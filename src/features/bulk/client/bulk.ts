@@ -1,0 +1,141 @@
+/**
+ * Previews and confirms a retry or a cancellation by selection. No progress is stored: each item names the task and
+ * the wait that the preview has shown, so a repeated confirmation finds what is left to do.
+ */
+import { orLostServer } from '../../../client/connection/lost-server';
+import type { SelectedTask } from '../../../client/listing/select-tasks';
+import { orUnreadable } from '../../../client/listing/unreadable-task';
+import { CadreError, isCadreError } from '../../../core/failures';
+import type { TaskSelection } from '../../../core/selection';
+import { mapConcurrently } from '../../../util/map-concurrently';
+import { warnOfUnknown } from '../../../util/warn-of-options';
+import {
+  PreviewRecords,
+  type TaskList,
+  makeToken,
+  requireSelection,
+  validToken,
+} from '../../undo/client/selection/preview-records';
+import { SELECTED_MAXIMUM } from '../../undo/core/selection-undo';
+import type { BulkAction, BulkOutcome, BulkPreview, BulkReport, Target } from '../core/bulk';
+import type { Action, BulkClient, TaskPreview } from './action';
+import { Cancel } from './cancel';
+import { Retry } from './retry';
+
+export interface BulkOptions {
+  /** The token of the preview. */
+  readonly token: string;
+  /** Stops further requests. The remaining items are reported as `pending`. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+const AT_ONCE = 10;
+/** Time in ms for one item. The workers of a task's version may be gone while others run. */
+const ITEM_TIME_LIMIT = 60_000;
+/** After these errors, every further item would wait and fail too. */
+const STOPS_ALL: readonly string[] = ['NoWorker', 'ServerUnreachable'];
+
+const ACTIONS = { retry: Retry, cancel: Cancel } as const;
+export const PREVIEW_METHODS = { retry: 'previewRetry', cancel: 'previewCancel' } as const;
+
+/** Throws InputInvalid, InputTooLarge. */
+export async function previewBulk(
+  client: BulkClient,
+  name: BulkAction,
+  given: TaskSelection,
+): Promise<BulkPreview> {
+  const selection = requireSelection(name, given);
+  const action: Action = new ACTIONS[name](client);
+  const selected = new Map<string, SelectedTask>();
+  for await (const task of action.select(selection))
+    if (selected.set(task.id, task).size > SELECTED_MAXIMUM)
+      throw new CadreError(
+        'InputTooLarge',
+        `The selection has more than ${SELECTED_MAXIMUM} tasks. Split it with --since and --until`,
+      );
+  const previews = await mapConcurrently(action.arrange([...selected.values()]), AT_ONCE, (task) =>
+    previewTask(action, task),
+  );
+  const listed = previews.flatMap((one) => one.listed ?? []);
+  const preview = { selection, tasks: listed.map(({ target }) => target) };
+  const token = makeToken(client, [name, preview]);
+  await new PreviewRecords<TaskList>(client, name, token).writePreview({
+    preview,
+    given: { since: given.since, until: given.until },
+  });
+  const left = previews.flatMap((one) => one.left ?? []);
+  return { action: name, token, selection, items: listed.map(({ item }) => item), left };
+}
+
+async function previewTask(action: Action, task: SelectedTask): Promise<TaskPreview> {
+  const read = task.unreadable ? { error: task.unreadable } : await orUnreadable(() => action.preview(task));
+  if ('value' in read) return read.value;
+  return { left: [{ id: task.id, reason: 'unreadable', message: `cannot be read: ${read.error.message}` }] };
+}
+
+/** Throws InputInvalid. Reports all other errors with their items. */
+export async function runBulk(
+  client: BulkClient,
+  name: BulkAction,
+  given: TaskSelection,
+  options: Partial<BulkOptions> = {},
+): Promise<BulkReport> {
+  warnOfUnknown(`client.${name}`, options, { token: true, signal: true });
+  return applyList(client, await readList(client, name, given, options.token), options.signal);
+}
+
+export interface ConfirmedList extends TaskList<Target> {
+  readonly action: BulkAction;
+  readonly token: string;
+}
+
+/** Throws InputInvalid unless the token is from a preview of this action, team and selection. */
+export async function readList(
+  client: BulkClient,
+  action: BulkAction,
+  selection: TaskSelection,
+  given: unknown,
+): Promise<ConfirmedList> {
+  const token = validToken(given, PREVIEW_METHODS[action]);
+  const list = await new PreviewRecords<TaskList<Target>>(client, action, token).readShown(selection, action);
+  return { ...list, action, token };
+}
+
+export async function applyList(
+  client: BulkClient,
+  { action: name, token, selection, tasks }: ConfirmedList,
+  signal?: AbortSignal,
+  onProgress?: (ended: number) => void,
+): Promise<BulkReport> {
+  const action: Action = new ACTIONS[name](client);
+  const note = `cadre ${name}, token ${token}`;
+  let isStopped = false;
+  let ended = 0;
+  const items = await mapConcurrently(tasks, AT_ONCE, async (target): Promise<BulkOutcome> => {
+    const item = { id: target.id, ...(target.wait && { step: target.wait.step }) };
+    if (isStopped || signal?.aborted) return { ...item, status: 'pending' };
+    const deadline = Date.now() + ITEM_TIME_LIMIT;
+    try {
+      return { ...item, ...(await client.temporal.withDeadline(deadline, () => action.apply(target, note))) };
+    } catch (thrown) {
+      if (Date.now() >= deadline) return { ...item, status: 'failed', ...describeTimeout(target) };
+      const error = orLostServer(thrown);
+      isStopped ||= isCadreError(error) && STOPS_ALL.includes(error.type);
+      return { ...item, status: 'failed', message: error instanceof Error ? error.message : String(error) };
+    } finally {
+      ended += 1;
+      onProgress?.(ended);
+    }
+  });
+  const counts = { requested: 0, unneeded: 0, changed: 0, failed: 0, pending: 0 };
+  for (const { status } of items) counts[status] += 1;
+  const complete = counts.requested + counts.unneeded === items.length;
+  return { action: name, token, selection, complete, counts, items };
+}
+
+function describeTimeout({ id }: Target): { message: string; command: string } {
+  return {
+    message: `No answer came within ${ITEM_TIME_LIMIT / 1000} s. The request may still take effect`,
+    command: `npx --no-install cadre show ${id}`,
+  };
+}
