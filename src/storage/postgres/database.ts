@@ -14,6 +14,7 @@ import { CadreError, isCadreError } from '../../core/failures';
 import { type STORES, accessDenied } from '../../core/store-outage';
 import { checkPeerVersion } from '../../util/peer-version';
 import { type PostgresAddress, parsePostgresAddress } from './address';
+import { type ClientClass, createClientClass } from './client-class';
 import { SCHEMA_VERSION, UNFINISHED_MOVE, createTables, formatGrants, formatSetup } from './schema';
 
 export type Query = <Row extends object>(sql: string, values?: unknown[]) => Promise<Row[]>;
@@ -62,6 +63,7 @@ export class Database {
   readonly schema: string;
   // Private fields keep the password out of logged objects.
   readonly #address: PostgresAddress;
+  readonly #Client: ClientClass;
   readonly #pool: Driver.Pool;
   readonly #isMoving: boolean;
   #prepared: Promise<void> | undefined;
@@ -72,8 +74,10 @@ export class Database {
     this.location = address.location;
     this.schema = `"${address.schema}"`;
     this.#address = address;
+    this.#Client = createClientClass(loadDriver(), address);
     this.#pool = new (loadDriver().Pool)({
       ...this.#settings,
+      Client: this.#Client,
       max: address.connections,
       allowExitOnIdle: true,
     });
@@ -101,7 +105,7 @@ export class Database {
 
   /** @internal Returns a connection outside the pool, which is not open yet. */
   makeClient(): Driver.Client {
-    return new (loadDriver().Client)(this.#settings).on('error', ignore);
+    return new this.#Client(this.#settings).on('error', ignore);
   }
 
   get #settings(): Driver.ClientConfig {
@@ -110,6 +114,7 @@ export class Database {
       fallback_application_name: 'cadre',
       keepAlive: true,
       ...TIMES,
+      connectionTimeoutMillis: Math.max(TIMES.connectionTimeoutMillis, this.#address.connectTimeout ?? 0),
     };
   }
 

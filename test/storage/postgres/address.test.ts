@@ -2,6 +2,7 @@ import { inspect } from 'node:util';
 import { stackSettings } from '../../../src/features/lambda/cli/stack/stack-settings';
 import { openArtifacts } from '../../../src/storage/open-artifacts';
 import { openLedger } from '../../../src/storage/open-ledger';
+import { type PostgresAddress, parsePostgresAddress } from '../../../src/storage/postgres/address';
 
 const withoutPassword = /^Expected (?!.*hunter)/s;
 
@@ -33,4 +34,47 @@ test('the template of a Lambda stack takes no address with a password', () => {
   expect(() => stackSettings({ env: ['CADRE_STREAMS=postgres://ada:hunter@db/app'] }, {})).toThrow(
     withoutPassword,
   );
+});
+
+const parse = (rest: string): PostgresAddress =>
+  parsePostgresAddress('ADDRESS', `postgres://ada:hunter@${rest}`);
+
+test.each([
+  ['/app', '`host`'],
+  ['one:5432,two:5432/app', 'one `host`'],
+  ['one,two/app', 'one `host`'],
+  ['db/app?channel_binding=required', '`channel_binding`, got `required`'],
+  ['db/app?channel_binding=require&sslmode=disable', 'sslmode=verify-full'],
+  ['db/app?channelBinding=require&sslmode=require', '`channelBinding`'],
+  ['db/app?ssl_mode=require', '`ssl_mode`'],
+  ['db/app?gssencmode=require', '`gssencmode`'],
+  ['db/app?require_auth=md5,!none', '`require_auth`'],
+  ['db/app?sslmode=require&sslcrldir=lists', '`sslcrldir`'],
+  ['db/app?uselibpqcompat=true&sslmode=verify-ca', '`sslrootcert`'],
+])('an address that ends with %s is refused, and the error names %s', (rest, name) => {
+  expect(() => parse(rest)).toThrow(name);
+});
+
+test.each([
+  ['schema=staging', /`schema`.*cadre_schema=cadre_store/],
+  ['cadre_shema=staging', /`cadre_shema`/],
+  ['dbname=other', /`dbname`.*path/],
+  ['sslmode=requir', /`sslmode`.*`verify-full` applies/],
+  ['sslmode=no-verify&sslrootcert=ca.pem', /`sslrootcert`/],
+  ['password=a&hunter', /^(?!.*hunter)/],
+])('the parameter %s causes a warning, and leaves the data where it is', (query, warning) => {
+  expect(parse(`db/app?${query}`)).toMatchObject({
+    location: 'postgres://db/app (schema cadre_store)',
+    warnings: [expect.stringMatching(warning)],
+  });
+});
+
+test.each([
+  'sslmode=require&channel_binding=require&options=endpoint%3Dep-1',
+  'sslmode=require&supa=base-pooler.x&pgbouncer=true',
+  'sslmode=verify-full&sslrootcert=system&sslnegotiation=direct',
+  'schema=public&connection_limit=1&pool_timeout=20&connect_timeout=15&sslaccept=strict',
+  'schema=staging&cadre_schema=staging',
+])("a provider's parameters %s cause no warning", (query) => {
+  expect(parse(`db/app?${query}`).warnings).toEqual([]);
 });

@@ -19,8 +19,8 @@ export class Postgres {
 
   private constructor(
     readonly port: number,
-    private readonly bin: string,
-    private readonly folder: TemporaryFolder,
+    readonly bin: string,
+    readonly folder: TemporaryFolder,
   ) {}
 
   /** `installed` is the folder of PostgreSQL's programs. Without it, the real stack's version is installed. */
@@ -39,11 +39,12 @@ export class Postgres {
     return new Postgres(await freePort(), bin, folder);
   }
 
-  async start(): Promise<void> {
+  /** `settings` are further arguments of the server. */
+  async start(...settings: string[]): Promise<void> {
     const args = ['-D', 'data', '-h', '127.0.0.1', '-p', `${this.port}`, '-k', '', '--wal_level=logical'];
     // On macOS, the server does not start without a valid locale.
     const options = { ...OWNER, cwd: this.folder.path, env: { ...process.env, LC_ALL: 'C' } };
-    this.server = new ServerProcess(join(this.bin, 'postgres'), args, options);
+    this.server = new ServerProcess(join(this.bin, 'postgres'), [...args, ...settings], options);
     await this.server.waitUntil(() => this.query('postgres', 'SELECT 1'));
   }
 

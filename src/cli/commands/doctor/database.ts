@@ -1,7 +1,21 @@
 import { randomUUID } from 'node:crypto';
+import { isPostgresAddress, parsePostgresAddress } from '../../../storage/postgres/address';
 import type { Database } from '../../../storage/postgres/database';
 import { Objects } from '../../../storage/postgres/objects';
 import { type Finding, ok } from './finding';
+
+/** Reports the parameters of PostgreSQL addresses that have no effect. The check of each store reports an invalid address. */
+export function checkAddresses(): Finding[] {
+  return ['CADRE_ARTIFACTS', 'CADRE_LEDGER', 'CADRE_STREAMS'].flatMap((variable): Finding[] => {
+    const address = process.env[variable];
+    try {
+      const warnings = isPostgresAddress(address) ? parsePostgresAddress(variable, address).warnings : [];
+      return warnings.map((message) => ({ check: 'address', kind: 'warning', message }));
+    } catch {
+      return [];
+    }
+  });
+}
 
 /** Makes the tables if necessary, and checks the role's rights and the server's settings. Throws the store's outage. */
 export async function checkDatabase(check: 'artifacts' | 'ledger', database: Database): Promise<Finding> {

@@ -1,6 +1,7 @@
 import { fixFor, isCadreError } from '../../../core/failures';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { withEnvFileHint } from '../../../storage/env-file';
+import { splitAdvice } from '../../../storage/postgres/address-advice';
 
 /** Result of one check. */
 export interface Finding {
@@ -19,9 +20,10 @@ export async function attempt<Result>(
   try {
     return await run();
   } catch (error) {
-    const fix = isCadreError(error) ? fixFor(error.type) : undefined;
+    // A fix that refers to this command would lead in a circle.
+    const fix = isCadreError(error) ? fixFor(error.type)?.replace(/ `cadre doctor` [^.]*\./, '') : undefined;
     const message = withEnvFileHint(error instanceof Error ? error.message : String(error));
-    add({ check, kind: 'failed', message, ...omitUndefined({ fix }) });
+    add({ check, kind: 'failed', message, ...omitUndefined({ fix }), ...splitAdvice(message) });
     return undefined;
   }
 }

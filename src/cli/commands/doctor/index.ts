@@ -8,6 +8,7 @@ import { openKeyring } from '../../../storage/encryption/keyring';
 import { openArtifacts } from '../../../storage/open-artifacts';
 import { type Output, table } from '../../output';
 import { configOf, locateServer } from '../../session';
+import { checkAddresses } from './database';
 import { checkEncryption } from './encryption';
 import { type Finding, attempt, ok } from './finding';
 import { checkBundle, checkNode, checkTemporalSdk } from './installation';
@@ -41,6 +42,7 @@ async function doctor(flags: CommonFlags, output: Output): Promise<number> {
     add({ check: 'platform', kind: 'warning', message: 'Windows is not supported', fix: 'Use WSL.' });
   add(checkTemporalSdk());
   add(checkBundle());
+  for (const finding of checkAddresses()) add(finding);
   await attempt('artifacts', add, async () => add(await checkArtifacts()));
   await attempt('ledger', add, async () => add(await checkLedger()));
   if (process.env['CADRE_STREAMS']) await attempt('streams', add, async () => add(await checkStreams()));

@@ -7,7 +7,8 @@ import type { Effect, EffectLedger, EffectStanding } from '../../../storage/effe
 import { artifactsFolder } from '../../../storage/folders';
 import { openArtifacts } from '../../../storage/open-artifacts';
 import { openLedger } from '../../../storage/open-ledger';
-import { isPostgresAddress } from '../../../storage/postgres/address';
+import { isPostgresAddress, parsePostgresAddress } from '../../../storage/postgres/address';
+import { splitAdvice } from '../../../storage/postgres/address-advice';
 import { PostgresArtifactStore } from '../../../storage/postgres/postgres-artifact-store';
 import { PostgresLedger } from '../../../storage/postgres/postgres-ledger';
 import { S3ArtifactStore } from '../../../storage/s3-artifact-store';
@@ -42,13 +43,17 @@ async function checkBucket(artifacts: S3ArtifactStore): Promise<Finding> {
 
 /** Checks the server in `CADRE_STREAMS`. Tasks and readers would only get slower without it. */
 export async function checkStreams(): Promise<Finding> {
+  const address = String(process.env['CADRE_STREAMS']);
   const streams = openStreams(openArtifacts());
   try {
     await streams.read('0', { after: undefined });
-    return ok('streams', new URL(String(process.env['CADRE_STREAMS'])).host);
+    if (isPostgresAddress(address))
+      return ok('streams', parsePostgresAddress('CADRE_STREAMS', address).location);
+    return ok('streams', new URL(address).host);
   } catch (error) {
-    const fix = `Start the ${isPostgresAddress(process.env['CADRE_STREAMS']) ? 'PostgreSQL' : 'Redis'} server, or correct CADRE_STREAMS.`;
-    return { check: 'streams', kind: 'failed', message: failureInfo(error).message, fix };
+    const fix = `Start the ${isPostgresAddress(address) ? 'PostgreSQL' : 'Redis'} server, or correct CADRE_STREAMS.`;
+    const { message } = failureInfo(error);
+    return { check: 'streams', kind: 'failed', message, fix, ...splitAdvice(message) };
   } finally {
     await streams.close();
   }
