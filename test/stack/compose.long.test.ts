@@ -46,7 +46,7 @@ async function send(page: Page, text: string): Promise<void> {
 
     model = await ScriptedModel.start(supportScript(), { strict: true });
     gate = await ModelGate.start(model.url);
-    const variables = `POSTGRES_PASSWORD=a1b2c3\nCADRE_MODEL=openai/gpt-6-luna\nOPENAI_API_KEY=scripted-key\nOPENAI_BASE_URL=${gate.url}\n`;
+    const variables = `POSTGRES_PASSWORD=a1b2c3\nPOSTGRES_WEB_PASSWORD=d4\nPOSTGRES_WORKER_PASSWORD=e5\nPOSTGRES_TEMPORAL_PASSWORD=f6\nCADRE_MODEL=openai/gpt-6-luna\nOPENAI_API_KEY=scripted-key\nOPENAI_BASE_URL=${gate.url}\n`;
     writeFileSync(join(example, '.env'), variables);
     file = await readComposeFile(example);
     // The image has no .env file.
@@ -64,6 +64,7 @@ async function send(page: Page, text: string): Promise<void> {
 
   /** Starts everything but the workers. */
   async function startServers(): Promise<void> {
+    await compose.complete('postgres-roles');
     await compose.complete('temporal-schema');
     compose.start('temporal');
     await compose.complete('temporal-namespace');

@@ -23,6 +23,11 @@ export class PostgresServer {
     return new PostgresServer(postgres);
   }
 
+  /** The folder of `psql`. */
+  get bin(): string {
+    return this.postgres.bin;
+  }
+
   /** Returns the address of a new database, with the login of a superuser. */
   async createDatabase(): Promise<string> {
     const server = `postgres://${LOGIN.user}:${LOGIN.password}@127.0.0.1:${this.postgres.port}`;

@@ -13,12 +13,19 @@ import { ServerProcess } from './server-process';
 interface Service {
   readonly image?: string;
   readonly command: readonly string[] | null;
-  readonly environment: Readonly<Record<string, string>>;
+  readonly environment: Readonly<Record<string, string | null>>;
   readonly deploy?: { readonly replicas: number };
   readonly configs?: readonly { readonly source: string; readonly target: string }[];
 }
 
-type ServiceName = 'web' | 'worker' | 'postgres' | 'temporal' | 'temporal-schema' | 'temporal-namespace';
+type ServiceName =
+  | 'web'
+  | 'worker'
+  | 'postgres'
+  | 'postgres-roles'
+  | 'temporal'
+  | 'temporal-schema'
+  | 'temporal-namespace';
 
 export interface ComposeFile {
   readonly services: Readonly<Record<ServiceName, Service>>;
@@ -95,11 +102,13 @@ export class ComposeProcesses {
   start(name: ServiceName, ...more: string[]): ServerProcess {
     const service = this.file.services[name];
     const [program = '', ...args] = service.command ?? TEMPORAL_COMMAND;
-    const variables = Object.entries(service.environment).map(
-      ([key, value]) => [key, this.localize(value, service)] as const,
+    const variables = Object.entries(service.environment).flatMap(([key, value]) =>
+      value === null ? [] : [[key, this.localize(value, service)] as const],
     );
     const env = {
-      PATH: [this.folder.path, dirname(findNode24()), process.env['PATH']].join(delimiter),
+      PATH: [this.folder.path, dirname(findNode24()), this.postgres?.bin, process.env['PATH']].join(
+        delimiter,
+      ),
       HOME: dirname(this.folder.write(`home-${this.processes.length}/.keep`, '')),
       NEXT_TELEMETRY_DISABLED: '1',
       AWS_EC2_METADATA_DISABLED: 'true',
