@@ -13,7 +13,7 @@ const SYSTEM =
   /^test\/(cli|examples|features\/[^/]+\/(cli|http|server)|guarantees|hooks|released|run|server|steering)\//;
 /** The ways in which tests in other folders start a server or a process. */
 const STARTS_PROGRAM =
-  /\b(startDevServer|startServerCadre|createTimeSkippingEnvironment|fetchServerBinary|TestCadre\.create|PostgresServer\.start|\w*Cli(Stage)?\.(at|start))\(|new \w*Cli\(|node:child_process/;
+  /\b(startDevServer|startServerCadre|createTimeSkippingEnvironment|fetchServerBinary|TestCadre\.create|PostgresServer\.start|Postgres\.create|\w*Cli(Stage)?\.(at|start))\(|new \w*Cli\(|node:child_process/;
 /** The exports of `test/support/long.ts` that make the long suite run a whole file. */
 const NEEDS_WHOLE_FILE = /\b(LONG|rounds|cases|dependentLongTest)\b/;
 

@@ -1,4 +1,4 @@
-// Checks the variables of examples/chat/compose.yaml, and runs its SQL. compose.long.test.ts runs all services.
+// Checks the variables of examples/chat/compose.yaml, and runs its SQL. test/stack/compose.long.test.ts runs all services.
 import { readFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { parse } from 'yaml';
