@@ -62,6 +62,7 @@ import { type TaskLineage, readLineage } from '../client/task/task-lineage';
 import { type ForkOptions, type Forked, forkTask } from '../client/task/fork';
 import { type Exported, exportLines, serverSource } from '../client/history/history-export';
 import { type FleetCut, readFleetAt } from '../client/deployment/fleet';
+import { Workers } from '../client/deployment/workers';
 import { type CadreStatus, type StatusOptions, readStatus, watchStatus } from '../client/status/cadre-status';
 import { TaskHandle } from './task-handle';
 import { Thread, type ThreadOptions } from '../features/thread/client/thread';
@@ -150,6 +151,8 @@ export class CadreClient extends DeprecatedMethods {
   };
   /** The schedules that start tasks. */
   readonly schedules: Pick<Schedules, 'list' | 'apply' | 'pause' | 'resume'>;
+  /** Deploys versions of the workers, and checks which of them can stop. */
+  readonly workers: Pick<Workers, 'deploy' | 'check'>;
 
   /** Uses a Temporal client. The caller must close it. */
   constructor(client: Client, options: Omit<CadreClientOptions, keyof ConnectionFlags> = {}) {
@@ -177,6 +180,7 @@ export class CadreClient extends DeprecatedMethods {
     };
     this.knowledge = Object.assign(shared, { per });
     this.schedules = new Schedules(temporal, cadre);
+    this.workers = new Workers(temporal, cadre);
   }
 
   /**

@@ -22,6 +22,7 @@ import {
   UNDO_ROUND_ACTIVITY,
   UNDO_SAVES_ACTIVITY,
 } from '../core/names';
+import { PROBE_ACTIVITIES } from '../workers/deployment';
 import { ownActivities } from '../workers/own-activities';
 import { decideLocallyActivity } from '../activities/leadership/decide-locally';
 import { checkHolderActivity } from '../features/queue/worker/check-holder';
@@ -84,6 +85,7 @@ export function assembleActivities(options: Settled, serve: readonly string[]): 
   const all = {
     ...own,
     ...activities,
+    ...PROBE_ACTIVITIES,
     ...accountActivities(new ClosedAccounts(artifacts, options.namespace, cadre)),
     ...hookActivities(options, artifacts, { namespace: options.namespace, cadre }),
     ...turnActivities(turns),
@@ -125,5 +127,5 @@ export function assembleActivities(options: Settled, serve: readonly string[]): 
       isCancelled: (batch) => isCancelRequested(options.client, batch),
     }),
   };
-  return { all, ofPools: activities };
+  return { all, ofPools: { ...activities, ...PROBE_ACTIVITIES } };
 }

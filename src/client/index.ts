@@ -113,6 +113,8 @@ export { BreakerProjection } from '../core/breaker/breaker-projection';
 export { ElectionProjection } from '../core/election/projection';
 export type { HistoryFact } from '../core/history-facts';
 export { TaskProjection } from '../core/task/projection';
+export type { DeployWorkersOptions, WorkerVersions } from './deployment/workers';
+export type { DeployedWorkers } from './deployment/deploy-workers';
 export type { TaskLineage } from './task/task-lineage';
 export type * from './deprecated-names';
 export { firstParting } from './deprecated-names';

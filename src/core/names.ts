@@ -70,6 +70,9 @@ export const AGENT_WORKFLOW = 'agent';
 /** Workflow that searches for terminated tasks, and its activity. No agent can have this name. */
 export const SWEEP_WORKFLOW = 'cadreSweep';
 
+/** Activity that does nothing. A deployment sends it to see whether a queue has a worker. */
+export const PROBE_ACTIVITY = 'cadre.probe';
+
 /** Memos of a turn's task: its place in the thread, and the store's error while a permission is missing. */
 export const TURN_MEMO = 'cadreTurn';
 export const DENIED_MEMO = 'denied';

@@ -1,6 +1,7 @@
 /** Worker deployment versions, with which Temporal keeps tasks on the code on which they started. */
 import type { WorkerOptions } from '@temporalio/worker';
 import { CadreError, inputInvalid } from '../core/failures';
+import { PROBE_ACTIVITY } from '../core/names';
 
 /** A version of a worker deployment. */
 export interface Deployment {
@@ -12,6 +13,9 @@ export interface Deployment {
 
 /** Makes a worker run without a version, whatever the environment says. */
 export const NO_DEPLOYMENT: Deployment = { name: '', buildId: '' };
+
+/** Without this activity, a worker answers the probe of a deployment with an error, which it also logs. */
+export const PROBE_ACTIVITIES = { [PROBE_ACTIVITY]: (): Promise<void> => Promise.resolve() };
 
 /** Temporal uses `.` and `:` as separators, so a name must not contain them. */
 const NAME = /^[^.:\s]{1,200}$/;

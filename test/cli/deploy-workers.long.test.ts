@@ -2,7 +2,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CadreClient } from '../../src/assembly/cadre-client';
-import { countPinned } from '../../src/client/deployment/versions';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { Cli, type CliProcess, ROOT, json, until } from '../support/cli';
 import { type DevServer, startDevServer } from '../support/dev-server';
@@ -29,7 +28,12 @@ let client: CadreClient;
 let cli: Cli;
 
 beforeAll(async () => {
-  server = await startDevServer();
+  server = await startDevServer({
+    settings: [
+      { key: 'matching.wv.VersionDrainageStatusVisibilityGracePeriod', value: '5s' },
+      { key: 'matching.wv.VersionDrainageStatusRefreshInterval', value: '1s' },
+    ],
+  });
   const { address, namespace } = server;
   const artifacts = join(folder.path, 'artifacts');
   writeFileSync(join(folder.path, 'team.cjs'), CONFIG);
@@ -88,14 +92,16 @@ test('a deployment waits for every pool, keeps the version of an open task, and 
     previous: 'v1',
     queues: ['shop', 'shop.breakers', 'shop.leader', 'shop.pool.desk'],
     canStop: [],
-    mustStay: [{ buildId: 'v1', running: 1, tasks: ['order-17'] }],
-    text: expect.stringContaining('shop v1 must stay: needed by order-17.'),
+    mustStay: [{ buildId: 'v1', reason: 'running', running: 1, tasks: ['order-17'] }],
+    text: expect.stringMatching(
+      /shop v1 must stay: needed by order-17.\n.*deploy workers --check --deployment shop\n/,
+    ),
   });
   expect(await runTask()).toBe('v2');
 
   await open.answer('clerk', 'yes', { hash: (await open.question('clerk')).hash });
   expect(await open.result()).toBe('v1');
-  await until(async () => (await countPinned(client.temporal, { deployment: 'shop', buildId: 'v1' })) === 0);
+  await until(async () => (await client.workers.check({ deployment: 'shop' })).canStop.length > 0);
   expect(await deploy('v2')).toMatchObject({
     code: 0,
     changed: false,
@@ -107,7 +113,13 @@ test('a deployment waits for every pool, keeps the version of an open task, and 
   expect(await overtaken.ended).toMatchObject({ code: 1, stdout: expect.stringContaining('changed to v2') });
 
   // The old code has no pool.
-  expect(await deploy('v1')).toMatchObject({ code: 0, changed: true, previous: 'v2', mustStay: [] });
+  expect(await deploy('v1')).toMatchObject({ code: 0, changed: true, previous: 'v2' });
+  // A check with the build id that was rolled back changes nothing.
+  expect(await deploy('v2', '--check', '--build-id', 'v2')).toMatchObject({
+    code: 0,
+    buildId: 'v1',
+    text: expect.stringContaining('shop v2 is not the current version'),
+  });
   expect(await runTask()).toBe('v1');
 
   pool.kill('SIGKILL');

@@ -1,8 +1,7 @@
 import type { Command } from 'commander';
-import { deployWorkers } from '../../client/deployment/deploy-workers';
-import { type NeededVersion, type OldVersions, readOldVersions } from '../../client/deployment/old-versions';
+import type { NeededVersion, OldVersions } from '../../client/deployment/old-versions';
 import type { Version } from '../../client/deployment/versions';
-import { CadreError } from '../../core/failures';
+import { CadreError, isCadreError } from '../../core/failures';
 import { omitUndefined } from '../../core/omit-undefined';
 import { deployLambdaCommand } from '../../features/lambda/cli/deploy';
 import { deploymentOf } from '../../workers/deployment';
@@ -18,17 +17,15 @@ interface WorkersFlags extends CommonFlags {
   readonly deployment?: string;
   readonly buildId?: string;
   readonly timeout: number;
+  readonly check?: boolean;
 }
-
-/** Time limit in ms for all requests after the wait for workers. */
-const SERVER_TIME_LIMIT = 60_000;
 
 export function deployCommand(program: Command, execute: Execute): void {
   const deploy = program.command('deploy').description('send new tasks to a version of your workers');
   withCommonOptions(
     deploy
       .command('workers')
-      .description('make a version current when its workers run, and list the versions that can stop')
+      .description('make a version current when its workers answer, and list the versions that can stop')
       .option('--deployment <name>', 'name of the worker deployment (default: TEMPORAL_DEPLOYMENT_NAME)')
       .option('--build-id <id>', 'version to make current (default: TEMPORAL_WORKER_BUILD_ID)')
       .option(
@@ -36,35 +33,58 @@ export function deployCommand(program: Command, execute: Execute): void {
         'time to wait for its workers, from 1 to 3,600',
         wholeNumber(1, 3600),
         120,
-      ),
-  ).action((flags: WorkersFlags) => execute(flags, (output) => deployVersion(flags, output)));
+      )
+      .option('--check', 'change nothing, and only list the versions that can stop'),
+  ).action((flags: WorkersFlags) =>
+    execute(flags, (output) => (flags.check ? checkVersions : deployVersion)(flags, output)),
+  );
   deployLambdaCommand(deploy, execute);
 }
 
 async function deployVersion(flags: WorkersFlags, output: Output): Promise<number> {
-  const version = resolveVersion(flags);
-  const { deployment, buildId } = version;
+  const { deployment, buildId } = resolveVersion(flags);
   const timeout = flags.timeout * 1000;
   const session = await openSession(flags);
   try {
-    const { temporal } = session.client;
-    const { cadre, file, agents, leadership } = session.config;
+    const { workers } = session.client;
+    const { file, agents, leadership } = session.config;
     const pools = file === undefined ? undefined : agents.flatMap(({ pool }) => pool ?? []);
-    const team = { cadre, pools, elected: leadership === 'elected' };
+    const elected = leadership === 'elected';
     output.line(`Waiting up to ${flags.timeout} s for the workers of ${deployment} ${buildId}.`);
-    await temporal.withDeadline(Date.now() + timeout + SERVER_TIME_LIMIT, async () => {
-      const deployed = await deployWorkers(temporal, team, version, timeout);
-      const state = deployed.changed ? 'is now current' : 'is already current';
-      output.line(`${output.paint('green', '✓')} ${deployment} ${buildId} ${state}: new tasks start on it.`);
-      output.line(`  queues ${deployed.queues.join(', ')}`);
-      const old = await readOldVersions(temporal, cadre, version);
-      writeOldVersions(old, output);
-      output.value({ ...deployed, ...old });
-    });
+    const deployed = await workers.deploy({ deployment, buildId, timeout, pools, elected });
+    const state = deployed.changed ? 'is now current' : 'is already current';
+    output.line(`${output.paint('green', '✓')} ${deployment} ${buildId} ${state}: new tasks start on it.`);
+    output.line(`  queues ${deployed.queues.join(', ')}`);
+    const { buildId: current, canStop, mustStay } = await workers.check({ deployment });
+    if (current !== buildId) writeReplaced({ deployment, buildId }, output);
+    writeOldVersions(deployment, { canStop, mustStay }, output);
+    output.value({ ...deployed, canStop, mustStay });
     return EXIT.done;
   } catch (error) {
-    const fix = `Keep the old workers running. Check that \`cadre worker --deployment ${deployment} --build-id ${buildId}\` runs for every role and pool, then deploy again.`;
+    const fix = isCadreError(error) ? error.fix : undefined;
     return reportError(error, output, {}, ({ type }) => (type === 'DeploymentFailed' ? fix : undefined));
+  } finally {
+    await session.close();
+  }
+}
+
+async function checkVersions(flags: WorkersFlags, output: Output): Promise<number> {
+  const deployment = flags.deployment ?? (process.env['TEMPORAL_DEPLOYMENT_NAME'] || undefined);
+  if (deployment === undefined)
+    throw new CadreError(
+      'InputInvalid',
+      'Expected --deployment, got none: pass the value with which the workers started',
+    );
+  const session = await openSession(flags);
+  try {
+    const versions = await session.client.workers.check({ deployment });
+    output.line(`${deployment} ${versions.buildId} is current: new tasks start on it.`);
+    const { buildId = versions.buildId } = flags;
+    if (buildId !== versions.buildId) writeReplaced({ deployment, buildId }, output);
+    if (versions.canStop.length + versions.mustStay.length === 0) output.line('No other version is in use.');
+    writeOldVersions(deployment, versions, output);
+    output.value(versions);
+    return EXIT.done;
   } finally {
     await session.close();
   }
@@ -79,14 +99,30 @@ function resolveVersion({ deployment, buildId }: WorkersFlags): Version {
   );
 }
 
-function writeOldVersions({ canStop, mustStay }: OldVersions, output: Output): void {
+function writeReplaced({ deployment, buildId }: Version, output: Output): void {
+  output.line(`${output.paint('yellow', '!')} ${deployment} ${buildId} is not the current version.`);
+}
+
+function writeOldVersions(current: string, { canStop, mustStay }: OldVersions, output: Output): void {
   for (const { deployment, buildId } of canStop)
     output.line(`${output.paint('green', '✓')} ${deployment} ${buildId} can stop: no task needs it.`);
-  for (const one of mustStay)
+  for (const one of mustStay) {
+    const advice =
+      one.reason === 'unknown'
+        ? `must stay for now: whether a task needs it is not known yet.\n  ${formatDoubt(one)}`
+        : `must stay: ${formatReason(one)}`;
+    output.line(`${output.paint('yellow', '!')} ${one.deployment} ${one.buildId} ${advice}.`);
+  }
+  if (mustStay.length > 0)
     output.line(
-      `${output.paint('yellow', '!')} ${one.deployment} ${one.buildId} must stay: ${formatReason(one)}.`,
+      `  → Ask again later, without a change: cadre deploy workers --check --deployment ${current}`,
     );
-  if (mustStay.length > 0) output.line('  → Repeat this command later to see which versions can stop.');
+}
+
+function formatDoubt({ status }: NeededVersion): string {
+  if (status === 'inactive') return 'It is newer than the current version, and may be deployed next';
+  if (status === 'current') return 'It is the current version of its deployment';
+  return 'Temporal takes a few minutes to confirm that it has drained';
 }
 
 function formatReason({ running, tasks, ramping }: NeededVersion): string {

@@ -48,6 +48,7 @@ const RULES: readonly Rule[] = [
   { commands: ['dev'], ignored: ['--port'], ...withFlag('serverless') },
   { commands: ['dev'], ignored: ['--lambda-port'], ...withoutFlag('serverless') },
   { commands: ['deploy lambda'], ignored: ['--external-id'], ...withoutFlag('role') },
+  { commands: ['deploy workers'], ignored: ['--timeout'], ...withFlag('check') },
   { commands: ['knowledge'], ignored: ['--all'], ...withFlag('check') },
   { commands: ['knowledge'], ignored: ['--all'], ...withFlag('watch') },
   {

@@ -1,10 +1,11 @@
-/** Makes a version of long-running workers current, as soon as they poll all queues of the team. */
+/** Makes a version of long-running workers current, as soon as they answer on all queues of the team. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Client } from '@temporalio/client';
 import { CadreError } from '../../core/failures';
 import { breakersQueue, leaderQueue, poolQueue, taskQueue } from '../../core/names';
-import { currentVersion, describeQueue, isGone } from './queue';
-import { type Queue, type Version, readRouting, readVersionQueues } from './versions';
+import { currentVersion } from './queue';
+import { type Queue, type Version, isSameQueue, readRouting, readVersionQueues } from './versions';
+import { waitForWorkers } from './wait-for-workers';
 
 /** The parts of a team's configuration that decide which queues it uses. */
 export interface TeamLayout {
@@ -25,8 +26,23 @@ export interface DeployedWorkers extends Version {
 
 const POLL_INTERVAL = 500;
 
+/** The usual fix of DeploymentFailed is for functions. */
+class DeploymentError extends CadreError {
+  constructor(
+    private readonly version: Version,
+    message: string,
+  ) {
+    super('DeploymentFailed', message);
+  }
+
+  override get fix(): string {
+    const { deployment, buildId } = this.version;
+    return `Keep the old workers running. Check that \`cadre worker --deployment ${deployment} --build-id ${buildId}\` runs for every role and pool, then deploy again.`;
+  }
+}
+
 /**
- * Resolves when new tasks start on `version`. Throws DeploymentFailed if its workers do not poll within `timeout` ms, or if
+ * Resolves when new tasks start on `version`. Throws DeploymentFailed if its workers do not answer within `timeout` ms, or if
  * another version becomes current during the wait.
  */
 export async function deployWorkers(
@@ -42,11 +58,11 @@ export async function deployWorkers(
     previous === undefined ? [] : await readVersionQueues(client, { deployment, buildId: previous });
   const queues = listRequiredQueues(team, served);
 
-  const unpolled = await waitForNone(() => findUnpolled(client, version, queues), end);
-  if (unpolled.length > 0) {
-    throw new CadreError(
-      'DeploymentFailed',
-      `Expected workers of ${deployment} ${buildId} on all queues within ${timeout / 1000} s, got none on ${formatQueues(unpolled)}. The current version is unchanged`,
+  const silent = await waitForWorkers(client, version, queues, end);
+  if (silent.length > 0) {
+    throw new DeploymentError(
+      version,
+      `Expected workers of ${deployment} ${buildId} to answer on all queues within ${timeout / 1000} s, got no answer on ${formatQueues(silent)}. The current version is unchanged`,
     );
   }
   const changed = await makeCurrent(client, version, previous);
@@ -55,8 +71,8 @@ export async function deployWorkers(
     Date.now() + ROUTING_TIME_LIMIT,
   );
   if (unrouted.length > 0) {
-    throw new CadreError(
-      'DeploymentFailed',
+    throw new DeploymentError(
+      version,
       `${deployment} ${buildId} was made current, but Temporal does not yet send it the work of ${formatQueues(unrouted)}`,
     );
   }
@@ -83,22 +99,6 @@ function listRequiredQueues({ cadre, pools, elected }: TeamLayout, served: reado
   ].filter((queue, index, all) => all.findIndex((other) => isSameQueue(queue, other)) === index);
 }
 
-/** A version keeps its queues after its workers have stopped, so this also checks the pollers. */
-async function findUnpolled(client: Client, version: Version, queues: readonly Queue[]): Promise<Queue[]> {
-  const registered = await readVersionQueues(client, version);
-  const polled = await Promise.all(
-    queues.map(async (queue) => {
-      if (!registered.some((other) => isSameQueue(queue, other))) return false;
-      const { pollers } = await describeQueue(client, queue.name, queue.kind);
-      return pollers.some(
-        (one) =>
-          one.deployment === version.deployment && one.version === version.buildId && !isGone(one.identity),
-      );
-    }),
-  );
-  return queues.filter((_queue, index) => !polled[index]);
-}
-
 async function findUnrouted(
   client: Client,
   { deployment, buildId }: Version,
@@ -111,16 +111,13 @@ async function findUnrouted(
 }
 
 /** Replaces the version `previous`. Returns false if the new one is already current. */
-async function makeCurrent(
-  client: Client,
-  { deployment, buildId }: Version,
-  previous: string | undefined,
-): Promise<boolean> {
+async function makeCurrent(client: Client, version: Version, previous: string | undefined): Promise<boolean> {
+  const { deployment, buildId } = version;
   const { current, conflictToken } = await readRouting(client, deployment);
   if (current === buildId) return false;
   if (current !== previous) {
-    throw new CadreError(
-      'DeploymentFailed',
+    throw new DeploymentError(
+      version,
       `${deployment} ${buildId} was not made current, because the current version changed to ${current ?? 'none'} during the wait`,
     );
   }
@@ -144,10 +141,6 @@ async function waitForNone(find: () => Promise<Queue[]>, end: number): Promise<Q
     if (found.length === 0 || Date.now() >= end) return found;
     await delay(POLL_INTERVAL);
   }
-}
-
-function isSameQueue(one: Queue, other: Queue): boolean {
-  return one.name === other.name && one.kind === other.kind;
 }
 
 function formatQueues(queues: readonly Queue[]): string {

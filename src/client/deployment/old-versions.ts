@@ -1,44 +1,51 @@
-/** Decides which workers can stop after a deployment. */
-import { setTimeout as delay } from 'node:timers/promises';
+/** Decides which versions are no longer needed after a deployment. */
 import type { Client } from '@temporalio/client';
 import { temporal } from '@temporalio/proto';
-import {
-  type Version,
-  countPinned,
-  readRouting,
-  readVersionQueues,
-  readVersions,
-  versionSummaries,
-} from './versions';
+import { tsToMs } from '../../core/sdk-time';
+import { unlessNotFound } from '../connection/grpc-status';
+import { type Version, type VersionSummary, countPinned, readVersions, versionSummaries } from './versions';
 
 export interface NeededVersion extends Version {
+  /**
+   * Why its workers must keep running: it gets a share of the new tasks, it has running workflows, or work waits in
+   * its queues. `unknown`: no work was found, but Temporal has not confirmed that there is none.
+   */
+  readonly reason: 'ramping' | 'running' | 'backlog' | 'unknown';
   /** Number of running workflows that only this version can continue. */
   readonly running: number;
   /** Ids of some of the team's tasks among them. */
   readonly tasks: readonly string[];
   /** True if Temporal sends it a share of the new tasks. */
   readonly ramping: boolean;
+  /** Its status in Temporal. `inactive`: it has never been current. `current`: it may be so in another deployment. */
+  readonly status: 'inactive' | 'current' | 'ramping' | 'draining' | 'drained' | 'unknown';
 }
 
 export interface OldVersions {
+  /** The versions that certainly have no work. */
   readonly canStop: Version[];
+  /** All others, including those for which the answer is not known yet. */
   readonly mustStay: NeededVersion[];
 }
 
-/** Time in ms for a task that started just before the deployment to appear in Temporal's lists. */
-const LIST_DELAY = 5000;
-const DRAINING =
-  temporal.api.enums.v1.WorkerDeploymentVersionStatus.WORKER_DEPLOYMENT_VERSION_STATUS_DRAINING;
+const STATUS = temporal.api.enums.v1.WorkerDeploymentVersionStatus;
+const STATUS_NAMES: Partial<Record<number, NeededVersion['status']>> = {
+  [STATUS.WORKER_DEPLOYMENT_VERSION_STATUS_CREATED]: 'inactive',
+  [STATUS.WORKER_DEPLOYMENT_VERSION_STATUS_INACTIVE]: 'inactive',
+  [STATUS.WORKER_DEPLOYMENT_VERSION_STATUS_CURRENT]: 'current',
+  [STATUS.WORKER_DEPLOYMENT_VERSION_STATUS_RAMPING]: 'ramping',
+  [STATUS.WORKER_DEPLOYMENT_VERSION_STATUS_DRAINING]: 'draining',
+  [STATUS.WORKER_DEPLOYMENT_VERSION_STATUS_DRAINED]: 'drained',
+};
 
-/** Returns the versions other than `current` that have workers or tasks, or were replaced recently. */
+/** Returns the versions other than `current` that have workers or tasks, or have not drained yet. Changes nothing. */
 export async function readOldVersions(client: Client, cadre: string, current: Version): Promise<OldVersions> {
   const { deployment } = current;
-  const routing = await readRouting(client, deployment);
-  const draining = (await versionSummaries(client, deployment))
-    .filter(({ status }) => status === DRAINING)
+  const summaries = await versionSummaries(client, deployment);
+  const undrained = summaries
+    .filter((summary) => !['inactive', 'drained'].includes(statusOf(summary)))
     .map(({ deploymentVersion }) => ({ deployment, buildId: deploymentVersion?.buildId ?? '', tasks: [] }));
-  await delay(Math.max(0, Math.min(LIST_DELAY, routing.changedAt + LIST_DELAY - Date.now())));
-  const candidates = [...(await readVersions(client, cadre)), ...draining];
+  const candidates = [...(await readVersions(client, cadre)), ...undrained];
 
   const old: OldVersions = { canStop: [], mustStay: [] };
   const seen = [current];
@@ -48,14 +55,59 @@ export async function readOldVersions(client: Client, cadre: string, current: Ve
     if (seen.some((one) => one.deployment === version.deployment && one.buildId === version.buildId))
       continue;
     seen.push(version);
-    // A workflow that waits for its first task may be missing in the count.
-    const hasBacklog = (await readVersionQueues(client, version, { stats: true })).some(
-      ({ backlog }) => backlog > 0,
-    );
-    const running = await countPinned(client, version);
-    const ramping = version.deployment === deployment && version.buildId === routing.ramping;
-    if (running > 0 || hasBacklog || ramping) old.mustStay.push({ ...version, running, tasks, ramping });
-    else old.canStop.push(version);
+    const own =
+      version.deployment === deployment ? summaries : await versionSummaries(client, version.deployment);
+    const need = await readNeed(client, version, own);
+    if (need === undefined) old.canStop.push(version);
+    else old.mustStay.push({ ...version, ...need, tasks });
   }
   return old;
+}
+
+/**
+ * Returns why a version is still needed, or undefined if it is not. `summaries`: all versions of its deployment.
+ *
+ * Temporal's lists lag, so an empty count proves nothing. Temporal allows for that before it reports a version as
+ * drained. That status alone is not enough either: a reset can pin a workflow to a drained version.
+ */
+export async function readNeed(
+  client: Client,
+  version: Version,
+  summaries: readonly VersionSummary[],
+): Promise<Omit<NeededVersion, keyof Version | 'tasks'> | undefined> {
+  const { deployment: deploymentName, buildId } = version;
+  const described = await client.workflowService
+    .describeWorkerDeploymentVersion({
+      namespace: client.options.namespace,
+      deploymentVersion: { deploymentName, buildId },
+      reportTaskQueueStats: true,
+    })
+    .catch(unlessNotFound);
+  // A workflow that waits for its first task may be missing in the count.
+  const hasBacklog = described?.versionTaskQueues.some(
+    ({ stats }) => Number(stats?.approximateBacklogCount ?? 0) > 0,
+  );
+  const running = await countPinned(client, version);
+
+  // The deployment and the version each have a status, and learn of a change at different times.
+  const summary = summaries.find(({ deploymentVersion }) => deploymentVersion?.buildId === buildId);
+  const [listed, own] = [statusOf(summary), statusOf(described?.workerDeploymentVersionInfo)];
+  const status = listed === 'drained' || listed === 'inactive' ? own : listed;
+  const need = { running, ramping: status === 'ramping', status };
+  if (need.ramping) return { reason: 'ramping', ...need };
+  if (running > 0) return { reason: 'running', ...need };
+  if (hasBacklog === true) return { reason: 'backlog', ...need };
+  const isUnused = summary !== undefined && isReplaced(summary, summaries) && own === listed;
+  return isUnused ? undefined : { reason: 'unknown', ...need };
+}
+
+/** True for a drained version, and for one that never got tasks and is older than the current one. */
+export function isReplaced(summary: VersionSummary, summaries: readonly VersionSummary[]): boolean {
+  if (statusOf(summary) !== 'inactive') return statusOf(summary) === 'drained';
+  const current = summaries.find((other) => statusOf(other) === 'current');
+  return current !== undefined && tsToMs(summary.createTime) < tsToMs(current.createTime);
+}
+
+function statusOf(version: Pick<VersionSummary, 'status'> | null | undefined): NeededVersion['status'] {
+  return STATUS_NAMES[version?.status ?? 0] ?? 'unknown';
 }

@@ -3,7 +3,6 @@ import type { Client } from '@temporalio/client';
 import { defaultPayloadConverter } from '@temporalio/common';
 import { temporal } from '@temporalio/proto';
 import { taskQueue } from '../../core/names';
-import { tsToMs } from '../../core/sdk-time';
 import { hasFunction } from './awake';
 import { GRPC_STATUS, hasStatus, unlessNotFound } from '../connection/grpc-status';
 import { QUEUE_TYPES, currentVersion, describeQueue } from './queue';
@@ -17,6 +16,10 @@ export interface Version {
 export interface Queue {
   readonly name: string;
   readonly kind: keyof typeof QUEUE_TYPES;
+}
+
+export function isSameQueue(one: Queue, other: Queue): boolean {
+  return one.name === other.name && one.kind === other.kind;
 }
 
 export interface VersionReport extends Version {
@@ -35,7 +38,8 @@ export const TASKS_SHOWN = 5;
 /** Search attribute with the version of a workflow, as `DEPLOYMENT:BUILD_ID`. A deployment's name has no colon. */
 const VERSION_ATTRIBUTE = 'TemporalWorkerDeploymentVersion';
 /** Query for the workflows that need their version. */
-const PINNED_TASKS = 'TemporalWorkflowVersioningBehavior = "Pinned" AND ExecutionStatus = "Running"';
+const PINNED = 'TemporalWorkflowVersioningBehavior = "Pinned"';
+const PINNED_TASKS = `${PINNED} AND ExecutionStatus = "Running"`;
 const PAGE_SIZE = 100;
 const CURRENT = temporal.api.enums.v1.WorkerDeploymentVersionStatus.WORKER_DEPLOYMENT_VERSION_STATUS_CURRENT;
 
@@ -80,12 +84,9 @@ export function currentCommand({ deployment, buildId }: Version): string {
   return `cadre deploy workers --deployment ${deployment} --build-id ${buildId}`;
 }
 
-/** The build ids that get the new tasks of a deployment. */
+/** The build id that gets the new tasks of a deployment. */
 interface Routing {
   readonly current: string | undefined;
-  readonly ramping: string | undefined;
-  /** Time at which the current version last changed, or 0. */
-  readonly changedAt: number;
   /** Makes a change fail if another one came first. */
   readonly conflictToken: Uint8Array | null;
 }
@@ -100,34 +101,36 @@ export async function readRouting(
   const routing = described?.workerDeploymentInfo?.routingConfig;
   return {
     current: routing?.currentDeploymentVersion?.buildId || undefined,
-    ramping: routing?.rampingDeploymentVersion?.buildId || undefined,
-    changedAt: routing?.currentVersionChangedTime ? tsToMs(routing.currentVersionChangedTime) : 0,
     conflictToken: described?.conflictToken ?? null,
   };
 }
 
-/** Returns the queues that the workers of a version have ever polled. `backlog` is only counted with `stats`. */
+/** Returns the queues that the workers of a version have ever polled. */
 export async function readVersionQueues(
   { workflowService, options: { namespace } }: Client,
   { deployment, buildId }: Version,
-  { stats: reportTaskQueueStats = false } = {},
-): Promise<(Queue & { readonly backlog: number })[]> {
+): Promise<Queue[]> {
   const deploymentVersion = { deploymentName: deployment, buildId };
   const described = await workflowService
-    .describeWorkerDeploymentVersion({ namespace, deploymentVersion, reportTaskQueueStats })
+    .describeWorkerDeploymentVersion({ namespace, deploymentVersion })
     .catch(unlessNotFound);
-  return (described?.versionTaskQueues ?? []).flatMap(({ name, type, stats }) => {
+  return (described?.versionTaskQueues ?? []).flatMap(({ name, type }) => {
     const kind = (['workflow', 'activity'] as const).find((one) => QUEUE_TYPES[one] === type);
-    return name && kind ? { name, kind, backlog: Number(stats?.approximateBacklogCount ?? 0) } : [];
+    return name && kind ? { name, kind } : [];
   });
+}
+
+/** Returns the query for the running workflows of a version. */
+export function runningOn({ deployment, buildId }: Version): string {
+  return `ExecutionStatus = "Running" AND ${VERSION_ATTRIBUTE} = ${JSON.stringify(`${deployment}:${buildId}`)}`;
 }
 
 /** Returns the number of running workflows that need a version, on all queues. */
 export async function countPinned(
   { workflowService, options: { namespace } }: Client,
-  { deployment, buildId }: Version,
+  version: Version,
 ): Promise<number> {
-  const query = `${PINNED_TASKS} AND ${VERSION_ATTRIBUTE} = ${JSON.stringify(`${deployment}:${buildId}`)}`;
+  const query = `${PINNED} AND ${runningOn(version)}`;
   const { count } = await workflowService.countWorkflowExecutions({ namespace, query });
   return Number(count);
 }

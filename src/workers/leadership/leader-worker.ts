@@ -6,7 +6,7 @@ import {
 } from '../../activities/leadership';
 import { LEASE_RENEWAL_INTERVAL } from '../../core/election/election';
 import { leaderQueue } from '../../core/names';
-import { type Deployment, versioned } from '../deployment';
+import { type Deployment, PROBE_ACTIVITIES, versioned } from '../deployment';
 import { isBusy, stopWorker } from '../stop-worker';
 import { GatedSlots } from './gated-slots';
 import { createInstrumented } from '../telemetry/instrument';
@@ -92,7 +92,7 @@ function workerOptions(
     identity,
     taskQueue: leaderQueue(work.cadre),
     ...versioned(deployment),
-    activities: createLeaderActivities({ ...work, term }),
+    activities: { ...createLeaderActivities({ ...work, term }), ...PROBE_ACTIVITIES },
     tuner: {
       activityTaskSlotSupplier: slots,
       workflowTaskSlotSupplier: { type: 'fixed-size', numSlots: 2 },

@@ -9,7 +9,8 @@ import { defaultPayloadConverter } from '@temporalio/common';
 import { CadreError, inputInvalid } from '../../../core/failures';
 import { SWEEP_WORKFLOW, taskQueue } from '../../../core/names';
 import { GRPC_STATUS, hasStatus } from '../../../client/connection/grpc-status';
-import { type Version, readVersionQueues } from '../../../client/deployment/versions';
+import { type Queue, type Version, readVersionQueues } from '../../../client/deployment/versions';
+import { waitForWorkers } from '../../../client/deployment/wait-for-workers';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { type RemovedVersions, removeUnusedVersions } from './remove-versions';
 import { versionLimitError } from './version-limit';
@@ -69,7 +70,9 @@ export async function deployFunction(
     ...omitUndefined({ role, role_external_id: externalId }),
   };
   const removal = await removeUnusedVersions(client, deployment, buildId);
+  const earlier = await readVersionQueues(client, { deployment, buildId });
   await createVersion(client, { deployment, buildId }, details);
+  await requireAnswer(client, { deployment, buildId }, earlier, timeout);
   const queues = await registeredQueues(client, { deployment, buildId }, timeout);
   await client.workflowService.setWorkerDeploymentCurrentVersion({
     namespace: client.options.namespace,
@@ -165,6 +168,22 @@ async function createVersion(
   }
 }
 
+/**
+ * A version that was deployed before keeps its queues, even if its function no longer starts. Throws DeploymentFailed
+ * unless the function answers on one of them.
+ */
+async function requireAnswer(
+  client: Client,
+  version: Version,
+  queues: readonly Queue[],
+  timeout: number,
+): Promise<void> {
+  const queue = queues.find(({ kind }) => kind === 'workflow') ?? queues[0];
+  if (queue === undefined) return;
+  const silent = await waitForWorkers(client, version, [queue], Date.now() + timeout);
+  if (silent.length > 0) throw notStarted(timeout);
+}
+
 /** Returns the task queues that the function has polled. */
 async function registeredQueues(client: Client, version: Version, timeout: number): Promise<string[]> {
   const end = Date.now() + timeout;
@@ -175,7 +194,11 @@ async function registeredQueues(client: Client, version: Version, timeout: numbe
     else if (queues.length > 0 && Date.now() - changedAt >= SETTLED_AFTER) return queues;
   }
   if (queues.length > 0) return queues;
-  throw new CadreError(
+  throw notStarted(timeout);
+}
+
+function notStarted(timeout: number): CadreError {
+  return new CadreError(
     'DeploymentFailed',
     `Temporal invoked the function, but it did not ask for work within ${timeout / 1000} s`,
   );

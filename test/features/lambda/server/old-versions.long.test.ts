@@ -6,7 +6,7 @@ import { Client, Connection } from '@temporalio/client';
 import { temporal } from '@temporalio/proto';
 import { type DeployedFunction, deployFunction } from '../../../../src/features/lambda/client/functions';
 import { removeUnusedVersions } from '../../../../src/features/lambda/client/remove-versions';
-import { versionSummaries } from '../../../../src/client/deployment/versions';
+import { readRouting, versionSummaries } from '../../../../src/client/deployment/versions';
 import { step } from '../../../support/agents';
 import { until } from '../../../support/cli';
 import { controllerTest } from '../../../support/controller';
@@ -140,6 +140,26 @@ controllerTest(
     await client.workflow.getHandle(task.id).terminate();
     await until(async () => (await client.workflow.count(query)).count === 0);
     expect(await removeUnusedVersions(client, 'cadre', '3')).toEqual({ removed: ['1'] });
+  },
+  240_000,
+);
+
+controllerTest(
+  'an earlier version becomes current again only if its function still starts',
+  async () => {
+    await start();
+    const { temporal: client } = cadre.client;
+    await deploy(2);
+    const arn = cadre.emulator.arn('cadre:1');
+    await cadre.emulator.settled();
+    const environment = { ...cadre.lambda.environment, CADRE_ARTIFACTS: 's3://' };
+    await cadre.emulator.deploy('cadre:1', { ...cadre.lambda, environment });
+    await expect(deployFunction(client, 'cadre', { arn, timeout: 5000 })).rejects.toMatchObject({
+      type: 'DeploymentFailed',
+    });
+    expect((await readRouting(client, 'cadre')).current).toBe('2');
+    await deploy(1);
+    expect((await readRouting(client, 'cadre')).current).toBe('1');
   },
   240_000,
 );
