@@ -2,15 +2,31 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Random } from '../support/random';
 import type { Machine, Servers } from './machine';
+import type { Releases } from './releases';
+import type { Store } from './stores';
 
-export const FAULT_KINDS = [
+const MACHINE_FAULTS = [
   'kill',
   'freeze',
   'partition',
   'deployment',
-  'server pause',
-  'bucket outage',
+  'rollback',
+  'password rotation',
 ] as const;
+const SERVER_FAULTS = ['server pause', 'bucket outage'] as const;
+const FAULT_KINDS = [...MACHINE_FAULTS, ...SERVER_FAULTS];
+
+/** Returns the faults that are possible with a store. `wanted`: their names, separated by commas. Default: all. */
+export function selectFaults(store: Store['kind'], wanted: string | undefined): Fault['kind'][] {
+  const possible = FAULT_KINDS.filter(
+    (kind) => kind !== (store === 'bucket' ? 'password rotation' : 'bucket outage'),
+  );
+  return (wanted?.split(',') ?? possible).map((name) => {
+    const kind = possible.find((one) => one === name);
+    if (kind === undefined) throw new Error(`Expected a fault among ${possible.join(', ')}, got "${name}"`);
+    return kind;
+  });
+}
 
 export interface Fault {
   readonly kind: (typeof FAULT_KINDS)[number];
@@ -26,63 +42,103 @@ export class Faults {
   readonly past: Fault[] = [];
 
   constructor(
+    readonly kinds: readonly Fault['kind'][],
     private readonly machines: readonly Machine[],
     private readonly servers: Servers,
+    private readonly releases: Releases,
   ) {}
 
-  /** Kills, freezes, cuts off and replaces one machine after another, until `signal` aborts. */
+  /** Causes the faults that stop or replace workers in turn, until `signal` aborts. */
   async disturbMachines(random: Random, signal: AbortSignal): Promise<void> {
-    for (let count = 0; await pause(random.between(2000, 8000), signal); count += 1) {
-      const drawn = random.oneOf(this.machines);
-      // Most steps start on the worker of their workflow, so a random machine is often idle.
-      const machine = random.between(0, 1) < 0.6 ? (this.busiest() ?? drawn) : drawn;
-      const ms = stallTime(random, 70_000);
-      if (count % 4 === 0) {
-        await this.cause('kill', machine, async () => {
-          machine.signal('SIGKILL');
-          await delay(random.between(0, 3000));
-        });
-        await this.restart(machine);
-      } else if (count % 4 === 3) {
-        await this.cause('deployment', machine, () => machine.stop());
-        await this.restart(machine);
-      } else if (count % 4 === 1) {
-        await this.cause('freeze', machine, async () => {
-          machine.signal('SIGSTOP');
-          await delay(ms);
-          machine.signal('SIGCONT');
-        });
-      } else {
-        // A machine that loses only Temporal continues to cause effects.
-        const links = machine.links.slice(0, random.oneOf([1, machine.links.length]));
-        await this.cause('partition', machine, async () => {
-          for (const link of links) link.set('blackhole');
-          await delay(ms);
-          for (const link of links) link.set('pass');
-        });
-      }
+    for (const kind of cycle(MACHINE_FAULTS.filter((one) => this.kinds.includes(one)))) {
+      if (!(await pause(random.between(2000, 8000), signal))) return;
+      await this.disturbMachine(kind, random);
+      await this.releases.stopIfUnused();
     }
   }
 
   /** Pauses Temporal and kills the S3 server in turn, until `signal` aborts. */
   async disturbServers(random: Random, signal: AbortSignal): Promise<void> {
-    const { temporal, s3 } = this.servers;
-    for (let count = 0; await pause(random.between(15_000, 45_000), signal); count += 1) {
+    const { temporal, store } = this.servers;
+    for (const kind of cycle(SERVER_FAULTS.filter((one) => this.kinds.includes(one)))) {
+      if (!(await pause(random.between(15_000, 45_000), signal))) return;
       const ms = stallTime(random, 30_000);
-      if (count % 2 === 0) {
-        await this.cause('server pause', undefined, async () => {
+      if (kind === 'server pause') {
+        await this.cause(kind, undefined, async () => {
           process.kill(temporal.pid, 'SIGSTOP');
           await delay(ms);
           process.kill(temporal.pid, 'SIGCONT');
         });
-      } else {
-        await this.cause('bucket outage', undefined, async () => {
-          await s3.kill();
+      } else if (store.kind === 'bucket') {
+        await this.cause(kind, undefined, async () => {
+          await store.s3.kill();
           await delay(ms);
-          await s3.restart();
+          await store.s3.restart();
         });
       }
     }
+  }
+
+  private async disturbMachine(kind: (typeof MACHINE_FAULTS)[number], random: Random): Promise<void> {
+    const drawn = random.oneOf(this.machines);
+    // Most steps start on the worker of their workflow, so a random machine is often idle.
+    const machine = random.between(0, 1) < 0.6 ? (this.busiest() ?? drawn) : drawn;
+    const ms = stallTime(random, 70_000);
+    switch (kind) {
+      case 'kill':
+        await this.cause(kind, machine, async () => {
+          machine.signal('SIGKILL');
+          await delay(random.between(0, 3000));
+        });
+        return this.restart(machine);
+      case 'freeze':
+        return this.cause(kind, machine, async () => {
+          machine.signal('SIGSTOP');
+          await delay(ms);
+          machine.signal('SIGCONT');
+        });
+      case 'partition': {
+        // A machine that loses only Temporal continues to cause effects.
+        const links = machine.links.slice(0, random.oneOf([1, machine.links.length]));
+        return this.cause(kind, machine, async () => {
+          for (const link of links) link.set('blackhole');
+          await delay(ms);
+          for (const link of links) link.set('pass');
+        });
+      }
+      case 'deployment':
+        return this.replace(machine);
+      case 'rollback':
+        return this.rollBack(random.between(10_000, 25_000));
+      case 'password rotation':
+        return this.rotatePassword(random.between(10_000, 20_000));
+    }
+  }
+
+  private async replace(machine: Machine): Promise<void> {
+    await this.cause('deployment', machine, () => machine.stop());
+    await this.restart(machine);
+  }
+
+  /** Sends the new tasks to a release for `ms`, and then to the stable version again. */
+  private async rollBack(ms: number): Promise<void> {
+    const { releases } = this;
+    if (releases.prepare()) await this.restart(releases.machine);
+    await releases.deploy();
+    await delay(ms);
+    await this.cause('rollback', undefined, () => releases.rollBack());
+  }
+
+  /** All workers have a wrong password for `ms`. They are then replaced one after another. */
+  private async rotatePassword(ms: number): Promise<void> {
+    const { store } = this.servers;
+    if (store.kind !== 'postgres') return;
+    const running = [...this.machines, this.releases.machine].filter(({ isInService }) => isInService);
+    await this.cause('password rotation', undefined, async () => {
+      await store.rotatePassword();
+      await delay(ms);
+      for (const machine of running) await this.replace(machine);
+    });
   }
 
   private busiest(): Machine | undefined {
@@ -114,6 +170,11 @@ export class Faults {
       await this.restart(machine, tries - 1);
     }
   }
+}
+
+/** Yields the items again and again. */
+function* cycle<Item>(items: readonly Item[]): Generator<Item> {
+  while (items.length > 0) yield* items;
 }
 
 /** Two of three stalls last less than 10 s. The others exceed the default heartbeat timeout. */

@@ -1,5 +1,6 @@
-// Runs random programs on three workers with default policies, a real server and a real bucket, under faults.
+// Runs random programs on three workers with default policies, a real server and a real store, under faults.
 // CADRE_TEST_TASKS sets the number of tasks, and CADRE_TEST_SEED repeats the programs and the faults of a run.
+// CADRE_TEST_STORE=postgres replaces the bucket, and CADRE_TEST_FAULTS selects faults by name.
 import { randomInt } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,33 +8,39 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { CadreClient } from '../../src/assembly/cadre-client';
 import { readFacts } from '../../src/client/history/history-reader';
 import { throttleId } from '../../src/core/names';
-import { S3ArtifactStore } from '../../src/storage/s3-artifact-store';
 import { until } from '../support/cli';
 import { type DevServer, startDevServer } from '../support/dev-server';
+import { HAS_POSTGRES } from '../support/postgres-server';
 import { Random } from '../support/random';
-import { HAS_REAL_S3, RealS3 } from '../support/real-s3';
+import { HAS_REAL_S3 } from '../support/real-s3';
 import type { Attempt } from './attempts';
 import { type Cores, measureCores } from './cores';
-import { FAULT_KINDS, Faults } from './faults';
+import { Faults, selectFaults } from './faults';
 import { Machine } from './machine';
 import { type Ended, People } from './people';
 import { Programs } from './program';
+import { DRAINAGE_SETTINGS, Releases } from './releases';
 import { countAtLimit, countNotes, countRows, countTrees, countUndone, formatReport } from './report';
 import { RULES, checkMedian } from './rules';
+import { Bucket, Database, type Store } from './stores';
 import { World } from './world';
 
 const TASKS = Number(process.env['CADRE_TEST_TASKS'] ?? 150);
 const SEED = Number(process.env['CADRE_TEST_SEED'] ?? randomInt(2 ** 31));
 /** A folder for the workers' output and the failed histories. Default: nothing is kept. */
 const KEEP = process.env['CADRE_TEST_KEEP'];
-const USERS = 16;
+const STORE = process.env['CADRE_TEST_STORE'] === 'postgres' ? 'postgres' : 'bucket';
+const FAULTS = selectFaults(STORE, process.env['CADRE_TEST_FAULTS']);
+const USERS = Math.min(16, TASKS);
 /** Largest number of unfinished jobs. With more, two cores only work off a queue. */
 const OPEN_MAXIMUM = 48;
 /** Time in ms after which a user starts the next job, so that delayed jobs do not leave the fleet idle. */
 const USER_WAIT = 20_000;
 
-(HAS_REAL_S3 ? describe : describe.skip)(`the fleet, with the seed ${SEED}:`, () => {
-  let temporal: DevServer, s3: RealS3, world: World, client: CadreClient, people: People, faults: Faults;
+const HAS_STORE = STORE === 'postgres' ? HAS_POSTGRES : HAS_REAL_S3;
+
+(HAS_STORE ? describe : describe.skip)(`the fleet, with the seed ${SEED}:`, () => {
+  let temporal: DevServer, store: Store, world: World, client: CadreClient, people: People, faults: Faults;
   const machines: Machine[] = [];
   const ended: Ended[] = [];
   const completed = new Set<string>();
@@ -41,16 +48,26 @@ const USER_WAIT = 20_000;
   let cores: Cores | undefined;
 
   beforeAll(async () => {
-    [temporal, s3, world] = await Promise.all([
-      startDevServer(),
-      RealS3.start(),
+    [temporal, store, world] = await Promise.all([
+      startDevServer({ settings: DRAINAGE_SETTINGS }),
+      STORE === 'postgres' ? Database.start() : Bucket.start(),
       World.start(new Random(SEED + 1)),
     ]);
-    for (const name of ['a', 'b', 'c']) machines.push(await Machine.start(name, { temporal, s3, world }));
-    const artifacts = new S3ArtifactStore(s3.bucket('fleet'));
-    client = await CadreClient.connect({ cadre: 'fleet', address: temporal.address, artifacts });
+    const servers = { temporal, store, world };
+    const stable = [];
+    for (const name of ['a', 'b', 'c']) stable.push(await Machine.create(name, servers));
+    const spare = await Machine.create('d', servers);
+    machines.push(...stable, spare);
+    for (const machine of stable) await machine.restart();
+    client = await CadreClient.connect({
+      cadre: 'fleet',
+      address: temporal.address,
+      artifacts: store.open(),
+    });
+    const releases = new Releases(client, spare);
+    await releases.rollBack();
     people = new People(client, world);
-    faults = new Faults(machines, { temporal, s3, world });
+    faults = new Faults(FAULTS, stable, servers, releases);
 
     const over = new AbortController();
     const readCores = measureCores();
@@ -66,11 +83,9 @@ const USER_WAIT = 20_000;
     await people.readKnowledge(ended.map(({ job }) => job));
     attempts = machines.flatMap((machine) => machine.readAttempts());
     for (const { job, used } of ended) if (used !== undefined) completed.add(job.id);
-    const decided = `A person decided about ${people.decided} interrupted effects.`;
+    const decided = `A person decided about ${people.decided} interrupted effects.\n${releases.retired} releases stopped after their rollback.`;
     const load = cores ? `, ${cores.used.toFixed(2)} cores used, ${cores.idle.toFixed(2)} idle` : '';
-    process.stderr.write(
-      `\nSeed ${SEED}${load}\n${formatReport(ended, faults.past, world)}\n\n${decided}\n\n`,
-    );
+    process.stderr.write(`\nSeed ${SEED}${load}\n${formatReport(ended, faults, world)}\n\n${decided}\n\n`);
   }, 3 * 3_600_000);
 
   afterAll(async () => {
@@ -79,7 +94,7 @@ const USER_WAIT = 20_000;
       await keepEvidence(KEEP).catch((error: Error) => process.stderr.write(`${error.stack}\n`));
     await Promise.all(machines.map((machine) => machine.close()));
     await client?.close();
-    await Promise.all([temporal.stop(), s3.close(), world.close()]);
+    await Promise.all([temporal.stop(), store.close(), world.close()]);
   }, 600_000);
 
   /** Starts jobs until there are enough, and until each kind of fault has happened. Then ends the faults. */
@@ -88,7 +103,7 @@ const USER_WAIT = 20_000;
     const running: Promise<unknown>[] = [];
     let started = 0;
     const isEnough = () =>
-      started >= TASKS && FAULT_KINDS.every((kind) => faults.past.some((one) => one.kind === kind));
+      started >= TASKS && FAULTS.every((kind) => faults.past.some((one) => one.kind === kind));
     const user = async () => {
       while (!isEnough()) {
         await until(() => started - ended.length < OPEN_MAXIMUM, Infinity);
@@ -193,7 +208,9 @@ const USER_WAIT = 20_000;
   });
 
   test('no worker ends by itself', () => {
-    const crashed = machines.filter(({ isRunning, crashes }) => !isRunning || crashes > 0);
+    const crashed = machines.filter(
+      ({ isInService, isRunning, crashes }) => (isInService && !isRunning) || crashes > 0,
+    );
     expect(crashed.map(({ output }) => output)).toEqual([]);
   });
 });

@@ -1,17 +1,20 @@
 import { join } from 'node:path';
 import { Cli, type CliProcess } from '../support/cli';
-import type { RealS3 } from '../support/real-s3';
 import { TcpProxy } from '../support/tcp-proxy';
 import { TemporaryFolder } from '../support/temporary-folder';
 import { type Attempt, readAttempts } from './attempts';
+import type { Store } from './stores';
 import type { World } from './world';
 
 const CONFIG = join(__dirname, 'cadre.config.ts');
 const ATTEMPTS_FILE = 'attempts.jsonl';
 
+export const DEPLOYMENT = 'fleet';
+export const STABLE_VERSION = 'stable';
+
 export interface Servers {
   readonly temporal: { readonly address: string; readonly pid: number };
-  readonly s3: RealS3;
+  readonly store: Store;
   readonly world: World;
 }
 
@@ -22,18 +25,22 @@ export class Machine {
 
   /** Number of replaced workers that had already ended by themselves. */
   crashes = 0;
+  /** The version of the next worker. */
+  buildId = STABLE_VERSION;
 
   private constructor(
     readonly name: string,
     private readonly cli: Cli,
-    /** The first one leads to Temporal. */
+    private readonly store: Store,
+    /** The first one leads to Temporal, and the second one to the store. */
     readonly links: readonly TcpProxy[],
   ) {}
 
-  static async start(name: string, { temporal, s3, world }: Servers): Promise<Machine> {
-    const targets = [temporal.address, `127.0.0.1:${s3.port}`, world.address, await world.modelFor(name)];
+  /** The machine has no worker until {@link restart}. */
+  static async create(name: string, { temporal, store, world }: Servers): Promise<Machine> {
+    const targets = [temporal.address, store.address, world.address, await world.modelFor(name)];
     const links = await Promise.all(targets.map((target) => TcpProxy.listen(target)));
-    const [toTemporal = '', toS3 = '', toWorld, toModel] = links.map(({ address }) => address);
+    const [toTemporal = '', , toWorld, toModel] = links.map(({ address }) => address);
     const folder = new TemporaryFolder();
     const cli = new Cli(folder, {
       MACHINE: name,
@@ -43,16 +50,18 @@ export class Machine {
       WORLD_URL: `http://${toWorld}`,
       OPENAI_BASE_URL: `http://${toModel}/v1`,
       OPENAI_API_KEY: 'scripted-key',
-      ...s3.environment('fleet', toS3),
     });
-    const machine = new Machine(name, cli, links);
-    await machine.restart();
-    return machine;
+    return new Machine(name, cli, store, links);
   }
 
   /** The log lines of all workers of this machine. */
   get output(): string {
     return this.earlierOutput + (this.worker?.stderr ?? '');
+  }
+
+  /** True if the machine is meant to have a worker. */
+  get isInService(): boolean {
+    return this.worker !== undefined;
   }
 
   get isRunning(): boolean {
@@ -66,7 +75,12 @@ export class Machine {
 
   async restart(): Promise<void> {
     this.earlierOutput = this.output;
-    this.worker = await this.cli.worker('--config', CONFIG);
+    const args = ['worker', '--config', CONFIG, '--deployment', DEPLOYMENT, '--build-id', this.buildId];
+    this.worker = this.cli.start(args, this.store.environment(this.links[1]?.address ?? ''));
+    await this.worker.says(/worker ready/).catch((error: unknown) => {
+      this.worker?.kill('SIGKILL');
+      throw error;
+    });
   }
 
   /** Stops the worker as a deployment does. */
@@ -74,6 +88,13 @@ export class Machine {
     this.countCrash();
     this.worker?.kill('SIGTERM');
     await this.worker?.ended;
+  }
+
+  /** Stops the worker without a replacement. */
+  async retire(): Promise<void> {
+    await this.stop();
+    this.earlierOutput = this.output;
+    this.worker = undefined;
   }
 
   signal(signal: 'SIGKILL' | 'SIGSTOP' | 'SIGCONT'): void {

@@ -1,11 +1,11 @@
-import { FAULT_KINDS, type Fault } from './faults';
+import type { Faults } from './faults';
 import type { Ended } from './people';
 import { AT_ONCE, type Job, listNotes, listRows } from './program';
 import { listOpen, medianSeconds } from './rules';
 import type { Effect, World } from './world';
 
 /** Returns what a run of the fleet has done, as text. */
-export function formatReport(ended: readonly Ended[], faults: readonly Fault[], world: World): string {
+export function formatReport(ended: readonly Ended[], faults: Faults, world: World): string {
   const dossiers = ended.map(({ job }) => world.dossier(job.id));
   const effects = dossiers.flatMap((one) => one.effects);
   const calls = dossiers.flatMap(({ job, calls: own }) => own.map(({ name }) => `${job.id} ${name}`));
@@ -16,8 +16,8 @@ export function formatReport(ended: readonly Ended[], faults: readonly Fault[], 
   const byEdit = countUndone(ended, world, 'edit');
   const { saved, dropped, shared, shown } = countNotes(ended, world);
   const mapped = countRows(ended, world);
-  const rows = FAULT_KINDS.map((kind) => {
-    const own = faults.filter((fault) => fault.kind === kind);
+  const rows = faults.kinds.map((kind) => {
+    const own = faults.past.filter((fault) => fault.kind === kind);
     const long = own.filter(({ start, end }) => end - start > 10_000);
     const open = own.reduce((sum, fault) => sum + fault.open, 0);
     return [kind, own.length, long.length, own.filter((fault) => fault.open > 0).length, open];
@@ -37,7 +37,7 @@ export function formatReport(ended: readonly Ended[], faults: readonly Fault[], 
     `${calls.length} model calls, ${calls.length - new Set(calls).size} of them repeats`,
     '',
     ...[['fault', 'count', 'over 10 s', 'hit a step', 'open requests'], ...rows].map((row) =>
-      row.map((cell) => String(cell).padEnd(15)).join(''),
+      row.map((cell) => String(cell).padEnd(19)).join(''),
     ),
   ].join('\n');
 }

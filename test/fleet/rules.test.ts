@@ -48,6 +48,8 @@ describe('a timeout', () => {
     ['a kill before it starts', fault('kill', 'b', 50)],
     ['a kill after the next attempt has started', fault('kill', 'b', 250)],
     ['a short freeze', fault('freeze', 'b', 101, 9)],
+    ['a password rotation, for which steps wait', fault('password rotation', undefined, 101, 20)],
+    ['a rollback', fault('rollback', undefined, 101, 20)],
     ['an outage of the bucket, for which steps wait', fault('bucket outage', undefined, 101, 20)],
   ])('is not excused if one attempt meets only %s', (_name, one) => {
     expect(isExcused(attempts, [killA, one, killC])).toBe(false);

@@ -297,7 +297,8 @@ function isTimeoutExcused(
 ): boolean {
   const attemptsOf = (step: string): Attempt[] =>
     attempts.filter((one) => one.step === step).toSorted((a, b) => a.start - b.start);
-  return timedOut.length > 0 && timedOut.every((step) => lostAllAttempts(attemptsOf(step), faults, end));
+  const excuses = faults.filter(({ kind }) => kind !== 'password rotation');
+  return timedOut.length > 0 && timedOut.every((step) => lostAllAttempts(attemptsOf(step), excuses, end));
 }
 
 /**
@@ -343,15 +344,18 @@ function listInterruptions(
 
 /** True if the machine of `call` may have lost its permit in a long stall. A kill excuses nothing. */
 function wasStalled(call: ThrottledCall, faults: readonly Fault[]): boolean {
-  const stalls = faults.filter(({ kind }) => kind !== 'kill');
+  const stalls = faults.filter(({ kind }) => kind !== 'kill' && kind !== 'password rotation');
   return wasInterrupted(call, { ...call, at: call.end }, stalls);
 }
 
-/** Returns the times of kills and of long stalls. An outage of the bucket excuses nothing. */
+/**
+ * Returns the times of kills and of long stalls. A rollback or an outage of the bucket excuses nothing. A password
+ * rotation counts as a stall, because a worker with the old password can never record the answer of a model.
+ */
 function interruptions(faults: readonly Fault[]): Period[] {
   const stalls: { start: number; end: number }[] = [];
   for (const { kind, start, end } of faults.toSorted((a, b) => a.start - b.start)) {
-    if (kind === 'kill' || kind === 'bucket outage') continue;
+    if (kind === 'kill' || kind === 'bucket outage' || kind === 'rollback') continue;
     const last = stalls.at(-1);
     if (last !== undefined && start < last.end + HEARTBEAT_INTERVAL) last.end = Math.max(last.end, end);
     else stalls.push({ start, end });
