@@ -39,9 +39,17 @@ import { WorkerTelemetry } from '../workers/telemetry/worker-telemetry';
 import { type CadreWorkerOptions, warnOfElectionPrice, warnOfOptions } from '../workers/worker-options';
 import { type WorkerPart, watching, stoppable, leaderMembers } from '../workers/worker-parts';
 import { type Server, bundles, servedPools, serverOptions } from '../workers/queue-workers';
+import { StoreGate } from '../workers/store-gate';
+import { WaitingParts } from '../workers/waiting-parts';
 import { assembleActivities } from './worker-activities';
 import { withOwners } from '../storage/copies/owned-store';
 import { findRunningOwner } from '../workers/running-owner';
+
+interface WorkerStart {
+  readonly storeGate: StoreGate;
+  isReady: boolean;
+  onReady?: () => void;
+}
 
 /** A worker of a cadre. Create it with {@link CadreWorker.create} and run it once. */
 export class CadreWorker {
@@ -60,7 +68,19 @@ export class CadreWorker {
     private readonly budgets: Budgets,
     private readonly streams: PartWriters,
     private readonly telemetry: WorkerTelemetry,
+    private readonly start: WorkerStart,
   ) {}
+
+  /** @internal Calls `listener` when the worker has first reached its store, or at once if it has. */
+  onReady(listener: () => void): void {
+    if (this.start.isReady) listener();
+    else this.start.onReady = listener;
+  }
+
+  /** @internal The reason why the worker cannot use its store now. */
+  get storeProblem(): string | undefined {
+    return this.start.storeGate.problem;
+  }
 
   /** The port of the option `metrics`, until the worker has stopped. */
   get metricsPort(): number | undefined {
@@ -90,7 +110,8 @@ export class CadreWorker {
       cadre,
       namespace,
     });
-    const telemetry = new WorkerTelemetry(options, client);
+    const storeGate = new StoreGate([artifacts, ledger], Runtime.instance().logger);
+    const telemetry = new WorkerTelemetry(options, client, storeGate);
     const breakers = new Breakers(options.agents, new TemporalBreakers(client, cadre), (message) =>
       Runtime.instance().logger.warn(message, { cadre }),
     );
@@ -134,6 +155,7 @@ export class CadreWorker {
       queueStatus: queueStatus(client, cloud),
       stopping: stopping.signal,
       present: { term: undefined },
+      storeGate,
     };
     warnOfOptions(options, settled);
     for (const { message, fix } of retiredModels(options.agents)) {
@@ -142,6 +164,7 @@ export class CadreWorker {
     for (const warning of findUncallableTasks(options.agents, options.tasks))
       Runtime.instance().logger.warn(warning, { cadre });
     if (cloud) warnOfElectionPrice(settled);
+    const checked = storeGate.check();
     const bundled = roles.includes('workflows') ? await bundles(options.workflowsPath, extensions) : {};
     const serve = roles.includes('agents') ? servedPools(options.agents, options.serve) : [];
     const servers: Server[] = serverOptions(
@@ -155,24 +178,37 @@ export class CadreWorker {
     const mustShareLedger = roles.includes('agents') && !options.localLedger;
     if (mustShareLedger) await checkLedgerReach(client, ledger, queues);
     await telemetry.open();
-    const [leading, serving] = await Promise.all([
-      roles.includes('leader') ? leaderMembers(settled) : [],
-      Promise.all(servers.map(async (server) => stoppable(await threads.create(server)))),
-      breakers.prepare(),
-    ]).catch((error: unknown) => telemetry.close().then(() => Promise.reject(error)));
     const sweeps = roles.includes('workflows') && options.sweep !== false;
+    const start: WorkerStart = { isReady: false, storeGate };
+    const makeParts = async (): Promise<WorkerPart[]> => {
+      const [leading, serving] = await Promise.all([
+        roles.includes('leader') ? leaderMembers(settled) : [],
+        Promise.all(servers.map(async (server) => stoppable(await threads.create(server)))),
+        breakers.prepare(),
+      ]);
+      start.isReady = true;
+      start.onReady?.();
+      return [
+        telemetry,
+        ...leading,
+        watching(breakers),
+        ...serving,
+        ...(sweeps ? [new StartingSweep(client, cadre)] : []),
+        // Functions start too often for this check; `cadre deploy lambda` runs it.
+        ...(options.lifetime === undefined && options.tasks !== undefined
+          ? [scheduleCheck(client, cadre, options.tasks)]
+          : []),
+        ...(mustShareLedger ? [new StartingLedgerCheck(client, ledger, queues, identity)] : []),
+      ];
+    };
+    await checked;
+    const parts = storeGate.isOpen
+      ? await makeParts().catch((error: unknown) => telemetry.close().then(() => Promise.reject(error)))
+      : [new WaitingParts(storeGate, makeParts)];
     const members: WorkerPart[] = [
-      telemetry,
-      ...leading,
-      watching(breakers),
-      ...serving,
+      storeGate,
+      ...parts,
       { run: () => Promise.resolve(), shutdown: () => stopping.abort() },
-      ...(sweeps ? [new StartingSweep(client, cadre)] : []),
-      // Functions start too often for this check; `cadre deploy lambda` runs it.
-      ...(options.lifetime === undefined && options.tasks !== undefined
-        ? [scheduleCheck(client, cadre, options.tasks)]
-        : []),
-      ...(mustShareLedger ? [new StartingLedgerCheck(client, ledger, queues, identity)] : []),
     ];
     return new CadreWorker(
       members,
@@ -185,11 +221,12 @@ export class CadreWorker {
       budgets,
       streams,
       telemetry,
+      start,
     );
   }
 
   /**
-   * Runs until {@link shutdown}, then resolves. Rejects if a Temporal worker fails, and with LedgerNotShared
+   * Runs until {@link shutdown}, then resolves. Takes no work before it has reached its database or bucket. Rejects if a Temporal worker fails, and with LedgerNotShared
    * if a worker on another machine has started at the same time.
    */
   async run(): Promise<void> {

@@ -28,6 +28,7 @@ import { decideLocallyActivity } from '../activities/leadership/decide-locally';
 import { checkHolderActivity } from '../features/queue/worker/check-holder';
 import { joinQueueActivity } from '../features/queue/worker/join-queue';
 import { turnActivities } from '../features/thread/worker/turn-activities';
+import { failWhileClosed, releaseOnFailure } from '../workers/release-workflows';
 import { sweep } from '../workers/sweep';
 import { resolveTaskActivity } from '../activities/tasks/resolve-task';
 import { passActivity } from '../activities/run/pass-activity';
@@ -72,6 +73,7 @@ export function assembleActivities(options: Settled, serve: readonly string[]): 
     models: openModelAccess,
     lifetime: options.lifetime,
     waitsForStores: true,
+    storeGate: options.storeGate,
     cache,
     jobs: makeJobAccess({ temporal: options.client, cadre, agents: team.agents }),
   });
@@ -82,13 +84,12 @@ export function assembleActivities(options: Settled, serve: readonly string[]): 
   const pass = passActivity({ ...team, tasks: batchTasks, artifacts });
   const hasTurnHook = options.onTurnEnd !== undefined;
   const turns = { temporal: options.client, cadre, artifacts, agents: team.agents, hasTurnHook };
-  const all = {
-    ...own,
+  const builtIn = {
     ...activities,
     ...PROBE_ACTIVITIES,
     ...accountActivities(new ClosedAccounts(artifacts, options.namespace, cadre)),
     ...hookActivities(options, artifacts, { namespace: options.namespace, cadre }),
-    ...turnActivities(turns),
+    ...failWhileClosed(turnActivities(turns), options.storeGate),
     ...turnHookActivities(options, turns, showTurnMessages),
     [UNDO_RANGE_ACTIVITY]: undoRangeActivity({ temporal: options.client, artifacts }),
     [UNDO_ROUND_ACTIVITY]: undoRoundActivity({ temporal: options.client, cadre, artifacts }),
@@ -127,5 +128,5 @@ export function assembleActivities(options: Settled, serve: readonly string[]): 
       isCancelled: (batch) => isCancelRequested(options.client, batch),
     }),
   };
-  return { all, ofPools: { ...activities, ...PROBE_ACTIVITIES } };
+  return { all: { ...own, ...releaseOnFailure(builtIn, options) }, ofPools: { ...activities, ...PROBE_ACTIVITIES } };
 }

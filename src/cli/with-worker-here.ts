@@ -50,6 +50,8 @@ async function startWorker(
   });
   const from = file === undefined ? '' : ` (${file})`;
   const names = listOwnAgents(agents).join(', ');
-  output.line(`${output.paint('green', '✓')} worker ready on ${worker.queues.join(', ')}: ${names}${from}`);
+  worker.onReady(() =>
+    output.line(`${output.paint('green', '✓')} worker ready on ${worker.queues.join(', ')}: ${names}${from}`),
+  );
   return worker;
 }

@@ -1,6 +1,15 @@
 import { isRecord } from './json';
 import { omitUndefined } from './omit-undefined';
 import { type Recorded, recordedField } from './recorded';
+import type { Stored } from './stored';
+
+/** @internal The outcome of an effect, or the record of a call's result. */
+export type UnwrittenResult =
+  | {
+      readonly effect: { readonly action: string; readonly agent: string; readonly name: string };
+      readonly outcome: Stored;
+    }
+  | { readonly record: string; readonly json: string };
 
 /**
  * State that a stopping worker returns with an unfinished step. It is in the details of a `HandedBack`
@@ -24,6 +33,8 @@ export interface HandedBack {
   readonly outages?: number;
   /** Number of times in a row that the step got no permit from its throttle. Default 0. */
   readonly throttled?: number;
+  /** @internal Results that the store has not accepted. The next attempt writes them first. */
+  readonly unwritten?: readonly UnwrittenResult[];
 }
 
 /**
@@ -48,7 +59,7 @@ export function unreadHandedBack([counts, request, heartbeat]: readonly unknown[
   const { checkpoint, called } = last;
   return {
     attemptsUsed: before.attemptsUsed + attemptsUsed,
-    ...omitUndefined({ checkpoint, called, held }),
+    ...omitUndefined({ checkpoint, called, held, unwritten: before.unwritten }),
     ...recordedField(last),
   };
 }
@@ -74,11 +85,12 @@ export function handedBackOf({
   missed,
   outages,
   throttled,
+  unwritten,
 }: HandedBack): HandedBack {
   return {
     attemptsUsed,
     ...omitUndefined({ checkpoint }),
     ...(called === true ? { called } : {}),
-    ...omitUndefined({ recorded, held, missed, outages, throttled }),
+    ...omitUndefined({ recorded, held, missed, outages, throttled, unwritten }),
   };
 }

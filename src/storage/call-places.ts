@@ -44,6 +44,11 @@ export const JOURNALED_MAXIMUM_BYTES = 32 * 1024;
 const ENTRY_NAME = /begun-\d+$/;
 const RESULT_NAME = /\/\d+-[0-9a-f]+$/;
 
+/** Returns true for the record of a call's result, also a late one. */
+export function isResultName(name: string): boolean {
+  return /(^|\/)calls\//.test(name) && RESULT_NAME.test(name.replace(/\.late$/, ''));
+}
+
 /** Returns the folder in which earlier versions record the calls of an agent for an action. */
 export function flatCallsFolder(action: string, agent: string): string {
   return `calls/${digest(`${action}\n${agent}`)}`;

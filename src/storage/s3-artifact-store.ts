@@ -4,6 +4,7 @@ import type { ArtifactReference } from '../core/stored';
 import { artifactPath, recordName, recordPath, referenceOf } from './artifact-path';
 import type { ArtifactStore, ListedRecord } from './artifact-store';
 import { S3Bucket, type S3BucketOptions } from './s3-bucket';
+import { HEALTH, type StoreHealth } from './store-health';
 import { findCopy } from './copies/find-copy';
 import { looksEncrypted } from './encryption/keyring';
 
@@ -29,6 +30,11 @@ export class S3ArtifactStore implements ArtifactStore {
   constructor(options: S3ArtifactStoreOptions) {
     this.bucket = new S3Bucket(options, 'ArtifactsUnavailable');
     this.location = this.bucket.location;
+  }
+
+  /** @internal */
+  get [HEALTH](): StoreHealth {
+    return this.bucket.health;
   }
 
   async put(content: Uint8Array): Promise<ArtifactReference> {

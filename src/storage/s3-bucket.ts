@@ -10,10 +10,11 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { CadreError, type FailureType, inputInvalid } from '../core/failures';
-import { accessDenied } from '../core/store-outage';
+import { accessDenied, toDeniedFailure } from '../core/store-outage';
 import { type AwsCredentials, lacksCredentials } from './aws-credentials';
 import { type ListedObject, parseListing } from './s3-listing';
 import { type UnsignedRequest, signS3Request } from './s3-signature';
+import { PROBE_PATIENCE, StoreHealth, markUnsent } from './store-health';
 import { sha256 } from '../util/digest';
 import { omitUndefined } from '../core/omit-undefined';
 
@@ -54,7 +55,7 @@ const PAUSE_MAXIMUM = 5000;
 
 /** Object that the check of conditional writes leaves in the bucket, and the check's retry time in ms. */
 const PROBE = 'doctor/record';
-const PROBE_PATIENCE = 3000;
+const CHECK_PATIENCE = 3000;
 /** Conditions that are false for {@link PROBE} once it exists. */
 const FALSE_CONDITIONS = { 'If-None-Match': '*', 'If-Match': `"${'0'.repeat(32)}"` } as const;
 
@@ -79,6 +80,9 @@ const PERMISSIONS = {
 /** S3's answer if a policy forbids a request. Other answers with this status concern the credentials of one process. */
 const DENIED = '403 AccessDenied';
 
+/** Reasons of failures after which the server has certainly not changed the object. */
+const NOT_APPLIED = /^40[013]\b|\((ECONNREFUSED|ENOTFOUND|EAI_AGAIN)\)/;
+
 interface S3Request {
   readonly method: keyof typeof VERBS;
   readonly path: string;
@@ -102,6 +106,8 @@ type Tried =
 export class S3Bucket {
   /** Address of the bucket, for messages. */
   readonly location: string;
+  /** @internal */
+  readonly health: StoreHealth;
   private readonly url: string;
   /** Start of every key: empty, or the prefix and `/`. */
   private readonly keyPrefix: string;
@@ -126,6 +132,16 @@ export class S3Bucket {
     this.region = region;
     this.signer = signerOf(options.credentials, region);
     this.patience = options.patience ?? 20_000;
+    this.health = new StoreHealth(this.location, () => this.probe());
+  }
+
+  /** A refused permission counts as an answer, because a policy may allow other folders. */
+  private async probe(): Promise<void> {
+    try {
+      await this.send({ method: 'GET', path: PROBE }, Math.min(this.patience, PROBE_PATIENCE));
+    } catch (error) {
+      if (toDeniedFailure(error) === undefined) throw error;
+    }
   }
 
   /** Returns the version that was written, or undefined if `condition` does not hold. */
@@ -181,7 +197,7 @@ export class S3Bucket {
     const tryWrite = async (header: ConditionHeader): Promise<boolean> => {
       const condition = { [header]: FALSE_CONDITIONS[header] };
       const request = { method: 'PUT', path: PROBE, content: new Uint8Array(1), headers: condition } as const;
-      const { status } = await this.send(request, Math.min(this.patience, PROBE_PATIENCE));
+      const { status } = await this.send(request, Math.min(this.patience, CHECK_PATIENCE));
       if (status === 404) throw this.unavailable('write', PROBE, '404');
       return status !== 412;
     };
@@ -197,6 +213,7 @@ export class S3Bucket {
     patience = this.patience,
   ): Promise<Tried & { readonly kind: 'answer' }> {
     const deadline = performance.now() + patience;
+    let isUnsent = true;
     for (let longest = FIRST_PAUSE; ; longest = Math.min(longest * 2, PAUSE_MAXIMUM)) {
       const tried = await this.attempt(request).catch((cause: unknown): Tried => {
         if (!lacksCredentials(cause)) throw cause;
@@ -205,8 +222,14 @@ export class S3Bucket {
       if (tried.kind === 'answer') return tried;
       const pause = Math.random() * longest;
       if (tried.reason === DENIED) throw this.denied(request);
-      if (!tried.passing || performance.now() + pause > deadline)
-        throw this.unavailable(VERBS[request.method], request.path, tried.reason, tried.cause);
+      // A conflict of two writers and a request to slow down are answers of a working server.
+      if (!/^(409|429|503 SlowDown)/.test(tried.reason)) this.health.reportFailure();
+      isUnsent &&=
+        request.method === 'GET' || lacksCredentials(tried.cause) || NOT_APPLIED.test(tried.reason);
+      if (!tried.passing || performance.now() + pause > deadline) {
+        const error = this.unavailable(VERBS[request.method], request.path, tried.reason, tried.cause);
+        throw markUnsent(error, isUnsent);
+      }
       await delay(pause);
     }
   }

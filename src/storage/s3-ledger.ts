@@ -1,4 +1,5 @@
 import { S3Bucket, type S3BucketOptions } from './s3-bucket';
+import { HEALTH, type StoreHealth } from './store-health';
 import { type ActionObjects, type ReadEarlier, VersionedLedger } from './versioned-ledger';
 
 /**
@@ -13,6 +14,11 @@ export class S3Ledger extends VersionedLedger {
     const bucket = new S3Bucket(options, 'LedgerUnavailable');
     super(openActions(bucket), earlier);
     this.bucket = bucket;
+  }
+
+  /** @internal */
+  get [HEALTH](): StoreHealth {
+    return this.bucket.health;
   }
 
   /** Tests conditional writes, and returns the required headers that the server ignores. */

@@ -16,6 +16,7 @@ import type { Role } from '../core/roles';
 import { EXTENSION_FIELDS, type TemporalExtensions } from '../storage/temporal-extensions';
 import type { Deployment } from './deployment';
 import type { PresentTerm } from './leadership/leader-worker';
+import type { StoreGate } from './store-gate';
 import type { QueueStatus } from '../activities/leadership/roster';
 import { electionPrice } from '../client/connection/cloud';
 import { warnOfIgnored, warnOfUnknown } from '../util/warn-of-options';
@@ -143,6 +144,7 @@ export type Settled = CadreWorkerOptions & {
   readonly queueStatus: QueueStatus;
   readonly stopping: AbortSignal;
   readonly present: PresentTerm;
+  readonly storeGate: StoreGate;
 };
 
 export const CONCURRENCY = 100;

@@ -46,6 +46,7 @@ export async function leaderMembers(options: Settled): Promise<WorkerPart[]> {
       concurrency: options.concurrency ?? CONCURRENCY,
       // An elected leader works for tasks of all versions.
       deployment: options.leadership === 'server' ? options.deployment : undefined,
+      storeGate: options.leadership === 'server' ? options.storeGate : undefined,
     },
     options.present,
   );

@@ -325,7 +325,7 @@ export class Attempt {
       return toApplicationFailure(new CadreError('OutOfTime', message));
     }
     return toApplicationFailure(
-      new CadreError('HandedBack', 'The worker is stopping', { details: this.kept() }),
+      new CadreError('HandedBack', 'The worker is stopping', { details: this.keptWithResults() }),
     );
   }
 
@@ -336,10 +336,14 @@ export class Attempt {
     // A voter and the leader's agents have no step to park, so they wait as in an outage.
     if (denied && ballot === undefined && ['act', 'undo'].includes(this.envelope.kind)) return denied;
     if (denied) this.scope.log.warn('A store has refused a permission, so the work waits', { error });
-    const kept = this.kept();
+    const kept = this.keptWithResults();
     if (this.envelope.kind !== 'undo')
       return deferForKey(error, kept) ?? (storeRetries && deferForStore(error, kept));
     return storeRetries && deferUndo(error, kept);
+  }
+
+  private keptWithResults(): HandedBack {
+    return { ...this.kept(), ...omitUndefined({ unwritten: this.start.storeRetries?.unwritten.list() }) };
   }
 
   /** Calls `listener` when a request starts to wait for a store. Returns a function that removes it. */

@@ -13,6 +13,7 @@ import { runGuarded } from '../breaker/guard';
 import type { AnyAgent } from '../define-agent';
 import type { Memory } from '../knowledge/memory';
 import { StoreRetries } from './store-retries';
+import { writeResults } from './unwritten-results';
 import { actionUndone } from '../once';
 import type { EffectLedger } from '../../storage/effect-ledger';
 import { observeAttempt } from '../telemetry/observe-attempt';
@@ -62,6 +63,8 @@ export interface AgentDependencies extends AgentStores {
   readonly lifetime?: number | undefined;
   /** True if steps wait for a store that is down. Absent: the outage fails the attempt. */
   readonly waitsForStores?: true | undefined;
+  /** Closed while the worker cannot reach its store. Absent: the work stays on this worker. */
+  readonly storeGate?: { readonly isOpen: boolean; assertOpen(): void } | undefined;
 }
 
 /** The parts in which a step and a compensation differ. */
@@ -83,21 +86,36 @@ async function runAttempt<Output, Result>(
 ): Promise<Result> {
   const { agent, envelope, start } = work;
   const { breakers, budgets, throttles, lifetime } = dependencies;
+  // A compensation starts again without a pause, and only a limited number of times.
+  const storeGate = envelope.kind === 'act' ? dependencies.storeGate : undefined;
   const { name, throttle } = agent;
   const charge = budgets?.openCharge(agent, envelope, scope.signal, scope.rowCalls?.draws);
   // A compensation does not ask the breaker.
   const guard = envelope.kind === 'act' ? breakers?.findGuard(agent) : undefined;
   const callGuard = isModelAgent(agent) ? guard : undefined;
-  const { attempt, ledger } = openAttempt(scope, work, dependencies, { charge, callGuard });
+  const { attempt, ledger, storeRetries } = openAttempt(scope, work, dependencies, { charge, callGuard });
   let permit: ThrottlePermit | undefined;
+  let hasStarted = false;
+  const onStart = (): void => {
+    hasStarted = true;
+    permit?.reportStart();
+  };
+  // The code of other agents may have done work that no store knows of. Their code before `once` is safe to repeat.
+  if (storeRetries !== undefined && storeGate !== undefined)
+    storeRetries.mayLeave = (method) =>
+      !storeGate.isOpen && (!hasStarted || isModelAgent(agent) || method === 'begin');
   const actAndStore = async (): Promise<Result> => {
     permit?.begin();
-    return work.store(attempt, await attempt.withinCallLimit(work.act(attempt, () => permit?.reportStart())));
+    return work.store(attempt, await attempt.withinCallLimit(work.act(attempt, onStart)));
   };
   // A function is killed at its time limit. An agent that ignores its signal must not keep it running until then.
   const run = (): Promise<Result> =>
     lifetime === undefined ? actAndStore() : orAborted(actAndStore(), scope.signal);
   try {
+    // A step can still arrive through a poll that was open when the store failed. The results it carries must stay with it.
+    const unwritten = start.handedBack?.unwritten;
+    if (unwritten === undefined) storeGate?.assertOpen();
+    else await writeResults(unwritten, { artifacts: attempt.context.artifacts, ledger });
     // 1. The budget counts the step. Each model call later reserves its own cost.
     await charge?.begin();
     // 2. The throttle comes before the breaker, which would count the wait as part of the call.
@@ -141,7 +159,7 @@ function openAttempt(
   { agent, envelope, start }: Pick<AttemptWork<unknown, unknown>, 'agent' | 'envelope' | 'start'>,
   { artifacts, ledger, breakers, streams, lifetime, models, waitsForStores, cache, jobs }: AgentDependencies,
   limits: Pick<AttemptStart, 'charge' | 'callGuard'>,
-): { attempt: Attempt; ledger: EffectLedger } {
+): { attempt: Attempt; ledger: EffectLedger; storeRetries: StoreRetries | undefined } {
   // If two agents tried the step, the compensating agent runs once for each. Its effects are recorded
   // separately.
   const actor = start.undoes === undefined ? agent.name : `${agent.name}/${start.undoes.agent}`;
@@ -164,7 +182,7 @@ function openAttempt(
       findGuard: async (model) => breakers?.findModelGuard(model, agent, envelope.kind),
     },
   });
-  return { attempt, ledger: effects.ledger };
+  return { attempt, ledger: effects.ledger, storeRetries };
 }
 
 /**

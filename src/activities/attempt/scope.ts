@@ -7,6 +7,7 @@ import type { Envelope } from '../../core/envelope';
 import type { CallStore } from '../../storage/call-places';
 import type { AgentLog } from '../agent-log';
 import type { Draws } from '../budget/budgets';
+import type { UnwrittenResults } from './unwritten-results';
 
 export interface AttemptScope {
   readonly namespace: string;
@@ -59,7 +60,9 @@ export interface RowCallRecords extends CallStore {
   /** Absent: each call makes its own reservation. */
   readonly draws?: Draws | undefined;
   /** The requests of the row's range that wait for the store. Absent if an outage fails them. */
-  readonly storeWaits?: { onWait(listener: () => void): () => void } | undefined;
+  readonly storeWaits?:
+    | { onWait(listener: () => void): () => void; readonly unwritten?: UnwrittenResults }
+    | undefined;
 }
 
 /** Work that runs as one attempt, in a Temporal activity or in a row. */

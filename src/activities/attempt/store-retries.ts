@@ -8,6 +8,8 @@ import type { ArtifactStore } from '../../storage/artifact-store';
 import type { EffectLedger } from '../../storage/effect-ledger';
 import { telemetry } from '../telemetry/telemetry';
 import type { AttemptScope } from './scope';
+import { UnwrittenResults } from './unwritten-results';
+import { isUnsent } from '../../storage/store-health';
 import { ADOPT, type OwningStore, PUT_OWNED } from '../../storage/copies/owned-store';
 
 /** First and longest pause between two tries, in ms. */
@@ -21,7 +23,14 @@ const LIMIT_SHARE = 0.9;
 
 type OutageType = keyof typeof STORES;
 
+/** Requests that change nothing. */
+const READS: readonly PropertyKey[] = ['get', 'recall', 'isTombstoned'];
+
 export class StoreRetries {
+  readonly unwritten: UnwrittenResults;
+  /** Returns true if the attempt may end instead of repeating its first request, so that another worker gets it. */
+  mayLeave: ((method: PropertyKey) => boolean) | undefined;
+  private hasWritten = false;
   private readonly listeners = new Set<() => void>();
   /** Number of requests that wait. */
   private waiting = 0;
@@ -29,9 +38,11 @@ export class StoreRetries {
 
   /** `maximum`: longest time in ms for one request. The attempt's time limit and its cancellation also end it. */
   constructor(
-    private readonly scope: Pick<AttemptScope, 'isLocal' | 'timeLimit' | 'signal' | 'log'>,
+    private readonly scope: Pick<AttemptScope, 'isLocal' | 'timeLimit' | 'signal' | 'log' | 'rowCalls'>,
     private readonly maximum = REQUEST_MAXIMUM,
-  ) {}
+  ) {
+    this.unwritten = new UnwrittenResults(scope.rowCalls?.storeWaits?.unwritten);
+  }
 
   /** Time in ms for which the attempt can still wait. A local activity must not, since it blocks its workflow. */
   private get timeLeft(): number {
@@ -52,11 +63,11 @@ export class StoreRetries {
   }
 
   /** Runs `request` until its store answers. Rejects with the outage if that takes too long. */
-  run<Result>(type: OutageType, request: () => Promise<Result>): Promise<Result> {
+  run<Result>(type: OutageType, request: () => Promise<Result>, method?: PropertyKey): Promise<Result> {
     return this.runOnce(type, request).catch((error: unknown) => {
       const outage = outageOf(error);
       if (outage === undefined) throw error;
-      return this.repeat(request, outage, error);
+      return this.repeat(request, outage, error, method);
     });
   }
 
@@ -103,7 +114,13 @@ export class StoreRetries {
         if (typeof member !== 'function' || name === 'constructor') return member;
         const method = member.bind(store) as (...given: unknown[]) => Promise<unknown>;
         if (!methods.includes(name as keyof Store)) return method;
-        return (...given: unknown[]) => this.run(type, async () => method(...given));
+        return async (...given: unknown[]) => {
+          const forget = this.unwritten.track(name, given);
+          const result = await this.run(type, async () => method(...given), name);
+          forget?.();
+          this.hasWritten ||= !READS.includes(name);
+          return result;
+        };
       },
     });
   }
@@ -112,6 +129,7 @@ export class StoreRetries {
     request: () => Promise<Result>,
     { store }: StoreOutage,
     first: unknown,
+    method: PropertyKey | undefined,
   ): Promise<Result> {
     const { log } = this.scope;
     const left = Math.min(this.maximum, this.timeLeft);
@@ -122,15 +140,21 @@ export class StoreRetries {
     const timer = setTimeout(() => over.abort(), left);
     const signal = AbortSignal.any([this.scope.signal, over.signal]);
     this.waiting += 1;
+    // A write that may have been applied must get its answer, or it could leave an intent without an effect.
+    let mayBeApplied = !isUnsent(first);
     try {
       for (let failures = 1; ; failures += 1) {
         telemetry.metrics?.storeFailed(store);
+        const losesNothing =
+          method !== undefined && !this.hasWritten && (READS.includes(method) || !mayBeApplied);
+        if (losesNothing && this.mayLeave?.(method) === true) throw first;
         try {
           await delay(backoff(failures, ...PAUSES), undefined, { signal });
           return await orAborted(request(), signal);
         } catch (error) {
           if (signal.aborted) throw first;
           if (outageOf(error) === undefined) throw error;
+          mayBeApplied ||= !isUnsent(error);
         }
       }
     } finally {

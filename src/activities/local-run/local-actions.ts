@@ -55,6 +55,8 @@ export interface LocalRunOptions {
   readonly batch?: { readonly budget: Spending | undefined };
   /** Holds the records of calls. Default: the artifact store. */
   readonly calls?: RowCallRecords;
+  /** True if the earlier run was interrupted, but could not record that. Its open attempts do not count. */
+  readonly wasInterrupted?: boolean | undefined;
   /** Answers the approval of a step. Default: an approval blocks the run. */
   readonly approves?: (step: string) => boolean;
   /**
@@ -339,10 +341,11 @@ export class LocalActions {
     work: Work,
     call: Omit<ActivityCall<Result>, 'task' | 'recordedUsage'>,
   ): Promise<void> {
-    const { team, task, retries, calls } = this.options;
+    const { team, task, retries, calls, wasInterrupted } = this.options;
     const activity = {
       ...call,
       task,
+      wasInterrupted,
       recordedUsage: () => team.recordedUsage(recordsOf(this.state, call.key), calls),
     };
     return new Retries(activity, work, this.log, team.isolation, retries !== undefined).execute();

@@ -27,6 +27,8 @@ export interface ActivityCall<Result> extends Pick<AttemptInfo, 'id' | 'agent' |
   readonly policy: Pick<ResolvedPolicy, 'startToClose' | 'scheduleToClose' | 'retry'>;
   /** True if the activity was scheduled before this run began. */
   readonly resumes: boolean;
+  /** True if the earlier run was interrupted, but could not record that. */
+  readonly wasInterrupted?: boolean | undefined;
   /** Progress that the state of the step has for its next attempt. */
   readonly handedBack?: HandedBack | undefined;
   run(scope: AttemptScope, handedBack: HandedBack): Promise<Result>;
@@ -93,7 +95,10 @@ export class Retries<Result> {
     const { key, resumes, handedBack, policy } = this.call;
     const recorded = this.log.attemptsOf(key);
     if (recorded?.nextAt !== undefined) this.attempts = recorded;
-    else if (resumes) {
+    else if (resumes && this.call.wasInterrupted) {
+      const { since: _since, ...before } = recorded ?? this.attempts;
+      this.attempts = { ...before, called: true };
+    } else if (resumes) {
       const { attemptsUsed = 0, lost = 0 } = recorded ?? {};
       this.attempts = { ...recorded, attemptsUsed: attemptsUsed + 1, lost: lost + 1, called: true };
       if (isLast(policy.retry, attemptsUsed + 1) || lost + 1 >= LOST_MAXIMUM) return false;

@@ -171,7 +171,7 @@ async function runUntilStopped(
   return interrupt.signal.aborted ? EXIT.done : EXIT.failed;
 }
 
-/** Writes the line "worker ready". `url` is the link to the page, if this process serves it. */
+/** Writes the line "worker ready" when the worker has reached its store. `url` is the link to the page, if this process serves it. */
 export function reportReady(
   worker: CadreWorker,
   config: LoadedConfig,
@@ -183,16 +183,18 @@ export function reportReady(
   const { identity, queues, roles, metricsPort } = worker;
   if (metricsPort !== undefined)
     output.line(`Serving /metrics, /healthz and /readyz on port ${metricsPort}.`);
-  output.line(
-    `${output.paint('green', '✓')} worker ready at ${address} as ${rolesText(worker)}: ${listOwnAgents(config.agents).join(', ')}`,
-  );
-  output.value({
-    ready: true,
-    identity,
-    roles,
-    queues,
-    agents: names,
-    ...omitUndefined({ metricsPort, url }),
+  worker.onReady(() => {
+    output.line(
+      `${output.paint('green', '✓')} worker ready at ${address} as ${rolesText(worker)}: ${listOwnAgents(config.agents).join(', ')}`,
+    );
+    output.value({
+      ready: true,
+      identity,
+      roles,
+      queues,
+      agents: names,
+      ...omitUndefined({ metricsPort, url }),
+    });
   });
 }
 

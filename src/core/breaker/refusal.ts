@@ -5,7 +5,7 @@
  */
 import type { FailureInfo, FailureType } from '../failures';
 import { isRecord } from '../json';
-import { type HandedBack, handedBackOf } from '../handed-back';
+import { type HandedBack, type UnwrittenResult, handedBackOf } from '../handed-back';
 import { omitUndefined } from '../omit-undefined';
 import { recordedField } from '../recorded';
 import { STORES } from '../store-outage';
@@ -95,6 +95,7 @@ export function readRefusal(details: unknown): Refusal {
     ...recordedField(fields),
     ...(typeof held === 'number' && held > 0 ? { held } : {}),
     ...(typeof throttled === 'number' && throttled > 0 ? { throttled } : {}),
+    ...(Array.isArray(fields['unwritten']) ? { unwritten: fields['unwritten'] as UnwrittenResult[] } : {}),
     ...(began === true ? { began } : {}),
   };
 }

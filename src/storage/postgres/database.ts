@@ -5,6 +5,7 @@
  *    transaction another connection.
  * 2. Idle connections close soon, and do not keep the process alive.
  * 3. All work must be safe to repeat. A connection may break after its commit, and the work then runs again.
+ * 4. A process that has seen the tables never creates them again. Empty tables would be in the way of a restore.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type * as Driver from 'pg';
@@ -13,8 +14,10 @@ import { codeOf } from '../../core/error-code';
 import { CadreError, isCadreError } from '../../core/failures';
 import { type STORES, accessDenied } from '../../core/store-outage';
 import { checkPeerVersion } from '../../util/peer-version';
+import { PROBE_PATIENCE, StoreHealth, markUnsent } from '../store-health';
 import { type PostgresAddress, parsePostgresAddress } from './address';
 import { type ClientClass, createClientClass } from './client-class';
+import { classifyError, isConnectTimeout } from './error-kinds';
 import { SCHEMA_VERSION, UNFINISHED_MOVE, createTables, formatGrants, formatSetup } from './schema';
 
 export type Query = <Row extends object>(sql: string, values?: unknown[]) => Promise<Row[]>;
@@ -34,17 +37,13 @@ const BEGIN = {
   read: "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET LOCAL idle_in_transaction_session_timeout = '20s'",
 };
 const NO_PRIVILEGE = '42501';
-/** A refused login, a missing database or privilege, and a wrong schema. Only a person can fix these. */
-const DENIED = /^(28...|3D000|42501|SETUP)$/;
-/** A broken connection, a shutdown, a conflict of transactions, and a primary that has become a replica. */
-const PASSING = /^(ECONNRESET|EPIPE|57P0[125]|40001|40P01|25006|25P03)$/;
-/** A server that starts, or that has no connection left. */
-const BUSY = /^(57P03|53300)$/;
+const TABLES_ARE_GONE =
+  "Cadre's tables are gone. If the database is being restored, work continues after that. If it is new, restart this process or run `cadre doctor`, which creates them";
 /** Time in ms for which work is repeated, as for a bucket. Clients have no other retry. */
 const PATIENCE = 20_000;
 
 /** A registered symbol, because a web app's routes and a configuration may each load a copy of this module. */
-const DATABASES = Symbol.for(`cadre.postgres.${SCHEMA_VERSION}`);
+const DATABASES = Symbol.for(`cadre.postgres.databases.${SCHEMA_VERSION}`);
 
 /** Connects on first use. Throws InputInvalid, and ConfigInvalid if the driver is missing. */
 export function openDatabase(variable: string, address: string): Database {
@@ -61,12 +60,14 @@ export class Database {
   readonly location: string;
   /** The quoted name. */
   readonly schema: string;
+  readonly health: StoreHealth;
   // Private fields keep the password out of logged objects.
   readonly #address: PostgresAddress;
   readonly #Client: ClientClass;
   readonly #pool: Driver.Pool;
   readonly #isMoving: boolean;
   #prepared: Promise<void> | undefined;
+  #hadTables = false;
 
   /** `isMoving`: true for `cadre move-storage`. Others must not use a partial copy, which lacks recorded effects. */
   constructor(address: PostgresAddress, { isMoving = false } = {}) {
@@ -75,6 +76,10 @@ export class Database {
     this.schema = `"${address.schema}"`;
     this.#address = address;
     this.#Client = createClientClass(loadDriver(), address);
+    const probe = `SELECT FROM ${this.schema}.version`;
+    this.health = new StoreHealth(this.location, () =>
+      this.connect('ArtifactsUnavailable', (query) => query(probe), PROBE_PATIENCE),
+    );
     this.#pool = new (loadDriver().Pool)({
       ...this.#settings,
       Client: this.#Client,
@@ -118,26 +123,36 @@ export class Database {
     };
   }
 
-  /** @internal Calls `work` when it has a connection, and again after a passing failure. */
-  async connect<Result>(outage: Outage, work: (query: Query) => Promise<Result>): Promise<Result> {
+  /** @internal Calls `work` when it has a connection, and again after a passing failure, for `patience` ms. */
+  async connect<Result>(
+    outage: Outage,
+    work: (query: Query) => Promise<Result>,
+    patience = PATIENCE,
+  ): Promise<Result> {
     let deadline: number | undefined;
+    let hasBegun = false;
     // After a restart of the server, each connection in the pool fails once. Those tries need no pause.
     for (let failures = -this.#pool.totalCount; ; failures += 1) {
+      const began = performance.now();
       try {
         await (this.#prepared ??= this.#use((query) => this.#prepare(query)).catch((error: unknown) => {
           this.#prepared = undefined;
           throw error;
         }));
-        return await this.#use(work);
+        return await this.#use((query) => {
+          hasBegun = true;
+          return work(query);
+        });
       } catch (error) {
-        const passes =
-          PASSING.test(codeOf(error)) ||
-          BUSY.test(codeOf(error)) ||
-          // An address that has never worked is probably wrong.
-          (codeOf(error) === 'ECONNREFUSED' && this.#prepared !== undefined) ||
-          /terminated unexpectedly|not queryable|server conn crashed/.test(String(error));
-        deadline ??= performance.now() + PATIENCE;
-        if (!passes || performance.now() > deadline) throw this.#describe(outage, error);
+        if (isCadreError(error)) throw error;
+        const kind = classifyError(error);
+        if (kind === 'noTables') this.#prepared = undefined;
+        if (kind !== 'denied') this.health.reportFailure();
+        // A database that has never existed probably has another name.
+        const passes = kind === 'passing' || (kind === 'noDatabase' && this.#hadTables);
+        deadline ??= (isConnectTimeout(error) ? began : performance.now()) + patience;
+        if (!passes || performance.now() > deadline)
+          throw markUnsent(this.#describe(outage, error), !hasBegun);
         await delay(Math.random() * backoff(failures, 100, 2000));
       }
     }
@@ -176,7 +191,7 @@ export class Database {
         `Expected the encoding UTF8, got ${encoding}. Create a database with ENCODING 'UTF8'`,
       );
     try {
-      if (!hasTables) {
+      if (!hasTables && !this.#hadTables) {
         await query(`${BEGIN.write}; SELECT pg_advisory_xact_lock(hashtext('cadre.${schema}'))`);
         const now = await inspect();
         // `IF NOT EXISTS` would need the right to create schemas even if this one exists.
@@ -194,6 +209,7 @@ export class Database {
         );
       if (found.isPartial && !this.#isMoving)
         throw needsPerson('The move to this database is unfinished. Finish it with `cadre move-storage`');
+      this.#hadTables = true;
     } catch (error) {
       if (codeOf(error) !== NO_PRIVILEGE) throw error;
       const [right, sql] = hasTables
@@ -207,14 +223,10 @@ export class Database {
 
   /** Keeps no cause, because the driver's errors may refer to the connection or quote stored values. */
   #describe(outage: Outage, error: unknown): CadreError {
-    if (isCadreError(error)) return error;
+    const kind = classifyError(error);
     const reason = (error instanceof Error && error.message) || codeOf(error);
-    const message = `Cannot use ${this.location}: ${reason}`;
-    // PgBouncer reports a refused login as an error of the protocol.
-    const isDenied =
-      DENIED.test(codeOf(error)) ||
-      /authentication failed|password must be|no such (user|database)/.test(reason);
-    return isDenied ? accessDenied(outage, message) : new CadreError(outage, message);
+    const message = `Cannot use ${this.location}: ${kind === 'noTables' ? TABLES_ARE_GONE : reason}`;
+    return kind === 'denied' ? accessDenied(outage, message) : new CadreError(outage, message);
   }
 }
 

@@ -4,6 +4,7 @@ import { artifactPath, recordName, recordPath, referenceOf } from '../artifact-p
 import type { ArtifactStore, ListedRecord } from '../artifact-store';
 import { findCopy } from '../copies/find-copy';
 import { looksEncrypted } from '../encryption/keyring';
+import { HEALTH, type StoreHealth } from '../store-health';
 import type { Database } from './database';
 import { Objects } from './objects';
 
@@ -21,6 +22,10 @@ export class PostgresArtifactStore implements ArtifactStore {
 
   constructor(readonly database: Database) {
     this.objects = new Objects(database);
+  }
+
+  get [HEALTH](): StoreHealth {
+    return this.database.health;
   }
 
   async put(content: Uint8Array): Promise<ArtifactReference> {

@@ -1,4 +1,5 @@
 import type { ActionRecord } from '../effect-ledger';
+import { HEALTH, type StoreHealth } from '../store-health';
 import { type ActionObjects, type ReadEarlier, VersionedLedger } from '../versioned-ledger';
 import { DURABLY, type Database } from './database';
 
@@ -9,6 +10,10 @@ export class PostgresLedger extends VersionedLedger {
     earlier?: ReadEarlier,
   ) {
     super(openActions(database), earlier);
+  }
+
+  get [HEALTH](): StoreHealth {
+    return this.database.health;
   }
 
   // Released programs take a result of `openLedger` for a file unless it is a bucket, or the reverse.

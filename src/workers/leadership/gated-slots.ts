@@ -5,6 +5,7 @@ import type {
   SlotReserveContext,
 } from '@temporalio/worker';
 import { SlotWaiters } from '../slots/slot-waiters';
+import type { StoreGate } from '../store-gate';
 
 /**
  * Activity slots that can be closed, so that the worker stops polling. Closing does not abort a running poll,
@@ -16,8 +17,13 @@ export class GatedSlots implements CustomSlotSupplier<ActivitySlotInfo> {
   private reserved = 0;
   private readonly waiters = new SlotWaiters();
 
-  /** `maximum`: number of slots. */
-  constructor(private readonly maximum: number) {}
+  /** `maximum`: number of slots. `storeGate` must be open too. */
+  constructor(
+    private readonly maximum: number,
+    private readonly storeGate?: StoreGate,
+  ) {
+    storeGate?.onOpen(() => this.waiters.wake());
+  }
 
   open(): void {
     this.isOpen = true;
@@ -34,7 +40,7 @@ export class GatedSlots implements CustomSlotSupplier<ActivitySlotInfo> {
   }
 
   tryReserveSlot(): SlotPermit | null {
-    if (!this.isOpen || this.reserved >= this.maximum) return null;
+    if (!this.isOpen || this.storeGate?.isOpen === false || this.reserved >= this.maximum) return null;
     this.reserved += 1;
     return {};
   }

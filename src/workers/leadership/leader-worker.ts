@@ -8,6 +8,7 @@ import { LEASE_RENEWAL_INTERVAL } from '../../core/election/election';
 import { leaderQueue } from '../../core/names';
 import { type Deployment, PROBE_ACTIVITIES, versioned } from '../deployment';
 import { isBusy, stopWorker } from '../stop-worker';
+import type { StoreGate } from '../store-gate';
 import { GatedSlots } from './gated-slots';
 import { createInstrumented } from '../telemetry/instrument';
 
@@ -24,6 +25,8 @@ export interface LeaderWorkerOptions extends Omit<LeaderActivitiesOptions, 'term
   readonly deployment: Deployment | undefined;
   /** Maximum number of activities at once. */
   readonly concurrency: number;
+  /** Present if other workers can take the leader's work. */
+  readonly storeGate?: StoreGate | undefined;
 }
 
 /** Switches the worker for the leader's queue on ({@link lead}) and off ({@link leave}). */
@@ -45,10 +48,10 @@ export class LeaderWorker implements LeaderQueuePoller {
 
   /** Throws ConfigInvalid if two agents have the same name, or an error of Temporal. */
   static async create(
-    { concurrency, ...options }: LeaderWorkerOptions,
+    { concurrency, storeGate, ...options }: LeaderWorkerOptions,
     present: PresentTerm,
   ): Promise<LeaderWorker> {
-    const slots = new GatedSlots(concurrency);
+    const slots = new GatedSlots(concurrency, storeGate);
     const worker = await createInstrumented(
       Worker,
       workerOptions(options, slots, () => present.term),

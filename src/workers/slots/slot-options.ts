@@ -3,7 +3,7 @@ import type { WorkerOptions } from '@temporalio/worker';
 import { hasWorkspace, isModelAgent } from '../../activities/model-agent-mark';
 import { CadreError } from '../../core/failures';
 import { GatedSlots } from '../leadership/gated-slots';
-import { CONCURRENCY, type CadreWorkerOptions } from '../worker-options';
+import { CONCURRENCY, type Settled } from '../worker-options';
 import { StepSlots } from './step-slots';
 
 /**
@@ -16,14 +16,18 @@ export function slotOptions({
   agents,
   concurrency,
   lifetime,
-}: Pick<CadreWorkerOptions, 'agents' | 'concurrency' | 'lifetime'>): Partial<WorkerOptions> {
+  storeGate,
+}: Pick<Settled, 'agents' | 'concurrency' | 'lifetime'> &
+  Partial<Pick<Settled, 'storeGate'>>): Partial<WorkerOptions> {
   // A function keeps all its polls open, because Temporal invokes another one if a step finds none.
   if (lifetime !== undefined) return fixedSlots(concurrency);
   // The programs of a workspace run outside the event loop, so its delay does not show their load.
   const waiting = agents.filter((agent) => isModelAgent(agent) && !hasWorkspace(agent));
   return {
     tuner: {
-      activityTaskSlotSupplier: new StepSlots(concurrency, new Set(waiting.map(({ name }) => name))),
+      activityTaskSlotSupplier: new StepSlots(concurrency, new Set(waiting.map(({ name }) => name))).behind(
+        storeGate,
+      ),
       localActivityTaskSlotSupplier: { type: 'fixed-size', numSlots: LOCAL_SLOTS },
       // The SDK's defaults.
       workflowTaskSlotSupplier: { type: 'fixed-size', numSlots: 40 },

@@ -7,6 +7,7 @@
  * 3. The later the event loop, the fewer slots there are, but at least 10. Running steps keep their slots.
  * 4. Temporal gives a task to the oldest open poll. A worker therefore keeps only two polls open unless steps
  *    arrive, so that workers take turns with the ranges of a batch.
+ * 5. A worker that cannot reach its store has no free slot.
  */
 import type {
   ActivitySlotInfo,
@@ -17,6 +18,7 @@ import type {
   SlotReserveContext,
 } from '@temporalio/worker';
 import { RANGE_ACTIVITY } from '../../core/names';
+import type { StoreGate } from '../store-gate';
 import { CONCURRENCY } from '../worker-options';
 import { type Load, type WatchLoad, watchLoad } from './process-load';
 import { SlotWaiters } from './slot-waiters';
@@ -38,6 +40,7 @@ export class StepSlots implements CustomSlotSupplier<ActivitySlotInfo> {
   /** Slots whose poll is open. */
   private readonly polls = new Set<SlotPermit>();
   private pollLimit = POLLS_MINIMUM;
+  private gate: StoreGate | undefined;
   private load = NO_LOAD;
   private stopWatching: (() => void) | undefined;
   private readonly waiters = new SlotWaiters();
@@ -48,6 +51,13 @@ export class StepSlots implements CustomSlotSupplier<ActivitySlotInfo> {
     private readonly waitingAgents: ReadonlySet<string>,
     private readonly watch: WatchLoad = watchLoad,
   ) {}
+
+  /** Gives out slots only while `gate` is open. */
+  behind(gate: StoreGate | undefined): this {
+    this.gate = gate;
+    gate?.onOpen(() => this.waiters.wake());
+    return this;
+  }
 
   /** Resolves when the worker may open another poll. Rejects if `signal` aborts before that. */
   reserveSlot(_context: SlotReserveContext, signal: AbortSignal): Promise<SlotPermit> {
@@ -85,6 +95,7 @@ export class StepSlots implements CustomSlotSupplier<ActivitySlotInfo> {
 
   private hasFreeSlot(): boolean {
     const { concurrency, reserved, load } = this;
+    if (this.gate?.isOpen === false) return false;
     if (concurrency !== undefined) return reserved < concurrency;
     if (reserved < SLOTS_MINIMUM) return true;
     if (reserved - this.waitingSteps.size >= CONCURRENCY) return false;

@@ -4,6 +4,7 @@ import { Runtime } from '@temporalio/worker';
 import type { AnyAgent } from '../../activities/define-agent';
 import { telemetry } from '../../activities/telemetry/telemetry';
 import { CadreError } from '../../core/failures';
+import type { StoreGate } from '../store-gate';
 import { type MetricsAddress, metricsAddress } from './metrics-address';
 import type * as metricsServer from './metrics-server';
 import { flushTraces } from './tracing';
@@ -29,6 +30,7 @@ export class WorkerTelemetry {
   constructor(
     private readonly options: WorkerTelemetryOptions,
     private readonly client: Client,
+    private readonly storeGate?: StoreGate,
   ) {
     const { metrics } = options;
     this.served =
@@ -69,6 +71,9 @@ export class WorkerTelemetry {
   }
 
   private async unready(): Promise<string | undefined> {
+    // The port has no authentication, so only the log names the store.
+    if (this.phase !== 'stopping' && this.storeGate?.isOpen === false)
+      return 'The worker waits for its store';
     if (this.phase !== 'running') return `The worker is ${this.phase}`;
     const now = performance.now();
     if (this.check === undefined || now - this.check.at > CHECK_TIME) {

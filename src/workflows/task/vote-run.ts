@@ -37,6 +37,8 @@ export class VoteRun {
   private closed = 0;
   /** Starts the default time limit again. Absent if the vote has its own limit. */
   private restartLimit: (() => void) | undefined;
+  /** Voters whose last attempt has ended because a store was down. */
+  private readonly waitingForStore = new Set<number>();
   /** The first budget that kept a voter from answering. */
   private short: FailureInfo['short'];
 
@@ -87,6 +89,7 @@ export class VoteRun {
     const { historyLength } = workflowInfo();
     try {
       const outcome = await this.ask(agent, voter, handedBack);
+      this.waitingForStore.delete(voter);
       this.task.record(ballotEvent({ step, voter }, agent, outcome, this.task.state));
     } catch (error) {
       const failure = failureInfo(error);
@@ -98,6 +101,7 @@ export class VoteRun {
         this.closed += 1;
         return;
       }
+      this.waitingForStore.delete(voter);
       if (isRefusal(failure)) {
         const details = failureDetails(error);
         const event = ballotRefusal(this.task.state, { step, voter }, agent, failure, details);
@@ -126,7 +130,10 @@ export class VoteRun {
     if (typeof onOpen === 'object' && policyOf(this.task.state, onOpen.fallback) !== undefined) {
       if (open()) return this.ballot(onOpen.fallback, voter);
     } else {
-      if (Object.values<string>(STORES).includes(refusal.breaker)) this.restartLimit?.();
+      if (Object.values<string>(STORES).includes(refusal.breaker)) {
+        this.waitingForStore.add(voter);
+        this.restartLimit?.();
+      }
       await sleepAfterRefusal(ballotStep(this.step.id, voter), refusal).catch(() => undefined);
       if (open()) return this.ballot(agent, voter, afterRefusal(refusal));
     }
@@ -155,7 +162,14 @@ export class VoteRun {
     } catch {
       return;
     }
-    if (this.kind() === 'voting') this.task.record({ type: 'voteTimedOut', step });
+    if (this.kind() !== 'voting') return;
+    // No worker takes the voter's next attempt until the store is back.
+    const waits =
+      this.restartLimit !== undefined &&
+      this.waitingForStore.size > 0 &&
+      workflowInfo().historyLength < RESTART_EVENTS_MAXIMUM;
+    if (waits && patched('vote-waits-for-store')) return this.limit();
+    this.task.record({ type: 'voteTimedOut', step });
   }
 
   private async arbitrate(): Promise<void> {

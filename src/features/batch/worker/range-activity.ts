@@ -19,7 +19,7 @@ import { CANCELLED } from '../../../core/engine/step-failure';
 import { failureInfo, toApplicationFailure } from '../../../core/failure-info';
 import { CadreError, type FailureType } from '../../../core/failures';
 import { valueAt } from '../../../core/json';
-import { toDeniedFailure } from '../../../core/store-outage';
+import { outageOf, toDeniedFailure } from '../../../core/store-outage';
 import { type ModelUsage, addUsage } from '../../../core/usage';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import type { RepeatRequest } from '../storage/journal';
@@ -29,6 +29,9 @@ import { RangeBlocks } from './range-blocks';
 import { Memory } from '../../../activities/knowledge/memory';
 import { type LocalTeam, type LocalTeamOptions, localTeam } from '../../../activities/local-run/local-team';
 import { StoreRetries } from '../../../activities/attempt/store-retries';
+import { writeResults } from '../../../activities/attempt/unwritten-results';
+import { omitUndefined } from '../../../core/omit-undefined';
+import type { HandedBack } from '../../../core/handed-back';
 import type { Task } from '../../../activities/tasks/define-task';
 import { withSharedReads } from './range-knowledge';
 import { type RangeRows, claimRows, recordsMissing } from './range-rows';
@@ -43,6 +46,14 @@ import { makeActivityScope } from '../../../activities/attempt/scope';
 const HEARTBEAT_INTERVAL = 1000;
 /** Longest time in ms for which a write of the journal waits for the store. */
 const JOURNAL_WAIT = 24 * 60 * 60 * 1000;
+/** Largest size of the results that an interrupted range passes to its next attempt. */
+const UNWRITTEN_MAXIMUM_BYTES = 256 * 1024;
+
+/** The part of a range's last heartbeat that replaces the journal, which may not have been writable. */
+interface Handover extends Pick<HandedBack, 'unwritten'> {
+  /** Number of the attempt that a shutdown or an outage has ended. */
+  readonly interrupted?: number;
+}
 
 export type RangeActivity = (request: RangeRequest) => Promise<RangeOutcome>;
 
@@ -98,6 +109,7 @@ class RangeAttempt {
   private readonly stored: StoredRange;
   private readonly storeRetries: StoreRetries | undefined;
   private readonly counts: CountsWriter;
+  private readonly handover: Handover;
   private rows: RangeRows | undefined;
   private isOver = false;
   private wallTimer: NodeJS.Timeout | undefined;
@@ -109,6 +121,7 @@ class RangeAttempt {
     private readonly dependencies: RangeDependencies,
   ) {
     this.batchId = activity.info.workflowExecution?.workflowId ?? '';
+    this.handover = (activity.info.heartbeatDetails ?? {}) as Handover;
     this.root = batchRoot(this.batchId, request.batch);
     this.counts = new CountsWriter(
       dependencies.streams,
@@ -143,13 +156,14 @@ class RangeAttempt {
     const timer = setInterval(() => this.heartbeat(), HEARTBEAT_INTERVAL);
     this.watchWallTime();
     try {
+      await writeResults(this.handover.unwritten ?? [], this.dependencies);
       const outcome =
         (await stored.totals()) ?? (await this.runRows().catch((error: unknown) => this.checkLoss(error)));
       await this.counts.end({ ...outcome, range: this.request.range });
       return outcome;
     } catch (error) {
       // Clients count the rows of an interrupted range by its last heartbeat.
-      this.heartbeat();
+      this.heartbeat(this.makeHandover(error));
       throw error;
     } finally {
       clearInterval(timer);
@@ -170,6 +184,7 @@ class RangeAttempt {
     const blocks = budgets && new RangeBlocks(budgets, request.atOnce, stop.signal);
     const shared = {
       storeRetries: this.storeRetries,
+      wasInterrupted: this.wasInterrupted,
       host,
       batchId,
       request,
@@ -265,15 +280,30 @@ class RangeAttempt {
     throw ApplicationFailure.create({ type, message, nonRetryable: true, category });
   }
 
-  private heartbeat(): void {
+  private get wasInterrupted(): boolean {
+    return this.handover.interrupted === this.activity.info.attempt - 1;
+  }
+
+  private makeHandover(error: unknown): Handover {
+    const { activity, dependencies, rows, storeRetries } = this;
+    const isInterrupted =
+      rows === undefined
+        ? this.wasInterrupted
+        : dependencies.stopping.aborted || outageOf(error) !== undefined;
+    return omitUndefined({
+      unwritten: storeRetries?.unwritten.list(UNWRITTEN_MAXIMUM_BYTES),
+      interrupted: isInterrupted ? activity.info.attempt : undefined,
+    });
+  }
+
+  private heartbeat(handover: Handover = {}): void {
     const { activity, rows, request } = this;
     const totals = rows && totalsOf(rows);
     if (totals) void this.counts.update({ ...totals, range: request.range });
-    activity.heartbeat(
-      totals
-        ? { ...subtractTotals(totals, request.counted ?? NO_ROWS), entries: rows.countEntries() }
-        : activity.info.heartbeatDetails,
-    );
+    const details = totals
+      ? { ...subtractTotals(totals, request.counted ?? NO_ROWS), entries: rows.countEntries() }
+      : (activity.info.heartbeatDetails as object | undefined);
+    activity.heartbeat(details && { ...details, ...handover });
   }
 
   private watchWallTime(): void {

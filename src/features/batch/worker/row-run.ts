@@ -51,6 +51,8 @@ export interface RowDependencies {
   readonly host: HostActivity;
   /** Present if the range waits for a store that is down. */
   readonly storeRetries?: StoreRetries | undefined;
+  /** True if the last attempt of the range has ended without a crash. */
+  readonly wasInterrupted?: boolean;
   readonly batchId: string;
   readonly request: RangeRequest;
   readonly team: LocalTeam;
@@ -230,7 +232,8 @@ export class RowRun {
     const inlineMaximum = inlineMaximumBytes(this.log.state.plan as Plan);
     const batch = { budget: budget && spendingOf(budget) };
     const { log, id: task, calls } = this;
-    return stop.execute(new LocalRun(log, { host, team, task, inlineMaximum, batch, calls }));
+    const { wasInterrupted } = this.dependencies;
+    return stop.execute(new LocalRun(log, { host, team, task, inlineMaximum, batch, calls, wasInterrupted }));
   }
 
   private async settle(outcome: LocalOutcome): Promise<void> {

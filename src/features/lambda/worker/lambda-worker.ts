@@ -5,6 +5,7 @@
  *    seconds, and leaves nothing running.
  * 2. It also ends before the function's time limit and at SIGTERM. Unfinished steps are handed back and
  *    continue in the next invocation.
+ * 3. If it cannot reach its bucket, it waits for a while, and then fails with the reason.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Duration } from '@temporalio/common';
@@ -67,6 +68,8 @@ export type LambdaHandler = (event: unknown, context: InvocationContext) => Prom
 
 /** Interval in which the handler checks for work, in ms. */
 const LOOK_INTERVAL = 100;
+/** Longest wait for the bucket while no step runs, in ms. */
+const STORE_WAIT = 30_000;
 /** Longest time that the worker takes to close after `grace`, in ms. */
 const CLOSING = 2000;
 /** Time that the export of spans must leave to the invocation, in ms. */
@@ -158,7 +161,7 @@ export function lambdaWorker(config: CadreConfig = {}, options: LambdaWorkerOpti
 
 /**
  * Resolves when `worker` has had no work for `idle` ms, when {@link performance.now} reaches `end`, or when
- * `terminated` aborts.
+ * `terminated` aborts. Throws ArtifactsUnavailable.
  */
 async function untilIdle(
   worker: CadreWorker,
@@ -166,11 +169,16 @@ async function untilIdle(
   end: number,
   terminated: AbortSignal,
 ): Promise<ServedInvocation['ended']> {
-  for (let lastBusy = performance.now(); ; ) {
+  let lastReached = performance.now();
+  for (let lastBusy = lastReached; ; ) {
     await delay(LOOK_INTERVAL);
     const now = performance.now();
+    const { storeProblem } = worker;
+    if (storeProblem === undefined) lastReached = now;
+    else if (!worker.isBusy && now >= Math.min(end, lastReached + STORE_WAIT))
+      throw new CadreError('ArtifactsUnavailable', storeProblem);
     if (now >= end || terminated.aborted) return 'timeLimit';
-    if (worker.isBusy) lastBusy = now;
+    if (worker.isBusy || storeProblem !== undefined) lastBusy = now;
     else if (now - lastBusy >= idle) return 'idle';
   }
 }
