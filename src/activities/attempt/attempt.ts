@@ -200,6 +200,11 @@ export class Attempt {
     return this.attempt === 1 && !handedBack && answers.length === 0 && !storedAnswers && resolutions === 0;
   }
 
+  /** True if the agent has used `once` or a recorded call. The code before those must be safe to repeat. */
+  get isRepeatable(): boolean {
+    return this.madeOnce !== undefined || this.madeCalls !== undefined;
+  }
+
   get guard(): CallGuard {
     const { callGuard: own, models, handedBack } = this.start;
     const guards = { own, find: models?.findGuard };

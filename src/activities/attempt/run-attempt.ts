@@ -100,10 +100,10 @@ async function runAttempt<Output, Result>(
     hasStarted = true;
     permit?.reportStart();
   };
-  // The code of other agents may have done work that no store knows of. Their code before `once` is safe to repeat.
+  // Once an agent's own code runs, it may have done work that no store knows of.
   if (storeRetries !== undefined && storeGate !== undefined)
-    storeRetries.mayLeave = (method) =>
-      !storeGate.isOpen && (!hasStarted || isModelAgent(agent) || method === 'begin');
+    storeRetries.mayLeave = () =>
+      !storeGate.isOpen && (!hasStarted || isModelAgent(agent) || attempt.isRepeatable);
   const actAndStore = async (): Promise<Result> => {
     permit?.begin();
     return work.store(attempt, await attempt.withinCallLimit(work.act(attempt, onStart)));
@@ -115,7 +115,12 @@ async function runAttempt<Output, Result>(
     // A step can still arrive through a poll that was open when the store failed. The results it carries must stay with it.
     const unwritten = start.handedBack?.unwritten;
     if (unwritten === undefined) storeGate?.assertOpen();
-    else await writeResults(unwritten, { artifacts: attempt.context.artifacts, ledger });
+    else
+      await writeResults(
+        unwritten,
+        { artifacts: attempt.context.artifacts, ledger },
+        storeRetries?.unwritten,
+      );
     // 1. The budget counts the step. Each model call later reserves its own cost.
     await charge?.begin();
     // 2. The throttle comes before the breaker, which would count the wait as part of the call.

@@ -29,7 +29,7 @@ const READS: readonly PropertyKey[] = ['get', 'recall', 'isTombstoned'];
 export class StoreRetries {
   readonly unwritten: UnwrittenResults;
   /** Returns true if the attempt may end instead of repeating its first request, so that another worker gets it. */
-  mayLeave: ((method: PropertyKey) => boolean) | undefined;
+  mayLeave: (() => boolean) | undefined;
   private hasWritten = false;
   private readonly listeners = new Set<() => void>();
   /** Number of requests that wait. */
@@ -147,7 +147,7 @@ export class StoreRetries {
         telemetry.metrics?.storeFailed(store);
         const losesNothing =
           method !== undefined && !this.hasWritten && (READS.includes(method) || !mayBeApplied);
-        if (losesNothing && this.mayLeave?.(method) === true) throw first;
+        if (losesNothing && this.mayLeave?.() === true) throw first;
         try {
           await delay(backoff(failures, ...PAUSES), undefined, { signal });
           return await orAborted(request(), signal);

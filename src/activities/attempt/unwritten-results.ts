@@ -2,6 +2,7 @@
  * Outcomes of effects and results of calls that a store has not accepted yet. If the work ends first, they go through
  * Temporal to its next attempt, which writes them before anything else. The first write wins, so a repeat does no harm.
  */
+import { randomUUID } from 'node:crypto';
 import type { UnwrittenResult } from '../../core/handed-back';
 import { jsonBytes } from '../../core/json';
 import type { Stored } from '../../core/stored';
@@ -51,15 +52,27 @@ export class UnwrittenResults {
   }
 }
 
+/** Writes the results of an earlier attempt. `own` keeps them until then, in case this attempt also ends early. */
 export async function writeResults(
   results: readonly UnwrittenResult[],
   { artifacts, ledger }: { readonly artifacts: ArtifactStore; readonly ledger: EffectLedger },
+  own?: UnwrittenResults,
 ): Promise<void> {
   await Promise.all(
-    results.map((result) =>
-      'effect' in result
-        ? ledger.settle(result.effect, result.outcome)
-        : artifacts.record(result.record, Buffer.from(result.json)),
-    ),
+    results.map(async (result) => {
+      if ('record' in result) return void (await artifacts.record(result.record, Buffer.from(result.json)));
+      const forget = own?.track('settle', [result.effect, result.outcome]);
+      await settleIfBegun(ledger, result.effect, result.outcome);
+      forget?.();
+    }),
   );
+}
+
+/** If a restore has removed the intent, the outcome would hide that earlier effects may be lost too. */
+async function settleIfBegun(ledger: EffectLedger, effect: Effect, outcome: Stored): Promise<void> {
+  // A ledger has no method that only reads.
+  const intent = { id: randomUUID(), resolutions: 0, attemptAt: Date.now() };
+  const { kind } = await ledger.begin(effect, intent);
+  if (kind === 'fresh') await ledger.withdraw(effect, intent.id);
+  if (kind === 'unknown') await ledger.settle(effect, outcome);
 }

@@ -197,7 +197,7 @@ const write = defineTask({
     await bucket.close();
   });
 
-  test('that keeps running with the old password leaves new work to a healthy one', async () => {
+  longTest('that keeps running with the old password leaves new work to a healthy one', async () => {
     const role = await createRole();
     const old = await startWorker(role);
     finishPayments();
