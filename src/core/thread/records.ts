@@ -159,6 +159,8 @@ export interface StartedTurn {
   readonly keepsInput?: true;
   /** Present if the turn, its jobs and its children list their data in their indexes. Absent in earlier releases. */
   readonly isIndexed?: true;
+  /** Present if the store had lost the start. The task has then run with another `state`. */
+  readonly isRecovered?: true;
   /** See {@link EndedTurn.after}. */
   readonly after?: number;
   /** See {@link EndedTurn.keptNotices}. */

@@ -2,8 +2,11 @@
 import type { Spent } from '../budget/account';
 import type { Budget } from '../budget/budget';
 import type { FailureInfo } from '../failures';
+import { canonicalJson } from '../json';
 import type { TaskInput } from '../task/input';
 import type { TaskState } from '../task/state';
+import type { SentText } from './records';
+import { hashOf } from './turn';
 
 /** Names one claim of a thread. */
 export interface ClaimId {
@@ -16,6 +19,13 @@ export interface ClaimId {
 export interface TurnPlace extends ClaimId {
   readonly key: string;
   readonly turn: string;
+  /** Identifies the message. After a restore of the store, its id may be used again. Absent in earlier releases. */
+  readonly message?: { readonly hash: string; readonly at: number };
+}
+
+/** The id of a notice decides its content. */
+export function hashMessage({ notice, text, files, replaces = '', owner = '' }: SentText): string {
+  return hashOf(notice ? [] : [text, canonicalJson(files), replaces, owner]);
 }
 
 export interface TurnSettings {
@@ -33,7 +43,7 @@ export interface TurnInput extends TaskInput {
   readonly turn: TurnSettings;
 }
 
-/** `waits`: a turn that this one replaces is ending or being undone. */
+/** `waits`: a turn that this one replaces is ending or being undone, or a restore has put turns ahead of it. */
 export type TurnOpening = Pick<TaskInput, 'plan'> | { readonly refusal: FailureInfo } | 'waits';
 
 /** The local activities of a turn's task. */
@@ -70,5 +80,11 @@ export const WITHDRAWN: FailureInfo = {
 export const DROPPED: FailureInfo = {
   type: 'TaskNotFound',
   message:
-    'The thread dropped the turn before its start. Check that clients and workers use the same artifact store, that the workers are not older than the client, and that no workflow of the thread was terminated. Then send the message again with a new id',
+    'The thread dropped the turn before its start. Check that clients and workers use the same artifact store, that the workers are not older than the client, that no workflow of the thread was terminated, and that the store was not restored from a backup. Then send the message again with a new id',
+};
+
+export const ID_TAKEN: FailureInfo = {
+  type: 'MessageRefused',
+  message:
+    'A message with other content has used this id, and the store has lost it, probably in a restore from a backup. Send the message with a new id, or repeat the edit',
 };

@@ -213,5 +213,8 @@ function askingRights(rights: ToolRights, trust: ConversationTrust): ToolRights 
 }
 
 function missingRecords(turn: string): CadreError {
-  return new CadreError('ArtifactMissing', `The records of ${turn} are not in this worker's artifact store`);
+  return new CadreError(
+    'ArtifactMissing',
+    `The records of ${turn} are not in this worker's artifact store. If the store was restored from a backup, the turn cannot continue: check the effects of its calls, and cancel it`,
+  );
 }

@@ -5,8 +5,10 @@
  * 2. A claim lists all turns that were unfinished when it was made, so the last claim has the whole queue.
  * 3. The names of later claims contain the epoch of the first one. A write that arrives after the thread's deletion
  *    therefore never joins the queue of a new thread with the same id.
+ * 4. The store may be restored to an earlier state. So a remembered claim counts only while the store has the same one.
  */
 import { randomUUID } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
 import type { QueuedTurn } from '../../core/thread/turn';
 import type { ClaimId } from '../../core/thread/turn-task';
 import type { ArtifactStore } from '../artifact-store';
@@ -39,6 +41,8 @@ const lastSeen = new Map<string, ClaimedQueue>();
 const THREADS_REMEMBERED = 10_000;
 
 export class Claims {
+  private added: Claim | undefined;
+
   constructor(
     private readonly artifacts: ArtifactStore,
     private readonly key: string,
@@ -63,11 +67,11 @@ export class Claims {
 
   async readLast(): Promise<ClaimedQueue | undefined> {
     const { seen } = this;
-    const [first, next] = await Promise.all([this.readFirst(), seen && this.readNext(seen)]);
-    if (first === undefined) return undefined;
-    const { epoch } = first;
-    const from = seen?.epoch === epoch ? next : first;
-    if (from === undefined) return seen;
+    const [isStored, next] = seen ? await Promise.all([this.has(seen), this.readNext(seen)]) : [];
+    if (!isStored) lastSeen.delete(this.key);
+    const from = isStored ? next : await this.readFirst();
+    if (from === undefined) return isStored ? seen : undefined;
+    const { epoch } = from;
     const last = await findLastRecord(
       { number: from.number, value: from },
       (number) => this.read({ epoch, number }),
@@ -76,16 +80,27 @@ export class Claims {
     return this.remember(last.value);
   }
 
+  /** Returns false if a deletion or a restore has removed `claim`. Another claim may have its number by now. */
+  async has(claim: Claim): Promise<boolean> {
+    const stored = await this.read(claim);
+    return stored !== undefined && isDeepStrictEqual(withoutRequest(stored), withoutRequest(claim));
+  }
+
   /** Writes the claim after `last`. Returns the claim that has won, which may be that of another sender. */
   async add(last: ClaimId | undefined, make: (number: number) => Omit<Claim, keyof ClaimId>): Promise<Claim> {
     const id = { epoch: last?.epoch ?? randomUUID(), number: (last?.number ?? 0) + 1 };
-    const claim = await this.record(id).write({ ...id, ...make(id.number) });
-    this.remember(claim);
-    return claim;
+    this.added = await this.record(id).write({ ...id, ...make(id.number) });
+    return this.added;
+  }
+
+  /** Remembers the result of {@link add}. Call it only if the store still has the claim before that one. */
+  confirmAdded(): void {
+    if (this.added !== undefined) this.remember(this.added);
   }
 
   /** Keeps no request, because it has the user's context. */
-  private remember({ request: _request, ...queue }: Claim): ClaimedQueue {
+  private remember(claim: Claim): ClaimedQueue {
+    const queue = withoutRequest(claim);
     lastSeen.delete(this.key);
     lastSeen.set(this.key, queue);
     const [oldest = ''] = lastSeen.keys();
@@ -97,4 +112,8 @@ export class Claims {
     const name = number === 1 ? 'first' : `${epoch}-${number}`;
     return new JsonRecord(this.artifacts, `${transcriptFolder(this.key)}/claims/${name}`);
   }
+}
+
+function withoutRequest({ request: _request, ...queue }: Claim): ClaimedQueue {
+  return queue;
 }

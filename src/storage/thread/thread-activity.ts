@@ -22,7 +22,7 @@ export interface ThreadActivity {
 }
 
 /** The threads without an unfinished turn, by key. An item has no content of a user, and is checked before each use. */
-const idle = new Map<string, ThreadActivity>();
+const idle = new Map<string, { readonly last: ClaimedQueue; readonly activity: ThreadActivity }>();
 const THREADS_REMEMBERED = 10_000;
 
 export async function readActivity(artifacts: ArtifactStore, key: string): Promise<ThreadActivity> {
@@ -30,11 +30,9 @@ export async function readActivity(artifacts: ArtifactStore, key: string): Promi
   const seen = idle.get(key);
   const [last, next] = await Promise.all([
     new Claims(artifacts, key).readLast(),
-    seen && transcript.entry(seen.ended + 1).read(),
+    seen && transcript.entry(seen.activity.ended + 1).read(),
   ]);
-  const claim = last && { epoch: last.epoch, number: last.number };
-  const isSame = seen?.claim?.epoch === claim?.epoch && seen?.claim?.number === claim?.number;
-  if (seen && isSame && next === undefined) return seen;
+  if (seen && seen.last === last && next === undefined) return seen.activity;
   idle.delete(key);
 
   let entry = await readLastEntry(artifacts, transcript, last);
@@ -44,14 +42,14 @@ export async function readActivity(artifacts: ArtifactStore, key: string): Promi
   // A turn may have ended since its entry was looked for.
   if (open.length < unanswered.length) entry = await readLastEntry(artifacts, transcript, last);
   const activity = {
-    claim,
+    claim: last && { epoch: last.epoch, number: last.number },
     ended: entry?.state.ended ?? 0,
     first: entry?.state.first ?? 1,
     at: Math.max(entry?.at ?? 0, open.at(-1)?.at ?? 0),
   };
   if (open[0]) return { ...activity, opening: open[0].message };
   // Only a claim tells a thread from a new one with the same id.
-  if (claim && entry) idle.set(key, activity);
+  if (last && entry) idle.set(key, { last, activity });
   const [oldest = ''] = idle.keys();
   if (idle.size > THREADS_REMEMBERED) idle.delete(oldest);
   return activity;

@@ -47,7 +47,7 @@ import { mapWorkflowId } from '../../../core/delegation/map';
 import { jobOfTask } from '../../../core/thread/job';
 import { findEarlierActions } from './earlier-actions';
 import { NOTHING_STORED, type StoredTask, readStoredTask } from './stored-task';
-import { type ThreadParts, readThreadParts } from './thread-parts';
+import { type ThreadParts, isInThread, readThreadParts } from './thread-parts';
 
 /** Time in ms after which the server's list has the tasks that an ended task started. */
 const LIST_DELAY = 2000;
@@ -272,8 +272,11 @@ class Survey {
       throw refusal(
         `${id} shares its data with the task that it resumes. Delete ${id.replace(/(\.resume)+$/, '')}`,
       );
-    if (isTurn(id)) throw refusal(`${id} is a turn. Delete its thread`);
-    if (jobOfTask(id)) throw refusal(`${id} is a job. Delete its thread`);
+    if (isOfThread(id)) {
+      if (latest === undefined || (await isInThread(this.client.artifacts, id)))
+        throw refusal(`${id} is a ${isTurn(id) ? 'turn' : 'job'}. Delete its thread`);
+      if (isTurn(id)) this.found.turnFolders.push(turnFolder(id));
+    }
     if (batch === undefined) return;
     if (
       (await describeRun(this.client.temporal, batch)) ??

@@ -1,4 +1,5 @@
 /** Finds the turns and jobs of a thread in its records. */
+import { jobOfTask } from '../../../core/thread/job';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { Claims } from '../../../storage/thread/claims';
 import { Imports } from '../../../storage/thread/imports';
@@ -57,4 +58,11 @@ export async function readThreadParts(
     begun,
     hasEndedTurns: entries.length > imported.size,
   };
+}
+
+/** Returns false for a turn or a job that its thread has lost in a restore of the store. */
+export async function isInThread(artifacts: ArtifactStore, id: string): Promise<boolean> {
+  const { key, job } = jobOfTask(id) ?? {};
+  if (key === undefined) return (await new TurnRecords(artifacts, id).message.read()) !== undefined;
+  return (await new JobList(artifacts, key).read()).some((listed) => listed.id === job);
 }

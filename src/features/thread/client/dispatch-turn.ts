@@ -6,10 +6,13 @@
  */
 import { GRPC_STATUS, hasStatus } from '../../../client/connection/grpc-status';
 import { failureInfo } from '../../../core/failure-info';
+import { CadreError } from '../../../core/failures';
 import { outageOf } from '../../../core/store-outage';
 import type { SentText, ThreadState } from '../../../core/thread/records';
+import { ID_TAKEN } from '../../../core/thread/turn-task';
 import type { Claim } from '../../../storage/thread/claims';
 import { TurnRecords } from '../../../storage/thread/thread-store';
+import { findLostTask } from './lost-task';
 import { startTurn } from './start-turn';
 import type { ThreadClient } from './thread-client';
 import type { ThreadQueue } from './thread-queue';
@@ -41,6 +44,7 @@ export async function dispatchTurn(
   { turn, sent, claim, state: reading }: ClaimedTurn,
 ): Promise<Dispatch> {
   const { key } = queue;
+  const records = new TurnRecords(client.artifacts, turn);
   const checkedAt = performance.now();
   try {
     if (claim?.request === undefined || reading === undefined) {
@@ -48,15 +52,19 @@ export async function dispatchTurn(
       return { workflowId: queue.workflowId };
     }
     const state = await reading;
-    return {
-      workflowId: turn,
-      runId: await startTurn(client, { key, claim, request: claim.request, sent, state, checkedAt }),
-    };
+    const runId = await startTurn(client, { key, claim, request: claim.request, sent, state, checkedAt });
+    const lost = runId === undefined ? await findLostTask(client.temporal, records, turn) : undefined;
+    if (lost?.isOwn === false)
+      throw new CadreError('InputInvalid', ID_TAKEN.message, {
+        details: { field: sent.replaces === undefined ? 'id' : 'replaces' },
+      });
+    if (lost) await queue.wake();
+    return { workflowId: turn, runId };
   } catch (error) {
     if (isOutage(error)) return { outage: error };
     if (claim === undefined) return {};
     const refusal = { type: 'MessageRefused', message: failureInfo(error).message };
-    if ((await new TurnRecords(client.artifacts, turn).withdraw(refusal)).kind === 'started') return {};
+    if ((await records.withdraw(refusal)).kind === 'started') return {};
     // The interceptor may refuse this signal too. Later turns then start at the queue's next check.
     await queue.remove(turn).catch(() => undefined);
     throw error;

@@ -8,7 +8,7 @@ import { fairnessOf } from '../../../core/task-scope';
 import { traceMemo } from '../../../core/task-trace';
 import type { SentText, ThreadState } from '../../../core/thread/records';
 import type { QueuedTurn } from '../../../core/thread/turn';
-import type { ClaimId, TurnPlace } from '../../../core/thread/turn-task';
+import { type ClaimId, type TurnPlace, hashMessage } from '../../../core/thread/turn-task';
 import { TurnRecords } from '../../../storage/thread/thread-store';
 import type { ThreadClient } from './thread-client';
 import { readHold } from './thread-hold';
@@ -34,7 +34,8 @@ export async function startTurn(
   { key, claim, request, sent, state, checkedAt }: NextTurn,
 ): Promise<string | undefined> {
   const input = await makeTurnInput(client, { ...request, key }, sent, state);
-  const place: TurnPlace = { key, turn: request.turn, epoch: claim.epoch, number: claim.number };
+  const message = { hash: hashMessage(sent), at: sent.at ?? 0 };
+  const place: TurnPlace = { key, turn: request.turn, epoch: claim.epoch, number: claim.number, message };
   try {
     const { firstExecutionRunId } = await startTaskWorkflow(
       client.temporal,

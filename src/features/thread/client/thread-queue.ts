@@ -5,6 +5,7 @@
  * 2. A sender may die, and a task may be terminated. So any client that finds the first turn without a running task
  *    wakes `cadreNextTurn`, which starts or ends it.
  */
+import type { WorkflowExecutionDescription } from '@temporalio/client';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { CadreError } from '../../../core/failures';
 import { DENIED_MEMO, NEXT_TURN_WORKFLOW, THREAD_CHANGED_SIGNAL, taskQueue } from '../../../core/names';
@@ -20,6 +21,7 @@ import { readAhead } from '../../../util/read-ahead';
 import { pollFor, pollUntil } from '../../../util/waiting';
 import { endFinishedHold } from '../../../client/deletion-hold';
 import { EarlierQueue } from './earlier-release-queue';
+import { checkLostTask } from './lost-task';
 import { type ThreadClient, isRunning } from './thread-client';
 import { DELETION_WAIT, readHold } from './thread-hold';
 import { type ThreadWriter, writeToThread } from './thread-writer';
@@ -133,7 +135,7 @@ export class ThreadQueue {
     const task = await this.client.temporal.workflow.getHandle(first.turn).describe().catch(unlessNotFound);
     if (task !== undefined && isRunning(task))
       return { ...state, ...omitUndefined({ denied: task.memo?.[DENIED_MEMO] as string | undefined }) };
-    await this.repair(first.turn, task !== undefined);
+    await this.repair(first.turn, task);
     return this.finishImport();
   }
 
@@ -179,14 +181,17 @@ export class ThreadQueue {
     ]);
   }
 
-  private async repair(turn: string, hasEndedTask: boolean): Promise<void> {
+  private async repair(turn: string, endedTask: WorkflowExecutionDescription | undefined): Promise<void> {
     const records = this.recordsOf(turn);
     const { isOpen, hasBegun } = await records.readProgress();
     if (!isOpen) return;
+    const hasRun =
+      hasBegun ||
+      (endedTask && (await checkLostTask(this.client.temporal, records, endedTask)) !== undefined);
     // The workers may use another store, so only this client can remove the turn from its queue.
-    if (hasEndedTask && !hasBegun) await records.withdraw(DROPPED);
+    if (endedTask && !hasRun) await records.withdraw(DROPPED);
     await this.wakeUnlessWaiting();
-    if (hasBegun) await pollUntil(async () => !(await records.isOpen()), REPAIR_WAIT);
+    if (hasRun) await pollUntil(async () => !(await records.isOpen()), REPAIR_WAIT);
   }
 
   /** Readers poll, so their signals would fill the history of `cadreNextTurn` while no worker runs. */

@@ -7,14 +7,13 @@
 import { CadreError } from '../../../core/failures';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { threadWorkflowId, turnId } from '../../../core/thread/turn';
-import type { ClaimId } from '../../../core/thread/turn-task';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import type { Upload } from '../../../storage/copies/upload';
-import { Claims } from '../../../storage/thread/claims';
+import { type ClaimedQueue, Claims } from '../../../storage/thread/claims';
 import { type Announcement, announcementOf, ownedThreadRecord } from '../../../storage/thread/owner-index';
 import { findReusedRecords } from '../../../storage/thread/reused-records';
 import { JsonRecord, Transcript } from '../../../storage/thread/thread-store';
-import { type DELETED, type WriteTarget, writeUnlessDeleted } from '../../../storage/write-unless-deleted';
+import { DELETED, type WriteTarget, writeUnlessDeleted } from '../../../storage/write-unless-deleted';
 import { readAhead } from '../../../util/read-ahead';
 import { pollFor } from '../../../util/waiting';
 import type { ThreadClient } from './thread-client';
@@ -38,17 +37,21 @@ export interface ThreadWriter {
   readonly register: (registration: Registration) => Promise<void>;
 }
 
-/** `last`: the last claim that the caller has read. Its epoch tells the thread from a new one with the same id. */
-export function writeToThread<Result>(
+/** `last`: the last claim that the caller has read. If a restore has removed it, the thread counts as deleted. */
+export async function writeToThread<Result>(
   client: ThreadClient,
   key: string,
-  last: ClaimId | undefined,
+  last: ClaimedQueue | undefined,
   write: (writer: ThreadWriter) => Promise<Result>,
 ): Promise<Result | typeof DELETED> {
-  const target = new ThreadTarget(client, key, last?.epoch);
-  return writeUnlessDeleted(client.artifacts, target, (store) =>
-    write({ store, claims: new Claims(store, key), register: (given) => target.register(store, given) }),
-  );
+  const target = new ThreadTarget(client, key, last);
+  let claims: Claims | undefined;
+  const result = await writeUnlessDeleted(client.artifacts, target, (store) => {
+    claims = new Claims(store, key);
+    return write({ store, claims, register: (given) => target.register(store, given) });
+  });
+  if (result !== DELETED) claims?.confirmAdded();
+  return result;
 }
 
 class ThreadTarget implements WriteTarget {
@@ -58,7 +61,7 @@ class ThreadTarget implements WriteTarget {
   constructor(
     private readonly client: ThreadClient,
     private readonly key: string,
-    private readonly epoch: string | undefined,
+    private readonly last: ClaimedQueue | undefined,
   ) {}
 
   async register(
@@ -86,7 +89,7 @@ class ThreadTarget implements WriteTarget {
       // An existing record must not count as late, because an interrupted deletion needs it.
       if ((known ?? (await transcript.owner.write(owner))) !== owner) throw hasOtherOwner(thread, owner);
       if (listedId === undefined) await listed.write(thread);
-      if (this.epoch === undefined) this.required.push(transcript.owner, listed);
+      if (this.last === undefined) this.required.push(transcript.owner, listed);
     }
     await upload?.commit({ ...team, id: threadWorkflowId(cadre, this.key) }, store);
   }
@@ -102,17 +105,17 @@ class ThreadTarget implements WriteTarget {
   }
 
   async findReused(late: readonly string[]): Promise<string[]> {
-    const { client, key, epoch } = this;
+    const { client, key, last } = this;
     const { isHeld } = await readHold(client, key);
-    return findReusedRecords(client.artifacts, { key, epoch, isHeld }, late);
+    return findReusedRecords(client.artifacts, { key, epoch: last?.epoch, isHeld }, late);
   }
 
   private async isIntact(): Promise<boolean> {
-    const [first, found] = await Promise.all([
-      this.epoch === undefined ? undefined : new Claims(this.client.artifacts, this.key).readFirst(),
+    const [hasLast, found] = await Promise.all([
+      this.last === undefined || new Claims(this.client.artifacts, this.key).has(this.last),
       Promise.all(this.required.map((record) => record.read())),
     ]);
-    return first?.epoch === this.epoch && !found.includes(undefined);
+    return hasLast && !found.includes(undefined);
   }
 }
 

@@ -20,6 +20,7 @@ import type { TaskFiles } from '../../workspace/client/task-files';
 import { readThreadFiles } from '../../workspace/client/thread-files';
 import { repeatRefusal } from './dispatch-turn';
 import { confirmDispatch, watchDispatch } from './watch-dispatch';
+import { findLostTask } from './lost-task';
 import { queueTurn } from './queue-turn';
 import { type QueueState, type ThreadHead, ThreadQueue } from './thread-queue';
 import { TurnHandle } from './turn-handle';
@@ -444,6 +445,15 @@ export class Thread<Answer = string> {
       ? turns.filter((turn) => !named.includes(turn))
       : await this.filterNotices(turns.slice(1));
     for (const turn of turns.toReversed()) if (!spared.includes(turn)) await this.handleOf(turn).cancel();
+    for (const turn of named ?? []) if (!turns.includes(turn)) await this.cancelLost(turn);
+  }
+
+  /** Cancels a turn of this thread that a restore of the store has removed from the queue. */
+  private async cancelLost(turn: string): Promise<void> {
+    const lost = isTurn(turn)
+      ? await findLostTask(this.client.temporal, this.recordsOf(turn), turn)
+      : undefined;
+    if (lost?.isRunning && lost.key === this.key) await this.handleOf(turn).cancel();
   }
 
   /** @internal Returns the running turn if it waits for a person. */

@@ -5,7 +5,7 @@ import type { HistoryFact } from '../../../core/history-facts';
 import { DENIED_MEMO } from '../../../core/names';
 import { readOutcome } from '../../../core/thread/entry-outcome';
 import type { TurnOutcome, TurnStart } from '../../../core/thread/records';
-import { DROPPED, WITHDRAWN } from '../../../core/thread/turn-task';
+import { DROPPED, ID_TAKEN, WITHDRAWN } from '../../../core/thread/turn-task';
 import { isRecord } from '../../../core/json';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { accessDenied } from '../../../core/store-outage';
@@ -16,11 +16,14 @@ import { reportLostServer } from '../../../client/connection/lost-server';
 import { withNoWorkerWarning } from '../../../client/deployment/warn-of-no-worker';
 import { TaskFailedError } from '../../../client/task/task-failed-error';
 import { TaskHandle } from '../../../assembly/task-handle';
+import { type LostTask, findLostTask } from './lost-task';
 import type { ThreadQueue } from './thread-queue';
 import { pause } from '../../../util/waiting';
 
 const POLL_MINIMUM = 25;
 const POLL_MAXIMUM = 1000;
+/** Time in ms after which a wait for the start also looks for a lost task. */
+const LOST_CHECK_AFTER = 1000;
 
 /** Methods of {@link TaskHandle} that wait for the start of the task. */
 const CALLS = [
@@ -82,7 +85,9 @@ export class TurnHandle<Answer> extends TaskHandle<Answer> {
 
   /** Removes a queued turn and its message from the thread. Cancels a running turn. */
   override async cancel(): Promise<void> {
-    if ((await this.#records.withdraw()).kind === 'withdrawn') return this.#queue.remove(this.id);
+    const start = await this.#records.start.read();
+    if (start === undefined && (await this.#findLostTask())?.isRunning) return super.cancel();
+    if ((start ?? (await this.#records.withdraw())).kind === 'withdrawn') return this.#queue.remove(this.id);
     await this.#waitForStart();
     await super.cancel();
   }
@@ -110,7 +115,12 @@ export class TurnHandle<Answer> extends TaskHandle<Answer> {
 
   /** Waits until the turn has begun in its task, or has left the queue. Throws TaskNotFound if it was dropped. */
   async #waitForStart(signal?: AbortSignal): Promise<void> {
-    await poll(signal, async () => (await this.#checkStart()) || !(await this.#isQueued()));
+    const began = performance.now();
+    await poll(signal, async () => {
+      if ((await this.#checkStart()) || !(await this.#isQueued())) return true;
+      const isLate = this.#hasTask && performance.now() - began > LOST_CHECK_AFTER;
+      return isLate && (await this.#findLostTask()) !== undefined;
+    });
     if (!this.#hasBegun && !signal?.aborted) await this.#refuseIfDropped();
   }
 
@@ -120,10 +130,25 @@ export class TurnHandle<Answer> extends TaskHandle<Answer> {
     return (this.#hasBegun ||= this.#hasTask && (await this.#records.start.read())?.kind === 'started');
   }
 
+  /** Returns undefined if the task belongs to another message with the same id. */
+  async #findLostTask(): Promise<LostTask | undefined> {
+    const lost = await findLostTask(this.#temporal, this.#records, this.id);
+    if (!lost?.isOwn) return undefined;
+    this.#hasTask = true;
+    this.#hasBegun = true;
+    return lost;
+  }
+
   async #refuseIfDropped(): Promise<void> {
     const [start, sent] = await Promise.all([this.#records.start.read(), this.#records.message.read()]);
+    if (start === undefined && (await this.#findLostTask())) return;
+    if (start?.kind === 'withdrawn' && start.refusal?.message === ID_TAKEN.message)
+      throw new CadreError('MessageRefused', ID_TAKEN.message);
     if (start === undefined && sent === undefined)
-      throw new CadreError('TaskNotFound', `${this.id} was deleted with its thread`);
+      throw new CadreError(
+        'TaskNotFound',
+        `${this.id} was deleted with its thread, or lost in a restore of the store`,
+      );
     if (start === undefined || (start.kind === 'withdrawn' && start.refusal?.type === DROPPED.type))
       throw new CadreError('TaskNotFound', `${this.id}: ${DROPPED.message}`);
   }

@@ -26,7 +26,7 @@ export async function makeTurnInput(
   const budget = request.budget ?? state.budget;
   const limited = budget && (await applyBudget(request.key, budget, state, client));
   return {
-    goal: oneLine(sent.text, GOAL_MAXIMUM_LENGTH) || 'A message without text',
+    goal: makeTurnGoal(sent),
     generatedGoal: true,
     ...limited?.task,
     ...scopeOf(request),
@@ -36,6 +36,10 @@ export async function makeTurnInput(
       ...omitUndefined({ budget, beforeAccount: limited?.beforeAccount }),
     },
   };
+}
+
+export function makeTurnGoal({ text }: SentText): string {
+  return oneLine(text, GOAL_MAXIMUM_LENGTH) || 'A message without text';
 }
 
 /**

@@ -6,20 +6,32 @@ import { isModelAgent } from '../../../activities/model-agent-mark';
 import { hasTeamDefaults } from '../../../activities/team/team-mark';
 import { omitUndefined } from '../../../core/omit-undefined';
 import type { Plan } from '../../../core/task/plan';
-import type { SentText, ThreadState, TurnStart } from '../../../core/thread/records';
+import type { SentText, StartedTurn, ThreadState, TurnStart } from '../../../core/thread/records';
 import { ANSWER_STEP } from '../../../core/thread/turn';
-import { DROPPED, type TurnInput, type TurnPlace } from '../../../core/thread/turn-task';
+import {
+  DROPPED,
+  ID_TAKEN,
+  type TurnInput,
+  type TurnPlace,
+  hashMessage,
+} from '../../../core/thread/turn-task';
 import { load } from '../../../storage/stored-values';
 import { keepOpenedTurn } from '../../../storage/thread/opened-turns';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
+import { ThreadQueue } from '../client/thread-queue';
 import type { TurnDependencies } from './dependencies';
 import { isTakenBack, withTrustOf } from './notice-turns';
 import { refuseFiles } from './refuse-files';
 import { type Rewound, rewind } from './rewind';
 
-/** Returns `waits` while a turn that this one replaces is ending or being undone. `runId`: that of the turn's task. */
+/** Returns `waits` while an earlier turn is ending or being undone. `runId`: that of the turn's task. */
 export async function beginTurn(
-  { key, turn }: Pick<TurnPlace, 'key' | 'turn'>,
+  {
+    key,
+    turn,
+    message,
+    isRecovered,
+  }: Pick<TurnPlace, 'key' | 'turn' | 'message'> & Pick<StartedTurn, 'isRecovered'>,
   { turn: settings, ...task }: TurnInput,
   dependencies: TurnDependencies,
   runId?: string,
@@ -40,6 +52,14 @@ export async function beginTurn(
       `The message of ${turn} is not in this worker's artifact store. Clients and workers must use the same store`,
     );
     return { kind: 'withdrawn', refusal: DROPPED };
+  }
+  if (message && message.hash !== hashMessage(sent)) return { kind: 'withdrawn', refusal: ID_TAKEN };
+  // The store was restored after the start of the task, so the turn may have lost its place.
+  if (ended.ended < settings.ended || (message && message.at !== (sent.at ?? 0))) {
+    const { turns } = await new ThreadQueue(dependencies, key).open();
+    if (!turns.includes(turn)) return { kind: 'withdrawn', refusal: DROPPED };
+    const isFirst = turns[0] === turn && (await transcript.state(ended.ended)).ended === ended.ended;
+    if (!isFirst) return 'waits';
   }
   if (sent.notice && (await isTakenBack(artifacts, sent.notice)))
     return records.start.write({ kind: 'withdrawn' });
@@ -71,7 +91,7 @@ export async function beginTurn(
     state: { ...withTrustOf(sent, before), ...omitUndefined({ budget, beforeAccount }) },
     task: { ...task, plan },
     isIndexed: true,
-    ...omitUndefined({ keepsInput, after, keptNotices }),
+    ...omitUndefined({ keepsInput, after, keptNotices, isRecovered }),
   });
   if (stored.kind === 'started' && runId) keepOpenedTurn(runId, { start: stored, sent });
   return stored;

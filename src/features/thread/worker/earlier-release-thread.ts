@@ -38,7 +38,8 @@ export async function beginEarlierTurn(
 }
 
 export async function endEarlierTurn(turn: string, dependencies: TurnDependencies): Promise<number> {
-  const { key, ended } = await endTurn(turn, dependencies);
+  const { key, ended = 0 } = (await endTurn(turn, dependencies)) ?? {};
+  if (key === undefined) return ended;
   const queue = new ThreadQueue(dependencies, key);
   if ((await queue.read()).items.some(({ claim }) => claim !== undefined)) await queue.wake();
   return ended;

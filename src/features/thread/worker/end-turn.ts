@@ -5,7 +5,7 @@ import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { knownUsage } from '../../../client/task/task-cost';
 import { describeTask } from '../../../client/task/task-description';
 import { usageByAgent } from '../../../core/cost';
-import { CadreError } from '../../../core/failures';
+import { isCadreError } from '../../../core/failures';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { type TaskState, INITIAL_TASK_STATE, isOpen, stepState } from '../../../core/task/state';
 import type { EndedTurn, History, ThreadState } from '../../../core/thread/records';
@@ -23,17 +23,20 @@ import { type Speaker, type TurnReport, readSpeakers, reportAnswer } from './tur
 import { endUnanswered } from './notice-turns';
 import { startTurnHook } from './start-turn-hook';
 import { WITHDRAWN } from '../../../core/thread/turn-task';
-import { reportFailure } from './failure-report';
+import { reportFailure, reportLoss } from './failure-report';
 import { ANSWER_STEP } from '../../../core/thread/turn';
 
 const SHOWN_MAXIMUM_BYTES = 32 * 1024 * 1024;
 
-/** `known`: the final state of its task. Default: the history decides. Returns the thread and its number of entries. */
+/**
+ * `known`: the final state of its task. Default: the history decides. Returns the thread and its number of entries, or
+ * undefined if the store does not have the turn's start.
+ */
 export async function endTurn(
   turn: string,
   dependencies: TurnDependencies,
   known?: TaskState,
-): Promise<{ readonly key: string; readonly ended: number }> {
+): Promise<{ readonly key: string; readonly ended: number } | undefined> {
   const { artifacts } = dependencies;
   const records = new TurnRecords(artifacts, turn);
   const final = known ?? (await readFinalState(turn, dependencies));
@@ -47,7 +50,7 @@ export async function endTurn(
   ]);
   const startHook = (key: string, entry: EndedTurn): Promise<void> =>
     startTurnHook(key, entry, task, dependencies);
-  if (start?.kind === 'withdrawn' && sent?.notice)
+  if (start?.kind === 'withdrawn' && sent?.notice && known?.plan === undefined)
     return endUnanswered(
       artifacts,
       turn,
@@ -55,17 +58,30 @@ export async function endTurn(
       start.refusal ?? WITHDRAWN,
       startHook,
     );
-  if (start?.kind !== 'started' || sent === undefined)
-    throw new CadreError('ArtifactMissing', `The records of ${turn} are not in this worker's artifact store`);
+  if (start?.kind !== 'started' || sent === undefined) {
+    log.warn(
+      `The start of ${turn} is not in this worker's artifact store. The store was restored from a backup, or the workers use different stores`,
+    );
+    return undefined;
+  }
   const ended = { turn, start, sent, said, task };
   const step = stepState(task, ANSWER_STEP);
   const report = await (task.phase.kind === 'completed' && step.kind === 'completed'
     ? reportAnswer(ended, speakers, step.output, dependencies)
-    : reportFailure(ended, dependencies));
+    : reportFailure(ended, dependencies)
+  ).catch((error: unknown) => {
+    if (isCadreError(error) && error.type === 'ArtifactMissing') return reportLoss(ended, error);
+    throw error;
+  });
   const transcript = new Transcript(artifacts, start.key);
   const [shown, appended] = await Promise.all([
     storeShownParts(records, report),
-    appendExchange(artifacts, start.key, summarised ?? start.state.history, report.exchange),
+    appendExchange(
+      artifacts,
+      start.key,
+      (start.isRecovered ? undefined : summarised) ?? start.state.history,
+      report.exchange,
+    ),
   ]);
   const ui = { usage: addUsage(...usageByAgent(task).values()), at: Date.now(), ...shown };
   const { notice } = sent;

@@ -56,6 +56,26 @@ export async function reportFailure(ended: EndedTask, dependencies: TurnDependen
   };
 }
 
+/** Describes a turn whose answer or calls the store has lost, so that its thread can continue. */
+export function reportLoss(ended: EndedTask, { type, message }: FailureInfo): TurnReport {
+  const { turn, start } = ended;
+  const { agent } = start;
+  const failure = { type, message };
+  const note =
+    '[The answer to this message was lost. Its calls may have run, so check their effects before you repeat them.]';
+  const messages = [
+    { role: 'user', content: askedIn(ended, false) },
+    { role: 'assistant', content: note },
+  ];
+  return {
+    outcome: { failure },
+    answer: { id: turn, role: 'assistant', turn, text: '', parts: [], agent, failure },
+    shown: undefined,
+    exchange: [{ agent, messages }],
+    handoff: keptHandoff(start),
+  };
+}
+
 /** Returns the user's messages. The next turn hides them if a provider refuses them again. */
 function askedIn({ sent, said }: EndedTask, overflowed: boolean): ChatMessage['content'] {
   const texts = [sent, ...said].map(({ text }) => text).filter((text) => text.trim() !== '');

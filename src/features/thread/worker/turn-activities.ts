@@ -76,9 +76,14 @@ async function closeTurn(place: TurnPlace, state: TaskState, dependencies: TurnD
     if ((await records.message.read()) === undefined) return;
     await records.withdraw('failure' in state.phase ? state.phase.failure : undefined);
   }
-  if (state.plan !== undefined || (await records.isOpen())) await endTurn(turn, dependencies, state);
-  // A sender who claims a number after this read wakes the queue itself.
   const queue = new ThreadQueue(dependencies, key);
+  const needsEnd = state.plan !== undefined || (await records.isOpen());
+  if (needsEnd && (await endTurn(turn, dependencies, state)) === undefined) {
+    // The queue takes the outcome of a lost task from its history.
+    if ((await queue.read()).turns.includes(turn)) await queue.wake({ isEnding: true });
+    return;
+  }
+  // A sender who claims a number after this read wakes the queue itself.
   if ((await queue.claims.readNext(place))?.items.some((item) => item.turn === turn)) await queue.wake();
 }
 
