@@ -16,7 +16,7 @@ const FIX =
 /**
  * Runs `work` with a worker in this process, for as long as {@link RepairCheck} allows one. After the first obstacle,
  * `work` waits for other workers, even if the obstacle disappears. `setWorker` gets the worker, and undefined if it
- * stops early.
+ * stops early. `work` may have begun, and must return the same promise at each call.
  */
 export async function withCheckedWorker<Result>(
   session: Session,
@@ -31,9 +31,8 @@ export async function withCheckedWorker<Result>(
     writeObstacles('No worker runs, and this command starts none', obstacles, output);
     return work();
   }
-  let working: Promise<Result> | undefined;
   const watched = async (): Promise<void> => {
-    const found = await untilObstacle((working = work()), check);
+    const found = await untilObstacle(work(), check);
     if (found.length === 0) return;
     writeObstacles('This command stops its worker', found, output);
     setWorker(undefined);
@@ -41,7 +40,7 @@ export async function withCheckedWorker<Result>(
   const { withWorkerHere } = await import('../with-worker-here.js');
   // A sweep would resume all terminated tasks of the team.
   await withWorkerHere(session, output, setWorker, watched, { sweep: false });
-  return working ?? work();
+  return work();
 }
 
 /** Returns an empty list if `working` resolves first, and rejects if it rejects first. */
