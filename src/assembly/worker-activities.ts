@@ -128,5 +128,8 @@ export function assembleActivities(options: Settled, serve: readonly string[]): 
       isCancelled: (batch) => isCancelRequested(options.client, batch),
     }),
   };
-  return { all: { ...own, ...releaseOnFailure(builtIn, options) }, ofPools: { ...activities, ...PROBE_ACTIVITIES } };
+  return {
+    all: { ...own, ...releaseOnFailure(builtIn, options) },
+    ofPools: { ...activities, ...PROBE_ACTIVITIES },
+  };
 }

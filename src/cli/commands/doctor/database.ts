@@ -4,6 +4,9 @@ import type { Database } from '../../../storage/postgres/database';
 import { Objects } from '../../../storage/postgres/objects';
 import { type Finding, ok } from './finding';
 
+/** Time in ms for which a connection is tried again. A wrong host or port should show soon. */
+const PATIENCE = 3000;
+
 /** Reports the parameters of PostgreSQL addresses that have no effect. The check of each store reports an invalid address. */
 export function checkAddresses(): Finding[] {
   return ['CADRE_ARTIFACTS', 'CADRE_LEDGER', 'CADRE_STREAMS'].flatMap((variable): Finding[] => {
@@ -20,13 +23,15 @@ export function checkAddresses(): Finding[] {
 /** Makes the tables if necessary, and checks the role's rights and the server's settings. Throws the store's outage. */
 export async function checkDatabase(check: 'artifacts' | 'ledger', database: Database): Promise<Finding> {
   const { location, schema } = database;
+  const outage = check === 'ledger' ? 'LedgerUnavailable' : 'ArtifactsUnavailable';
+  await database.connect(outage, () => Promise.resolve(), PATIENCE);
   const [server] = await database.query<{
     version: string;
     fsync: string;
     role: string;
     denied: string | null;
   }>(
-    check === 'ledger' ? 'LedgerUnavailable' : 'ArtifactsUnavailable',
+    outage,
     `SELECT split_part(current_setting('server_version'), ' ', 1) AS version, current_setting('fsync') AS fsync,
        quote_ident(current_user) AS role,
        (SELECT string_agg(DISTINCT oid::regclass::text, ', ') FROM pg_class, unnest('{SELECT,INSERT,UPDATE,DELETE}'::text[]) AS privilege
