@@ -457,6 +457,7 @@ async function main() {
       await recordElection(client, temporal);
       await recordBreaker(client, temporal);
       await recordThrottle(client, temporal);
+      await recordTenants(client, temporal, 'throttle-turns');
       await recordBudget(client, temporal);
       await recordReopenedBudget(client, temporal);
       await recordAgents(client, temporal);
@@ -960,6 +961,40 @@ async function recordThrottle(client, temporal) {
   if (isRecorded('throttle')) return;
   const { throttleId } = require('../dist/core/names');
   write('throttle', await temporal.workflow.getHandle(throttleId(client.cadre, 'limited')).fetchHistory());
+}
+
+/**
+ * Records a throttle whose backlog has two tenants. `throttle-oldest-first` has the same reports, and was recorded
+ * with the workflow of 0.3.0.
+ */
+async function recordTenants(client, temporal, shape) {
+  if (isRecorded(shape)) return;
+  const { throttleId } = require('../dist/core/names');
+  const { reportToThrottle } = require('../dist/features/throttle/client/report-to-throttle');
+  const { workflowId } = await temporal.workflow.start('sleeper', { workflowId: shape, taskQueue: 'none' });
+  const claim = (id, tenant, throttled) => ({
+    id,
+    tenant,
+    throttled,
+    atOnce: 1,
+    patience: 0,
+    address: { workflowId, step: id },
+  });
+  const reports = [
+    [
+      { id: 'first', tenant: 'big', atOnce: 1, ran: 60_000 },
+      claim('big1', 'big', 9),
+      claim('big2', 'big', 8),
+    ],
+    [{ id: 'first', tenant: 'big', atOnce: 1, ran: 60_000 }, claim('small', 'small', 0)],
+    [{ id: 'first', ended: true, calledAgo: 0, ran: 60_000 }],
+    [claim('big1', 'big', 10)],
+    // Only a throttle with turns gives this step the permit, and wakes no other.
+    [{ id: 'big1', ended: true, calledAgo: 0, ran: 60_000 }, claim('small', 'small', 1)],
+  ];
+  for (const [turn, claims] of reports.entries())
+    await reportToThrottle(temporal, client.cadre, shape, { worker: 'a', turn, claims });
+  write(shape, await temporal.workflow.getHandle(throttleId(client.cadre, shape)).fetchHistory());
 }
 
 /**

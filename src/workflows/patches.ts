@@ -64,6 +64,8 @@ const PATCHES = {
   'orders-queued-calls': 'unreleased',
   /** The resume of a terminated turn undoes its steps without notifying the thread. */
   'reports-resumed-undo': 'unreleased',
+  /** A throttle serves its oldest steps first. Only runs with steps of several tenants record this patch. */
+  'tenants-take-turns': 'unreleased',
 } as const satisfies Record<string, Release>;
 
 /** Calls Temporal's `patched`. It records a marker and returns true, except in the replay of a history without one. */

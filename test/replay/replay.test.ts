@@ -135,6 +135,8 @@ test('there is a recording for every kind of workflow', () => {
       'shared-knowledge',
       'thread',
       'throttle',
+      'throttle-oldest-first',
+      'throttle-turns',
       'throttled',
       'turn',
       'turn-cancelled',

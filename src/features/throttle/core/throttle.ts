@@ -10,6 +10,7 @@
  * 5. While the step with the most refusals waits on its timer, much newer steps cannot take the last free permit.
  * 6. The lowest limits of all claims apply.
  * 7. Steps with a long wait sleep in the backlog. They are woken in order, and newer steps cannot pass them.
+ * 8. Tenants take turns in the line and in the backlog. Rules 4, 5 and 7 order the steps of one tenant.
  */
 import { THROTTLE_POLL_MAXIMUM } from '../../../core/breaker/refusal';
 import { inputInvalid } from '../../../core/failures';
@@ -23,12 +24,23 @@ import {
   countRefusals,
   isSameStep,
 } from './backlog';
+import {
+  type OfTenant,
+  type Turns,
+  countAhead,
+  endTurn,
+  estimateTurn,
+  expectReturn,
+  interleave,
+  isSameTenant,
+  updateTurns,
+} from './turns';
 
 /** Time without a report after which the permits of a worker return. */
 export const LEASE = 20_000;
 
 /** The request of one attempt for a permit. */
-export interface Claim {
+export interface Claim extends OfTenant {
   readonly id: string;
   readonly atOnce?: number;
   readonly perSecond?: number;
@@ -62,7 +74,9 @@ export interface ThrottleReply {
   readonly refused: Readonly<Record<string, number>>;
 }
 
-interface Entry extends Pick<Claim, 'id' | 'atOnce' | 'perSecond' | 'undoes' | 'throttled' | 'address'> {
+interface Entry
+  extends OfTenant,
+    Pick<Claim, 'id' | 'atOnce' | 'perSecond' | 'undoes' | 'throttled' | 'address'> {
   readonly worker: string;
   /** Latest start that the attempt can wait for. */
   readonly until: number;
@@ -84,8 +98,8 @@ export interface ThrottleState {
   readonly duration: number;
   /** Time at which the next refused step should ask again. */
   readonly next: number;
-  /** The step on a timer that was refused most often, and the time until which the throttle expects it back. */
-  readonly oldest?: { readonly throttled: number; readonly until: number } | undefined;
+  /** The step on a timer that was refused most often, of the tenant whose turn comes first. `until`: it is expected back by then. */
+  readonly oldest?: (OfTenant & { readonly throttled: number; readonly until: number }) | undefined;
   readonly backlog?: readonly Sleeper[];
   /** The limits at the last refusal. They apply to the backlog while there are no claims. */
   readonly limits?: Pick<Claim, 'atOnce' | 'perSecond'> | undefined;
@@ -93,6 +107,8 @@ export interface ThrottleState {
   readonly sleptAt?: number | undefined;
   /** Number of woken steps in a row that did not return. As many more are woken, to get past cancelled steps quickly. */
   readonly missed?: number;
+  /** Absent until the workflow has seen two tenants. */
+  readonly turns?: Turns;
 }
 
 export const IDLE_THROTTLE: ThrottleState = { workers: {}, entries: [], calls: [], duration: 200, next: 0 };
@@ -130,7 +146,9 @@ export function answerReport(
 ): [ThrottleState, ThrottleReply] {
   const { worker, turn } = report;
   if (turn <= (before.workers[worker]?.turn ?? -1)) return [before, { granted: {}, refused: {} }];
-  const [state, refused] = refuse(grant(record(before, report, now), now), worker, now, random);
+  const recorded = orderByTurns(record(before, report, now), now);
+  const [after, refused] = refuse(orderByTurns(grant(recorded, now), now), worker, now, random);
+  const state = orderByTurns(after, now);
   const granted = state.entries.flatMap(({ id, worker: of, startAt }): [string, number][] =>
     of === worker && startAt !== undefined ? [[id, Math.max(0, startAt - now)]] : [],
   );
@@ -172,6 +190,14 @@ export function removeSleepers(state: ThrottleState, workflowId: string): Thrott
   return { ...state, backlog, missed: backlog.length === 0 ? 0 : (state.missed ?? 0) + 1 };
 }
 
+/** Updates the list of waiting tenants, and sorts the backlog by it. */
+function orderByTurns(state: ThrottleState, now: number): ThrottleState {
+  if (state.turns === undefined) return state;
+  const { backlog = [], entries } = state;
+  const turns = updateTurns(state.turns, [...backlog, ...entries], now);
+  return { ...state, turns, backlog: interleave(turns, backlog) };
+}
+
 /** Counts the steps that could start within about {@link LINE}. `changesAt`: times at which that changes without a report. */
 function countPlaces(state: ThrottleState, now: number): { places: number; changesAt: number[] } {
   const { atOnce, perSecond } = limitsOf(state);
@@ -180,7 +206,8 @@ function countPlaces(state: ThrottleState, now: number): { places: number; chang
   const rateAllows = (earliestStart(state, perSecond, now) ?? Infinity) - LINE;
   const byRate = rateAllows > now ? 0 : Math.ceil(perSecond) - permits.filter(({ called }) => !called).length;
   const free = atOnce - permits.length;
-  const keptUntil = oldest && first && isMuchNewer(countRefusals(first, now), oldest) ? oldest.until : 0;
+  const next = first && { ...first, throttled: countRefusals(first, now) };
+  const keptUntil = oldest && next && yieldsTo(oldest, next, state.turns) ? oldest.until : 0;
   const isKept = now < keptUntil && (free <= 1 || perSecond < 1);
   const places = isKept ? 0 : Math.min(free, byRate) + Math.floor(LINE / spacingOf(state));
   return { places, changesAt: perSecond < 1 ? [rateAllows, keptUntil] : [keptUntil] };
@@ -194,10 +221,15 @@ function record(state: ThrottleState, { worker, turn, claims }: ThrottleReport, 
   const known = new Set(state.entries.flatMap((entry) => (entry.worker === worker ? [entry.id] : [])));
   const added = claims
     .filter(({ id, ended }) => !known.has(id) && !ended)
-    .map(({ id, atOnce, perSecond, undoes, address, throttled: refusals }): Entry => {
+    .map(({ id, atOnce, perSecond, undoes, address, tenant, throttled: refusals }): Entry => {
       const sleeper = findSleeper(state, address);
       const throttled = sleeper === undefined ? refusals : countRefusals(sleeper, now);
-      return { id, worker, until: now, ...omitUndefined({ atOnce, perSecond, undoes, throttled, address }) };
+      return {
+        id,
+        worker,
+        until: now,
+        ...omitUndefined({ atOnce, perSecond, undoes, throttled, address, tenant }),
+      };
     });
   const entries: Entry[] = [];
   const calls = [...state.calls];
@@ -221,8 +253,10 @@ function record(state: ThrottleState, { worker, turn, claims }: ThrottleReport, 
         ...(hasCalled ? { called: true } : {}),
       });
   }
-  const next = state.entries.length === 0 ? 0 : state.next;
   const oldest = now < (state.oldest?.until ?? 0) ? state.oldest : undefined;
+  // While a permit is kept for a tenant, the other steps gain nothing by asking again at once.
+  const isKept = (state.turns?.length ?? 0) > 1 && (oldest?.throttled ?? 0) > REFUSALS_BEFORE_KEEPING;
+  const next = state.entries.length === 0 && !isKept ? 0 : state.next;
   return { ...state, workers, entries, calls: calls.sort((a, b) => a - b), duration, next, oldest };
 }
 
@@ -231,12 +265,12 @@ function grant(state: ThrottleState, now: number): ThrottleState {
   const calls = state.calls.filter((at) => perSecond === Infinity || now < at + windowOf(perSecond));
   const entries = [...state.entries];
   let free = atOnce - entries.filter(hasPermit).length;
-  let { oldest, backlog = [], missed = 0 } = state;
+  let { oldest, turns, backlog = [], missed = 0 } = state;
   for (const entry of lineOf(state)) {
     const { undoes, throttled = 0 } = entry;
     if (isBehindBacklog(state, entry, now)) continue;
     const isLastPermit = free === 1 || perSecond < 1;
-    if (free <= 0 || (!undoes && isMuchNewer(throttled, oldest) && isLastPermit)) break;
+    if (free <= 0 || (!undoes && yieldsTo(oldest, entry, turns) && isLastPermit)) break;
     const startAt = earliestStart({ entries, calls }, perSecond, now);
     if (startAt === undefined) break;
     if (startAt > entry.until) continue;
@@ -245,28 +279,42 @@ function grant(state: ThrottleState, now: number): ThrottleState {
     backlog = backlog.filter((one) => !isSameStep(one, address));
     missed = 0;
     free -= 1;
-    if (throttled >= (oldest?.throttled ?? 0)) oldest = undefined;
+    if (oldest && isSameTenant(turns, entry, oldest) && throttled >= oldest.throttled) oldest = undefined;
+    turns = endTurn(turns, entry);
   }
-  return { ...state, entries, calls, oldest, backlog, missed };
+  return { ...state, entries, calls, oldest, backlog, missed, turns };
 }
 
-function isMuchNewer(throttled: number, oldest: ThrottleState['oldest']): boolean {
-  return (oldest?.throttled ?? 0) > MUCH_NEWER_FACTOR * throttled + REFUSALS_BEFORE_KEEPING;
+type Ranked = Pick<Claim, 'tenant' | 'throttled'>;
+
+/** Returns true if `step` must leave the last free permit to the oldest step. */
+function yieldsTo(oldest: ThrottleState['oldest'], step: Ranked, turns: Turns): boolean {
+  if (oldest === undefined) return false;
+  if (isSameTenant(turns, oldest, step))
+    return oldest.throttled > MUCH_NEWER_FACTOR * (step.throttled ?? 0) + REFUSALS_BEFORE_KEEPING;
+  return oldest.throttled > REFUSALS_BEFORE_KEEPING && countAhead(turns, oldest) < countAhead(turns, step);
+}
+
+/** Returns true if a refused step becomes the oldest one. */
+function replaces(oldest: ThrottleState['oldest'], step: Ranked, turns: Turns): boolean {
+  if (oldest === undefined) return true;
+  if (isSameTenant(turns, oldest, step)) return (step.throttled ?? 0) >= oldest.throttled;
+  return countAhead(turns, step) < countAhead(turns, oldest);
 }
 
 function findSleeper({ backlog }: ThrottleState, address: StepAddress | undefined): Sleeper | undefined {
   return address && backlog?.find((one) => isSameStep(one, address));
 }
 
-/** Returns true if the claim must leave the permits to older steps in the backlog. */
-function isBehindBacklog(
-  state: ThrottleState,
-  { undoes, address, throttled = 0 }: Entry,
-  now: number,
-): boolean {
-  const first = state.backlog?.[0];
-  if (first === undefined || undoes || isSameStep(first, address)) return false;
-  return findSleeper(state, address)?.wokenAt === undefined && throttled < countRefusals(first, now);
+/** Returns true if the claim must leave the permits to the backlog: to another tenant, or to older steps of its own. */
+function isBehindBacklog(state: ThrottleState, entry: Entry, now: number): boolean {
+  const { backlog = [], turns } = state;
+  const { undoes, address, throttled = 0 } = entry;
+  const [first] = backlog;
+  if (first === undefined || undoes || findSleeper(state, address)?.wokenAt !== undefined) return false;
+  if (countAhead(turns, first) < countAhead(turns, entry)) return true;
+  const own = backlog.find((one) => isSameTenant(turns, one, entry));
+  return own !== undefined && !isSameStep(own, address) && throttled < countRefusals(own, now);
 }
 
 /** Removes the claims of `worker` whose turn is too far away. Returns when each should ask again. */
@@ -284,31 +332,33 @@ function refuse(
       (entry.until <= now || (place >= room && !entry.undoes) || isBehindBacklog(state, entry, now)),
   );
   const rateAllows = earliestStart(state, limitsOf(state).perSecond, now) ?? now;
-  let { next, oldest, limits, sleptAt, backlog = [] } = state;
+  let { next, oldest, turns, limits, sleptAt, backlog = [] } = state;
   const jitter = (maximum: number): number => Math.ceil((maximum * (1 + random())) / 2);
-  const refused = leaving.map(
-    ({ id, undoes, address, atOnce, perSecond, throttled = 0 }): [string, number] => {
-      const at = Math.max(next, rateAllows - LINE, now + RETRY_MINIMUM);
-      const isTooFar = at > now + THROTTLE_POLL_MAXIMUM;
-      if (address !== undefined && (isTooFar || backlog.length > 0 || throttled >= REFUSALS_BEFORE_SLEEP)) {
-        const longer = addSleeper(backlog, address, throttled, now);
-        // A step that does not fit asks again before the backlog is empty, and then less often.
-        if (longer === undefined)
-          return [id, jitter(Math.min(SLEEP_MAXIMUM, BACKLOG_MAXIMUM * spacing * (throttled + 1)))];
-        backlog = longer;
-        sleptAt = now;
-        limits = omitUndefined({ atOnce, perSecond });
-        return [id, jitter(SLEEP_MAXIMUM)];
-      }
-      const wait = isTooFar ? jitter(THROTTLE_POLL_MAXIMUM) : Math.ceil(at - now);
-      if (!isTooFar) next = at + spacing;
-      if (!undoes && throttled >= (oldest?.throttled ?? 0))
-        oldest = { throttled: throttled + 1, until: now + wait + LATENESS };
-      return [id, wait];
-    },
-  );
+  const refused = leaving.map((entry): [string, number] => {
+    const { id, undoes, address, atOnce, perSecond, throttled = 0 } = entry;
+    const tenant = omitUndefined({ tenant: entry.tenant });
+    const turn = estimateTurn(turns, entry, { now, next, spacing });
+    const at = Math.max(turn, rateAllows - LINE, now + RETRY_MINIMUM);
+    const isTooFar = at > now + THROTTLE_POLL_MAXIMUM;
+    if (address !== undefined && (isTooFar || backlog.length > 0 || throttled >= REFUSALS_BEFORE_SLEEP)) {
+      const longer = addSleeper(backlog, { ...address, ...tenant }, throttled, now, turns);
+      // A step that does not fit asks again before the backlog is empty, and then less often.
+      if (longer === undefined)
+        return [id, jitter(Math.min(SLEEP_MAXIMUM, BACKLOG_MAXIMUM * spacing * (throttled + 1)))];
+      backlog = longer;
+      sleptAt = now;
+      limits = omitUndefined({ atOnce, perSecond });
+      return [id, jitter(SLEEP_MAXIMUM)];
+    }
+    const wait = isTooFar ? jitter(THROTTLE_POLL_MAXIMUM) : Math.ceil(at - now);
+    const until = now + wait + LATENESS;
+    if (!isTooFar && at >= next) next = at + spacing;
+    turns = expectReturn(turns, entry, { until, spacing, ...(!isTooFar && { at }) });
+    if (!undoes && replaces(oldest, entry, turns)) oldest = { ...tenant, throttled: throttled + 1, until };
+    return [id, wait];
+  });
   const entries = state.entries.filter((entry) => !leaving.includes(entry));
-  return [{ ...state, entries, next, oldest, backlog, limits, sleptAt }, Object.fromEntries(refused)];
+  return [{ ...state, entries, next, oldest, turns, backlog, limits, sleptAt }, Object.fromEntries(refused)];
 }
 
 /** Returns when the rate allows another call. Undefined if that depends on calls that are yet to come. */
@@ -349,10 +399,10 @@ function windowOf(perSecond: number): number {
   return 1000 / Math.min(1, perSecond);
 }
 
-function lineOf({ entries }: ThrottleState): Entry[] {
+function lineOf({ entries, turns }: ThrottleState): Entry[] {
   const line = entries.filter((entry) => !hasPermit(entry));
   const steps = line.filter(({ undoes }) => !undoes).sort((a, b) => (b.throttled ?? 0) - (a.throttled ?? 0));
-  return [...line.filter(({ undoes }) => undoes), ...steps];
+  return [...line.filter(({ undoes }) => undoes), ...interleave(turns, steps)];
 }
 
 function hasPermit({ startAt }: Entry): boolean {
@@ -376,8 +426,9 @@ function isClaim(claim: unknown): boolean {
     calledAgo = 0,
     ran = 0,
     address,
+    tenant = '',
   } = isRecord(claim) ? claim : {};
-  if (address !== undefined && !isAddress(address)) return false;
+  if (typeof tenant !== 'string' || (address !== undefined && !isAddress(address))) return false;
   const areLimits = [atOnce, perSecond].every((limit) => isAmount(limit) && limit !== 0);
   return typeof id === 'string' && areLimits && [throttled, patience, calledAgo, ran].every(isAmount);
 }

@@ -42,7 +42,10 @@ export class AttemptClaim implements ThrottlePermit {
   /** `changed` is called if the throttle needs a new report. */
   constructor(
     private readonly key: string,
-    private readonly fields: Pick<Claim, 'id' | 'atOnce' | 'perSecond' | 'undoes' | 'throttled' | 'address'>,
+    private readonly fields: Pick<
+      Claim,
+      'id' | 'atOnce' | 'perSecond' | 'undoes' | 'throttled' | 'address' | 'tenant'
+    >,
     private readonly attempt: ThrottledAttempt,
     private readonly changed: () => void,
   ) {

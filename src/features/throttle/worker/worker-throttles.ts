@@ -4,7 +4,7 @@
  * 1. One report per key is under way. Later changes go into the next one.
  * 2. A key without claims has no timer and sends nothing.
  */
-import { randomUUID } from 'node:crypto';
+import { createHash, randomUUID } from 'node:crypto';
 import { asyncLocalStorage } from '@temporalio/activity';
 import type { AnyAgent } from '../../../activities/define-agent';
 import type { ThrottlePermit, Throttles } from '../../../activities/throttle';
@@ -63,9 +63,10 @@ export class WorkerThrottles implements Throttles {
     const undoes = envelope.kind === 'undo' ? (true as const) : undefined;
     const { throttled } = attempt;
     const id = String((this.count += 1));
+    const tenant = envelope.tenant && hashTenant(envelope.tenant);
     const fields = {
       id,
-      ...omitUndefined({ atOnce, perSecond, undoes, throttled, address: findAddress(envelope) }),
+      ...omitUndefined({ atOnce, perSecond, undoes, throttled, tenant, address: findAddress(envelope) }),
     };
     const claim = new AttemptClaim(key, fields, attempt, changed);
     claims.all.add(claim);
@@ -115,6 +116,11 @@ export class WorkerThrottles implements Throttles {
     }
     this.byKey.delete(key);
   }
+}
+
+/** Returns a short name for a tenant, because the throttle's state has one per waiting step. */
+function hashTenant(tenant: string): string {
+  return createHash('sha256').update(tenant).digest('base64url').slice(0, 10);
 }
 
 /** Returns the address of a step that is an activity. The steps of batch rows run within the activity of their range. */

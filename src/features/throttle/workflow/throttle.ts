@@ -8,6 +8,7 @@ import {
 } from '@temporalio/workflow';
 import { withApplicationFailure } from '../../../core/failure-info';
 import { REPORT_UPDATE, WAKE_STEP_SIGNAL } from '../../../core/names';
+import { patched } from '../../../workflows/patches';
 import { sleepOrUntil } from '../../../workflows/sleep-or-until';
 import { followCurrentVersion } from '../../../workflows/versions';
 import {
@@ -20,6 +21,7 @@ import {
   removeSleepers,
   wakeSleepers,
 } from '../core/throttle';
+import type { OfTenant } from '../core/turns';
 
 /** After a crash, a busy worker must replay the history within the 2 s of one workflow task. */
 const HISTORY_MAXIMUM_EVENTS = 250;
@@ -35,6 +37,14 @@ export async function cadreThrottle(state: ThrottleState = IDLE_THROTTLE): Promi
   let signalsUnderWay = 0;
   const isLong = (): boolean =>
     workflowInfo().historyLength >= HISTORY_MAXIMUM_EVENTS || workflowInfo().continueAsNewSuggested;
+  const tenants = new Set<string | undefined>();
+  // A run with a single tenant records no patch, so that workers of 0.3.0 can replay it.
+  const noteTenants = (steps: readonly OfTenant[]): void => {
+    if (tenants.size < 2) for (const { tenant } of steps) tenants.add(tenant);
+    const takesTurns = tenants.size > 1 && patched('tenants-take-turns');
+    state = { ...state, turns: takesTurns ? (state.turns ?? []) : undefined };
+  };
+  noteTenants([...(state.turns ?? []), ...(state.backlog ?? [])]);
   const wake = (): void => {
     // The next run wakes them.
     if (isLong()) return;
@@ -55,6 +65,7 @@ export async function cadreThrottle(state: ThrottleState = IDLE_THROTTLE): Promi
     reportUpdate,
     (report) => {
       heard = Date.now();
+      noteTenants(report.claims);
       const [after, reply] = answerReport(state, report, heard, Math.random);
       state = after;
       wake();
