@@ -27,6 +27,7 @@ import { readFacts } from '../client/history/history-reader';
 import { reportLostServer } from '../client/connection/lost-server';
 import { answeredByWorker } from '../client/deployment/no-worker';
 import { withNoWorkerWarning } from '../client/deployment/warn-of-no-worker';
+import { waitForResult } from '../client/history/waiting-reader';
 import { raiseBudget } from '../client/budget/raise-budget';
 import { refusedUpdate } from '../client/task/refused-update';
 import { type FollowOptions, TaskLog } from '../client/history/task-log';
@@ -81,7 +82,7 @@ export class TaskHandle<Result = Record<string, unknown>> {
   async result(): Promise<Result> {
     try {
       const result: unknown = await withNoWorkerWarning(this.client, this.id, () =>
-        this.client.workflow.getHandle(this.id).result(),
+        waitForResult(this.client, this.id),
       );
       // Your own workflows may return any value.
       if (!isTaskResult(result)) return result as Result;

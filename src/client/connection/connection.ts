@@ -8,6 +8,7 @@ import {
 import { CadreError } from '../../core/failures';
 import { GRPC_STATUS, hasStatus } from './grpc-status';
 import { LOOPBACK, type ProxyConnection, proxyTo } from './proxy';
+import { isLimitStatus, startsWithFallback } from './server-limits';
 import { type TemporalConfig, readTemporalConfig } from './temporal-config';
 import { omitUndefined } from '../../core/omit-undefined';
 import type { TemporalExtensions, TemporalPlugin } from '../../storage/temporal-extensions';
@@ -142,6 +143,7 @@ const RECEIVED_MAXIMUM_BYTES = 256 * 1024 * 1024;
  * longer outage.
  */
 const repeatFailedCalls: NonNullable<ConnectionOptions['interceptors']>[number] = (options, nextCall) => {
+  if (startsWithFallback()) return repeatUnlessFull(options, nextCall);
   const isWait = options.method_definition.path.endsWith('/GetWorkflowExecutionHistory');
   return (isWait ? repeatWait : repeatCall)(options, nextCall);
 };
@@ -180,7 +182,13 @@ function isBusy({ code }: { readonly code: number }): boolean {
 }
 
 const repeatCall = makeGrpcRetryInterceptor(retryOptions(CALL_ATTEMPTS));
-const repeatWait = makeGrpcRetryInterceptor(retryOptions(WAIT_ATTEMPTS));
+const waitOptions = retryOptions(WAIT_ATTEMPTS);
+const repeatWait = makeGrpcRetryInterceptor(waitOptions);
+const repeatUnlessFull = makeGrpcRetryInterceptor({
+  ...waitOptions,
+  retryableDecider: (attempt, status) =>
+    !isLimitStatus(status) && waitOptions.retryableDecider(attempt, status),
+});
 
 type Interceptor = NonNullable<ConnectionOptions['interceptors']>[number];
 type Call = ReturnType<Interceptor>;

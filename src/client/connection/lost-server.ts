@@ -1,18 +1,22 @@
 /** If the Temporal server does not answer, replaces the SDK's error with ServerUnreachable. */
 import { CadreError, isCadreError } from '../../core/failures';
 import { GRPC_STATUS, hasStatus } from './grpc-status';
+import { isOverLimit } from './server-limits';
 import { decodingError } from '../extensions/unreadable-payload';
 
 /**
- * Returns ServerUnreachable if `error` means that no server answers, the typed error for a payload that cannot be
+ * Returns ServerUnreachable if `error` means that no server answers or accepts the request, the typed error for a payload that cannot be
  * decoded, and `error` otherwise.
  */
 export function orLostServer(error: unknown): unknown {
   if (isCadreError(error)) return error;
-  if (!isLost(error)) return decodingError(error) ?? error;
+  if (!isLost(error) && !isOverLimit(error)) return decodingError(error) ?? error;
   const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error;
   const reason = cause instanceof Error ? cause.message : String(cause);
-  return new CadreError('ServerUnreachable', `Lost the Temporal server: ${reason}`, { cause: error });
+  const message = isLost(error)
+    ? `Lost the Temporal server: ${reason}`
+    : `The Temporal server is at a limit: ${reason}. Try again, or raise \`frontend.namespaceCount\` or the server's rate limit`;
+  return new CadreError('ServerUnreachable', message, { cause: error });
 }
 
 function isLost(error: unknown): boolean {

@@ -3,9 +3,9 @@ import type { Client, Connection } from '@temporalio/client';
 import type { temporal } from '@temporalio/proto';
 import { CadreError } from '../../core/failures';
 import type { HistoryFact } from '../../core/history-facts';
-import { orAborted } from '../../core/or-aborted';
 import { pause } from '../../util/waiting';
 import { isNotFound } from '../connection/grpc-status';
+import { unlessOverLimit } from '../connection/server-limits';
 import {
   extstoreInboundOptions,
   visit,
@@ -13,6 +13,7 @@ import {
 } from '../extensions/sdk-payloads';
 import { type HistoryEvent, factsOf } from './history-decoder';
 import { SerializationContexts } from './serialization-contexts';
+import { WaitingReader, readPage } from './waiting-reader';
 
 /**
  * Run id with which Temporal finds the last run of a workflow. The facts of that run then have this `runId`
@@ -135,42 +136,104 @@ export async function* readRun(
   execution: { workflowId: string; runId: string },
   { follow = false, signal }: ReadOptions = {},
 ): AsyncGenerator<HistoryEvent> {
-  if (follow && (client.connection as Connection).testService) {
-    yield* pollRun(client, execution, signal);
-    return;
-  }
-  let nextPageToken: Uint8Array = new Uint8Array();
-  // The SDK adds a listener to the signal for each call and removes none. So each call has its own signal.
-  let call = new AbortController();
-  const abort = (): void => call.abort();
-  signal?.addEventListener('abort', abort);
   try {
-    do {
-      signal?.throwIfAborted();
-      call = new AbortController();
-      const request = {
-        namespace: client.options.namespace,
-        execution,
-        nextPageToken,
-        maximumPageSize: PAGE_BATCHES,
-        waitNewEvent: follow,
-      };
-      // The signal does not end a call that uses a worker's connection.
-      const asked = client.withAbortSignal(call.signal, () =>
-        client.workflowService.getWorkflowExecutionHistory(request),
-      );
-      const page = await orAborted(asked, call.signal);
-      await retrieveExternal(client, page);
-      yield* page.history?.events ?? [];
-      nextPageToken = page.nextPageToken ?? new Uint8Array();
-    } while (nextPageToken.length > 0);
+    if (!follow) yield* readPages(client, execution, signal);
+    else if ((client.connection as Connection).testService) yield* pollRun(client, execution, signal);
+    else yield* followRun(client, execution, signal);
   } catch (error) {
     // Throw the caller's reason for the abort, not the resulting error of the call.
     signal?.throwIfAborted();
     throw error;
-  } finally {
-    signal?.removeEventListener('abort', abort);
   }
+}
+
+/** Yields the events that a run has now. */
+async function* readPages(
+  client: Client,
+  execution: { workflowId: string; runId: string },
+  signal: AbortSignal | undefined,
+): AsyncGenerator<HistoryEvent> {
+  const request = { namespace: client.options.namespace, execution, maximumPageSize: PAGE_BATCHES };
+  let nextPageToken: Uint8Array = new Uint8Array();
+  do {
+    const page = await readPage(client, { ...request, nextPageToken, waitNewEvent: false }, signal);
+    await retrieveExternal(client, page);
+    yield* page.history?.events ?? [];
+    nextPageToken = page.nextPageToken ?? new Uint8Array();
+  } while (nextPageToken.length > 0);
+}
+
+/** Yields the events of a run until it closes. Polls while the server refuses waiting reads. */
+async function* followRun(
+  client: Client,
+  execution: { workflowId: string; runId: string },
+  signal: AbortSignal | undefined,
+): AsyncGenerator<HistoryEvent> {
+  const reader = new WaitingReader(client, signal);
+  const request = { namespace: client.options.namespace, maximumPageSize: PAGE_BATCHES, waitNewEvent: true };
+  let nextPageToken: Uint8Array = new Uint8Array();
+  /** With {@link PRESENT_RUN}, polls must stay with the run that the events so far belong to. */
+  let { runId } = execution;
+  let last = 0;
+  /** Id of the last polled event. Waiting reads continue from their own position, and so repeat events. */
+  let polled = 0;
+  for (;;) {
+    const asked = nextPageToken.length > 0 ? execution : { ...execution, runId };
+    const page = await reader.wait({ ...request, execution: asked, nextPageToken });
+    if (page !== undefined) {
+      await retrieveExternal(client, page);
+      for (const event of page.history?.events ?? []) {
+        if (Number(event.eventId) <= polled) continue;
+        last = Number(event.eventId);
+        if (execution.runId === PRESENT_RUN) runId = findRunId(event) ?? runId;
+        reader.noteNews();
+        yield event;
+      }
+      nextPageToken = page.nextPageToken ?? new Uint8Array();
+      if (nextPageToken.length === 0) return;
+      continue;
+    }
+    const startedAt = performance.now();
+    const run = await reader.describe({ ...execution, runId });
+    if (run !== undefined) {
+      ({ runId } = run);
+      for await (const event of readBetween(client, { ...execution, runId }, [last, run.events], signal)) {
+        last = polled = Number(event.eventId);
+        reader.noteNews();
+        yield event;
+      }
+      if (run.isClosed && last >= run.events) return;
+    }
+    await reader.pause(performance.now() - startedAt);
+  }
+}
+
+/** Yields the events after the id `from`, up to the id `to`. Ends early if the server refuses a read at a limit. */
+async function* readBetween(
+  client: Client,
+  execution: { workflowId: string; runId: string },
+  [from, to]: readonly [number, number],
+  signal: AbortSignal | undefined,
+): AsyncGenerator<HistoryEvent> {
+  if (to <= from) return;
+  try {
+    // The token of a waiting read does not work without waiting, so the read starts at the first event.
+    for await (const event of readPages(client, execution, signal)) {
+      // Later events may belong to a workflow task that the server has not stored, and can be replaced.
+      if (Number(event.eventId) > to) return;
+      if (Number(event.eventId) > from) yield event;
+    }
+  } catch (error) {
+    unlessOverLimit(error);
+  }
+}
+
+/** Returns the id of the run that `event` starts, as its first event or by a reset. */
+function findRunId(event: HistoryEvent): string | undefined {
+  const id =
+    event.workflowExecutionStartedEventAttributes?.originalExecutionRunId ??
+    event.workflowTaskFailedEventAttributes?.newRunId;
+  return id === null || id === '' ? undefined : id;
 }
 
 /** Follows a run on the time-skipping test server, which fails or omits events if a request waits for new ones. */

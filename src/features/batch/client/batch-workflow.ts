@@ -6,6 +6,7 @@ import {
   type WorkflowOptions,
 } from '@temporalio/client';
 import { ActivityFailure } from '@temporalio/common';
+import { waitForResult } from '../../../client/history/waiting-reader';
 import { type BatchInput, type BatchProgress, batchGoal } from '../core/batch';
 import { failureInfo } from '../../../core/failure-info';
 import { BATCH_MEMO, BATCH_WORKFLOW } from '../../../core/names';
@@ -42,7 +43,7 @@ export async function startRun(
 /** Waits for the end of the last run, or of `runId`. Returns its error, or undefined if it has completed. */
 export async function errorOfRun(temporal: Client, id: string, runId?: string): Promise<Error | undefined> {
   try {
-    await temporal.workflow.getHandle(id, runId).result();
+    await waitForResult(temporal, id, runId);
     return undefined;
   } catch (error) {
     if (!(error instanceof WorkflowFailedError)) throw error;

@@ -1,5 +1,6 @@
 import type { Client } from '@temporalio/client';
 import { temporal } from '@temporalio/proto';
+import { readClose } from '../../../client/history/waiting-reader';
 
 const CLOSE_EVENT = temporal.api.enums.v1.HistoryEventFilterType.HISTORY_EVENT_FILTER_TYPE_CLOSE_EVENT;
 
@@ -18,10 +19,7 @@ export async function waitForClose(client: Client, workflowId: string, signal: A
       waitNewEvent: true,
       nextPageToken,
     };
-    // The SDK adds a listener to the signal for each call and removes none.
-    const page = await client.withAbortSignal(AbortSignal.any([signal]), () =>
-      client.workflowService.getWorkflowExecutionHistory(request),
-    );
+    const page = await readClose(client, request, signal);
     nextPageToken = page.nextPageToken ?? new Uint8Array();
   } while (nextPageToken.length > 0);
 }

@@ -2,7 +2,7 @@
 import type { Client } from '@temporalio/client';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { hasNoWorker } from '../../../client/deployment/no-worker';
-import { readRun } from '../../../client/history/history-reader';
+import { type ReadOptions, readRun } from '../../../client/history/history-reader';
 import { CadreError } from '../../../core/failures';
 import { taskQueue } from '../../../core/names';
 import { isTurn } from '../../../core/thread/turn-of-task';
@@ -13,6 +13,8 @@ import type { ThreadClient } from './thread-client';
 
 /** Time in ms after which a turn without a worker is reported. */
 const REPORT_AFTER = 5000;
+/** Time in ms after which a read that does not wait checks the result of a waiting one. */
+const CHECK_AFTER = 2000;
 
 /** Waits until a worker has the turn. Throws NoWorker, and the error of an outage. */
 export async function confirmDispatch(
@@ -24,11 +26,28 @@ export async function confirmDispatch(
   await waitForWorker(client, async () => {
     if (!isTurn(workflowId))
       await client.workflow.getHandle(workflowId).query('__temporal_workflow_metadata');
-    else
-      for await (const event of readRun(client, { workflowId, runId }, { follow: true }))
-        if (event.workflowTaskCompletedEventAttributes) return;
+    else await waitUntilTaken(client, { workflowId, runId });
     // A deletion may have removed the workflow. The turn's handle then reports that.
   }).catch(unlessNotFound);
+}
+
+/** An app's own Temporal client repeats a refused waiting read for longer than `send` waits, so this also polls. */
+async function waitUntilTaken(client: Client, run: { workflowId: string; runId: string }): Promise<void> {
+  const isTaken = async (options: ReadOptions): Promise<boolean> => {
+    for await (const event of readRun(client, run, options))
+      if (event.workflowTaskCompletedEventAttributes) return true;
+    return false;
+  };
+  for (;;) {
+    const signal = AbortSignal.timeout(CHECK_AFTER);
+    try {
+      await isTaken({ follow: true, signal });
+      return;
+    } catch (error) {
+      if (error !== signal.reason) throw error;
+    }
+    if (await isTaken({})) return;
+  }
 }
 
 /** Passes an outage or NoWorker to `onDelay`, without waiting. */

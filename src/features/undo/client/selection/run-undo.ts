@@ -1,5 +1,6 @@
 /** Starts and watches the undo of one run in a selection. */
 import { type Client, type WorkflowExecutionDescription, isGrpcServiceError } from '@temporalio/client';
+import { waitForResult } from '../../../../client/history/waiting-reader';
 import { unlessNotFound } from '../../../../client/connection/grpc-status';
 import { executionStatus } from '../../../../client/listing/execution-status';
 import { lastState } from '../../../../client/task/last-state';
@@ -109,7 +110,7 @@ async function readRunUndo(temporal: Client, { id, kind, jobs = [] }: RunToUndo)
     return { status: 'failed', message: `its undo has ended with the status ${status}` };
   const { undone, skipped } =
     kind === 'batch'
-      ? ((await temporal.workflow.getHandle(workflowId).result()) as UndoResult)
+      ? ((await waitForResult(temporal, workflowId)) as UndoResult)
       : countUndone(await lastState(temporal, workflowId));
   return { status: 'undone', undone, skipped };
 }
