@@ -3,6 +3,7 @@ import type { CadreCost } from '../../client/budget/cadre-cost';
 import type { ExecutionStatus } from '../../client/listing/execution-status';
 import type { CostKey } from '../../core/cost';
 import type { ModelUsage } from '../../core/usage';
+import type { BulkReport } from '../bulk/core/bulk';
 import type { Rehearsal } from '../rehearsal/client/rehearsal';
 import type { SelectionUndoReport } from '../undo/core/selection-undo';
 
@@ -16,6 +17,8 @@ export interface ListApi {
   rehearsal(request: { readonly id: string }): Promise<ShownRehearsal>;
   selectionUndos(request: { readonly limit: number }): Promise<ReportPage<UndoRow>>;
   selectionUndo(request: { readonly id: string }): Promise<SelectionUndoReport>;
+  bulkReports(request: { readonly limit: number }): Promise<ReportPage<BulkRow>>;
+  bulkReport(request: { readonly id: string }): Promise<BulkReport>;
 }
 
 export interface TeamDays {
@@ -83,4 +86,10 @@ export interface UndoRow {
   readonly startedAt: number;
   /** The selection as flags. Absent if the report was pruned or cannot be read. */
   readonly flags?: string;
+}
+
+/** A retry or a cancellation by selection. `startedAt` is the end of its last confirmation. */
+export interface BulkRow extends Pick<UndoRow, 'id' | 'startedAt' | 'flags'> {
+  /** Absent if the report cannot be read. */
+  readonly complete?: boolean;
 }

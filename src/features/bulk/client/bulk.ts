@@ -1,5 +1,5 @@
 /**
- * Previews and confirms a retry or a cancellation by selection. No progress is stored: each item names the task and
+ * Previews and confirms a retry or a cancellation by selection. Each item names the task and
  * the wait that the preview has shown, so a repeated confirmation finds what is left to do.
  */
 import { orLostServer } from '../../../client/connection/lost-server';
@@ -8,16 +8,19 @@ import { orUnreadable } from '../../../client/listing/unreadable-task';
 import { CadreError, isCadreError } from '../../../core/failures';
 import type { TaskSelection } from '../../../core/selection';
 import { mapConcurrently } from '../../../util/map-concurrently';
-import { warnOfUnknown } from '../../../util/warn-of-options';
-import {
-  PreviewRecords,
-  type TaskList,
-  makeToken,
-  requireSelection,
-  validToken,
-} from '../../undo/client/selection/preview-records';
+import { warnOfUnknown, warnOnce } from '../../../util/warn-of-options';
+import { makeToken, requireSelection, validToken } from '../../undo/client/selection/preview-records';
+import { type TaskList, TaskListRecords } from '../../undo/client/selection/task-list-records';
 import { SELECTED_MAXIMUM } from '../../undo/core/selection-undo';
-import type { BulkAction, BulkOutcome, BulkPreview, BulkReport, Target } from '../core/bulk';
+import {
+  type BulkAction,
+  type BulkOutcome,
+  type BulkPreview,
+  type BulkReport,
+  type Target,
+  itemOf,
+  makeReport,
+} from '../core/bulk';
 import type { Action, BulkClient, TaskPreview } from './action';
 import { Cancel } from './cancel';
 import { Retry } from './retry';
@@ -59,7 +62,7 @@ export async function previewBulk(
   const listed = previews.flatMap((one) => one.listed ?? []);
   const preview = { selection, tasks: listed.map(({ target }) => target) };
   const token = makeToken(client, [name, preview]);
-  await new PreviewRecords<TaskList>(client, name, token).writePreview({
+  await new TaskListRecords<Target>(client, name, token).writePreview({
     preview,
     given: { since: given.since, until: given.until },
   });
@@ -97,7 +100,7 @@ export async function readList(
   given: unknown,
 ): Promise<ConfirmedList> {
   const token = validToken(given, PREVIEW_METHODS[action]);
-  const list = await new PreviewRecords<TaskList<Target>>(client, action, token).readShown(selection, action);
+  const list = await new TaskListRecords<Target>(client, action, token).readShown(selection, action);
   return { ...list, action, token };
 }
 
@@ -112,7 +115,7 @@ export async function applyList(
   let isStopped = false;
   let ended = 0;
   const items = await mapConcurrently(tasks, AT_ONCE, async (target): Promise<BulkOutcome> => {
-    const item = { id: target.id, ...(target.wait && { step: target.wait.step }) };
+    const item = itemOf(target);
     if (isStopped || signal?.aborted) return { ...item, status: 'pending' };
     const deadline = Date.now() + ITEM_TIME_LIMIT;
     try {
@@ -127,10 +130,13 @@ export async function applyList(
       onProgress?.(ended);
     }
   });
-  const counts = { requested: 0, unneeded: 0, changed: 0, failed: 0, pending: 0 };
-  for (const { status } of items) counts[status] += 1;
-  const complete = counts.requested + counts.unneeded === items.length;
-  return { action: name, token, selection, complete, counts, items };
+  // Only the page reads the statuses, so their loss must not hide the report.
+  await new TaskListRecords(client, name, token)
+    .writeStatuses(items.map(({ status }) => status))
+    .catch((error: unknown) =>
+      warnOnce(`The report of ${name}-${token} was not stored: ${String(error)}`, 'CADRE_REPORT_NOT_STORED'),
+    );
+  return makeReport({ action: name, token, selection }, items);
 }
 
 function describeTimeout({ id }: Target): { message: string; command: string } {

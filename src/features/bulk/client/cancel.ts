@@ -62,7 +62,7 @@ export class Cancel implements Action {
   async apply({ id, firstRunId }: Target): Promise<Omit<BulkOutcome, 'id'>> {
     const { client } = this;
     const found = await readRunningTask(client.temporal, id);
-    if (found?.firstRunId !== firstRunId || (found.isStopping && !found.isPastPivot))
+    if (found === undefined || found.firstRunId !== firstRunId || (found.isStopping && !found.isPastPivot))
       return { status: 'unneeded' };
     const [obstacle] = await this.findObstacles(id, found);
     if (obstacle !== undefined) {

@@ -62,3 +62,23 @@ export interface Target {
   /** Present in a retry. */
   readonly wait?: { readonly step: string; readonly id: string };
 }
+
+export function itemOf({ id, wait }: Target): BulkItem {
+  return { id, ...(wait && { step: wait.step }) };
+}
+
+export function makeReport(
+  { action, token, selection }: Pick<BulkPreview, 'action' | 'token' | 'selection'>,
+  items: readonly BulkOutcome[],
+): BulkReport {
+  const counts = { requested: 0, unneeded: 0, changed: 0, failed: 0, pending: 0 };
+  for (const { status } of items) counts[status] += 1;
+  const complete = counts.requested + counts.unneeded === items.length;
+  return { action, token, selection, complete, counts, items };
+}
+
+/** Reads an id such as `retry-TOKEN`. Returns undefined for any other id. */
+export function parseBulkId(id: string): Pick<BulkPreview, 'action' | 'token'> | undefined {
+  const [, action, token] = /^(retry|cancel)-([0-9a-f]{20})$/.exec(id) ?? [];
+  return token === undefined ? undefined : { action: action as BulkAction, token };
+}

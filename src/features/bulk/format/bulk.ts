@@ -1,7 +1,7 @@
 /** The lines of the preview and the report of a retry or a cancellation by selection. */
 import { countOf } from '../../../core/count-of';
 import { oneLine } from '../../../core/one-line';
-import type { BulkItem, BulkPreview, BulkReport, BulkStatus, LeftItem } from '../core/bulk';
+import type { BulkAction, BulkItem, BulkPreview, BulkReport, BulkStatus, LeftItem } from '../core/bulk';
 
 const MESSAGE_SHOWN = 300;
 /** Number of ended tasks that are shown. A selection can have thousands, and none of them waits. */
@@ -39,25 +39,34 @@ export function formatBulkPreview({ action, items, left }: BulkPreview): string[
   ];
 }
 
-export function formatBulkReport({ action, items, counts }: BulkReport): string[] {
-  const words: Readonly<Record<BulkStatus, string>> = {
+export function formatBulkReport(report: BulkReport): string[] {
+  const { action, items, counts } = report;
+  const withStatus = (status: BulkStatus): BulkItem[] => items.filter((one) => one.status === status);
+  return [
+    ...formatSection('Left alone, because they have changed since the preview:', withStatus('changed')),
+    ...formatSection('These requests have failed:', withStatus('failed')),
+    `${formatBulkCounts(report)}.`,
+    ...(action === 'retry' && counts.requested > 0 ? ['Steps that fail again return to `cadre inbox`.'] : []),
+  ];
+}
+
+export function formatBulkCounts({ action, items, counts }: BulkReport): string {
+  const all = countOf(items.length, action === 'retry' ? 'step' : 'task');
+  const others = (['unneeded', 'changed', 'failed', 'pending'] as const).filter((one) => counts[one] > 0);
+  return [
+    `${counts.requested} of ${all} ${formatStatus(action, 'requested')}`,
+    ...others.map((status) => `${counts[status]} ${formatStatus(action, status)}`),
+  ].join(', ');
+}
+
+export function formatStatus(action: BulkAction, status: BulkStatus): string {
+  return {
     requested: action === 'retry' ? 'retried' : 'asked to stop',
     unneeded: action === 'retry' ? 'no longer waiting' : 'already stopping or ended',
     changed: 'changed since the preview',
     failed: 'failed',
     pending: 'not tried',
-  };
-  const withStatus = (status: BulkStatus): BulkItem[] => items.filter((one) => one.status === status);
-  const others = (['unneeded', 'changed', 'failed', 'pending'] as const).filter((one) => counts[one] > 0);
-  return [
-    ...formatSection('Left alone, because they have changed since the preview:', withStatus('changed')),
-    ...formatSection('These requests have failed:', withStatus('failed')),
-    `${[
-      `${counts.requested} of ${countOf(items.length, action === 'retry' ? 'step' : 'task')} ${words.requested}`,
-      ...others.map((status) => `${counts[status]} ${words[status]}`),
-    ].join(', ')}.`,
-    ...(action === 'retry' && counts.requested > 0 ? ['Steps that fail again return to `cadre inbox`.'] : []),
-  ];
+  }[status];
 }
 
 function formatSection(title: string, items: readonly BulkItem[]): string[] {

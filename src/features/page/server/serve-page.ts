@@ -190,6 +190,8 @@ const CALLS: ReadonlySet<string> = new Set<keyof PageApi>([
   'answer',
   'breakers',
   'budgets',
+  'bulkReport',
+  'bulkReports',
   'calls',
   'cancel',
   'chatAgents',

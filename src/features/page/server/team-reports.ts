@@ -1,16 +1,18 @@
-/** Lists and reads rehearsals and undos by selection. The lists read no answers and no tasks. */
+/** Lists and reads rehearsals, and undos, retries and cancellations by selection. The lists read no answers and no tasks. */
 import type { CadreClient } from '../../../assembly/cadre-client';
 import { orUnreadable } from '../../../client/listing/unreadable-task';
 import { CadreError } from '../../../core/failures';
 import { flagsOfSelection } from '../../../format/selection-flags';
 import { mapConcurrently } from '../../../util/map-concurrently';
+import { findBulkReport, listBulkReports } from '../../bulk/client/read-report';
+import type { BulkReport } from '../../bulk/core/bulk';
 import { readRehearsal } from '../../rehearsal/client/read-rehearsal';
 import { RehearsalRecords } from '../../rehearsal/client/rehearsal-records';
 import { isRunning } from '../../rehearsal/client/stop-workflows';
 import { findSelectionUndo, listSelectionUndos } from '../../undo/client/selection/read-report';
 import { UndoRecords } from '../../undo/client/selection/undo-records';
 import { type SelectionUndoReport, tokenOfId } from '../../undo/core/selection-undo';
-import type { RehearsalRow, ReportPage, ShownRehearsal, UndoRow } from '../list-api';
+import type { BulkRow, RehearsalRow, ReportPage, ShownRehearsal, UndoRow } from '../list-api';
 
 const READS_AT_ONCE = 8;
 
@@ -63,6 +65,30 @@ export class TeamReports {
   async readUndo(id: string): Promise<SelectionUndoReport> {
     const report = await findSelectionUndo(this.client, id);
     if (report === undefined) throw this.makeNotFound('undo', id);
+    return report;
+  }
+
+  async listBulk(limit: number): Promise<ReportPage<BulkRow>> {
+    const found = await listBulkReports(this.client);
+    const rows = await mapConcurrently(
+      found.slice(0, limit),
+      READS_AT_ONCE,
+      async (row): Promise<BulkRow> => {
+        const read = await orUnreadable(() => findBulkReport(this.client, row.id));
+        if ('error' in read || read.value === undefined) return row;
+        return {
+          ...row,
+          flags: flagsOfSelection(read.value.selection).join(' '),
+          complete: read.value.complete,
+        };
+      },
+    );
+    return { rows, more: found.length > limit };
+  }
+
+  async readBulk(id: string): Promise<BulkReport> {
+    const report = await findBulkReport(this.client, id);
+    if (report === undefined) throw this.makeNotFound('retry or cancellation', id);
     return report;
   }
 

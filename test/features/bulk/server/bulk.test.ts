@@ -9,6 +9,7 @@ import { CadreWorker } from '../../../../src/assembly/cadre-worker';
 import { TaskHandle } from '../../../../src/assembly/task-handle';
 import type { BulkPreview } from '../../../../src/client';
 import { openQuestions } from '../../../../src/core/task/details';
+import { findBulkReport } from '../../../../src/features/bulk/client/read-report';
 import { StoredUndos } from '../../../../src/features/undo/client/selection/stored-undos';
 import { FileLedger } from '../../../../src/storage/file-ledger';
 import { ScriptedModel } from '../../../../src/testing/scripted-model';
@@ -229,6 +230,7 @@ test('a failed or interrupted retry is reported, and a repeat does the rest', as
   expect(await run(AbortSignal.abort())).toMatchObject({ complete: false, counts: { pending: 2 } });
   jest.spyOn(TaskHandle.prototype, 'retryWait').mockRejectedValueOnce(new Error('refused'));
   expect(await run()).toMatchObject({ complete: false, counts: { requested: 1, failed: 1 } });
+  expect((await findBulkReport(client, `retry-${token}`))?.counts).toMatchObject({ requested: 1, failed: 1 });
   expect(await run()).toMatchObject({ complete: true, counts: { requested: 1, unneeded: 1 } });
   await Promise.all(tasks.map((task) => task.result()));
 });

@@ -309,6 +309,15 @@ describe('in a browser', () => {
       },
     );
 
+    browserTest('a confirmed retry has a report', async () => {
+      const { token } = await cadre.client.previewRetry({ tenant: 'globex' });
+      await cadre.client.retry({ tenant: 'globex' }, { token });
+      const page = await openAt('/reports');
+      await page.getByRole('link', { name: /complete.*Retry --tenant globex/ }).click();
+      await page.getByText('0 of 0 steps retried.').waitFor();
+      await checkAccessible(page);
+    });
+
     browserTest('the id of an undo leads to its report, from the preview to the end', async () => {
       const { id, token } = await cadre.client.previewUndo({ tenant: 'acme' });
       const page = await open(server.link(id));

@@ -1,10 +1,11 @@
-/** The lists of rehearsals and of undos by selection, or the report of one. */
+/** The lists of rehearsals and of commands with a selection, or the report of one. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import { countOf } from '../../../../core/count-of';
+import { parseBulkId } from '../../../bulk/core/bulk';
 import { formatCost } from '../../../rehearsal/format/cost';
 import { tokenOfId } from '../../../undo/core/selection-undo';
-import type { RehearsalRow, ReportPage } from '../../list-api';
+import type { BulkRow, RehearsalRow, ReportPage } from '../../list-api';
 import { call } from '../data/call';
 import { usePolled } from '../data/use-polled';
 import { Commands } from '../parts/commands';
@@ -12,6 +13,7 @@ import { Failure } from '../parts/failure';
 import { Link } from '../parts/link';
 import { ShortTime } from '../parts/short-time';
 import { Badge, summaryLook } from '../parts/tone';
+import { BulkReportView } from './bulk-report';
 import { REHEARSAL_TONES, RehearsalReport } from './rehearsal-report';
 import { UndoReport } from './undo-report';
 import { WholeWords } from './whole-words';
@@ -22,6 +24,7 @@ const MORE = 50;
 
 export function ReportsView({ id }: { readonly id: string | undefined }): JSX.Element {
   const [showsSingle, setShowsSingle] = useState(false);
+  if (id !== undefined && parseBulkId(id)) return <BulkReportView key={id} id={id} />;
   if (id !== undefined)
     return tokenOfId(id) ? <UndoReport key={id} id={id} /> : <RehearsalReport key={id} id={id} />;
   return (
@@ -61,7 +64,29 @@ export function ReportsView({ id }: { readonly id: string | undefined }): JSX.El
           </>
         )}
       </ReportList>
+      <h2>Retries and cancellations by selection</h2>
+      <ReportList
+        read={(limit) => call('bulkReports', { limit })}
+        empty="None yet. Select tasks in their list to get the `cadre retry` and `cadre cancel` commands."
+      >
+        {renderBulk}
+      </ReportList>
     </main>
+  );
+}
+
+function renderBulk({ id, flags = '', complete }: BulkRow): JSX.Element {
+  const text = complete === undefined ? 'unreadable' : complete ? 'complete' : 'incomplete';
+  return (
+    <>
+      <Badge tone={complete ? 'done' : 'bad'} text={text} />
+      <span class="goal">
+        {id.startsWith('retry') ? 'Retry' : 'Cancel'}{' '}
+        <code>
+          <WholeWords text={flags} />
+        </code>
+      </span>
+    </>
   );
 }
 

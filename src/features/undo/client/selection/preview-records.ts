@@ -31,12 +31,6 @@ export interface StoredPreview<Preview> {
   readonly given: { readonly since?: unknown; readonly until?: unknown };
 }
 
-/** The list of `cadre retry` or `cadre cancel`. */
-export interface TaskList<Task extends { readonly id: string } = { readonly id: string }> {
-  readonly selection: FixedSelection;
-  readonly tasks: readonly Task[];
-}
-
 /** Throws InputInvalid, also for an empty selection. */
 export function requireSelection(verb: Verb, given: TaskSelection = {}): FixedSelection {
   // A misspelled field would select more than the caller wants.
@@ -73,7 +67,10 @@ export function undosFolder({ temporal, cadre }: UndoClient): string {
 }
 
 /** Returns the time of the last write, by token. */
-export async function listWrites(client: UndoClient, part: Part | 'progress'): Promise<Map<string, number>> {
+export async function listWrites(
+  client: UndoClient,
+  part: Part | 'progress' | `${Part}-statuses`,
+): Promise<Map<string, number>> {
   const times = new Map<string, number>();
   for await (const { name, writtenAt } of client.artifacts.listRecords?.(`${undosFolder(client)}/${part}`) ??
     []) {
@@ -147,9 +144,9 @@ export class PreviewRecords<Preview extends { readonly selection: FixedSelection
     await this.client.artifacts.removeRecords?.(this.previews);
   }
 
-  private async listVersions(): Promise<number[]> {
+  protected async listVersions(folder = this.previews): Promise<number[]> {
     const versions: number[] = [];
-    for await (const { name } of this.client.artifacts.listRecords?.(this.previews) ?? [])
+    for await (const { name } of this.client.artifacts.listRecords?.(folder) ?? [])
       versions.push(Number(name.split('/').at(-1)));
     return versions.filter(Number.isInteger).sort((a, b) => a - b);
   }

@@ -2,12 +2,12 @@
 import { owningId } from '../../../../storage/copies/copies';
 import { canDelete } from '../../../../storage/owner-folder';
 import { type SelectedRun, type SelectionUndoPreview, selectionUndoId } from '../../core/selection-undo';
-import { PreviewRecords, type TaskList, listWrites } from './preview-records';
+import { type PreviewRecords, listWrites } from './preview-records';
 import { describeWorkflow, isOutage } from './run-undo';
+import { TASK_LISTS, type TaskList, TaskListRecords } from './task-list-records';
 import { type UndoClient, UndoRecords } from './undo-records';
 
 const DELETED = '(deleted)';
-const TASK_LISTS = ['retry', 'cancel'] as const;
 
 interface IndexEntry {
   readonly listed: ReadonlySet<string>;
@@ -36,7 +36,7 @@ export class StoredUndos {
     for (const part of TASK_LISTS)
       for (const [token, writtenAt] of await listWrites(client, part)) {
         if (writtenAt >= before) continue;
-        if (removes) await new PreviewRecords(client, part, token).remove();
+        if (removes) await new TaskListRecords(client, part, token).remove();
         old.push(`${part}-${token}`);
       }
     return old.sort();
@@ -57,9 +57,9 @@ export class StoredUndos {
       for (const token of (await listWrites(client, part)).keys())
         index.push(
           await readEntry(
-            new PreviewRecords<TaskList>(client, part, token),
+            new TaskListRecords(client, part, token),
             ({ tasks }) => tasks.map(({ id }) => id),
-            (list, ids) => ({ ...list, tasks: list.tasks.filter(({ id }) => !ids.includes(owningId(id))) }),
+            hideTasks,
           ),
         );
     return index;
@@ -78,6 +78,14 @@ async function readEntry<Preview extends Pick<TaskList, 'selection'>>(
   return {
     listed: new Set(stored && list(stored.preview).map(owningId)),
     erase: (ids) => records.replacePreview((preview) => hide(preview, ids)),
+  };
+}
+
+/** The statuses refer to positions, so a deleted task keeps its place. */
+function hideTasks(list: TaskList, ids: readonly string[]): TaskList {
+  return {
+    ...list,
+    tasks: list.tasks.map((task) => (ids.includes(owningId(task.id)) ? { id: DELETED } : task)),
   };
 }
 
