@@ -1,20 +1,22 @@
 /** Requests that the Temporal server refuses because a limit of concurrent requests or a rate limit is reached. */
 import { GRPC_STATUS } from './grpc-status';
 
-/** Returns true for the gRPC status of such a refusal. Other causes, such as a large message, have the same code. */
-export function isLimitStatus({
-  code,
-  details,
-}: {
+interface Status {
   readonly code?: unknown;
   readonly details?: unknown;
-}): boolean {
-  return code === GRPC_STATUS.resourceExhausted && /(poller|rate) limit exceeded/i.test(String(details));
+  /** The errors of a worker's connection have their text here. */
+  readonly message?: unknown;
+}
+
+/** Returns true for the gRPC status of such a refusal. Other causes, such as a large message, have the same code. */
+export function isLimitStatus({ code, details, message }: Status): boolean {
+  const namesLimit = (text: unknown): boolean => /(poller|rate) limit exceeded/i.test(String(text));
+  return code === GRPC_STATUS.resourceExhausted && [details, message].some(namesLimit);
 }
 
 /** Returns true if the server has refused a request at such a limit. The SDK wraps some errors of gRPC. */
 export function isOverLimit(error: unknown): boolean {
-  return error instanceof Error && isLimitStatus(error.cause ?? error);
+  return error instanceof Error && isLimitStatus((error.cause ?? error) as Status);
 }
 
 /** Ignores a refusal at such a limit. Throws any other error. */

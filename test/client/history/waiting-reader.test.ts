@@ -7,6 +7,7 @@ import { orLostServer } from '../../../src/client/connection/lost-server';
 import { isOverLimit, withFallback } from '../../../src/client/connection/server-limits';
 import { until } from '../../support/cli';
 import { Gates } from '../../support/gates';
+import { longTest } from '../../support/long';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 
 /** The limit also applies to the polls of the worker, which are counted separately. */
@@ -106,4 +107,12 @@ test('a message is accepted on a connection that repeats refused reads for longe
   // The SDK throws from a timer if it repeats a call on a closed connection.
   await Promise.allSettled(reads.mock.results.map(({ value }): unknown => value));
   await connection.close();
+});
+
+longTest('a result arrives on the connection of a worker', async () => {
+  const { free } = await takePlaces();
+  const temporal = new Client({ connection: cadre.connection });
+  const task = await new CadreClient(temporal, { artifacts: cadre.client.artifacts }).start('twice', 'c');
+  expect(await task.result()).toBe('c 1, c 2');
+  await free();
 });
