@@ -227,4 +227,8 @@ const team = defineTeam({
     });
     expect(['r1', 'slow', 'e1'].map((order) => count(`charge ${order}`))).toEqual([1, 1, 1]);
   });
+
+  test('the undo of a batch does not pass over its lost rows', async () => {
+    await expect(client.task('ended').previewUndo()).rejects.toThrow('their records are lost');
+  });
 });

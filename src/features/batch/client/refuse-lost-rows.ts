@@ -9,6 +9,12 @@ import { StoredRange } from '../storage/stored-range';
 import type { BatchClient } from './batch-index';
 import type { BatchReader } from './batch-reader';
 
+/** Returns the number of completed rows that the workflow of a batch has counted. */
+export function countCompleted(memo: unknown): number {
+  const completed = valueAt(memo, [PROGRESS_MEMO, 'completed']);
+  return typeof completed === 'number' ? completed : 0;
+}
+
 /** Throws RecordsMissing. `error`: the error with which the last run has ended, if any. */
 export async function refuseLostRows(
   { temporal, artifacts }: BatchClient,
@@ -26,8 +32,8 @@ export async function refuseLostRows(
       throw new CadreError('RecordsMissing', error.message);
   }
   const { memo } = await temporal.workflow.getHandle(id).describe();
-  const completed = valueAt(memo, [PROGRESS_MEMO, 'completed']);
-  if (typeof completed !== 'number' || completed === 0) return;
+  const completed = countCompleted(memo);
+  if (completed === 0) return;
   const stored = await reader.totals();
   if (stored.completed + stored.tasks < completed)
     throw new CadreError(

@@ -11,6 +11,7 @@ import type { Save } from '../../../core/task/save-state';
 import { type TaskState, pivotPassed } from '../../../core/task/state';
 import { type CallStore, callStoreOfRow } from '../../../storage/call-places';
 import { mapConcurrently } from '../../../util/map-concurrently';
+import { countCompleted } from '../../batch/client/refuse-lost-rows';
 import { BatchReader } from '../../batch/client/batch-reader';
 import { type BatchInput, batchRoot, undoneRecord } from '../../batch/core/batch';
 import { RowState } from '../../batch/core/row-state';
@@ -36,9 +37,11 @@ export async function previewBatch(
 ): Promise<UndoPreview> {
   const input = await readStopped(source, found);
   const { id } = input;
-  const { undoes, stays } = await previewRows(source, input);
+  const { undoes, stays } = await previewRows(source, input, countCompleted(found.memo));
   if (undoes.length === 0) {
     const isPastPivot = stays.some(({ reason }) => reason === 'pivot');
+    if (stays.length > 0 && stays.every(({ reason }) => reason === 'expired'))
+      throw undoRefused(id, 'the tasks of its rows have expired, or their records are lost');
     throw undoRefused(
       id,
       isPastPivot
@@ -50,17 +53,23 @@ export async function previewBatch(
   return { id, undoes: isDone ? [] : undoes, stays: stays, forks: [] };
 }
 
-/** Counts the effects of the completed rows. */
-export async function previewRows(source: PreviewSource, input: UndoBatchInput): Promise<UndoEffects> {
+/** Counts the effects of the completed rows. `completed`: their number according to Temporal. */
+export async function previewRows(
+  source: PreviewSource,
+  input: UndoBatchInput,
+  completed = 0,
+): Promise<UndoEffects> {
   const { batch } = input;
   const undoes = new Tally<UndoItem>();
   const stays = new Tally<UndoPreview['stays'][number]>();
   const ofAllRows = <Item extends UndoItem>({ step: _step, ...item }: Item): Omit<Item, 'step'> => item;
+  let lost = completed;
   for (let range = 0; range < batch.rangeCount; range += 1) {
     await mapConcurrently(
       await readCompletedRows(source, { ...input, range }),
       READS_AT_ONCE,
       async (row) => {
+        lost -= 1;
         if (row.stays !== undefined) {
           stays.add([{ name: batch.task, count: 1, reason: row.stays }]);
           return;
@@ -72,6 +81,7 @@ export async function previewRows(source: PreviewSource, input: UndoBatchInput):
       },
     );
   }
+  if (lost > 0) stays.add([{ name: batch.task, count: lost, reason: 'expired' }]);
   return { undoes: undoes.list(), stays: stays.list() };
 }
 

@@ -29,6 +29,7 @@ export interface UndoItem {
  * - `shared`: the task is a fork, and the step belongs to its original.
  * - `knowledge`: the agent has changed a log or a grow-only type, has removed an entry, or saved with an earlier release.
  * - `pivot`, `tooLarge`, `expired`: the row has passed its pivot, is too large for a task, or its task has expired.
+ *   A row whose records are lost counts as expired.
  */
 export type StayReason = 'step' | 'tool' | 'shared' | 'knowledge' | 'pivot' | 'tooLarge' | 'expired';
 

@@ -13,7 +13,7 @@ const STAYS: Readonly<Record<StayReason, (item: UndoItem) => string>> = {
     `some knowledge that ${displayAgent(name)} has saved: logs, grow-only types, removals or saves of an earlier release`,
   pivot: ({ count }) => `${countOf(count, 'row')} past the pivot`,
   tooLarge: ({ count }) => `${countOf(count, 'row')} whose input is too large for a task`,
-  expired: ({ count }) => `${countOf(count, 'row')} whose task has expired`,
+  expired: ({ count }) => `${countOf(count, 'row')} whose task has expired or whose records are lost`,
 };
 
 export function formatItem({ name, step, count, subject }: UndoItem): string {
