@@ -28,6 +28,9 @@ export function selectFaults(store: Store['kind'], wanted: string | undefined): 
   });
 }
 
+/** Time in ms for a worker with an old password to stop. Kubernetes has the same default. */
+const STOP_TIME_LIMIT = 30_000;
+
 export interface Fault {
   readonly kind: (typeof FAULT_KINDS)[number];
   /** Absent: the fault affects all machines. */
@@ -40,6 +43,8 @@ export interface Fault {
 
 export class Faults {
   readonly past: Fault[] = [];
+  /** Number of workers with an old password that did not stop in time. */
+  forcedStops = 0;
 
   constructor(
     readonly kinds: readonly Fault['kind'][],
@@ -107,17 +112,13 @@ export class Faults {
         });
       }
       case 'deployment':
-        return this.replace(machine);
+        await this.cause(kind, machine, () => machine.stop());
+        return this.restart(machine);
       case 'rollback':
         return this.rollBack(random.between(10_000, 25_000));
       case 'password rotation':
         return this.rotatePassword(random.between(10_000, 20_000));
     }
-  }
-
-  private async replace(machine: Machine): Promise<void> {
-    await this.cause('deployment', machine, () => machine.stop());
-    await this.restart(machine);
   }
 
   /** Sends the new tasks to a release for `ms`, and then to the stable version again. */
@@ -137,7 +138,21 @@ export class Faults {
     await this.cause('password rotation', undefined, async () => {
       await store.rotatePassword();
       await delay(ms);
-      for (const machine of running) await this.replace(machine);
+      for (const machine of running) {
+        await this.stopInTime(machine);
+        await this.restart(machine);
+      }
+    });
+  }
+
+  /** Like an orchestrator, it kills a worker that takes too long to stop. */
+  private async stopInTime(machine: Machine): Promise<void> {
+    const stopped = machine.stop().then(() => true);
+    if (await Promise.race([stopped, delay(STOP_TIME_LIMIT, false, { ref: false })])) return;
+    this.forcedStops += 1;
+    await this.cause('kill', machine, async () => {
+      machine.signal('SIGKILL');
+      await stopped;
     });
   }
 

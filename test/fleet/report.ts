@@ -35,6 +35,7 @@ export function formatReport(ended: readonly Ended[], faults: Faults, world: Wor
     `${mapped.done} mapped rows with effects, ${mapped.undone} of them undone with their tasks`,
     `${world.throttled.length} throttled calls, ${countAtLimit(world)} of which reached the limit`,
     `${calls.length} model calls, ${calls.length - new Set(calls).size} of them repeats`,
+    `${faults.forcedStops} workers with an old password did not stop in time, and were killed`,
     '',
     ...[['fault', 'count', 'over 10 s', 'hit a step', 'open requests'], ...rows].map((row) =>
       row.map((cell) => String(cell).padEnd(19)).join(''),
