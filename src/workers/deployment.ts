@@ -15,7 +15,9 @@ export interface Deployment {
 export const NO_DEPLOYMENT: Deployment = { name: '', buildId: '' };
 
 /** Without this activity, a worker answers the probe of a deployment with an error, which it also logs. */
-export const PROBE_ACTIVITIES = { [PROBE_ACTIVITY]: (): Promise<void> => Promise.resolve() };
+export const PROBE_ACTIVITIES: Readonly<Record<string, () => Promise<void>>> = {
+  [PROBE_ACTIVITY]: (): Promise<void> => Promise.resolve(),
+};
 
 /** Temporal uses `.` and `:` as separators, so a name must not contain them. */
 const NAME = /^[^.:\s]{1,200}$/;
