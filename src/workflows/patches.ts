@@ -66,6 +66,8 @@ const PATCHES = {
   'reports-resumed-undo': 'unreleased',
   /** A throttle serves its oldest steps first. Only runs with steps of several tenants record this patch. */
   'tenants-take-turns': 'unreleased',
+  /** The default time limit of a vote ends while a voter waits for a store. */
+  'vote-waits-for-store': 'unreleased',
 } as const satisfies Record<string, Release>;
 
 /** Calls Temporal's `patched`. It records a marker and returns true, except in the replay of a history without one. */

@@ -2,7 +2,7 @@
 import { ApplicationFailure } from '@temporalio/common';
 import { NativeConnection } from '@temporalio/worker';
 import { z } from 'zod';
-import { defineTask, defineTeam, modelAgent } from '../../../src';
+import { type RunContext, defineTask, defineTeam, modelAgent } from '../../../src';
 import { CadreClient } from '../../../src/assembly/cadre-client';
 import { CadreWorker } from '../../../src/assembly/cadre-worker';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
@@ -64,10 +64,8 @@ const agents = {
     signal.throwIfAborted();
   }),
 };
-const task = (
-  name: string,
-  run: Parameters<typeof defineTask<{ order: string }, unknown>>[0]['run'] & object,
-) => defineTask({ name, description: name, input, run });
+const task = (name: string, run: (given: { order: string }, context: RunContext) => unknown) =>
+  defineTask({ name, description: name, input, run });
 const team = defineTeam({
   agents: Object.values(agents),
   tasks: [
@@ -94,7 +92,13 @@ const team = defineTeam({
 
   async function startWorker(environment: Record<string, string>) {
     const stores = { artifacts: openArtifacts(environment), ledger: openLedger(environment) };
-    const worker = await CadreWorker.create({ connection, ...team, ...stores, shutdownGrace: 200 });
+    const worker = await CadreWorker.create({
+      connection,
+      agents: team.agents,
+      tasks: team.tasks ?? [],
+      ...stores,
+      shutdownGrace: 200,
+    });
     const done = worker.run();
     stopWorker = () => (worker.shutdown(), done);
   }
@@ -113,8 +117,11 @@ const team = defineTeam({
 
   async function approve(name: string) {
     const { step } = await waitFor(name, 'question');
-    const { hash, options } = await tasks[name]!.question(step);
-    await tasks[name]!.answer(step, options?.[0] ?? 'yes', { hash, by: 'ops' });
+    const asked = await tasks[name]!.question(step);
+    await tasks[name]!.answer(step, ('options' in asked && asked.options?.[0]) || 'yes', {
+      hash: asked.hash,
+      by: 'ops',
+    });
   }
 
   beforeAll(async () => {

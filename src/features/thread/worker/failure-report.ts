@@ -57,7 +57,10 @@ export async function reportFailure(ended: EndedTask, dependencies: TurnDependen
 }
 
 /** Describes a turn whose answer or calls the store has lost, so that its thread can continue. */
-export function reportLoss(ended: EndedTask, { type, message }: FailureInfo): TurnReport {
+export function reportLoss(
+  ended: EndedTask,
+  { type, message }: Pick<FailureInfo, 'type' | 'message'>,
+): TurnReport {
   const { turn, start } = ended;
   const { agent } = start;
   const failure = { type, message };

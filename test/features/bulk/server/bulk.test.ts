@@ -124,7 +124,12 @@ afterAll(async () => {
 });
 afterEach(() => jest.restoreAllMocks());
 
-function start(task: string, tenant: string, order: string, ...breaks: string[]): Promise<TaskHandle> {
+function start(
+  task: string,
+  tenant: string,
+  order: string,
+  ...breaks: string[]
+): Promise<TaskHandle<unknown>> {
   for (const what of breaks) broken.add(`${what} ${order}`);
   return client.start(task, { order }, { id: order, tenant });
 }
