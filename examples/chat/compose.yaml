@@ -22,7 +22,7 @@ x-shared: &shared
   OTEL_EXPORTER_OTLP_HEADERS:
   OTEL_EXPORTER_OTLP_PROTOCOL:
 
-# Other variables that both need, such as your app's own secrets.
+# Other variables that both need, such as your app's own secrets. Those of `x-shared` have no effect in this file.
 x-app-file: &app-file { path: .env.app, required: false }
 
 services:

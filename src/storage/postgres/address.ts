@@ -28,7 +28,7 @@ const ONE_HOST = 'to have one `host`, got a list. Use the name that always leads
 
 /** Parameters that the driver applies. */
 const FOR_DRIVER =
-  /^(host|port|user|password|options|client_encoding|sslnegotiation|(fallback_)?application_name|(statement|lock|query|idle_in_transaction_session)_timeout)$/;
+  /^(host|port|user|password|options|client_encoding|(fallback_)?application_name|(statement|lock|query|idle_in_transaction_session)_timeout)$/;
 /** Providers' labels, and settings for the pools and sockets of other clients. They affect neither data nor security. */
 const HARMLESS =
   /^(pgbouncer|pool_mode|supa|workaround|statement_cache_size|(pool|socket|tcp_user)_timeout|keepalives(_idle|_interval|_count)?|max_(idle_)?connection_lifetime|load_balance_hosts|sslcompression|sslsni)$/;
@@ -140,9 +140,12 @@ function readNeedsPrimary(parameters: AddressParameters): boolean {
 
 /** Refuses a parameter that seems to ask for protection that the connection lacks, and warns of the others. */
 function reportUnknown(name: string, parameters: AddressParameters, { tls }: Security): void {
-  const isOff = /^(0|false|disable|)$/.test(parameters.peek(name) ?? '');
-  const asksForTls = /ssl|tls/i.test(name) && !(tls && tls.verifies === 'host');
-  if (!isOff && (asksForTls || /channel|crl|^require_?(auth|peer)$/i.test(name)))
+  const isOptional = /^(0|false|off|no|none|disabled?|allow|prefer(red)?|)$/i.test(
+    parameters.peek(name) ?? '',
+  );
+  const isMet = tls && (tls.verifies === 'host' || !/root|ca|verif|mode/i.test(name));
+  const asksForTls = /ssl|tls/i.test(name) && !isMet;
+  if (!isOptional && (asksForTls || /channel|crl|^require_?(auth|peer)$/i.test(name)))
     throw parameters.invalid(
       `not to have ${parameters.quote(name)}, which Cadre cannot enforce. Replace it with \`sslmode\`, \`sslrootcert\`, \`sslcrl\`, \`channel_binding\` or \`require_auth\``,
     );

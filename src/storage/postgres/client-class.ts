@@ -33,7 +33,11 @@ export function createClientClass({ Client }: typeof Driver, address: PostgresAd
       const ssl = security.tls && loadTlsOptions(security.tls);
       const own = {
         enableChannelBinding: ssl !== false && security.channelBinding !== 'disable',
-        ...omitUndefined({ ssl: ssl instanceof Error ? true : ssl, connectionTimeoutMillis: connectTimeout }),
+        ...omitUndefined({
+          ssl: ssl instanceof Error ? true : ssl,
+          sslnegotiation: security.negotiation,
+          connectionTimeoutMillis: connectTimeout,
+        }),
       };
       super({ ...config, ...own });
       this.#fileError = ssl instanceof Error ? ssl : undefined;

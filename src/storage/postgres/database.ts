@@ -199,10 +199,15 @@ export class Database {
         if (!now.hasTables) await query(createTables(schema));
         await query('COMMIT');
       }
-      const [found] = await query<{ version: number; isPartial: boolean }>(
+      const [found] = await query<{ version: number | null; isPartial: boolean }>(
         `SELECT max(version) AS version,
          EXISTS (SELECT FROM ${this.schema}.actions WHERE path = '${UNFINISHED_MOVE}') AS "isPartial" FROM ${this.schema}.version`,
       );
+      // `pg_restore` creates all tables before it fills them.
+      if (found?.version === null)
+        throw new Error(
+          `Cadre's table \`version\` is empty. If a restore runs, work continues after it. Otherwise run: INSERT INTO ${this.schema}.version VALUES (${SCHEMA_VERSION})`,
+        );
       if (found?.version !== SCHEMA_VERSION)
         throw needsPerson(
           `Expected version ${SCHEMA_VERSION} of Cadre's tables, got ${found?.version}. Upgrade Cadre`,

@@ -17,6 +17,8 @@ export interface Tls {
 export interface Security {
   /** False turns TLS off. Undefined leaves the choice to `pg.defaults`, which an app may have changed. */
   readonly tls: Tls | false | undefined;
+  /** If the driver found `direct` in the address, it would replace all TLS options with its defaults. */
+  readonly negotiation: 'postgres' | 'direct' | undefined;
   readonly channelBinding: 'disable' | 'prefer' | 'require';
   /** The methods that `require_auth` allows. */
   readonly logins: readonly Login[];
@@ -27,6 +29,7 @@ type TlsVersion = (typeof TLS_VERSIONS)[number];
 
 const LOGINS = ['password', 'md5', 'scram-sha-256', 'none', 'gss', 'sspi', 'oauth'] as const;
 const TLS_VERSIONS = ['TLSv1', 'TLSv1.1', 'TLSv1.2', 'TLSv1.3'] as const;
+const BINDINGS = ['disable', 'prefer', 'require'] as const;
 const MODES = ['disable', 'allow', 'prefer', 'require', 'verify-ca', 'verify-full', 'no-verify'];
 
 /** Throws InputInvalid. */
@@ -34,14 +37,18 @@ export function readSecurity(parameters: AddressParameters): Security {
   const channelBinding =
     parameters.readChoice(
       'channel_binding',
-      ['disable', 'prefer', 'require'],
-      process.env['PGCHANNELBINDING'],
+      BINDINGS,
+      // JDBC's name.
+      parameters.readChoice('channelBinding', BINDINGS) ?? process.env['PGCHANNELBINDING'],
     ) ?? 'disable';
   parameters.readChoice('gssencmode', ['disable', 'prefer']);
   const tls = readTls(parameters, channelBinding === 'require');
   if (channelBinding === 'require' && !tls)
     throw parameters.invalid('to have TLS for `channel_binding=require`. Set `sslmode=verify-full`');
-  return { tls, channelBinding, logins: readLogins(parameters) };
+  const negotiation = parameters.readChoice('sslnegotiation', ['postgres', 'direct']);
+  if (negotiation === 'direct' && !tls)
+    throw parameters.invalid('to have TLS for `sslnegotiation=direct`. Set `sslmode=verify-full`');
+  return { tls, negotiation, channelBinding, logins: readLogins(parameters) };
 }
 
 function readTls(parameters: AddressParameters, mustBind: boolean): Security['tls'] {

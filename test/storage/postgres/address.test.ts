@@ -3,6 +3,7 @@ import { stackSettings } from '../../../src/features/lambda/cli/stack/stack-sett
 import { openArtifacts } from '../../../src/storage/open-artifacts';
 import { openLedger } from '../../../src/storage/open-ledger';
 import { type PostgresAddress, parsePostgresAddress } from '../../../src/storage/postgres/address';
+import { Database } from '../../../src/storage/postgres/database';
 
 const withoutPassword = /^Expected (?!.*hunter)/s;
 
@@ -45,7 +46,9 @@ test.each([
   ['one,two/app', 'one `host`'],
   ['db/app?channel_binding=required', '`channel_binding`, got `required`'],
   ['db/app?channel_binding=require&sslmode=disable', 'sslmode=verify-full'],
-  ['db/app?channelBinding=require&sslmode=require', '`channelBinding`'],
+  ['db/app?channelbinding=require&sslmode=require', '`channelbinding`'],
+  ['db/app?sslmode=disable&sslnegotiation=direct', '`sslnegotiation=direct`'],
+  ['db/app?uselibpqcompat=true&sslmode=require&ssl_root_cert=ca.pem', '`ssl_root_cert`'],
   ['db/app?ssl_mode=require', '`ssl_mode`'],
   ['db/app?gssencmode=require', '`gssencmode`'],
   ['db/app?require_auth=md5,!none', '`require_auth`'],
@@ -61,6 +64,10 @@ test.each([
   ['dbname=other', /`dbname`.*path/],
   ['sslmode=requir', /`sslmode`.*`verify-full` applies/],
   ['sslmode=no-verify&sslrootcert=ca.pem', /`sslrootcert`/],
+  ['sslmode=no-verify&sslfactory=org.postgresql.ssl.NonValidatingFactory', /`sslfactory`/],
+  ['uselibpqcompat=true&sslmode=require&useSSL=true', /`useSSL`/],
+  ['sslmode=disable&sslcertmode=allow', /`sslcertmode`/],
+  ['ssl-mode=DISABLED', /`ssl-mode`/],
   ['password=a&hunter', /^(?!.*hunter)/],
 ])('the parameter %s causes a warning, and leaves the data where it is', (query, warning) => {
   expect(parse(`db/app?${query}`)).toMatchObject({
@@ -77,4 +84,16 @@ test.each([
   'schema=staging&cadre_schema=staging',
 ])("a provider's parameters %s cause no warning", (query) => {
   expect(parse(`db/app?${query}`).warnings).toEqual([]);
+});
+
+test("JDBC's `channelBinding` acts as `channel_binding`", () => {
+  expect(parse('db/app?sslmode=require&channelBinding=require')).toMatchObject({
+    security: { channelBinding: 'require' },
+    warnings: [],
+  });
+});
+
+test('direct negotiation keeps the other TLS parameters', () => {
+  const client = new Database(parse(`db/app?sslrootcert=${__filename}&sslnegotiation=direct`)).makeClient();
+  expect(client).toMatchObject({ ssl: { ca: expect.any(String) }, sslNegotiation: 'direct' });
 });

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { type Server, type Socket, connect, createServer } from 'node:net';
 import { freePort } from '../../../examples/fleet/s3-server';
-import { outageOf } from '../../../src/core/store-outage';
+import { outageOf, toDeniedFailure } from '../../../src/core/store-outage';
 import { parsePostgresAddress } from '../../../src/storage/postgres/address';
 import { Database } from '../../../src/storage/postgres/database';
 import { classifyError } from '../../../src/storage/postgres/error-kinds';
@@ -101,6 +101,14 @@ test.each([
     store.database.health.onFailure(failed);
     expect(outageOf(await failureOf(store.recall('a')))?.cause.message).toContain('authentication failed');
     expect(failed).toHaveBeenCalledTimes(1);
+  });
+
+  test('tables that a restore has not filled yet are an outage, and need no person', async () => {
+    await open(address).recall('a');
+    await runSql(address, 'DELETE FROM cadre_store.version');
+    const failure = await failureOf(open(address).recall('a'));
+    expect(toDeniedFailure(failure)).toBeUndefined();
+    expect(outageOf(failure)?.cause.message).toContain('restore');
   });
 
   test('a process does not create lost tables again, and continues when they are back', async () => {
