@@ -115,7 +115,7 @@ class LastEffect {
   constructor(private readonly scope: OnceScope) {}
 
   /**
-   * Throws RecordsMissing unless the effect `name` may go on. An agent that runs again from its start reaches the
+   * Throws RecordsMissing unless the effect `name` may continue. An agent that runs again from its start reaches the
    * last effect before any new one, and then needs no request.
    */
   async check(name: string, standing: EffectStanding): Promise<void> {

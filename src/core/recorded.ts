@@ -1,5 +1,5 @@
 /**
- * What Temporal keeps of an agent's records. A store that shows less has lost some, for example through a restore.
+ * The note that Temporal keeps of an agent's records. A store that shows less has lost some, for example through a restore.
  * A restore loses the newest records first, so the last record of each store is enough.
  */
 import { isRecord } from './json';

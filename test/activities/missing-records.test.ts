@@ -52,7 +52,7 @@ class Stores {
   }
 }
 
-/** What Temporal gives the next attempt. */
+/** The data that Temporal gives the next attempt. */
 interface Passed {
   readonly request?: Partial<ActRequest>;
   readonly heartbeat?: unknown;

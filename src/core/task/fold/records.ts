@@ -1,4 +1,4 @@
-/** Keeps what Temporal knows of the records of failed work, for the attempt after a retry or a resume. */
+/** Keeps the note of the records of failed work, for the attempt after a retry or a resume. */
 import type { FailureType } from '../../failures';
 import type { TaskEvent } from '../event';
 import { type TaskState, stepState, undoStep } from '../state';

@@ -74,7 +74,7 @@ export class Retry implements Action {
   }
 }
 
-/** A batch stands for its rows. */
+/** A selected batch includes its rows. */
 function hasFailed({ id, status, rows, undo }: TaskSummary): boolean {
   if (status === 'running' || status === 'cancelled' || undo !== undefined || parseRowId(id)) return false;
   return status !== 'completed' || (rows?.failed ?? 0) > 0;
