@@ -242,7 +242,7 @@ export class CadreWorker {
         this.throttles.close(),
         this.budgets.settled(),
         this.streams.close(),
-      ]);
+      ]).finally(() => this.start.storeGate.close());
       await this.telemetry.close();
     }
   }

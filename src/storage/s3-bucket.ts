@@ -138,7 +138,7 @@ export class S3Bucket {
   /** A refused permission counts as an answer, because a policy may allow other folders. */
   private async probe(): Promise<void> {
     try {
-      await this.send({ method: 'GET', path: PROBE }, Math.min(this.patience, PROBE_PATIENCE));
+      await this.repeat({ method: 'GET', path: PROBE }, Math.min(this.patience, PROBE_PATIENCE));
     } catch (error) {
       if (toDeniedFailure(error) === undefined) throw error;
     }
@@ -208,9 +208,14 @@ export class S3Bucket {
     return ignored;
   }
 
-  private async send(
+  private send(request: S3Request, patience = this.patience): Promise<Tried & { readonly kind: 'answer' }> {
+    return this.health.run(this.failure, (assertWanted) => this.repeat(request, patience, assertWanted));
+  }
+
+  private async repeat(
     request: S3Request,
-    patience = this.patience,
+    patience: number,
+    assertWanted?: () => void,
   ): Promise<Tried & { readonly kind: 'answer' }> {
     const deadline = performance.now() + patience;
     let isUnsent = true;
@@ -231,6 +236,7 @@ export class S3Bucket {
         throw markUnsent(error, isUnsent);
       }
       await delay(pause);
+      assertWanted?.();
     }
   }
 

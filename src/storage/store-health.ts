@@ -1,4 +1,5 @@
 /** Lets a worker find out whether it can reach a database or a bucket. */
+import { CadreError, type FailureType } from '../core/failures';
 
 /** Registered symbols, because a configuration may load another copy of this module. */
 export const HEALTH = Symbol.for('cadre.store.health');
@@ -9,6 +10,9 @@ export const PROBE_PATIENCE = 1000;
 
 export class StoreHealth {
   private readonly listeners = new Set<() => void>();
+  /** Each function fails one open request. */
+  private readonly requests = new Set<(problem: string) => void>();
+  private problem: string | undefined;
 
   /** `probe` makes one small request, and rejects with the reason if the store cannot be used. */
   constructor(
@@ -24,6 +28,33 @@ export class StoreHealth {
 
   reportFailure(): void {
     for (const listener of this.listeners) listener();
+  }
+
+  /** Makes open and new requests fail at once with `problem`. Undefined lets them wait again. */
+  failFast(problem: string | undefined): void {
+    this.problem = problem;
+    if (problem !== undefined) for (const fail of this.requests) fail(problem);
+  }
+
+  /** Runs a request that {@link failFast} can end. It must then send nothing more, so it calls `assertWanted` first. */
+  async run<Result>(
+    type: FailureType,
+    request: (assertWanted: () => void) => Promise<Result>,
+  ): Promise<Result> {
+    if (this.problem !== undefined) throw markUnsent(new CadreError(type, this.problem), true);
+    let failure: CadreError | undefined;
+    let fail = (_problem: string): void => undefined;
+    try {
+      return await new Promise<Result>((resolve, reject) => {
+        fail = (problem) => reject((failure = new CadreError(type, problem)));
+        this.requests.add(fail);
+        request(() => {
+          if (failure !== undefined) throw failure;
+        }).then(resolve, reject);
+      });
+    } finally {
+      this.requests.delete(fail);
+    }
   }
 }
 

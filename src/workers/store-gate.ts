@@ -3,6 +3,8 @@
  *
  * 1. A store is probed at the start, after a failed request, and while it is down. So an idle worker sends nothing.
  * 2. Only a failed probe closes the gate, because one request can fail for its own reasons.
+ * 3. While the worker stops, requests to a store that is down fail at once. Otherwise their retries would outlast the
+ *    supervisor's time limit, and a kill would lose the results that the steps hand back.
  */
 import { backoff } from '../core/backoff';
 import { CadreError } from '../core/failures';
@@ -25,7 +27,8 @@ export class StoreGate {
   private readonly probes = new Map<StoreHealth, Promise<void>>();
   private readonly watched = new Set<StoreHealth>();
   private readonly listeners = new Set<() => void>();
-  private readonly stopping = new AbortController();
+  private readonly closing = new AbortController();
+  private phase: 'new' | 'running' | 'stopping' = 'new';
 
   constructor(
     stores: readonly object[],
@@ -62,10 +65,10 @@ export class StoreGate {
     );
   }
 
-  /** Watches the stores until {@link shutdown}. */
+  /** Watches the stores until {@link close}. */
   run(): Promise<void> {
-    const { signal } = this.stopping;
-    if (signal.aborted) return Promise.resolve();
+    const { signal } = this.closing;
+    this.phase = 'running';
     for (const store of this.stores) {
       const remove = store.onFailure(() => void this.watch(store));
       signal.addEventListener('abort', remove);
@@ -75,14 +78,22 @@ export class StoreGate {
   }
 
   shutdown(): void {
-    this.stopping.abort();
+    if (this.phase !== 'running') return;
+    this.phase = 'stopping';
+    for (const [store, problem] of this.problems) store.failFast(problem);
+  }
+
+  /** Ends the watch when the worker has stopped. The process may continue to use the stores. */
+  close(): void {
+    this.closing.abort();
+    for (const store of this.problems.keys()) store.failFast(undefined);
   }
 
   /** Probes `store` until it answers. */
   private async watch(store: StoreHealth): Promise<void> {
     if (this.watched.has(store)) return;
     this.watched.add(store);
-    const { signal } = this.stopping;
+    const { signal } = this.closing;
     for (let failures = 1; !signal.aborted; failures += 1) {
       await (this.probes.get(store) ?? this.probe(store));
       if (!this.problems.has(store)) break;
@@ -115,10 +126,11 @@ export class StoreGate {
   }
 
   private update(store: StoreHealth, problem: string | undefined): void {
-    if (this.stopping.signal.aborted) return;
+    if (this.closing.signal.aborted) return;
     const wasOpen = this.isOpen;
     if (problem === undefined) this.problems.delete(store);
     else this.problems.set(store, problem);
+    if (this.phase === 'stopping') store.failFast(problem);
     if (wasOpen === this.isOpen) return;
     // Commands that run a worker hide its warnings.
     if (wasOpen) return this.log.error(`The worker waits for its store, and takes no new steps. ${problem}`);

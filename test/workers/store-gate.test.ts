@@ -47,3 +47,20 @@ test('a probe without an answer closes the gate', async () => {
   await jest.advanceTimersByTimeAsync(10_000);
   expect(gate.problem).toBe('database has not answered for 10 s');
 });
+
+test('requests to a store that is down fail at once, but only while the worker stops', async () => {
+  const { probe, health, gate } = await start();
+  const request = () => health.run('ArtifactsUnavailable', () => Promise.resolve('answer'));
+  const failed = jest.fn();
+  health.run('ArtifactsUnavailable', () => new Promise(() => undefined)).catch(failed);
+  probe.mockRejectedValue(new Error(PROBLEM));
+  health.reportFailure();
+  await jest.advanceTimersByTimeAsync(0);
+  expect([gate.isOpen, failed.mock.calls]).toEqual([false, []]);
+  gate.shutdown();
+  await expect(request()).rejects.toThrow(PROBLEM);
+  await jest.advanceTimersByTimeAsync(0);
+  expect(failed).toHaveBeenCalledTimes(1);
+  gate.close();
+  expect(await request()).toBe('answer');
+});

@@ -78,7 +78,7 @@ export class Database {
     this.#Client = createClientClass(loadDriver(), address);
     const probe = `SELECT FROM ${this.schema}.version`;
     this.health = new StoreHealth(this.location, () =>
-      this.connect('ArtifactsUnavailable', (query) => query(probe), PROBE_PATIENCE),
+      this.#repeat('ArtifactsUnavailable', (query) => query(probe), PROBE_PATIENCE),
     );
     this.#pool = new (loadDriver().Pool)({
       ...this.#settings,
@@ -124,10 +124,19 @@ export class Database {
   }
 
   /** @internal Calls `work` when it has a connection, and again after a passing failure, for `patience` ms. */
-  async connect<Result>(
+  connect<Result>(
     outage: Outage,
     work: (query: Query) => Promise<Result>,
     patience = PATIENCE,
+  ): Promise<Result> {
+    return this.health.run(outage, (assertWanted) => this.#repeat(outage, work, patience, assertWanted));
+  }
+
+  async #repeat<Result>(
+    outage: Outage,
+    work: (query: Query) => Promise<Result>,
+    patience: number,
+    assertWanted?: () => void,
   ): Promise<Result> {
     let deadline: number | undefined;
     let hasBegun = false;
@@ -135,11 +144,13 @@ export class Database {
     for (let failures = -this.#pool.totalCount; ; failures += 1) {
       const began = performance.now();
       try {
+        assertWanted?.();
         await (this.#prepared ??= this.#use((query) => this.#prepare(query)).catch((error: unknown) => {
           this.#prepared = undefined;
           throw error;
         }));
         return await this.#use((query) => {
+          assertWanted?.();
           hasBegun = true;
           return work(query);
         });

@@ -95,6 +95,13 @@ test.each([
     expect(await read).toBeUndefined();
   });
 
+  test('a request does not wait for the server if a stopping worker has given it up', async () => {
+    const store = open(changed({ port: `${await freePort()}` }));
+    const { health } = store.database;
+    health.onFailure(() => health.failFast('The store is down'));
+    await expect(store.recall('a')).rejects.toThrow('The store is down');
+  });
+
   test('a refused login is an outage, and is not repeated', async () => {
     const store = open(changed({ password: 'earlier' }));
     const failed = jest.fn();
