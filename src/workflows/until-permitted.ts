@@ -3,11 +3,14 @@ import { backoff } from '../core/backoff';
 import { failureInfo } from '../core/failure-info';
 import { inOrder } from './local-order';
 
+/** A longer pause between two attempts ends the workflow task, so the next attempt can go to another worker. */
+export const LOCAL_RETRY_THRESHOLD = '1 second';
+
 /** Options of local activities that wait through an outage of the store. */
 export const UNTIL_STORED = {
   startToCloseTimeout: '1 minute',
   retry: { initialInterval: 100, maximumInterval: '30 seconds' },
-  localRetryThreshold: '1 second',
+  localRetryThreshold: LOCAL_RETRY_THRESHOLD,
 } as const;
 
 /** First and longest time in ms between two tries after the store has refused a permission. */

@@ -251,6 +251,8 @@ async function localActivityBody(decoder: Decoder, event: HistoryEvent): Promise
   if (marker?.markerName !== 'core_local_activity') return undefined;
   // The SDK's native code writes this part, without converters and codecs.
   const [data] = decoder.plain(marker.details?.['data']?.payloads);
+  // The activity has not ended. The SDK runs it again after a timer.
+  if (isRecord(data) && data['backoff']) return undefined;
   decoder.enterLocalActivity(isRecord(data) ? String(data['activity_id']) : '');
   const summary = await decoder.first(event.userMetadata?.summary ? [event.userMetadata.summary] : []);
   const activityType =

@@ -21,6 +21,7 @@ import type { TaskState } from '../../core/task/state';
 import type { HumanInput } from '../task/human-input';
 import type { TaskRecord } from '../task/task-record';
 import { patched } from '../patches';
+import { LOCAL_RETRY_THRESHOLD } from '../until-permitted';
 
 type RememberActivities = { [REMEMBER_ACTIVITY](request: object): Promise<object | Unfinished> };
 
@@ -122,6 +123,7 @@ async function callUntilFinished<Outcome>(
   const { [REMEMBER_ACTIVITY]: call } = proxyLocalActivities<RememberActivities>({
     startToCloseTimeout: '30 seconds',
     retry: { initialInterval: 100, ...(outlastsOutages ? UNTIL_SAVED : TEN_ATTEMPTS) },
+    localRetryThreshold: LOCAL_RETRY_THRESHOLD,
     summary: summary.slice(0, SUMMARY_MAXIMUM_LENGTH),
   });
   let outcome = await call(request);

@@ -17,6 +17,7 @@ import type { AgentStep } from '../../core/task/plan';
 import { inOrder } from '../local-order';
 import type { QueuePlace } from '../task/queue-place';
 import type { TaskRecord } from '../task/task-record';
+import { LOCAL_RETRY_THRESHOLD } from '../until-permitted';
 
 type Activities = { [PASS_ACTIVITY](request: PassRequest): Promise<PassOutcome> };
 
@@ -70,6 +71,7 @@ function startPass(step: AgentStep, request: PassRequest): Promise<PassOutcome> 
     scheduleToCloseTimeout: '30 minutes',
     // About two minutes, for an outage of the store. The activity ends other failures sooner.
     retry: { initialInterval: 100, maximumInterval: 2000, maximumAttempts: 60 },
+    localRetryThreshold: LOCAL_RETRY_THRESHOLD,
     summary: `${step.id}: ${step.agent}`,
   });
   return pass(request);

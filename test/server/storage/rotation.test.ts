@@ -59,6 +59,12 @@ const write = defineTask({
   input,
   run: ({ order }, { call }) => call(writer, order),
 });
+const report = defineTask({
+  name: 'report',
+  description: 'Returns a result that needs the store',
+  input,
+  run: ({ order }) => order.repeat(100_000),
+});
 
 (HAS_POSTGRES ? describe : describe.skip)('a worker', () => {
   let postgres: PostgresServer;
@@ -131,7 +137,7 @@ const write = defineTask({
       identity: randomUUID(),
       leadership: 'server',
       agents: [payer, writer],
-      tasks: [pay, write],
+      tasks: [pay, write, report],
       artifacts: openArtifacts(environment),
       ledger: openLedger(environment),
       shutdownGrace: 100,
@@ -168,6 +174,22 @@ const write = defineTask({
     const history = await client.temporal.workflow.getHandle(task.id).fetchHistory();
     const bytes = Buffer.from(proto.temporal.api.history.v1.History.encode(history).finish());
     expect(bytes.includes('receipt task')).toBe(false);
+  });
+
+  test('with the old password stops, and leaves the function of a task to its successor', async () => {
+    const role = await createRole();
+    const old = await startWorker(role);
+    await role.setPassword('second');
+    const task = await client.start('report', { order: 'A' });
+    const history = () => client.temporal.workflow.getHandle(task.id).fetchHistory();
+    const isParked = async () => (await task.describe()).state.phase.kind === 'needsAttention';
+    const pauses = async () =>
+      (await history()).events?.some((one) => one.timerStartedEventAttributes) === true;
+    await until(pauses);
+    expect(await isParked()).toBe(false);
+    await old.stop();
+    await startWorker(await createRole());
+    expect(await task.result()).toHaveLength(100_000);
   });
 
   test('does not poll before it has reached its store', async () => {
