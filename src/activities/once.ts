@@ -175,6 +175,7 @@ class EffectRun<Result> {
         this.scope.check?.effectBegun(this.effect.name);
         return this.settle(await this.act());
       case 'done':
+        this.scope.check?.effectFound(this.effect.name);
         return load(artifacts, standing.outcome as Stored<Result>);
       case 'unknown':
         return this.resume(standing.intent);

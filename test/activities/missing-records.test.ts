@@ -205,3 +205,16 @@ test('an attempt that runs through a restore writes its lost effects again', asy
   expect((await runAttempt(of, stores, next)).type).toBe('QuestionAsked');
   expect(world).toEqual(['first', 'second']);
 });
+
+test.each(['effect', 'call'] as const)(
+  'an attempt notes the %s of a killed attempt that it has only read',
+  async (work) => {
+    const [stores, world] = [new Stores(), [] as string[]];
+    const make = () => scripted([work, 'question'], world, false);
+    await runAttempt(make(), stores);
+    const { next } = await runAttempt(make(), stores);
+    stores.writes.length = 0;
+    expect((await runAttempt(make(), stores, next)).type).toBe('RecordsMissing');
+    expect(world).toHaveLength(1);
+  },
+);

@@ -17,6 +17,9 @@ export class RecordCheck {
   private now: Omit<Recorded, 'of'>;
   /** The last effect that cannot be withdrawn by this attempt. */
   private lastingEffect: RecordedEffect | undefined;
+  private hasWrittenEffect = false;
+  /** True if the agent has passed the expected effect, so that further ones are newer. */
+  private isPastExpected: boolean;
 
   /**
    * `work`: the action and the agent. `onChange` gets the new note. `end` ends the attempt, even if the agent catches
@@ -32,6 +35,7 @@ export class RecordCheck {
     this.expected = before?.of === this.of ? before : {};
     this.now = this.expected;
     this.lastingEffect = this.expected.effect;
+    this.isPastExpected = this.expected.effect === undefined;
   }
 
   callBegun(entries: number): void {
@@ -42,11 +46,22 @@ export class RecordCheck {
     this.note({ ...this.now, result: call });
   }
 
+  /** Notes an outcome that an earlier attempt has written. It may have been killed before its next heartbeat. */
+  effectFound(name: string): void {
+    this.isPastExpected ||= name === this.expected.effect?.name;
+    const { effect } = this.now;
+    if (this.hasWrittenEffect || !this.isPastExpected || (effect?.name === name && effect.settled)) return;
+    this.lastingEffect = { name, settled: true };
+    this.note({ ...this.now, effect: this.lastingEffect });
+  }
+
   effectBegun(name: string): void {
+    this.hasWrittenEffect = true;
     this.note({ ...this.now, effect: { name } });
   }
 
   effectSettled(name: string): void {
+    this.hasWrittenEffect = true;
     this.lastingEffect = { name, settled: true };
     this.note({ ...this.now, effect: this.lastingEffect });
   }
@@ -58,11 +73,12 @@ export class RecordCheck {
     if (effect?.name === name) this.note(this.lastingEffect ? { ...rest, effect: this.lastingEffect } : rest);
   }
 
-  /** Throws RecordsMissing if the journal has too few entries. */
+  /** Throws RecordsMissing if the journal has too few entries. Notes the entries that earlier attempts did not report. */
   checkEntries(found: number): void {
     const { calls = 0 } = this.expected;
     if (found < calls)
       this.fail(`begun ${countOf(calls, 'call')} of models and tools, but the artifact store has ${found}`);
+    if (found > (this.now.calls ?? 0)) this.callBegun(found);
   }
 
   failForResult(name: string): never {
