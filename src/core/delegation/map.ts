@@ -38,6 +38,8 @@ export interface MapRequest extends MapCall, Pick<StepInputs, 'input' | 'storedI
   readonly budget?: Budget;
   /** In a fork, the id of the original's batch. */
   readonly forkOf?: string;
+  /** Present if a person has chosen `retry` for the step. Rows whose records are lost then run again. */
+  readonly isRetried?: true;
   /** Present if the rows are undone. */
   readonly outcome?: StepOutcome;
 }

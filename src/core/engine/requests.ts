@@ -93,6 +93,7 @@ export function mapRequest(state: TaskState, step: Step, map: MapCall, outcome?:
       outcome,
       forkOf: state.forkedMaps?.[step.id],
     }),
+    ...(resolutionsOf(state, step.id) === 0 ? {} : { isRetried: true }),
   };
 }
 

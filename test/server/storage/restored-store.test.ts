@@ -60,18 +60,24 @@ const agents = {
   }),
   cashier: agent('cashier', async (order, { once, signal }) => {
     await once('charge', () => happen(`charge ${String(order)}`));
-    if (order === 'slow' && isBroken) await new Promise((end) => signal.addEventListener('abort', end));
+    if (String(order).startsWith('slow') && isBroken)
+      await new Promise((end) => signal.addEventListener('abort', end));
     signal.throwIfAborted();
   }),
 };
 const task = (name: string, run: (given: { order: string }, context: RunContext) => unknown) =>
   defineTask({ name, description: name, input, run });
+const charge = task('charge', ({ order }, { call }) => call(agents.cashier, order));
 const team = defineTeam({
   agents: Object.values(agents),
   tasks: [
     task('sell', ({ order }, { call }) => call(agents.seller, order)),
     task('help', ({ order }, { call }) => call(agents.desk, order)),
-    task('charge', ({ order }, { call }) => call(agents.cashier, order)),
+    charge,
+    task('map', async ({ order }, { map }) => {
+      const items = order.split(' ').map((one) => ({ order: one }));
+      return (await map(charge, items, { atOnce: 1 })).completed;
+    }),
     task('mail', ({ order }, { call }) => call(agents.mailer, order, { kind: 'retryable' })),
     task('refund', async ({ order }, { call }) => {
       await call(agents.refunder, order);
@@ -155,14 +161,18 @@ const team = defineTeam({
       book: ['help', 'book-C'],
       mail: ['mail', 'D'],
       refund: ['refund', 'E'],
+      retried: ['map', 'F slow-F'],
+      failed: ['map', 'G slow-G'],
     };
     for (const [name, [of = '', order]] of Object.entries(late))
       tasks[name] = await client.start(of, { order });
+    tasks['stopped'] = await client.start('map', { order: 'H I J' }, { budget: { steps: 2 } });
+    await tasks['stopped'].result().catch(() => undefined);
     await client.batch(running);
     await client.temporal.workflow.getHandle((await client.batch(ended)).id).result();
     for (const name of ['sell', 'pay', 'book']) await waitFor(name, 'question');
     for (const name of ['mail', 'refund']) await waitFor(name, 'Error');
-    await until(() => count('charge slow') === 1);
+    await until(() => ['slow', 'slow-F', 'slow-G'].every((order) => count(`charge ${order}`) === 1));
     await stopWorker();
     await runSql(
       address,
@@ -223,6 +233,35 @@ const team = defineTeam({
       expect(count(name)).toBe(2);
     },
   );
+
+  test('a running map waits, and a retry runs its lost rows again', async () => {
+    const { step } = await waitFor('retried', 'RecordsMissing');
+    expect(count('charge F')).toBe(1);
+    await tasks['retried']!.resolve(step, 'retry');
+    expect(await tasks['retried']!.result()).toBe(2);
+    expect(count('charge F')).toBe(2);
+  });
+
+  test('the undo of a map does not pass over its lost rows', async () => {
+    await tasks['failed']!.resolve((await waitFor('failed', 'RecordsMissing')).step, 'fail');
+    await until(async () => {
+      const { compensations = [] } = (await tasks['failed']!.describe()).state;
+      return compensations.some(({ kind }) => kind === 'failed' || kind === 'undone');
+    });
+    expect((await tasks['failed']!.describe()).state.phase).toMatchObject({
+      kind: 'needsAttention',
+      failure: { type: 'RecordsMissing' },
+    });
+  });
+
+  test('the resume of a map waits before it runs its lost rows again', async () => {
+    expect(count('charge H')).toBe(1);
+    tasks['stopped'] = await tasks['stopped']!.resume({ budget: { steps: 20 } });
+    const { step } = await waitFor('stopped', 'RecordsMissing');
+    expect(count('charge H')).toBe(1);
+    await tasks['stopped'].resolve(step, 'retry');
+    expect(await tasks['stopped'].result()).toBe(3);
+  });
 
   test('a running batch stops, and no batch starts its lost rows again', async () => {
     await expect(client.temporal.workflow.getHandle('running').result()).rejects.toMatchObject({

@@ -1,9 +1,12 @@
 /** The activities of the workflow of a `map`. They keep no state, and the batch owns what they store. */
 import { Context } from '@temporalio/activity';
+import { ApplicationFailure } from '@temporalio/common';
 import type { PartWriters } from '../../../activities/part-writers';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
+import { countOf } from '../../../core/count-of';
 import { type MapRequest, mapBatchId } from '../../../core/delegation/map';
 import { toApplicationFailure } from '../../../core/failure-info';
+import { CadreError, type FailureType, isCadreError } from '../../../core/failures';
 import { resumeId } from '../../../core/names';
 import { toDeniedFailure } from '../../../core/store-outage';
 import type { Save } from '../../../core/task/save-state';
@@ -11,6 +14,8 @@ import { toRecord } from '../../../storage/record-list';
 import { Copies } from '../../../storage/copies/copies';
 import { type BatchClient, BatchIndex, ownerOfBatch } from '../../batch/client/batch-index';
 import { BatchReader, type EndedRow } from '../../batch/client/batch-reader';
+import { errorOfRun } from '../../batch/client/batch-workflow';
+import { refuseLostRows } from '../../batch/client/refuse-lost-rows';
 import { type BatchInput, batchRoot } from '../../batch/core/batch';
 import { CountsWriter } from '../../batch/worker/counts-writer';
 import { listRowSaves, readCompletedRows } from '../../undo/client/batch-undo';
@@ -31,6 +36,8 @@ import { addToIndex } from '../../../storage/task-index';
 import { estimateLimit } from '../core/estimate-limit';
 
 const HEARTBEAT_INTERVAL = 1000;
+/** Number of attempts after which a missing artifact counts as lost. Another worker may have the right store. */
+const ATTEMPTS_UNTIL_LOST = 3;
 
 export function mapActivities(client: BatchClient, streams: PartWriters | undefined): MapActivities {
   const { temporal, artifacts } = client;
@@ -66,11 +73,35 @@ export function mapActivities(client: BatchClient, streams: PartWriters | undefi
     if (known?.input.task !== task) return {};
     return { original: { root: batchRoot(known.id, known.input), ranges: known.input.ranges } };
   };
+  /** Throws RecordsMissing if the store has lost rows of the completed batch. */
   async function* readEnded(map: MapBatch): AsyncGenerator<readonly EndedRow[]> {
     const reader = readerOf(map);
-    for (let range = 0; range < map.batch.rangeCount; range += 1)
-      yield (await reader.rows(range)).records as readonly EndedRow[];
+    let missing = map.batch.rowCount;
+    for (let range = 0; range < map.batch.rangeCount; range += 1) {
+      const { records } = await reader.rows(range);
+      missing -= records.length;
+      yield records as readonly EndedRow[];
+    }
+    if (missing > 0)
+      throw new CadreError(
+        'RecordsMissing',
+        `Records are missing: the batch "${map.id}" has ended, but the artifact store lacks ${countOf(missing, 'row')}. It was probably restored from a backup, or this worker uses another one`,
+      );
   }
+  /** Throws RecordsMissing if the last run of the batch got further than the store shows. */
+  const checkRows = async (map: MapBatch, run: WorkflowExecutionDescription | undefined): Promise<void> => {
+    if (run === undefined) return;
+    const error = run.status.name === 'FAILED' ? await errorOfRun(temporal, map.id, run.runId) : undefined;
+    await refuseLostRows(client, { id: map.id, input: map.batch }, readerOf(map), error);
+  };
+  const hasLostRows = (map: MapBatch, run: WorkflowExecutionDescription | undefined): Promise<boolean> =>
+    checkRows(map, run).then(
+      () => false,
+      (error: unknown) => {
+        if (isCadreError(error) && error.type === 'RecordsMissing') return true;
+        throw error;
+      },
+    );
   return {
     cadrePrepareMap: withHeartbeats(async (envelope, request, by, reportsTo) => {
       const items = await loadItems(artifacts, request);
@@ -80,6 +111,8 @@ export function mapActivities(client: BatchClient, streams: PartWriters | undefi
       });
       const rows = await storeItems(copiesOf(mapBatchId(request, envelope)), items);
       const map = makeMapBatch(envelope, request, by, { ...rows, ...(await findOriginal(request)) });
+      const isResume = envelope.kind === 'act' && reportsTo !== undefined && reportsTo !== by;
+      if (isResume && !request.isRetried) await checkRows(map, await describe(map.id));
       const index = new BatchIndex(client);
       const hasRun = (await index.byId(map.id)) !== undefined;
       await index.add(map.id, map.batch, []);
@@ -92,9 +125,20 @@ export function mapActivities(client: BatchClient, streams: PartWriters | undefi
     }),
     cadreCountRows: withHeartbeats(
       async (map, isStopped, reached) => {
-        const { completed, failed, usage: spent } = await readerOf(map).totals();
+        const totals = await readerOf(map)
+          .totals()
+          .catch((error: unknown) => {
+            if (!isLost(error)) throw error;
+          });
+        // Without its items, the map must still be able to report its failure or cancellation.
+        if (totals === undefined) return { batch: map.id, completed: 0, failed: 0, spent: {} };
+        const { completed, failed, usage: spent } = totals;
         const { hasSteps, saves, used } = await readEffects(map);
-        const isSettled = isStopped && !hasSteps && (await readerOf(map).countOpen()) === 0;
+        const isSettled =
+          isStopped &&
+          !hasSteps &&
+          (await readerOf(map).countOpen()) === 0 &&
+          (completed + failed === map.batch.rowCount || !(await hasLostRows(map, await describe(map.id))));
         const stored = saves.length > 0 && { saves: await copiesOf(map.id).put(toRecord(saves)) };
         const counts = { batch: map.id, total: map.batch.rowCount, completed, failed, spent };
         return {
@@ -116,9 +160,10 @@ export function mapActivities(client: BatchClient, streams: PartWriters | undefi
       // A run that undoes also takes the journals from a worker that has missed the termination.
       const isOpen = batch?.status.name === 'TERMINATED' || (await reader.countOpen()) > 0;
       const progress = isOpen ? await reader.undoProgress() : undefined;
+      const lost = (await hasLostRows(map, batch)) ? ({ hasLostRows: true } as const) : {};
       return progress
-        ? { kind: 'halfDone', progress }
-        : { kind: 'stopped', skipped: await countSkipped(map) };
+        ? { kind: 'halfDone', progress, ...lost }
+        : { kind: 'stopped', skipped: await countSkipped(map), ...lost };
     }),
   };
 }
@@ -136,7 +181,12 @@ function mayRun(batch: WorkflowExecutionDescription | undefined): boolean {
   );
 }
 
-/** `parks`: false if a refused permission is retried. The workflow cannot report a failure without its counts. */
+function isLost(error: unknown): error is CadreError {
+  const isMissing = isCadreError(error) && error.type === ('ArtifactMissing' satisfies FailureType);
+  return isMissing && Context.current().info.attempt >= ATTEMPTS_UNTIL_LOST;
+}
+
+/** `parks`: false if a refused permission or a lost artifact is retried. The workflow cannot report a failure without its counts. */
 function withHeartbeats<Given extends unknown[], Result>(
   activity: (...given: Given) => Promise<Result>,
   { parks } = { parks: true },
@@ -147,6 +197,8 @@ function withHeartbeats<Given extends unknown[], Result>(
     try {
       return await activity(...given);
     } catch (error) {
+      if (parks && isLost(error))
+        throw ApplicationFailure.nonRetryable(error.message, error.type, { needsPerson: true });
       throw (parks ? toDeniedFailure(error) : undefined) ?? toApplicationFailure(error);
     } finally {
       clearInterval(timer);

@@ -103,12 +103,18 @@ async function undoRows(
   { outcome }: MapRequest,
   startAgain: () => Promise<never>,
 ): Promise<MapOutcome> {
+  let hasLostRows = false;
   for (let checks = 0; ; checks += 1) {
     if (workflowInfo().continueAsNewSuggested) await startAgain();
     try {
       const state = await cadreReadUndoState(map);
       if (state.kind === 'stopped' && outcome === 'completed') await checkStored(map);
-      if (state.kind === 'stopped') return await undoCompleted(map, state.skipped);
+      // The undo of half-done rows replaces the run that shows the loss.
+      hasLostRows ||= state.hasLostRows === true;
+      if (state.kind === 'stopped') {
+        const undone = await undoCompleted(map, state.skipped);
+        return hasLostRows ? { ...undone, failure: undone.failure ?? rowsLost(map) } : undone;
+      }
       if (checks > 0) await sleep(backoff(checks, ...CHECK_INTERVALS), { summary: 'wait for the rows' });
       if (state.kind === 'halfDone') await undoHalfDone(map, state.progress);
     } catch (error) {
@@ -126,6 +132,11 @@ async function checkStored(map: MapBatch): Promise<void> {
       'ArtifactMissing',
       `The artifact store lacks ${countOf(missing, 'row')} of the batch ${map.id}. Restore its records, or undo the effects by hand and skip this compensation`,
     );
+}
+
+function rowsLost({ id }: MapBatch): FailureInfo {
+  const message = `Records are missing: rows of the batch ${id} got further than the artifact store shows, and were not undone. All other rows are undone. Undo the lost rows by hand, and skip this compensation`;
+  return { type: 'RecordsMissing' satisfies FailureType, message, final: true };
 }
 
 async function undoHalfDone({ id, batch }: MapBatch, progress: BatchProgress): Promise<void> {
