@@ -128,7 +128,8 @@ export function mapActivities(client: BatchClient, streams: PartWriters | undefi
         const totals = await readerOf(map)
           .totals()
           .catch((error: unknown) => {
-            if (!isLost(error)) throw error;
+            if (isLost(error)) return undefined;
+            throw error;
           });
         // Without its items, the map must still be able to report its failure or cancellation.
         if (totals === undefined) return { batch: map.id, completed: 0, failed: 0, spent: {} };
