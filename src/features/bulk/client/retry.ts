@@ -1,11 +1,14 @@
 /** Retries the steps, compensations and saves that wait for a person. */
+import { QueryNotRegisteredError } from '@temporalio/client';
 import { TaskHandle } from '../../../assembly/task-handle';
+import { answeredByWorker } from '../../../client/deployment/no-worker';
 import { type SelectedTask, selectTasks } from '../../../client/listing/select-tasks';
 import type { TaskSummary } from '../../../client/task/list-tasks';
 import { isCadreError } from '../../../core/failures';
-import { resumeId } from '../../../core/names';
+import { BULK_RETRY_QUERY, resumeId, taskQueue } from '../../../core/names';
 import { parseRowId } from '../../../core/rows';
 import type { FixedSelection } from '../../../core/selection';
+import { resolveCommand } from '../../../core/task/details';
 import type { BulkOutcome, LeftItem, Target } from '../core/bulk';
 import type { Action, BulkClient, TaskPreview } from './action';
 import { listDecisions, readRunningTask } from './read-task';
@@ -53,6 +56,13 @@ export class Retry implements Action {
     const { temporal, artifacts } = this.client;
     const obstacle = await this.findObstacle(target);
     if (obstacle !== undefined || wait === undefined) return obstacle ?? { status: 'unneeded' };
+    if (!(await this.isSupported(id)))
+      return {
+        status: 'failed',
+        message:
+          'Its worker runs Cadre 0.3.0 or earlier, which could repeat an effect of unknown outcome. Upgrade the worker, or check the step and retry it singly',
+        command: resolveCommand(id, wait.step),
+      };
     try {
       await new TaskHandle(temporal, artifacts, id).retryWait(wait.step, wait.id, note);
       return { status: 'requested' };
@@ -64,6 +74,20 @@ export class Retry implements Action {
     }
   }
 
+  /** Workers of 0.3.0 take a bulk retry as a single one, which lets `once` repeat an unfinished effect. */
+  private isSupported(id: string): Promise<boolean> {
+    const { temporal, cadre } = this.client;
+    return answeredByWorker(temporal, { id, queue: taskQueue(cadre) }, () =>
+      temporal.workflow
+        .getHandle(id)
+        .query<unknown>(BULK_RETRY_QUERY)
+        .then(
+          (answer) => answer === true,
+          (error: unknown) => (isUnknownQuery(error) ? false : Promise.reject(error)),
+        ),
+    );
+  }
+
   /** Returns undefined if the step is still in the wait of the preview. */
   private async findObstacle({ id, firstRunId, wait }: Target): Promise<Omit<BulkOutcome, 'id'> | undefined> {
     const found = await readRunningTask(this.client.temporal, id);
@@ -72,6 +96,11 @@ export class Retry implements Action {
     if (found.firstRunId === firstRunId && now.id === wait?.id) return undefined;
     return { status: 'changed', message: now.message, command: now.command };
   }
+}
+
+/** The SDK uses this error class for every failed query. */
+function isUnknownQuery(error: unknown): boolean {
+  return error instanceof QueryNotRegisteredError && error.message.includes('did not register a handler');
 }
 
 /** A selected batch includes its rows. */

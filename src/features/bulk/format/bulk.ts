@@ -31,7 +31,7 @@ export function formatBulkPreview({ action, items, left }: BulkPreview): string[
       ? `The selection has nothing to ${action}`
       : action === 'retry'
         ? `This retries ${countOf(items.length, 'step')} of ${tasks}`
-        : `This cancels ${tasks} and undoes their steps, except those of batches`;
+        : `This cancels ${tasks} and undoes ${items.length === 1 ? 'its' : 'their'} steps, except those of batches`;
   return [
     ...formatSection(`To ${action}:`, items),
     ...groups,
