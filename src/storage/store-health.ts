@@ -64,8 +64,8 @@ export function healthOf(store: object): StoreHealth | undefined {
 }
 
 /** Marks the error of a request that the store has certainly not applied, such as one after a refused login. */
-export function markUnsent<Failure extends object>(error: Failure, isUnsent: boolean): Failure {
-  return Object.defineProperty(error, UNSENT, { value: isUnsent, configurable: true });
+export function markUnsent<Failure extends object>(error: Failure, value: boolean): Failure {
+  return Object.defineProperty(error, UNSENT, { value, configurable: true });
 }
 
 export function isUnsent(error: unknown): boolean {

@@ -60,7 +60,10 @@ export async function writeResults(
 ): Promise<void> {
   await Promise.all(
     results.map(async (result) => {
-      if ('record' in result) return void (await artifacts.record(result.record, Buffer.from(result.json)));
+      if ('record' in result) {
+        await artifacts.record(result.record, Buffer.from(result.json));
+        return;
+      }
       const forget = own?.track('settle', [result.effect, result.outcome]);
       await settleIfBegun(ledger, result.effect, result.outcome);
       forget?.();

@@ -16,7 +16,7 @@ export function isLimitStatus({ code, details, message }: Status): boolean {
 
 /** Returns true if the server has refused a request at such a limit. The SDK wraps some errors of gRPC. */
 export function isOverLimit(error: unknown): boolean {
-  return error instanceof Error && isLimitStatus((error.cause ?? error) as Status);
+  return error instanceof Error && isLimitStatus(error.cause ?? error);
 }
 
 /** Ignores a refusal at such a limit. Throws any other error. */

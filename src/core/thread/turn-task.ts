@@ -3,6 +3,7 @@ import type { Spent } from '../budget/account';
 import type { Budget } from '../budget/budget';
 import type { FailureInfo } from '../failures';
 import { canonicalJson } from '../json';
+import { oneLine } from '../one-line';
 import type { TaskInput } from '../task/input';
 import type { TaskState } from '../task/state';
 import type { SentText } from './records';
@@ -88,3 +89,9 @@ export const ID_TAKEN: FailureInfo = {
   message:
     'A message with other content has used this id, and the store has lost it, probably in a restore from a backup. Send the message with a new id, or repeat the edit',
 };
+
+const GOAL_MAXIMUM_LENGTH = 200;
+
+export function makeTurnGoal({ text }: SentText): string {
+  return oneLine(text, GOAL_MAXIMUM_LENGTH) || 'A message without text';
+}

@@ -47,7 +47,8 @@ export function createClientClass({ Client }: typeof Driver, address: PostgresAd
     override connect(callback?: unknown): never {
       const opened = this.#open();
       if (callback === undefined) return opened as never;
-      opened.then((client) => (callback as Callback)(null, client), callback as Callback);
+      const report = callback as Callback;
+      opened.then((client) => report(null, client), report);
       return undefined as never;
     }
 

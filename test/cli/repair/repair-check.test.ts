@@ -6,6 +6,7 @@ import { temporal as proto } from '@temporalio/proto';
 import type { Repair } from '../../../src/cli/repair/repair';
 import { RepairCheck } from '../../../src/cli/repair/repair-check';
 import type { Session } from '../../../src/cli/session';
+import { QUEUE_TYPES } from '../../../src/client/deployment/queue';
 import { msToTs } from '../../../src/core/sdk-time';
 import { until } from '../../support/cli';
 import { type DevServer, startDevServer } from '../../support/dev-server';
@@ -126,7 +127,10 @@ test.concurrent('another machine counts if it polls only a pool', async () => {
   const over = new AbortController();
   const polling = connection.withAbortSignal(over.signal, () => withDeadline(poll)).catch(() => undefined);
   await until(async () => {
-    const { pollers } = await connection.workflowService.describeTaskQueue({ ...request, taskQueueType: 2 });
+    const { pollers } = await connection.workflowService.describeTaskQueue({
+      ...request,
+      taskQueueType: QUEUE_TYPES.activity,
+    });
     return pollers.length > 0;
   });
   over.abort();

@@ -93,6 +93,7 @@ const team = defineTeam({
   let client: CadreClient;
   let stopWorker: () => Promise<void>;
   const tasks: Record<string, TaskHandle<unknown>> = {};
+  const taskOf = (name: string) => tasks[name] as TaskHandle<unknown>;
   const running = { task: 'charge', id: 'running', atOnce: 1, rows: [{ order: 'r1' }, { order: 'slow' }] };
   const ended = { task: 'charge', id: 'ended', rows: [{ order: 'e1' }] };
 
@@ -101,7 +102,7 @@ const team = defineTeam({
     const worker = await CadreWorker.create({
       connection,
       agents: team.agents,
-      tasks: team.tasks ?? [],
+      tasks: team.tasks,
       ...stores,
       shutdownGrace: 200,
     });
@@ -113,7 +114,7 @@ const team = defineTeam({
   async function waitFor(name: string, what: string): Promise<{ step: string; message: string }> {
     let found = { step: '', message: '' };
     await until(async () => {
-      const { phase } = (await tasks[name]!.describe()).state;
+      const { phase } = (await taskOf(name).describe()).state;
       const failure = 'failure' in phase ? phase.failure : undefined;
       if ('step' in phase) found = { step: phase.step, message: failure?.message ?? '' };
       return 'step' in phase && (failure?.type ?? 'question') === what;
@@ -123,8 +124,8 @@ const team = defineTeam({
 
   async function approve(name: string) {
     const { step } = await waitFor(name, 'question');
-    const asked = await tasks[name]!.question(step);
-    await tasks[name]!.answer(step, ('options' in asked && asked.options?.[0]) || 'yes', {
+    const asked = await taskOf(name).question(step);
+    await taskOf(name).answer(step, ('options' in asked && asked.options?.[0]) || 'yes', {
       hash: asked.hash,
       by: 'ops',
     });
@@ -191,7 +192,7 @@ const team = defineTeam({
 
   test('a step whose records are in the backup continues', async () => {
     await approve('early');
-    expect(await tasks['early']!.result()).toBe('yes');
+    expect(await taskOf('early').result()).toBe('yes');
     expect(count('charge early')).toBe(1);
   });
 
@@ -199,8 +200,8 @@ const team = defineTeam({
     await approve('sell');
     const { step, message } = await waitFor('sell', 'RecordsMissing');
     expect(message).toMatch(/finished the effect "charge".*restored from a backup/);
-    await tasks['sell']!.resolve(step, 'skip');
-    await tasks['sell']!.result();
+    await taskOf('sell').resolve(step, 'skip');
+    await taskOf('sell').result();
     expect(count('charge A')).toBe(1);
   });
 
@@ -211,13 +212,13 @@ const team = defineTeam({
     await approve(name);
     const { step } = await waitFor(name, 'RecordsMissing');
     expect([count(`${name} ${order}`), count(`ship ${order}`)]).toEqual([1, 0]);
-    await tasks[name]!.resolve(step, 'retry');
+    await taskOf(name).resolve(step, 'retry');
     await until(async () => {
-      const { phase } = (await tasks[name]!.describe()).state;
+      const { phase } = (await taskOf(name).describe()).state;
       if (phase.kind === 'awaitingAnswer') await approve(name);
       return phase.kind !== 'awaitingAnswer' && phase.kind !== 'running';
     });
-    expect((await tasks[name]!.describe()).state.phase).toEqual({ kind: 'completed' });
+    expect((await taskOf(name).describe()).state.phase).toEqual({ kind: 'completed' });
     // A tool with `compensate` is a step, so Temporal has its result.
     expect([count(`${name} ${order}`), count(`ship ${order}`)]).toEqual([name === 'pay' ? 2 : 1, 1]);
   });
@@ -225,11 +226,13 @@ const team = defineTeam({
   test.each(['mail', 'refund'])(
     'the retry of a failed %s repeats it only after a second decision',
     async (name) => {
-      await tasks[name]!.resolve((await waitFor(name, 'Error')).step, 'retry');
+      await taskOf(name).resolve((await waitFor(name, 'Error')).step, 'retry');
       const { step } = await waitFor(name, 'RecordsMissing');
       expect(count(name)).toBe(1);
-      await tasks[name]!.resolve(step, 'retry');
-      await tasks[name]!.result().catch(() => undefined);
+      await taskOf(name).resolve(step, 'retry');
+      await taskOf(name)
+        .result()
+        .catch(() => undefined);
       expect(count(name)).toBe(2);
     },
   );
@@ -237,18 +240,18 @@ const team = defineTeam({
   test('a running map waits, and a retry runs its lost rows again', async () => {
     const { step } = await waitFor('retried', 'RecordsMissing');
     expect(count('charge F')).toBe(1);
-    await tasks['retried']!.resolve(step, 'retry');
-    expect(await tasks['retried']!.result()).toBe(2);
+    await taskOf('retried').resolve(step, 'retry');
+    expect(await taskOf('retried').result()).toBe(2);
     expect(count('charge F')).toBe(2);
   });
 
   test('the undo of a map does not pass over its lost rows', async () => {
-    await tasks['failed']!.resolve((await waitFor('failed', 'RecordsMissing')).step, 'fail');
+    await taskOf('failed').resolve((await waitFor('failed', 'RecordsMissing')).step, 'fail');
     await until(async () => {
-      const { compensations = [] } = (await tasks['failed']!.describe()).state;
+      const { compensations = [] } = (await taskOf('failed').describe()).state;
       return compensations.some(({ kind }) => kind === 'failed' || kind === 'undone');
     });
-    expect((await tasks['failed']!.describe()).state.phase).toMatchObject({
+    expect((await taskOf('failed').describe()).state.phase).toMatchObject({
       kind: 'needsAttention',
       failure: { type: 'RecordsMissing' },
     });
@@ -256,7 +259,7 @@ const team = defineTeam({
 
   test('the resume of a map waits before it runs its lost rows again', async () => {
     expect(count('charge H')).toBe(1);
-    tasks['stopped'] = await tasks['stopped']!.resume({ budget: { steps: 20 } });
+    tasks['stopped'] = await taskOf('stopped').resume({ budget: { steps: 20 } });
     const { step } = await waitFor('stopped', 'RecordsMissing');
     expect(count('charge H')).toBe(1);
     await tasks['stopped'].resolve(step, 'retry');

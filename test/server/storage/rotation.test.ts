@@ -128,7 +128,7 @@ const report = defineTask({
     };
   }
 
-  async function startWorker(variables: object): Promise<{ worker: CadreWorker; stop(): Promise<void> }> {
+  async function startWorker(variables: object): Promise<{ worker: CadreWorker; stop: () => Promise<void> }> {
     const environment = { ...process.env, ...variables };
     const connection = await NativeConnection.connect({ address: server.address });
     const worker = await CadreWorker.create({
@@ -142,7 +142,7 @@ const report = defineTask({
       ledger: openLedger(environment),
       shutdownGrace: 100,
     });
-    const running = worker.run().finally(() => connection.close());
+    const running = worker.run().then(() => connection.close());
     const stop = (): Promise<void> => (worker.shutdown(), running);
     stops.push(stop);
     return { worker, stop };

@@ -63,7 +63,10 @@ test.each([
     pooler = createServer((near) => {
       sockets.push(near.on('error', () => undefined));
       const refusal = refusals.shift();
-      if (refusal !== undefined) return void near.once('data', () => near.end(refusal));
+      if (refusal !== undefined) {
+        near.once('data', () => near.end(refusal));
+        return;
+      }
       const far = connect(Number(new URL(address).port), '127.0.0.1').on('error', () => undefined);
       sockets.push(far);
       near.pipe(far).pipe(near);

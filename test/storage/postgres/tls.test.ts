@@ -179,7 +179,10 @@ function encodeLogin(code: number, text = ''): Buffer {
           .on('error', () => undefined)
           .once('data', () => {
             socket.write(answer === undefined ? 'N' : 'S');
-            if (answer === undefined) return void socket.on('data', (data) => received.push(data));
+            if (answer === undefined) {
+              socket.on('data', (data) => received.push(data));
+              return;
+            }
             const secure = new TLSSocket(socket, {
               isServer: true,
               cert: readFileSync(cert),

@@ -9,10 +9,9 @@ import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { lastState } from '../../../client/task/last-state';
 import { TURN_MEMO } from '../../../core/names';
-import { type TurnPlace, hashMessage } from '../../../core/thread/turn-task';
+import { type TurnPlace, hashMessage, makeTurnGoal } from '../../../core/thread/turn-task';
 import type { TurnRecords } from '../../../storage/thread/thread-store';
 import { isRunning } from './thread-client';
-import { makeTurnGoal } from './turn-input';
 
 export interface LostTask {
   readonly isRunning: boolean;

@@ -4,18 +4,15 @@ import { type Spent, amountTowardsLimit, newAccount } from '../../../core/budget
 import { type Budget, limitsOf, taskAccount } from '../../../core/budget/budget';
 import { budgetId } from '../../../core/names';
 import { omitUndefined } from '../../../core/omit-undefined';
-import { oneLine } from '../../../core/one-line';
 import { scopeOf } from '../../../core/task-scope';
 import type { TaskInput } from '../../../core/task/input';
 import type { SentText, ThreadState } from '../../../core/thread/records';
 import { type QueuedTurn, threadWorkflowId } from '../../../core/thread/turn';
-import type { TurnInput } from '../../../core/thread/turn-task';
+import { type TurnInput, makeTurnGoal } from '../../../core/thread/turn-task';
 import { totalOf } from '../../../core/usage';
 import { ClosedAccounts } from '../../../storage/closed-accounts';
 import type { ThreadClient } from './thread-client';
 import { readJobUsage } from './job-usage';
-
-const GOAL_MAXIMUM_LENGTH = 200;
 
 export async function makeTurnInput(
   client: ThreadClient,
@@ -36,10 +33,6 @@ export async function makeTurnInput(
       ...omitUndefined({ budget, beforeAccount: limited?.beforeAccount }),
     },
   };
-}
-
-export function makeTurnGoal({ text }: SentText): string {
-  return oneLine(text, GOAL_MAXIMUM_LENGTH) || 'A message without text';
 }
 
 /**

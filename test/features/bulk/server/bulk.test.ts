@@ -97,7 +97,7 @@ beforeAll(async () => {
   client = await cli.client();
   const connection = await NativeConnection.connect({ address: cli.server.address });
   const ledger = new FileLedger(join(cli.folder.path, 'ledger.db'));
-  const { agents = [], tasks = [] } = defineTeam({
+  const { agents, tasks } = defineTeam({
     cadre: 'cadre',
     agents: [pay, support],
     tasks: [ship, plain, approved, open, mapper],
@@ -235,11 +235,11 @@ test('a bulk retry is not sent to a worker of 0.3.0, which would take it as a si
 test('the task refuses a bulk retry if its step has failed again just before the request', async () => {
   const task = await start('ship', 'c', 'c1', 'act');
   const { token } = await preview('Retry', 'c', 1);
-  const { retryWait } = TaskHandle.prototype;
+  const retryWait = task.retryWait.bind(task);
   jest.spyOn(TaskHandle.prototype, 'retryWait').mockImplementationOnce(async (step, wait, note) => {
     await task.resolve(step, 'retry');
     await untilWaiting('c1', 'Error');
-    return retryWait.call(task, step, wait, note);
+    return retryWait(step, wait, note);
   });
   expect(await client.retry({ tenant: 'c' }, { token })).toMatchObject({
     complete: false,

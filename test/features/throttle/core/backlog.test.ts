@@ -201,15 +201,16 @@ describe('tenants', () => {
     };
   }
 
-  function expectTurns(scenario: Scenario, maximum: number): void {
+  /** Returns the most calls that pass a step of the small tenant. Also checks the cost of the turns. */
+  function countPassing(scenario: Scenario): number {
     const { tenant: _tenant, ...withoutTenants } = scenario;
     const [fair, oldestFirst] = [simulate(scenario), simulate(withoutTenants)];
     const passing = Math.max(...[0, 1, 2, 3, 4].map(fair.countPassing));
     expect(fair.started).toHaveLength(scenario.steps);
-    expect(passing).toBeLessThanOrEqual(maximum);
     expect(fair.actions).toBeLessThan(1.05 * oldestFirst.actions);
     expect(fair.minutes).toBeLessThan(1.1 * oldestFirst.minutes);
     expect(fair.longest).toBeLessThanOrEqual(2000);
+    return passing;
   }
 
   test.each([
@@ -218,14 +219,18 @@ describe('tenants', () => {
     { name: 'slow calls', ...slow, ...withSmallTenant(100) },
     { name: 'rows', ...fast, ...withSmallTenant(200, 'big') },
     { name: 'rows with slow calls', ...slow, ...withSmallTenant(50, 'big') },
-  ])('five steps do not wait for the $name of another tenant', (scenario) => expectTurns(scenario, 15));
+  ])('five steps do not wait for the $name of another tenant', (scenario) =>
+    expect(countPassing(scenario)).toBeLessThanOrEqual(15),
+  );
 
   test.each([
     { name: 'sleeping steps', ...fast, ...withSmallTenant(150, 'small') },
     { name: 'slow calls', ...slow, ...withSmallTenant(100, 'small') },
     { name: 'rows', ...fast, ...withSmallTenant(200, 'both') },
     { name: 'rows with slow calls', ...slow, ...withSmallTenant(60, 'both') },
-  ])('five rows do not wait for the $name of another tenant', (scenario) => expectTurns(scenario, 25));
+  ])('five rows do not wait for the $name of another tenant', (scenario) =>
+    expect(countPassing(scenario)).toBeLessThanOrEqual(25),
+  );
 
   test('a full backlog has a place for another tenant, and stays bounded', () => {
     const sleep = (backlog: Sleeper[], tenant: string): Sleeper[] =>
@@ -250,7 +255,7 @@ describe('tenants', () => {
   });
 
   longTest('a tenant does not wait for more steps than the backlog holds', () => {
-    expectTurns({ ...slow, ...withSmallTenant(1200) }, 15);
+    expect(countPassing({ ...slow, ...withSmallTenant(1200) })).toBeLessThanOrEqual(15);
   });
 
   longTest('many tenants wait as cheaply as one', () => {
