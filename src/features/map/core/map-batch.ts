@@ -13,16 +13,17 @@ export interface MapBatch {
 }
 
 /** The state of a batch whose rows must be undone. */
-export type UndoState = {
+export type UndoState = UndoPhase & {
   /** Present if the batch got further than the store shows. */
   readonly hasLostRows?: true;
-} & /** The batch or its undo has not ended. */
-(
+};
+
+type UndoPhase =
+  /** The batch or its undo has not ended. */
   | { readonly kind: 'running' }
   | { readonly kind: 'halfDone'; readonly progress: BatchProgress }
   /** `skipped`: number of compensations that people have skipped before the completed rows are undone. */
-  | { readonly kind: 'stopped'; readonly skipped: number }
-);
+  | { readonly kind: 'stopped'; readonly skipped: number };
 
 export interface MapActivities {
   /** Stores the items as rows. Gives the same batch each time, so an undo needs no history of the batch. */
