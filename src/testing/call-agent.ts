@@ -130,7 +130,12 @@ export async function callAgent<Input, Output>(
   if (options.knowledge !== undefined) known.merge(options.knowledge.delta());
   const stores = storesOf(options);
   const outcome: ActOutcome = await attempt(
-    agentActivity(watched, { ...stores, memory: memoryOf(known), models: openModelAccess }),
+    agentActivity(watched, {
+      ...stores,
+      memory: memoryOf(known),
+      models: openModelAccess,
+      isOnlyAttempt: true,
+    }),
     'act',
     request,
     options,
@@ -176,7 +181,7 @@ export async function compensateAgent<Input, Output>(
   };
   const memory = options.knowledge && memoryOf(options.knowledge);
   await attempt(
-    compensateActivity(agent, { ...storesOf(options), memory, models: openModelAccess }),
+    compensateActivity(agent, { ...storesOf(options), memory, models: openModelAccess, isOnlyAttempt: true }),
     'undo',
     request,
     options,

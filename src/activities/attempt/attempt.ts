@@ -85,6 +85,8 @@ export interface AttemptStart extends TaskGoal {
   readonly undoes?: ActRequest['undoes'];
   readonly handedBack?: HandedBack | undefined;
   readonly recorded?: ActRequest['recorded'];
+  /** True if no later attempt needs a note of the records. */
+  readonly isOnlyAttempt?: true | undefined;
   readonly attemptsAllowed?: ActRequest['attemptsAllowed'];
   readonly perCall?: ActRequest['perCall'];
   readonly ballot?: ActRequest['ballot'];
@@ -389,8 +391,8 @@ export class Attempt {
 
   /** Undefined for the leader's agents, which have no effects and cannot wait for a person. */
   private get check(): RecordCheck | undefined {
-    const { effects } = this.start;
-    if (effects === undefined) return undefined;
+    const { effects, isOnlyAttempt } = this.start;
+    if (effects === undefined || isOnlyAttempt) return undefined;
     return (this.madeCheck ??= new RecordCheck(
       `${idempotencyKey(this.envelope)}\n${effects.agent}`,
       this.heartbeat.kept.recorded,

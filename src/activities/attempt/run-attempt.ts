@@ -63,6 +63,8 @@ export interface AgentDependencies extends AgentStores {
   readonly lifetime?: number | undefined;
   /** True if steps wait for a store that is down. Absent: the outage fails the attempt. */
   readonly waitsForStores?: true | undefined;
+  /** True if no later attempt follows, as in `callAgent`. A failure then has no note of the records. */
+  readonly isOnlyAttempt?: true | undefined;
   /** Closed while the worker cannot reach its store. Absent: the work stays on this worker. */
   readonly storeGate?: { readonly isOpen: boolean; assertOpen(): void } | undefined;
 }
@@ -162,9 +164,11 @@ export function observeAndRunAttempt<Output, Result>(
 function openAttempt(
   scope: AttemptScope,
   { agent, envelope, start }: Pick<AttemptWork<unknown, unknown>, 'agent' | 'envelope' | 'start'>,
-  { artifacts, ledger, breakers, streams, lifetime, models, waitsForStores, cache, jobs }: AgentDependencies,
+  dependencies: AgentDependencies,
   limits: Pick<AttemptStart, 'charge' | 'callGuard'>,
 ): { attempt: Attempt; ledger: EffectLedger; storeRetries: StoreRetries | undefined } {
+  const { artifacts, ledger, breakers, streams, lifetime, models, waitsForStores, cache, jobs } =
+    dependencies;
   // If two agents tried the step, the compensating agent runs once for each. Its effects are recorded
   // separately.
   const actor = start.undoes === undefined ? agent.name : `${agent.name}/${start.undoes.agent}`;
@@ -175,6 +179,7 @@ function openAttempt(
     ...limits,
     // Voters and compensations cannot ask.
     asksBeforeWrites: hasTeamDefaults(agent) && start.answers !== undefined,
+    isOnlyAttempt: dependencies.isOnlyAttempt,
     cache,
     jobs,
     streams,
