@@ -131,12 +131,18 @@ export async function applyList(
     }
   });
   // Only the page reads the statuses, so their loss must not hide the report.
-  await new TaskListRecords(client, name, token)
-    .writeStatuses(items.map(({ status }) => status))
-    .catch((error: unknown) =>
-      warnOnce(`The report of ${name}-${token} was not stored: ${String(error)}`, 'CADRE_REPORT_NOT_STORED'),
-    );
+  await storeStatuses(new TaskListRecords<Target>(client, name, token), items).catch((error: unknown) =>
+    warnOnce(`The report of ${name}-${token} was not stored: ${String(error)}`, 'CADRE_REPORT_NOT_STORED'),
+  );
   return makeReport({ action: name, token, selection }, items);
+}
+
+/** A request of an earlier confirmation still counts. */
+async function storeStatuses(records: TaskListRecords<Target>, items: readonly BulkOutcome[]): Promise<void> {
+  const earlier = await records.readStatuses<BulkOutcome['status']>();
+  await records.writeStatuses(
+    items.map(({ status }, index) => (earlier?.[index] === 'requested' ? 'requested' : status)),
+  );
 }
 
 function describeTimeout({ id }: Target): { message: string; command: string } {

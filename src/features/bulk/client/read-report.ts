@@ -12,7 +12,7 @@ export async function listBulkReports(client: UndoClient): Promise<{ id: string;
   return found.sort((a, b) => b.startedAt - a.startedAt);
 }
 
-/** Returns the report of the last confirmation. Before the first one, all items are `pending`. */
+/** Returns the report of all confirmations together. Before the first one, all items are `pending`. */
 export async function findBulkReport(client: UndoClient, id: string): Promise<BulkReport | undefined> {
   const parsed = parseBulkId(id);
   if (parsed === undefined) return undefined;

@@ -257,6 +257,7 @@ test('a failed or interrupted retry is reported, and a repeat does the rest', as
   expect(await run()).toMatchObject({ complete: false, counts: { requested: 1, failed: 1 } });
   expect((await findBulkReport(client, `retry-${token}`))?.counts).toMatchObject({ requested: 1, failed: 1 });
   expect(await run()).toMatchObject({ complete: true, counts: { requested: 1, unneeded: 1 } });
+  expect((await findBulkReport(client, `retry-${token}`))?.counts).toMatchObject({ requested: 2, failed: 0 });
   await Promise.all(tasks.map((task) => task.result()));
 });
 
