@@ -261,6 +261,8 @@ describe('tenants', () => {
   longTest('many tenants wait as cheaply as one', () => {
     for (const tenants of [2, 30, 200])
       for (const calls of [fast, slow])
-        expectTurns({ ...calls, steps: 200, tenant: (step) => `${step % tenants}` }, Infinity);
+        expect(countPassing({ ...calls, steps: 200, tenant: (step) => `${step % tenants}` })).toBeLessThan(
+          200,
+        );
   });
 });
