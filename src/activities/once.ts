@@ -15,6 +15,7 @@ import type { RecordedEffect } from '../core/recorded';
 import { INLINE_MAXIMUM_BYTES, type Stored } from '../core/stored';
 import type { ArtifactStore } from '../storage/artifact-store';
 import type { Effect, EffectLedger, EffectStanding, Intent } from '../storage/effect-ledger';
+import { readEffect } from '../storage/read-effect';
 import { load, store } from '../storage/stored-values';
 import type { AgentLog } from './agent-log';
 import type { RecordCheck } from './attempt/record-check';
@@ -127,13 +128,9 @@ class LastEffect {
     if (!(await (this.isKept ??= this.read(last)))) check.failForEffect(last);
   }
 
-  /** A ledger has no method that only reads, so this begins the effect, and withdraws it if that was possible. */
   private async read(last: RecordedEffect): Promise<boolean> {
-    const { ledger, action, agent, resolutions, attemptAt } = this.scope;
-    const [effect, id] = [{ action, agent, name: last.name }, randomUUID()];
-    const standing = await ledger.begin(effect, { id, resolutions, attemptAt });
-    if (standing.kind === 'fresh') await ledger.withdraw(effect, id);
-    return shows(standing, last);
+    const { ledger, action, agent } = this.scope;
+    return shows(await readEffect(ledger, { action, agent, name: last.name }, this.scope), last);
   }
 }
 

@@ -2,13 +2,13 @@
  * Outcomes of effects and results of calls that a store has not accepted yet. If the work ends first, they go through
  * Temporal to its next attempt, which writes them before anything else. The first write wins, so a repeat does no harm.
  */
-import { randomUUID } from 'node:crypto';
 import type { UnwrittenResult } from '../../core/handed-back';
 import { jsonBytes } from '../../core/json';
 import type { Stored } from '../../core/stored';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { isResultName } from '../../storage/call-places';
 import type { Effect, EffectLedger } from '../../storage/effect-ledger';
+import { readEffect } from '../../storage/read-effect';
 
 /** Largest size of the results of a step, which are in its history. The largest outcome of an effect fits. */
 const STEP_MAXIMUM_BYTES = 40 * 1024;
@@ -73,9 +73,6 @@ export async function writeResults(
 
 /** If a restore has removed the intent, the outcome would hide that earlier effects may be lost too. */
 async function settleIfBegun(ledger: EffectLedger, effect: Effect, outcome: Stored): Promise<void> {
-  // A ledger has no method that only reads.
-  const intent = { id: randomUUID(), resolutions: 0, attemptAt: Date.now() };
-  const { kind } = await ledger.begin(effect, intent);
-  if (kind === 'fresh') await ledger.withdraw(effect, intent.id);
+  const { kind } = await readEffect(ledger, effect, { resolutions: 0, attemptAt: Date.now() });
   if (kind === 'unknown') await ledger.settle(effect, outcome);
 }
