@@ -1,8 +1,8 @@
 /** Makes a version of long-running workers current, as soon as they answer on all queues of the team. */
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Client } from '@temporalio/client';
 import { CadreError } from '../../core/failures';
 import { breakersQueue, leaderQueue, poolQueue, taskQueue } from '../../core/names';
+import { pollFor } from '../../util/waiting';
 import { currentVersion } from './queue';
 import { type Queue, type Version, isSameQueue, readRouting, readVersionQueues } from './versions';
 import { waitForWorkers } from './wait-for-workers';
@@ -66,9 +66,10 @@ export async function deployWorkers(
     );
   }
   const changed = await makeCurrent(client, version, previous);
-  const unrouted = await waitForNone(
+  const unrouted = await pollFor(
     () => findUnrouted(client, version, queues),
-    Date.now() + ROUTING_TIME_LIMIT,
+    (found) => found.length === 0,
+    { interval: POLL_INTERVAL, timeLimit: ROUTING_TIME_LIMIT },
   );
   if (unrouted.length > 0) {
     throw new DeploymentError(
@@ -132,15 +133,6 @@ async function makeCurrent(client: Client, version: Version, previous: string | 
     ignoreMissingTaskQueues: true,
   });
   return true;
-}
-
-/** Repeats `find` until it returns no queue or the time `end` has passed. Returns its last result. */
-async function waitForNone(find: () => Promise<Queue[]>, end: number): Promise<Queue[]> {
-  for (;;) {
-    const found = await find();
-    if (found.length === 0 || Date.now() >= end) return found;
-    await delay(POLL_INTERVAL);
-  }
 }
 
 function formatQueues(queues: readonly Queue[]): string {
