@@ -244,7 +244,7 @@ describe('events', () => {
       most = Math.max(most, getEventListeners(signal, 'abort').length);
     }
     expect(types.at(-1)).toBe('taskCompleted');
-    expect(most).toBeLessThanOrEqual(1);
+    expect(most).toBe(0);
     expect(getEventListeners(signal, 'abort')).toEqual([]);
   });
 
