@@ -84,7 +84,7 @@ async function writeOthers(
   warnOfOtherBuilds(others, taskQueue(config.cadre), output);
   if (leader) await warnOfNoCandidate(client, output);
   if (others.every(({ version }) => version !== undefined)) await warnOfNoVersion(client, output);
-  // Loading the agents here takes a moment. The running worker can start the task in the meantime.
+  // Loading the agents here takes a moment. The running worker can already start the task.
   setImmediate(() => warnOfOtherAgents(others, config, output));
 }
 

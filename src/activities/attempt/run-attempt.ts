@@ -102,7 +102,7 @@ async function runAttempt<Output, Result>(
     hasStarted = true;
     permit?.reportStart();
   };
-  // Once an agent's own code runs, it may have done work that no store knows of.
+  // After an agent's own code has started, it may have done work that no store knows of.
   if (storeRetries !== undefined && storeGate !== undefined)
     storeRetries.mayLeave = () =>
       !storeGate.isOpen && (!hasStarted || isModelAgent(agent) || attempt.isRepeatable);

@@ -14,7 +14,7 @@ const { CommandType, VersioningBehavior, WorkerVersioningMode } = temporal.api.e
 
 /** Time in s after which the server ends a probe, also if its sender has crashed. */
 export const PROBE_LIFETIME = 30;
-/** Time limit in ms for the client to receive the first task of its own workflow. */
+/** Time limit in ms for the client to receive the first task of the probe's workflow. */
 const POLL_TIME_LIMIT = 10_000;
 
 export interface ProbeState {
@@ -116,7 +116,7 @@ export async function readProbe(
   };
 }
 
-/** Never rejects, because a probe also ends by itself. */
+/** Never rejects, because the server also ends a probe at its time limit. */
 export async function endProbe(client: Client, workflowId: string): Promise<void> {
   await client.workflow
     .getHandle(workflowId)

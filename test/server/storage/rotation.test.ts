@@ -237,7 +237,7 @@ const report = defineTask({
     expect([paid, waits().length]).toEqual([['A'], 1]);
   });
 
-  longTest('takes steps again by itself when its password is valid again', async () => {
+  longTest('takes steps again without a restart when its password is valid again', async () => {
     const role = await createRole();
     const { worker } = await startWorker(role);
     finishPayments();

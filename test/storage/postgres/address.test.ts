@@ -69,7 +69,7 @@ test.each([
   ['sslmode=disable&sslcertmode=allow', /`sslcertmode`/],
   ['ssl-mode=DISABLED', /`ssl-mode`/],
   ['password=a&hunter', /^(?!.*hunter)/],
-])('the parameter %s causes a warning, and leaves the data where it is', (query, warning) => {
+])('the parameter %s causes a warning, and does not move the data', (query, warning) => {
   expect(parse(`db/app?${query}`)).toMatchObject({
     location: 'postgres://db/app (schema cadre_store)',
     warnings: [expect.stringMatching(warning)],

@@ -70,7 +70,7 @@ function encodeLogin(code: number, text = ''): Buffer {
   }, 600_000);
   afterAll(() => postgres.close());
 
-  /** CA and KEY stand for the files of the server. */
+  /** CA and KEY are replaced by the paths of the server's files. */
   function open(login: string, query: string, port = postgres.port): Database {
     const parameters = query.replace(/CA|KEY/g, (name) => (name === 'CA' ? cert : key));
     const address = `postgresql://${login.replace('@', ':hunter@')}:${port}/postgres?${parameters}`;

@@ -306,7 +306,7 @@ function findSleeper({ backlog }: ThrottleState, address: StepAddress | undefine
   return address && backlog?.find((one) => isSameStep(one, address));
 }
 
-/** Returns true if the claim must leave the permits to the backlog: to another tenant, or to older steps of its own. */
+/** Returns true if the claim must leave the permits to the backlog: to another tenant, or to older steps of the same one. */
 function isBehindBacklog(state: ThrottleState, entry: Entry, now: number): boolean {
   const { backlog = [], turns } = state;
   const { undoes, address, throttled = 0 } = entry;
