@@ -17,6 +17,7 @@ import { languageModel, modelName } from '../../../models/providers/model-object
 import { type CheckedCall, checkRequest, readProvider } from './check-call';
 import type { LocalConversation } from './local-conversation';
 import { Unrehearsable, failSetup } from './not-rehearsed';
+import { RecordedClock } from './recorded-clock';
 import type { RecordedConversation } from './step-record';
 
 type Request = LanguageModelV3CallOptions;
@@ -37,10 +38,11 @@ export async function buildRequest(
   const { provider, modelId } = model;
   const target = { provider, modelId, supportedUrls: isOnly ? model.supportedUrls : {} };
   const settings = makeSettings(conversation, recorded, maxSteps);
-  const given = await captureRequest(conversation, settings, target, {
-    messages: recorded.messages,
-    abortSignal: signal,
-  }).catch(failSetup);
+  const given = await new RecordedClock([call.entry.at ?? step.startedAt])
+    .run(() =>
+      captureRequest(conversation, settings, target, { messages: recorded.messages, abortSignal: signal }),
+    )
+    .catch(failSetup);
   const adapted = adaptRequest({ model: languageModel(checked.model), name, index: 0, isOnly }, given);
   const today = await withNativeDocuments(adapted, provider, step.task.artifacts);
   const request = change.baseline ? await restoreRecorded(today, checked) : today;

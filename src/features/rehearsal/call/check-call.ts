@@ -19,6 +19,7 @@ import { conversationAt } from '../../../storage/transcript/entries';
 import { readContent } from './call-answer';
 import type { FoundCall } from './call-records';
 import { Unrehearsable, failSetup } from './not-rehearsed';
+import { RecordedClock } from './recorded-clock';
 import type { StepRecord } from './step-record';
 import type { CallChange } from './types';
 
@@ -77,11 +78,12 @@ export async function checkCall(
     const own = identifyOwn(agent.name, await step.readInput(), step.inputs);
     if (own !== conversationAt(place)) throw new Unrehearsable('promptNotRecorded');
   }
+  const clock = new RecordedClock([step.startedAt]);
   const prepared: PreparedSettings =
     local.definition.prepare === undefined
       ? {}
-      : await readParsedInput(agent, step)
-          .then((input) => runPrepare(local.definition, input, makeContext(agent)))
+      : await readParsedInput(agent, step, clock)
+          .then((input) => clock.run(() => runPrepare(local.definition, input, makeContext(agent))))
           .catch(failSetup);
   const models = listChosenModels(prepared) ?? ([local.factory.option ?? []].flat() as Model[]);
   const model = chooseModel(found, models, change);
@@ -90,8 +92,13 @@ export async function checkCall(
 }
 
 /** Returns the input of the step, as the local agent parses it. */
-export async function readParsedInput(agent: AnyAgent, step: StepRecord): Promise<unknown> {
-  return checkInput(agent, deepCopy(await step.readInput()));
+export async function readParsedInput(
+  agent: AnyAgent,
+  step: StepRecord,
+  clock: RecordedClock,
+): Promise<unknown> {
+  const input = deepCopy(await step.readInput());
+  return clock.run(() => checkInput(agent, input));
 }
 
 /** Returns true if the rehearsal calls the agent's function `instructions`. */

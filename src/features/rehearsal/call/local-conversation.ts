@@ -5,6 +5,8 @@ import { type OpenedAgent, openAgent } from '../../../models/act';
 import { modelName } from '../../../models/providers/model-object';
 import { type CheckedCall, readParsedInput, runsInstructions } from './check-call';
 import { Recent } from './recent';
+import { RecordedClock } from './recorded-clock';
+import { runAtRecordedTime } from './recorded-time';
 import type { StepRecord } from './step-record';
 
 export type LocalConversation = OpenedAgent<unknown, unknown>['conversation'] & { readonly madeAt: number };
@@ -23,14 +25,21 @@ export function openLocalConversation(
   const ofAgent = opened.get(local) ?? new WeakMap<StepRecord, Recent<string, LocalConversation>>();
   const ofStep = ofAgent.get(step) ?? new Recent<string, LocalConversation>(CHANGES_KEPT);
   opened.set(local, ofAgent.set(step, ofStep));
-  return ofStep.read(JSON.stringify([change, modelName(model)]), () => open(call, makeContext()));
+  return ofStep.read(JSON.stringify([change, modelName(model)]), async () =>
+    runAtRecordedTime(
+      await step.readResult('instructions', call.call.entry),
+      (clock) => open(call, makeContext(), clock),
+      ({ settings }) => JSON.stringify(settings.instructions) ?? '',
+    ),
+  );
 }
 
 async function open(
   { agent, local, step, change, prepared, model }: CheckedCall,
   context: AgentContext,
+  clock: RecordedClock,
 ): Promise<LocalConversation> {
-  const { definition, space } = local;
+  const { definition, factory, space } = local;
   // The recorded instructions later replace the text of a baseline.
   const text =
     change.baseline && typeof definition.instructions === 'function' ? 'baseline' : change.instructions;
@@ -41,11 +50,16 @@ async function open(
     definition: {
       ...definition,
       prepare: () => settings,
+      ...(typeof definition.instructions === 'function' && {
+        instructions: clock.bind(definition.instructions),
+      }),
       ...(text !== undefined && { instructions: () => text }),
     },
+    // The description of a tool may be a function.
+    factory: { ...factory, open: new RecordedClock([step.startedAt]).bind(factory.open) },
     space: space && { ...space, from: () => NO_FILES },
   };
-  const input = runsInstructions(local, change) ? await readParsedInput(agent, step) : undefined;
+  const input = runsInstructions(local, change) ? await readParsedInput(agent, step, clock) : undefined;
   const { conversation } = await openAgent(changed, input, context);
   return { ...conversation, madeAt: Date.now() };
 }

@@ -25,6 +25,7 @@ import { inputSteps } from '../../../core/task/step-inputs';
 import { referenceOf } from '../../../storage/artifact-path';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { Unrehearsable } from './not-rehearsed';
+import { withRealClock } from './recorded-clock';
 import type { StepRecord } from './step-record';
 
 export interface ContextSource extends Pick<AgentContext, 'signal' | 'log'> {
@@ -54,7 +55,7 @@ export function makeReadOnlyContext(source: ContextSource): AgentContext {
     resolutions: resolutionsOf(task.state, work.step),
     lastCheckpoint: undefined,
     signal,
-    log,
+    log: withRealClock(log),
     heartbeat: () => undefined,
     stream: () => undefined,
     decide: () => undefined,
@@ -65,9 +66,9 @@ export function makeReadOnlyContext(source: ContextSource): AgentContext {
     call: refusing('call'),
     once: rejecting('once'),
     ask: rejecting('ask'),
-    calls: replayCalls(step),
+    calls: withRealClock(replayCalls(step)),
     knowledge: openKnowledge(source, envelope),
-    artifacts: {
+    artifacts: withRealClock({
       get: (reference) => task.artifacts.get(reference),
       recall: (name) => task.artifacts.recall(name),
       put: rejecting('artifacts.put'),
@@ -75,7 +76,7 @@ export function makeReadOnlyContext(source: ContextSource): AgentContext {
       removeRecord: rejecting('artifacts.removeRecord'),
       removeRecords: rejecting('artifacts.removeRecords'),
       ...(task.artifacts.listRecords && { listRecords: task.artifacts.listRecords.bind(task.artifacts) }),
-    },
+    }),
   };
 }
 
@@ -121,7 +122,7 @@ function openKnowledge(
     envelope,
     // Today's knowledge already has the changes of the task.
     learned: listLatestLearned(task.state, envelope.step) && [],
-    artifacts: withoutWrites(task.artifacts),
+    artifacts: withoutWrites(withRealClock(task.artifacts)),
     async readTeam() {
       // Unlike `read`, `part` starts no replica.
       const part = await new TemporalReplicas(temporal, cadre).part(memberFor(agent, envelope.root));

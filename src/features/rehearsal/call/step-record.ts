@@ -22,6 +22,7 @@ import { viewMessages } from '../../../storage/transcript/view';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { Unrehearsable } from './not-rehearsed';
 import { Recent } from './recent';
+import type { RecordedResult } from './recorded-time';
 
 export interface TaskRecord {
   readonly id: string;
@@ -115,6 +116,20 @@ export class StepRecord {
       ?.system?.texts;
     if (texts === undefined) throw new Unrehearsable('promptNotRecorded');
     return (await this.forgettingFailure(() => this.reader.unpack(texts))) as string[];
+  }
+
+  /** Returns the result of the agent's function `field` that `call` has used. Without one, its time is that of the step. */
+  async readResult(field: 'instructions' | 'prompt', call: CallEntry): Promise<RecordedResult> {
+    const { begun } = this.journal;
+    const name = `${this.work.actor}: ${field}`;
+    const entry = begun.slice(0, begun.indexOf(call)).findLast((one) => one.name === name);
+    const record = entry && (await this.journal.recall(entry.call));
+    return { at: entry?.at ?? this.startedAt, text: JSON.stringify(record?.result) ?? '' };
+  }
+
+  /** The time of the step's first call, in ms since 1970. */
+  get startedAt(): number {
+    return this.journal.begun[0]?.at ?? Date.now();
   }
 
   findSettings(entry: CallEntry): RequestSettings | undefined {
