@@ -23,10 +23,10 @@ export async function runAtRecordedTime<Result>(
   const clock = new RecordedClock([at]);
   const result = await work(clock);
   const times = clock.reads === 0 ? [] : findTimes({ at, text }, toText(result));
-  return times.length === 0 ? result : work(new RecordedClock(times));
+  return times.every((time) => time === at) ? result : work(new RecordedClock(times));
 }
 
-/** Returns the most precise times that only the recorded text has, in their order. */
+/** Returns the most precise times that the recorded text has from the clock, in their order. */
 function findTimes({ at, text }: RecordedResult, made: string): number[] {
   const shared = new Set(made.match(TIME));
   const found = [...text.matchAll(TIME)].flatMap(([whole, minutes, seconds, ms, epoch, epochMs]) => {
@@ -34,7 +34,8 @@ function findTimes({ at, text }: RecordedResult, made: string): number[] {
     const start = Number(epoch ?? Number(minutes) * 60 + Number(seconds ?? 0)) * 1000;
     const offset = (start + Number(ms ?? epochMs ?? 0)) % QUARTER_HOUR;
     const delay = (at - offset) % QUARTER_HOUR;
-    if (shared.has(whole) || delay > DELAY_MAXIMUM + precision) return [];
+    // A time in both texts is either the time of the record, or comes from the input.
+    if (delay >= precision + (shared.has(whole) ? 0 : DELAY_MAXIMUM)) return [];
     return [{ precision, time: Math.min(at, at - delay + precision - 1) }];
   });
   const finest = Math.min(...found.map(({ precision }) => precision));

@@ -97,6 +97,8 @@ export interface RehearsedCall {
   readonly input: string;
   readonly recorded: CallAnswer;
   readonly answer: CallAnswer;
+  /** Changes that the answer cannot show, in one sentence each. */
+  readonly untried?: readonly string[];
   /** Present in the baseline of a call whose release recorded no tools and options. It has used the local ones. */
   readonly usesLocalSettings?: true;
 }

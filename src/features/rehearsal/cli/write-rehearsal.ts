@@ -73,6 +73,7 @@ function writeComparison(comparison: RehearsalComparison, output: Output): void 
     );
   for (const [label, groups] of [
     ['not rehearsed', notRehearsed],
+    ['with a change that the rehearsal cannot try', comparison.untried ?? []],
     ['failed', failed],
   ] as const) {
     const { length } = groups.flatMap(({ calls }) => calls);

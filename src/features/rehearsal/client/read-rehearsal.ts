@@ -22,6 +22,7 @@ type CallState =
       readonly differences: readonly Difference[];
       readonly isUnscored: boolean;
       readonly usesLocalSettings: boolean;
+      readonly untried: readonly string[];
       readonly recordedUsage: ModelUsage | undefined;
     };
 
@@ -95,6 +96,7 @@ async function readState(store: AnswerStore, call: PlannedCall, hasScorer: boole
     kind: 'compared',
     differences,
     usesLocalSettings,
+    untried: outcome.untried ?? [],
     isUnscored: hasOtherText && !hasScorer,
     recordedUsage: recorded.usage,
   };
@@ -109,6 +111,7 @@ function summarize(calls: readonly (PlannedCall & CallState)[]): RehearsalCompar
   const compared = calls.filter((call) => call.kind === 'compared');
   const skipped = calls.filter((call) => call.kind === 'notRehearsed');
   const findings = compared.flatMap(({ ref, differences }) => differences.map((one) => ({ ...one, ref })));
+  const untried = compared.flatMap((call) => call.untried.map((message) => ({ ...call, message })));
   const collect = (kind: Difference['kind']): Differences => {
     const own = findings.filter((one) => one.kind === kind);
     return { steps: countSteps(own), groups: groupFindings(own) };
@@ -123,6 +126,7 @@ function summarize(calls: readonly (PlannedCall & CallState)[]): RehearsalCompar
     notRehearsed: [...new Set(skipped.map(({ reason }) => reason))].flatMap((reason) =>
       groupMessages(skipped.filter((one) => one.reason === reason)).map((group) => ({ reason, ...group })),
     ),
+    ...(untried.length > 0 && { untried: groupMessages(untried) }),
     failed: groupMessages(calls.filter((call) => call.kind === 'failed')),
     pending: calls.filter(({ kind }) => kind === 'pending').length,
   };
@@ -140,13 +144,17 @@ function listProblems(
 ): string[] {
   const { calls, compared, changed, unreadable, baseline } = report;
   const isUnfinished = ({ pending, failed }: RehearsalComparison): boolean => pending + failed.length > 0;
+  // Only Cadre's own prompt makes a summary, and later calls get the recorded one.
+  const summaries = report.notRehearsed.flatMap((one) => (one.reason === 'summary' ? one.calls : [])).length;
   const problems: string[] = [];
   if (maxChanged !== undefined && changed > maxChanged)
     problems.push(`${countOf(changed, 'step')} would change, and the maximum is ${maxChanged}`);
   if (calls === 0) problems.push('Nothing was compared: the selection has no recorded model calls');
   else if (compared === 0) problems.push('Nothing was compared');
-  else if (isUnfinished(report) || (maxChanged !== undefined && compared < calls))
+  else if (isUnfinished(report) || (maxChanged !== undefined && compared + summaries < calls))
     problems.push(`The report covers only ${compared} of ${countOf(calls, 'call')}`);
+  if (maxChanged !== undefined && report.untried)
+    problems.push(`The rehearsal cannot try ${countOf(report.untried.length, 'change')}`);
   if (baseline && isUnfinished(baseline)) problems.push('The baseline is incomplete');
   if (unreadable.length > 0)
     problems.push(

@@ -20,7 +20,7 @@ export interface RehearsalOptions extends TaskSelection {
   readonly baseline?: boolean;
   /** Scores a new text (`output`) against the recorded one (`expected`). Below 0.5, it has changed. Default: texts do not count. */
   readonly scorer?: 'exact' | { readonly judge: string } | ScoreFunction;
-  /** Largest number of changed steps that passes. Every call must then have been compared. */
+  /** Largest number of changed steps that passes. Every call but a summary must then have been compared, and no change be `untried`. */
   readonly maxChanged?: number;
   /** Largest number of calls at the same time. Default 10; 1 to 1,000. */
   readonly atOnce?: number;
@@ -69,6 +69,8 @@ export interface RehearsalComparison {
   /** Number of calls with the same tool calls and another text, if there is no scorer. */
   readonly unscored: number;
   readonly notRehearsed: readonly (CallGroup & { readonly reason: string })[];
+  /** Changes that a new answer cannot show, such as another `prompt`. They fail a gate. Absent if there are none. */
+  readonly untried?: readonly CallGroup[];
   readonly failed: readonly CallGroup[];
   /** Number of calls that have no answer yet. */
   readonly pending: number;

@@ -123,6 +123,7 @@ function Comparison({ comparison }: { readonly comparison: RehearsalComparison }
         </p>
       )}
       <Groups title="Not rehearsed" groups={notRehearsed} />
+      <Groups title="Changes that the rehearsal cannot try" groups={comparison.untried ?? []} />
       <Groups title="Failed" groups={failed} />
       {pending > 0 && <p class="faint">{countOf(pending, 'call')} left.</p>}
     </>
