@@ -54,7 +54,7 @@ export type RunUndoStatus = 'pending' | 'running' | 'waiting' | 'held' | 'undone
 
 export interface RunProgress extends Partial<UndoResult> {
   readonly status: RunUndoStatus;
-  /** The reason why the run has failed or is held. */
+  /** The reason why the run waits, has failed or is held. */
   readonly message?: string;
 }
 
@@ -63,7 +63,7 @@ export interface SelectionUndoReport extends UndoResult {
   readonly id: string;
   /** `undone` only if every run is undone. `cancelled` includes a terminated undo. */
   readonly status: 'notStarted' | 'running' | 'undone' | 'failed' | 'cancelled';
-  /** The error that has stopped the whole undo. */
+  /** The reason why the whole undo has stopped: an error, or several failures in a row. */
   readonly message?: string;
   /** Number of runs with each status. */
   readonly counts: Readonly<Record<RunUndoStatus, number>>;
@@ -82,7 +82,7 @@ export interface RoundOutcome {
   readonly hasChanged: boolean;
 }
 
-/** `start` identifies a start of the workflow. Each start tries the failed runs once more. */
+/** `start` identifies a start of the workflow. Each start tries the failed and waiting runs once more. */
 export type UndoRound = (request: UndoSelectionInput & { readonly start: string }) => Promise<RoundOutcome>;
 
 export function selectionUndoId(token: string): string {

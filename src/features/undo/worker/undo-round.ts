@@ -3,6 +3,7 @@
  *
  * 1. A run is recorded as running before its undo starts, so the limit also holds after a crash or a freeze.
  * 2. A run starts only if all runs in its `after` are undone, and the workflow was not asked to stop.
+ * 3. No run starts after several failures in a row. Each start of the workflow retries the waiting runs once.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
@@ -12,9 +13,12 @@ import { backoff } from '../../../core/backoff';
 import { failureInfo } from '../../../core/failure-info';
 import { CadreError } from '../../../core/failures';
 import { mapConcurrently } from '../../../util/map-concurrently';
-import { isOutage, refreshRuns, startRunUndo } from '../client/selection/run-undo';
+import { findWaitingUndos } from '../client/selection/find-waits';
+import { describeChain, isOutage, refreshRuns, startRunUndo } from '../client/selection/run-undo';
 import { type UndoClient, UndoRecords } from '../client/selection/undo-records';
+import { type Recovery, countFreePlaces, hasStopped, recordOutcome } from '../core/recovery';
 import type { RoundOutcome, RunProgress, RunUndoStatus, UndoRound } from '../core/selection-undo';
+import { retryUndo } from './retry-undo';
 
 const HEARTBEAT_INTERVAL = 1000;
 /** Time in ms after which a round ends. The next one may run on a newer deployment. */
@@ -56,35 +60,65 @@ async function runRound(
     (run): RunProgress => (run.status === 'failed' && first.start !== start ? { status: 'pending' } : run),
   );
   let saved = first;
-  let runs = await refreshRuns(client, preview, retried, ['running', 'waiting']);
+  let runs = retried;
+  const kept = first.start === start ? first.recovery : undefined;
+  let recovery: Recovery = kept ?? { failures: 0, firstTries: [], toRetry: [] };
+  const refresh = async (statuses: readonly RunUndoStatus[]): Promise<void> => {
+    const before = runs;
+    runs = await refreshRuns(client, preview, before, statuses);
+    for (const [index, run] of preview.runs.entries()) {
+      const status = runs[index]?.status;
+      if (status === before[index]?.status) continue;
+      if (status === 'undone' || status === 'failed') recovery = recordOutcome(recovery, index, status);
+      else if (status === 'waiting' && (await findWaitingUndos(client.temporal, run)).length > 0)
+        recovery = recordOutcome(recovery, index, 'failed');
+    }
+  };
+  await refresh(['running', 'waiting']);
+  if (first.start !== start)
+    recovery = { ...recovery, toRetry: runs.flatMap(({ status }, at) => (status === 'waiting' ? at : [])) };
   const count = (wanted: RunUndoStatus): number => runs.filter(({ status }) => status === wanted).length;
   const end = (status: RoundOutcome['status']): RoundOutcome => ({ status, hasChanged: saved !== first });
   const save = async (): Promise<boolean> => {
-    if (isDeepStrictEqual(runs, saved.runs)) return true;
-    saved = { version: saved.version + 1, start, runs: [...runs] };
+    if (isDeepStrictEqual([start, runs, recovery], [saved.start, saved.runs, saved.recovery])) return true;
+    saved = { version: saved.version + 1, start, runs: [...runs], recovery };
     return records.writeProgress(saved);
   };
   const workflow = client.temporal.workflow.getHandle(preview.id, info.workflowExecution?.runId);
   const deadline = Date.now() + ROUND_LENGTH;
   for (let checks = 1; ; checks += 1) {
-    const next = [...preview.runs.entries()]
+    const again = [...preview.runs.entries()]
+      .filter(([index]) => runs[index]?.status === 'waiting' && recovery.toRetry.includes(index))
+      .slice(0, Math.max(0, atOnce - count('running')));
+    const pending = [...preview.runs.entries()]
       .filter(
         ([index, { after }]) =>
           runs[index]?.status === 'pending' && after.every((newer) => runs[newer]?.status === 'undone'),
       )
-      .slice(0, Math.max(0, atOnce - count('running')));
+      .slice(0, countFreePlaces(recovery, atOnce, count('running') + again.length));
+    const next = [...again, ...pending];
     const { status, raw } = await workflow.describe();
     if (status.name !== 'RUNNING' || raw.workflowExtendedInfo?.cancelRequested) return end('running');
     for (const [index] of next) runs[index] = { status: 'running' };
     if (!(await save())) return end('running');
     if (count('undone') === runs.length) return end('undone');
-    if (count('running') === 0) return end(count('waiting') > 0 ? 'waiting' : 'failed');
+    if (count('running') === 0)
+      return end(count('waiting') > 0 && !hasStopped(recovery) ? 'waiting' : 'failed');
     await mapConcurrently(next, atOnce, async ([index, run]) => {
-      runs[index] = await startRunUndo(client, run);
+      const { undoing } = await describeChain(client.temporal, run.id);
+      const started = await startRunUndo(client, run);
+      const isStarted = started.status === 'running';
+      const obstacle = isStarted && undoing ? await retryUndo(client, run) : undefined;
+      runs[index] = obstacle === undefined ? started : { ...started, message: obstacle };
+      recovery = {
+        ...recovery,
+        firstTries: isStarted && !undoing ? [...recovery.firstTries, index] : recovery.firstTries,
+        toRetry: recovery.toRetry.filter((one) => one !== index),
+      };
     });
     if (!(await save()) || Date.now() >= deadline) return end('running');
     if (next.length > 0) checks = 1;
     await delay(backoff(checks, ...CHECK_INTERVALS), undefined, { signal });
-    runs = await refreshRuns(client, preview, runs, ['running']);
+    await refresh(['running']);
   }
 }

@@ -35,6 +35,7 @@ const refund = defineAgent({
   },
   async compensate({ input: { order }, output }) {
     if (broken.has(order)) throw ApplicationFailure.nonRetryable('closed');
+    if (broken.has(`unknown ${order}`)) throw ApplicationFailure.nonRetryable('lost', 'OutcomeUnknown');
     gates.open(`begun ${order}`);
     if (order.startsWith('slow')) await gates.pass(order);
     if (output !== undefined) undone.push(order);
@@ -205,6 +206,39 @@ test('an undo that waits for a person frees its slot, and holds the tasks that h
   await resolve('a2');
   await undo.result();
   expect(undone).toEqual(['b1', 'a2', 'a1']);
+});
+
+test('five failures in a row stop the undo, and a repetition retries them and gets past hopeless runs', async () => {
+  const hopeless = ['n1', 'n2', 'n3', 'n4', 'n5'];
+  await complete('plain', 'outage', 'n7', 'n6', ...hopeless);
+  for (const order of hopeless) broken.add(order);
+  const { token, ...undo } = await startUndo({ tenant: 'outage' }, 7, 3);
+  await expect(undo.result()).rejects.toThrow(/5 have failed in a row.*refund cannot be undone: closed/);
+  expect(await undo.report()).toMatchObject({ status: 'failed', counts: { waiting: 5, pending: 2 } });
+  for await (const { name } of client.artifacts.listRecords?.('undos') ?? [])
+    expect(gunzipSync((await client.artifacts.recall(name)) ?? '').toString()).not.toContain('closed');
+  await client.undo({ tenant: 'outage' }, { token });
+  await until(async () => {
+    const { counts } = await undo.report();
+    return counts.undone === 2 && counts.waiting === 5;
+  }, 60_000);
+  broken.clear();
+  expect(await (await client.undo({ tenant: 'outage' }, { token })).result()).toMatchObject({ undone: 7 });
+  expect(undone.toSorted()).toEqual([...hopeless, 'n6', 'n7']);
+});
+
+test('a repetition leaves an effect of unknown outcome to a person', async () => {
+  await complete('plain', 'unknown', 'u1', 'u2');
+  broken.add('u1').add('unknown u2');
+  const { token, ...undo } = await startUndo({ tenant: 'unknown' }, 2);
+  await until(async () => (await undo.report()).counts.waiting === 2, 60_000);
+  broken.clear();
+  await client.undo({ tenant: 'unknown' }, { token });
+  await until(async () => (await undo.report()).counts.undone === 1, 60_000);
+  await until(async () => /decide this singly/.test((await undo.report()).runs[0]?.message ?? ''), 60_000);
+  expect(undone).toEqual(['u1']);
+  await client.task('u2.resume').resolve('refund', 'retry');
+  await undo.result();
 });
 
 test('a cancellation stops only further starts, and a repetition continues', async () => {

@@ -3,12 +3,14 @@ import { type ExecutionStatus, executionStatus } from '../../../../client/listin
 import { listed } from '../../../../client/listing/listed';
 import { UNDO_SELECTION_WORKFLOW, taskQueue } from '../../../../core/names';
 import { errorOfRun } from '../../../batch/client/batch-workflow';
+import { hasStopped } from '../../core/recovery';
 import {
   type RunProgress,
   type SelectionUndoPreview,
   type SelectionUndoReport,
   tokenOfId,
 } from '../../core/selection-undo';
+import { addCauses, formatStop } from './report-causes';
 import { describeWorkflow, refreshRuns } from './run-undo';
 import { type UndoClient, UndoRecords } from './undo-records';
 
@@ -46,15 +48,17 @@ export async function readReport(
   const found = await describeWorkflow(client.temporal, id);
   const workflow = found && executionStatus(found);
   const progress = await new UndoRecords(client, token).readProgress(preview);
-  const runs = markHeld(
+  const isFollowed = isPolled && workflow === 'running';
+  const refreshed = await refreshRuns(
+    client,
     preview,
-    await refreshRuns(
-      client,
-      preview,
-      progress.runs,
-      isPolled && workflow === 'running' ? [] : ['running', 'waiting'],
-    ),
+    progress.runs,
+    isFollowed ? [] : ['running', 'waiting'],
   );
+  const runs = markHeld(preview, await addCauses(client, preview, refreshed, isFollowed));
+  const isOfLastStart = !found || found.raw.workflowExecutionInfo?.firstRunId === progress.start;
+  const stop =
+    isOfLastStart && progress.recovery && hasStopped(progress.recovery) ? progress.recovery : undefined;
   const counts = { pending: 0, running: 0, waiting: 0, held: 0, undone: 0, failed: 0 };
   for (const { status } of runs) counts[status] += 1;
   const statusOf = (): SelectionUndoReport['status'] => {
@@ -62,16 +66,17 @@ export async function readReport(
     if (counts.undone === runs.length) return 'undone';
     if (workflow !== undefined) return workflow === 'failed' ? 'failed' : 'cancelled';
     if (progress.version === 0) return 'notStarted';
-    return counts.failed > 0 ? 'failed' : 'cancelled';
+    return counts.failed > 0 || stop ? 'failed' : 'cancelled';
   };
   const error =
-    workflow === 'failed' && counts.failed === 0 ? await errorOfRun(client.temporal, id) : undefined;
+    workflow === 'failed' && counts.failed === 0 && !stop ? await errorOfRun(client.temporal, id) : undefined;
+  const message = stop && counts.undone < runs.length ? formatStop(stop.failures, runs) : error?.message;
   const sum = (field: 'undone' | 'skipped'): number =>
     runs.reduce((total, run) => total + (run[field] ?? 0), 0);
   return {
     id,
     status: statusOf(),
-    ...(error && { message: error.message }),
+    ...(message !== undefined && { message }),
     undone: sum('undone'),
     skipped: sum('skipped'),
     counts,

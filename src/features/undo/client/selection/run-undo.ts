@@ -89,7 +89,10 @@ export async function refreshRuns(
     statuses.includes(runs[index]?.status ?? 'pending'),
   );
   await mapConcurrently(open, READS_AT_ONCE, async ([index, run]) => {
-    refreshed[index] = await readRunUndo(temporal, run).catch((error: unknown) => toFailed(run, error));
+    const now = await readRunUndo(temporal, run).catch((error: unknown) => toFailed(run, error));
+    // An open run keeps the reason why it was not retried or moved.
+    refreshed[index] =
+      now.status === 'running' || now.status === 'waiting' ? { ...runs[index], ...now } : now;
   });
   return refreshed;
 }

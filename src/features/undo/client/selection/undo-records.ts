@@ -5,6 +5,7 @@
  * 2. Versions of the progress are numbered from 1 without gaps. Only one writer gets each number.
  */
 import { findLastRecord } from '../../../../storage/find-last-record';
+import type { Recovery } from '../../core/recovery';
 import type { RunProgress, SelectionUndoPreview } from '../../core/selection-undo';
 import { PreviewRecords, type UndoClient, undosFolder } from './preview-records';
 
@@ -16,6 +17,8 @@ export interface Progress {
   readonly start?: string;
   /** In the order of the preview's runs. */
   readonly runs: readonly RunProgress[];
+  /** Absent if a worker of 0.3.0 has written this version. */
+  readonly recovery?: Recovery;
 }
 
 export class UndoRecords extends PreviewRecords<SelectionUndoPreview> {

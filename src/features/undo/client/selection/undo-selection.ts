@@ -50,8 +50,8 @@ export async function undoSelection(
     throw inputInvalid('`atOnce`', `a whole number from 1 to ${UNDOS_AT_ONCE.maximum}`, atOnce);
   const preview = await new UndoRecords(client, validToken(options.token)).readShown(selection, 'undo');
   const { id } = preview;
-  if ((await readReport(client, preview, { isPolled: true })).status !== 'undone')
-    await start(client, preview, atOnce);
+  const before = await readReport(client, preview);
+  if (before.status !== 'undone') await start(client, before, atOnce);
   return {
     id,
     report: () => readReport(client, preview),
@@ -86,15 +86,16 @@ export async function followUndo(
 
 async function start(
   { temporal, cadre }: UndoClient,
-  { id, token }: SelectionUndoPreview,
+  { id, counts, preview: { token } }: SelectionUndoReport,
   given: number | undefined,
 ): Promise<void> {
   const last = await describeWorkflow(temporal, id);
   const before = last?.memo?.['atOnce'] as number | undefined;
   const atOnce = given ?? before ?? UNDOS_AT_ONCE.default;
-  // The workflow has no state, so a new one can replace one that is stopping or has another limit.
+  // The workflow has no state, so a new one can replace it. Only a new one retries the waiting and failed runs.
+  const isStopping = last?.raw.workflowExtendedInfo?.cancelRequested === true;
   const replaces =
-    last !== undefined && (last.raw.workflowExtendedInfo?.cancelRequested === true || before !== atOnce);
+    last !== undefined && (isStopping || before !== atOnce || counts.waiting + counts.failed > 0);
   await temporal.workflow.start(UNDO_SELECTION_WORKFLOW, {
     workflowId: id,
     taskQueue: taskQueue(cadre),
