@@ -35,7 +35,7 @@ import { type CadreCost, type CostOptions, readCost } from '../client/budget/cad
 import type * as deleting from '../features/deletion/client/delete';
 import type * as previewing from '../features/undo/client/selection/preview-selection';
 import type * as undoing from '../features/undo/client/selection/undo-selection';
-import type { SelectionUndoPreview } from '../features/undo/core/selection-undo';
+import type { PreviewWithEffects } from '../features/undo/core/selection-undo';
 import type * as bulk from '../features/bulk/client/bulk';
 import type { BulkPreview, BulkReport } from '../features/bulk/core/bulk';
 import type { TaskSelection } from '../core/selection';
@@ -502,7 +502,7 @@ export class CadreClient extends DeprecatedMethods {
    * Lists the completed tasks, turns and batches of a selection with their effects, and stores that list under a token.
    * Undoes nothing, and needs no worker. Throws InputInvalid if the selection is empty, and InputTooLarge.
    */
-  async previewUndo(selection: TaskSelection): Promise<SelectionUndoPreview> {
+  async previewUndo(selection: TaskSelection): Promise<PreviewWithEffects> {
     return (
       require('../features/undo/client/selection/preview-selection') as typeof previewing
     ).previewSelection(this, selection);

@@ -40,9 +40,15 @@ export function labelsOfMemo({ type, memo = {} }: Run): TaskLabels {
 }
 
 /** Returns all labels of a task, a saga or a user's workflow. */
-export async function readLabels(client: Client, run: Run): Promise<TaskLabels> {
-  // A user's workflow may continue after the end of its saga.
-  const isComplete = BUILT_IN_WORKFLOWS.includes(run.type) && labelsIn(run.memo?.[END_LABELS_MEMO]).agents;
+export async function readLabels(
+  client: Client,
+  run: Run & Pick<WorkflowExecutionInfo, 'status'>,
+): Promise<TaskLabels> {
+  // A user's workflow may continue after the end of its saga. The memos of earlier releases lack stopped agents.
+  const isComplete =
+    BUILT_IN_WORKFLOWS.includes(run.type) &&
+    run.status.name !== 'CANCELLED' &&
+    labelsIn(run.memo?.[END_LABELS_MEMO]).agents;
   const labels = { ...labelsOfMemo(run), ...(isComplete ? {} : await readFromHistory(client, run)) };
   // In earlier releases, only the batch of a row has the name of the task.
   const row = labels.task === undefined ? parseRowId(run.workflowId) : undefined;

@@ -7,7 +7,7 @@ import { isRecord } from '../../core/json';
 import { PERSON } from '../../core/names';
 import type { Step } from '../../core/task/plan';
 import { type TaskState, actorOf, policyOf, rootOfStep, stepState } from '../../core/task/state';
-import { CallJournal } from '../../storage/call-journal';
+import { type CallEntry, CallJournal } from '../../storage/call-journal';
 import type { CallStore } from '../../storage/call-places';
 import { mapConcurrently } from '../../util/map-concurrently';
 
@@ -53,10 +53,7 @@ async function listStaying(state: TaskState, step: Step, calls: CallStore): Prom
   if (now.kind === 'completed' && policyOf(state, name)?.perCall === undefined)
     return now.skipped === undefined ? [{ step: step.id, kind: 'step', name, fate: 'stays' }] : [];
   const journal = await openJournalOf(state, step, calls);
-  // Names with a colon are records of Cadre. Earlier releases did not record whether a tool may write.
-  const writes = journal.begun.filter(
-    (entry) => entry.kind === 'tool' && !entry.name.includes(':') && (entry.use?.exclusive ?? !entry.use),
-  );
+  const writes = journal.begun.filter(isWrite);
   const hasMemory = journal.begun.some((entry) => entry.name === memoryRecordName(name));
   const effects: Effect[] = [];
   for (const entry of new Map(writes.map((one) => [one.call, one])).values()) {
@@ -80,10 +77,20 @@ function fateOfMemoryCall(state: TaskState, { id }: Step, tool: string): Effect[
   return state.saves?.some(({ target }) => userOfTarget(target) !== undefined) ? 'undoable' : 'stays';
 }
 
-/** Reads the entries of the calls that the step's current agent has begun. */
-export async function openJournalOf(state: TaskState, step: Step, calls: CallStore): Promise<CallJournal> {
+/** Names with a colon are records of Cadre. Earlier releases did not record whether a tool may write. */
+export function isWrite({ kind, name, use }: CallEntry): boolean {
+  return kind === 'tool' && !name.includes(':') && (use?.exclusive ?? !use);
+}
+
+/** Reads the entries of the calls that an agent has begun in the step. Default: its current agent. */
+export async function openJournalOf(
+  state: TaskState,
+  step: Step,
+  calls: CallStore,
+  agent = actorOf(state, step),
+): Promise<CallJournal> {
   const action = idempotencyKey({ root: rootOfStep(state, step.id), step: step.id, kind: 'act' });
-  const journal = new CallJournal(calls, action, actorOf(state, step));
+  const journal = new CallJournal(calls, action, agent);
   await journal.open();
   return journal;
 }

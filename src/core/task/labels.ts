@@ -111,6 +111,6 @@ function hasStarted(state: TaskState, step: Step): boolean {
   const now = stepState(state, step.id);
   if (state.attempted?.[step.id] === true) return true;
   if (now.kind === 'completed') return now.skipped === undefined;
-  if (now.kind === 'scheduled' || now.kind === 'asking' || now.kind === 'suspended') return true;
+  if (['scheduled', 'asking', 'suspended', 'cancelled'].includes(now.kind)) return true;
   return 'handedBack' in now || (now.kind !== 'waiting' && mayHaveEffect(state, step, agentOf(state, step)));
 }

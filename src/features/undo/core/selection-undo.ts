@@ -1,6 +1,7 @@
 /** The data of an undo by selection. It is stored, so only add fields, and none with the content of a task. */
 import type { FixedSelection } from '../../../core/selection';
 import type { UndoResult } from '../../../core/task/take-back';
+import type { EffectRow, RunRows } from './effect-rows';
 import type { UndoEffects } from './preview';
 
 /** Maximum number of tasks, turns and batches in one preview. */
@@ -22,6 +23,26 @@ export interface SelectionUndoPreview extends UndoEffects {
   readonly laterTurns: readonly string[];
   /** Ids of forks that stay, and share an effect which the undo removes. */
   readonly forks: readonly string[];
+  /** Absent in the previews of earlier releases. */
+  readonly warnings?: readonly UndoWarning[];
+  /** The token of the first preview, if this one narrows it. The ids of the rows have that token. */
+  readonly narrows?: string;
+}
+
+/** A new preview. Its rows are read from the tasks, and are not stored. */
+export interface PreviewWithEffects extends SelectionUndoPreview {
+  /** The effects of `runs` and then those of `left`. Within a run, the newest comes first. */
+  readonly effects: readonly EffectRow[];
+  readonly warnings: readonly UndoWarning[];
+}
+
+/** A risk of the undo. It is stored, so its message has no inputs, owners or facts. */
+export interface UndoWarning {
+  readonly kind: string;
+  /** Id of the task, turn or batch that it is about. */
+  readonly run?: string;
+  /** A deletion removes the warning if it has the deleted id as `run`, or as a word of this text. */
+  readonly message: string;
 }
 
 export interface SelectedRun {
@@ -30,6 +51,8 @@ export interface SelectedRun {
   readonly called?: readonly string[];
   /** Present if only those match the selection. */
   readonly onlyAsCaller?: true;
+  /** @internal Absent if it has no effects, and in the previews of earlier releases. */
+  readonly rows?: RunRows;
 }
 
 export interface RunToUndo extends SelectedRun {

@@ -1,12 +1,16 @@
 /** The lines of the preview and the report of an undo by selection. */
 import { countOf } from '../../../core/count-of';
+import { isUndone } from '../core/effect-rows';
 import type {
   LeftRun,
+  PreviewWithEffects,
+  RunToUndo,
   RunUndoStatus,
   SelectedRun,
   SelectionUndoPreview,
   SelectionUndoReport,
 } from '../core/selection-undo';
+import { formatEffectTable } from './effect-rows';
 import { formatForks, formatItem, formatStaying } from './preview';
 import { displayMessage } from '../../../core/display-names';
 
@@ -27,18 +31,25 @@ const STATUS: Readonly<Record<SelectionUndoReport['status'], string>> = {
   cancelled: 'was cancelled',
 };
 
-/** Lists every run that will be undone. The totals come last, next to the command. */
-export function formatSelectionPreview(preview: SelectionUndoPreview): string[] {
-  const { runs, undoes, left } = preview;
-  if (runs.length + left.length === 0) return ['No task, turn or batch matches the selection.'];
+/** Maximum number of runs or warnings of one kind in a list of a preview. */
+const LINES_SHOWN = 20;
+
+/** The totals and the warnings come last, next to the command. A stored preview has no `effects`. */
+export function formatSelectionPreview(
+  preview: SelectionUndoPreview & Partial<Pick<PreviewWithEffects, 'effects'>>,
+): string[] {
+  const { runs, undoes, left, effects = [] } = preview;
+  if (runs.length + left.length === 0)
+    return ['No task, turn or batch matches the selection.', ...formatWarnings(preview)];
   const kinds = (['task', 'turn', 'batch'] as const).flatMap((kind) => {
     const { length } = runs.filter((run) => run.kind === kind);
     return length === 0 ? [] : countOf(length, kind, kind === 'batch' ? 'batches' : undefined);
   });
   return [
+    ...formatEffectTable(effects),
     ...section(
       `The undo takes back ${kinds.join(', ')}, newest first:`,
-      runs.map((run) => `${formatRun(run)}: ${countOf(run.effects, 'effect')}`),
+      limitLines(runs.map((run) => `${formatRun(run)}: ${countOf(countUndoneRows(run), 'effect')}`)),
     ),
     ...section('It compensates:', undoes.map(formatItem)),
     ...formatRemains(preview),
@@ -94,7 +105,7 @@ function formatRemains(preview: SelectionUndoPreview): string[] {
   return [
     ...section('These effects stay:', stays.map(formatStaying)),
     ...section('Left alone:', [
-      ...left.filter(mayHaveEffects).map((run) => `${formatRun(run)}: ${run.message}`),
+      ...limitLines(left.filter(mayHaveEffects).map((run) => `${formatRun(run)}: ${run.message}`)),
       ...summarise('undone', 'already undone'),
       ...summarise('nothingToUndo', 'with nothing to undo'),
     ]),
@@ -102,7 +113,25 @@ function formatRemains(preview: SelectionUndoPreview): string[] {
       ? [`! These later turns stay, and may rely on undone effects: ${formatIds(laterTurns)}`]
       : []),
     ...(forks === undefined ? [] : [`! ${forks}`]),
+    ...formatWarnings(preview),
   ];
+}
+
+/** Many warnings of one kind must not hide those of another. */
+function formatWarnings({ warnings = [] }: SelectionUndoPreview): string[] {
+  return [...new Set(warnings.map(({ kind }) => kind))].flatMap((kind) =>
+    limitLines(warnings.filter((one) => one.kind === kind).map(({ message }) => `! ${message}`)),
+  );
+}
+
+function limitLines(lines: readonly string[]): readonly string[] {
+  const hidden = lines.length - LINES_SHOWN;
+  return hidden > 0 ? [...lines.slice(0, LINES_SHOWN), `and ${hidden} more, which \`--json\` lists`] : lines;
+}
+
+/** Previews of earlier releases have no rows. */
+export function countUndoneRows({ rows, effects = 0 }: Partial<RunToUndo>): number {
+  return rows?.filter(([, fate]) => isUndone(fate)).length ?? effects;
 }
 
 export function mayHaveEffects({ reason }: LeftRun): boolean {

@@ -1,16 +1,24 @@
 /** Makes and stores the list of an undo by selection. */
 import type { SelectionSource } from '../../../../client/listing/select-tasks';
 import { originalId } from '../../../../core/names';
-import type { TaskSelection } from '../../../../core/selection';
+import { omitUndefined } from '../../../../core/omit-undefined';
+import type { FixedSelection, TaskSelection } from '../../../../core/selection';
 import { isTurn } from '../../../../core/thread/turn-of-task';
 import { JobList } from '../../../../storage/thread/job-list';
 import { Transcript, TurnRecords } from '../../../../storage/thread/thread-store';
 import { mapConcurrently } from '../../../../util/map-concurrently';
 import { Tally, type UndoItem } from '../../core/preview';
-import { type SelectedRun, type SelectionUndoPreview, selectionUndoId } from '../../core/selection-undo';
+import {
+  type LeftRun,
+  type PreviewWithEffects,
+  type SelectedRun,
+  type UndoWarning,
+  selectionUndoId,
+} from '../../core/selection-undo';
+import { type RunEffects, listRunEffects, listStaying, toRow } from '../effects/list-rows';
 import { findCallers } from './find-callers';
 import { orderRuns } from './order-runs';
-import { makeToken, requireSelection } from './preview-records';
+import { type StoredPreview, makeToken, requireSelection } from './preview-records';
 import { type RunPreview, previewRun } from './preview-run';
 import { READS_AT_ONCE } from './run-undo';
 import { type UndoClient, UndoRecords } from './undo-records';
@@ -18,33 +26,88 @@ import { type UndoClient, UndoRecords } from './undo-records';
 /** `before`: the number of earlier turns in its thread. */
 type SelectedTurn = { readonly run: SelectedRun; readonly before: number };
 
+/** The runs of a preview, and what is known about it before they are read. */
+export interface PreviewRequest {
+  readonly selection: FixedSelection;
+  readonly given: StoredPreview<unknown>['given'];
+  readonly selected: readonly SelectedRun[];
+  /** Runs that are left alone without being read. */
+  readonly left?: readonly LeftRun[];
+  readonly warnings?: readonly UndoWarning[];
+  /** The token of the first preview, if this one narrows it. */
+  readonly narrows?: string;
+}
+
 /** Throws InputInvalid, InputTooLarge. */
 export async function previewSelection(
   source: UndoClient & SelectionSource,
   given: TaskSelection,
-): Promise<SelectionUndoPreview> {
-  const client = { temporal: source.temporal, artifacts: source.artifacts, cadre: source.cadre };
+): Promise<PreviewWithEffects> {
   const selection = requireSelection('undo', given);
   const { selected, unreadable } = await findCallers(source, selection);
+  return buildPreview(source, { selection, given, selected, left: unreadable });
+}
+
+/** Reads the runs, and stores their list without the contents of its rows. */
+export async function buildPreview(source: UndoClient, request: PreviewRequest): Promise<PreviewWithEffects> {
+  const client = { temporal: source.temporal, artifacts: source.artifacts, cadre: source.cadre };
+  const { selection, given, narrows } = request;
+  // The runs of a stored preview have more fields.
+  const selected = request.selected.map(({ id, called, onlyAsCaller }) => ({
+    id,
+    ...omitUndefined({ called, onlyAsCaller }),
+  }));
   const { previews, laterTurns } = await previewAll(client, selected);
+  const effects = new Map(
+    await mapConcurrently(
+      previews,
+      READS_AT_ONCE,
+      async (one) => [one.run.id, await listRunEffects(client, one)] as const,
+    ),
+  );
   const undoable = previews.filter((one) => one.kind === 'undoable').sort((a, b) => b.at - a.at);
   const ids = new Set(undoable.map(({ run }) => run.id));
+  const withRows = <Run extends SelectedRun>(run: Run): Run => {
+    const rows = effects.get(run.id)?.effects.map(({ key, fate }) => [key, fate] as const);
+    return rows?.length ? { ...run, rows } : run;
+  };
   const list = {
     selection,
-    runs: orderRuns(undoable),
+    runs: orderRuns(undoable).map(withRows),
     undoes: sumByName(undoable.flatMap(({ undoes }) => undoes)),
-    stays: sumByName(previews.flatMap(({ stays }) => stays)),
-    left: [...previews.flatMap((one) => (one.kind === 'left' ? one.run : [])), ...unreadable],
+    stays: sumByName(previews.flatMap((one) => listStaying(one, effects.get(one.run.id)?.effects))),
+    left: [
+      ...previews.flatMap((one) => (one.kind === 'left' ? withRows(one.run) : [])),
+      ...(request.left ?? []),
+    ],
     laterTurns,
     forks: [...new Set(undoable.flatMap(({ forks }) => forks))].filter((fork) => !ids.has(fork)),
+    ...omitUndefined({ narrows }),
   };
-  const token = makeToken(client, list);
-  const preview = { id: selectionUndoId(token), token, ...list };
+  const warnings: UndoWarning[] = [...(request.warnings ?? []), ...warnOfUnreadEffects(effects)];
+  // A message may depend on the clock.
+  const token = makeToken(client, [list, warnings.map(({ kind, run }) => [kind, run])]);
+  const preview = { id: selectionUndoId(token), token, ...list, warnings };
   await new UndoRecords(client, token).writePreview({
     preview,
     given: { since: given.since, until: given.until },
   });
-  return preview;
+  const rows = [...list.runs, ...list.left].flatMap(
+    ({ id }) => effects.get(id)?.effects.map((effect) => toRow(narrows ?? token, id, effect)) ?? [],
+  );
+  return { ...preview, effects: rows };
+}
+
+function warnOfUnreadEffects(effects: ReadonlyMap<string, RunEffects>): UndoWarning[] {
+  return [...effects].flatMap(([run, { failure }]) =>
+    failure === undefined
+      ? []
+      : {
+          kind: 'unreadEffects',
+          run,
+          message: `The effects of ${run} could not be read (${failure}), so its rows are incomplete`,
+        },
+  );
 }
 
 interface Previews {

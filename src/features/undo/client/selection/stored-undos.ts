@@ -1,7 +1,12 @@
 /** Prunes the lists of undos, retries and cancellations by selection, and removes the ids of deleted tasks from them. An id may contain words of its goal. */
 import { owningId } from '../../../../storage/copies/copies';
 import { canDelete } from '../../../../storage/owner-folder';
-import { type SelectedRun, type SelectionUndoPreview, selectionUndoId } from '../../core/selection-undo';
+import {
+  type SelectedRun,
+  type SelectionUndoPreview,
+  type UndoWarning,
+  selectionUndoId,
+} from '../../core/selection-undo';
 import { type PreviewRecords, listWrites } from './preview-records';
 import { describeWorkflow, isOutage } from './run-undo';
 import { TASK_LISTS, type TaskList, TaskListRecords } from './task-list-records';
@@ -89,8 +94,15 @@ function hideTasks(list: TaskList, ids: readonly string[]): TaskList {
   };
 }
 
-function listIds({ runs, left, forks, laterTurns }: SelectionUndoPreview): string[] {
-  return [...[...runs, ...left].flatMap(({ id, called = [] }) => [id, ...called]), ...forks, ...laterTurns];
+function listIds({ runs, left, forks, laterTurns, warnings = [] }: SelectionUndoPreview): string[] {
+  const listed = [...runs, ...left].flatMap(({ id, called = [] }) => [id, ...called]);
+  return [...listed, ...forks, ...laterTurns, ...warnings.flatMap(listWords)];
+}
+
+/** Returns the words of a warning that may be ids. */
+function listWords({ run, message }: UndoWarning): string[] {
+  const words = message.split(/\s+/).flatMap((word) => [word, word.replaceAll(/^["(`]+|[.,:;")`]+$/g, '')]);
+  return run === undefined ? words : [run, ...words];
 }
 
 function hideIds(preview: SelectionUndoPreview, ids: readonly string[]): SelectionUndoPreview {
@@ -110,5 +122,6 @@ function hideIds(preview: SelectionUndoPreview, ids: readonly string[]): Selecti
     left: preview.left.filter(({ id }) => stays(id)).map(keep),
     forks: preview.forks.filter(stays),
     laterTurns: preview.laterTurns.filter(stays),
+    ...(preview.warnings && { warnings: preview.warnings.filter((one) => listWords(one).every(stays)) }),
   };
 }
