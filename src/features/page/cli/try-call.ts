@@ -10,7 +10,7 @@ import type { CallRef } from '../../rehearsal/call/types';
 import type { Rehearsal, RehearsalEstimate } from '../../rehearsal/client/rehearsal';
 import type { TryPreview, TryRequest, TryResult } from '../try-api';
 import { makeError } from '../server/try-process';
-import { UNTRUSTED_RULE } from '../../../util/untrusted';
+import { omitAddedParagraphs } from './added-paragraphs';
 import { toNotRehearsed } from '../../rehearsal/call/not-rehearsed';
 
 export async function previewTry(
@@ -27,8 +27,7 @@ export async function previewTry(
   const recorded = await step
     .readInstructions(call.entry)
     .catch((error: unknown) => void toNotRehearsed(error));
-  // The rehearsal adds this paragraph again.
-  const text = recorded?.join('\n\n').replace(UNTRUSTED_RULE, '').trim();
+  const text = recorded && omitAddedParagraphs(recorded.join('\n\n'));
   return { ...estimate, ...(text && { recordedInstructions: text }) };
 }
 

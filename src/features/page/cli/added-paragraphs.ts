@@ -1,0 +1,14 @@
+import { LAST_CALL_RULE } from '../../../models/loop/instructions';
+import { MEMORY_RULE } from '../../../models/memory/user-memory';
+import { JSON_RULE, SCHEMA_RULE } from '../../../models/output/structured';
+import { UNTRUSTED_RULE } from '../../../util/untrusted';
+
+/** The starts of Cadre's paragraphs, in the order in which they follow an agent's instructions. */
+const ADDED = [JSON_RULE, SCHEMA_RULE, MEMORY_RULE, UNTRUSTED_RULE, LAST_CALL_RULE];
+
+/** Returns recorded instructions without the paragraphs that Cadre adds, because a rehearsal adds them again. */
+export function omitAddedParagraphs(recorded: string): string {
+  const paragraphs = recorded.split('\n\n');
+  for (const start of ADDED.toReversed()) if (paragraphs.at(-1)?.startsWith(start)) paragraphs.pop();
+  return paragraphs.join('\n\n').trim();
+}
