@@ -1,5 +1,8 @@
 import { type Interface, createInterface } from 'node:readline';
+import { PassThrough, pipeline } from 'node:stream';
 import type { Output } from '../../../cli/output';
+import { inputInvalid } from '../../../core/failures';
+import { toUtf8 } from '../../../storage/text-file';
 
 /** Reads the lines that a person types, or that a program pipes in. */
 export class Keyboard {
@@ -17,14 +20,20 @@ export class Keyboard {
   ) {
     const terminal = output.json ? process.stderr : process.stdout;
     this.input = createInterface({
-      input: process.stdin,
+      input: process.stdin.isTTY
+        ? process.stdin
+        : pipeline(process.stdin, toUtf8, new PassThrough(), () => undefined),
       ...(process.stdin.isTTY ? { output: terminal } : {}),
       crlfDelay: Infinity,
       signal,
     });
     this.lines = this.input[Symbol.asyncIterator]();
     this.input.on('SIGINT', () => (this.onInterrupt ?? (() => this.close()))());
-    this.input.on('close', () => (this.isClosed = true));
+    this.input.on('close', () => {
+      this.isClosed = true;
+      // An open pipe would keep the process alive.
+      if (!process.stdin.isTTY) process.stdin.destroy();
+    });
   }
 
   /** Returns the next line that is not empty, or undefined at the end of the input and when `until` resolves. */
@@ -39,6 +48,8 @@ export class Keyboard {
       if (next !== undefined) this.next = undefined;
       const line = next?.value?.trim();
       if (line === '') continue;
+      if (!process.stdin.isTTY && line !== undefined && /\uFFFD|\0/.test(line))
+        throw inputInvalid('standard input', 'a text in UTF-8 (save it in that encoding)', line);
       if (line === undefined && process.stdin.isTTY) this.output.line();
       if (line !== undefined && !process.stdin.isTTY) this.output.line(`${prompt}${line}`);
       return line;

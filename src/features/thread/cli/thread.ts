@@ -1,16 +1,17 @@
 /** `cadre thread`. */
-import { readFile } from 'node:fs/promises';
-import { text } from 'node:stream/consumers';
 import type { Command } from 'commander';
 import type { Execute } from '../../../cli/execute';
 import { EXIT } from '../../../cli/exit';
 import { type CommonFlags, withCommonOptions } from '../../../cli/options/connection-options';
+import { readFileOption } from '../../../cli/options/file-option';
 import { warnOfFlag } from '../../../cli/options/ignored-flags';
 import { type Output, stamp } from '../../../cli/output';
 import { openSession } from '../../../cli/session';
 import { countOf } from '../../../core/count-of';
 import { CadreError } from '../../../core/failures';
 import { omitUndefined } from '../../../core/omit-undefined';
+import { parseWithPosition } from '../../../storage/json-syntax';
+import { parseSpaced } from '../../../storage/text-file';
 import type { Thread } from '../client/thread';
 
 interface ThreadFlags extends CommonFlags {
@@ -73,8 +74,9 @@ async function showJobs(id: string, flags: ThreadFlags, output: Output): Promise
 
 /** `thread.append` checks the content. */
 async function readMessages(path: string): Promise<Messages> {
+  const text = await readFileOption('--append', path);
   try {
-    return JSON.parse(await (path === '-' ? text(process.stdin) : readFile(path, 'utf8'))) as Messages;
+    return parseSpaced(text, parseWithPosition) as Messages;
   } catch (cause) {
     throw new CadreError(
       'InputInvalid',

@@ -1,4 +1,5 @@
 // Runs `cadre chat` against a real server, with its input from a pipe.
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ScriptedModel } from '../../../../src/testing/scripted-model';
 import { ROOT, jsonLines } from '../../../support/cli';
@@ -50,6 +51,25 @@ test('each line is a turn, and a failed turn does not end the chat', async () =>
   const { code, stdout } = await chat('Hello\r\n\nPlease break\nAgain');
   expect(stdout).toMatch(/^> Hello\nAnswer 1\[2J\n\n> Please break\n.*400.*^> Again\nAnswer 3/ms);
   expect(code).toBe(1);
+});
+
+test('piped input may be in UTF-16, and is refused in an older encoding', async () => {
+  const text = 'Grüße für £40';
+  const pipe = (bytes: Buffer, command: string) => {
+    writeFileSync(join(cli.folder.path, 'saved.txt'), bytes);
+    return cli.shell(`$CADRE ${command} < saved.txt`);
+  };
+  const command = 'chat clerk --no-worker';
+  expect((await pipe(Buffer.from(`\ufeff${text}\r\n`, 'utf16le'), command)).stdout).toContain(
+    `> ${text}\nAnswer 1`,
+  );
+  expect(await pipe(Buffer.from(`${text}\r\n`, 'latin1'), command)).toMatchObject({
+    code: 2,
+    stdout: expect.stringMatching(/^(?!.*Answer).*standard input.*UTF-8/s) as string,
+  });
+  const messages = JSON.stringify([{ id: 'u', role: 'user', parts: [{ type: 'text', text }] }]);
+  await pipe(Buffer.from(`\ufeff${messages}`, 'utf16le'), 'thread saved --append - --owner ida');
+  expect((await cli.run(['list', '--owner', 'ida'])).stdout).toContain(text);
 });
 
 test('an approval stays open when the input ends, and `--thread` continues with it', async () => {
