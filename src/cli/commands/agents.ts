@@ -16,6 +16,7 @@ import { parseWhen } from '../../core/when';
 import { omitUndefined } from '../../core/omit-undefined';
 import { pollUntil } from '../../util/waiting';
 import { listOwnAgents } from '../own-agents';
+import { formatRange } from '../../format/time-range';
 
 /** Number of decisions shown. `cadre agent NAME decisions` shows all. */
 const DECISIONS_SHOWN = 10;
@@ -50,7 +51,7 @@ export function agentCommand(program: Command, execute: Execute): void {
       .addArgument(new Argument('[what]', 'default: show a summary').choices(VERBS))
       .option(
         '--since <when>',
-        'only decisions since this time: an ISO time (UTC), or how long ago, such as 2h',
+        'only decisions since this time: how long ago, such as 2h, or a time (default zone: UTC)',
       ),
   ).action((name: string, what: Verb | undefined, flags: AgentFlags) =>
     execute(flags, (output) => agent(name, what, flags, output)),
@@ -190,6 +191,7 @@ async function decisions(name: string, flags: AgentFlags, output: Output): Promi
   const since = flags.since === undefined ? undefined : parseWhen('--since', flags.since, Date.now());
   const session = await openSession(flags);
   try {
+    for (const line of formatRange({ since }, flags)) output.line(line);
     const all = await readIfKnown(name, session, () => allDecisions(name, since, session, output));
     if (all === undefined) output.line(noReplicaText(name));
     else writeDecisions(all, { name, since }, output);

@@ -41,7 +41,7 @@ export async function fleetState({ at = 'last', ...flags }: FleetFlags, output: 
 /** A number is the number of an event in one log, so it does not name a time for the whole cadre. */
 function timeOf(at: string): number | undefined {
   if (at === 'last') return undefined;
-  if (/^\d+$/.test(at))
+  if (/^\d{1,9}$/.test(at))
     throw inputInvalid('--at', 'with --fleet a time, since each log has its own numbers', at);
   return parseWhen('--at', at, Date.now());
 }

@@ -22,6 +22,7 @@ import {
 } from '../options/selection-flags';
 import { flagsOfSelection } from '../../format/selection-flags';
 import { displayAgent, displayMessage, displayStep } from '../../core/display-names';
+import { formatRange } from '../../format/time-range';
 
 interface ListFlags extends CommonFlags, SelectionFlags {
   readonly limit: number;
@@ -65,6 +66,7 @@ async function list(flags: ListFlags, output: Output): Promise<number> {
   const session = await openSession(flags);
   try {
     if (owner !== undefined) return await writeThreads(session.client, { owner, limit, before }, output);
+    for (const line of formatRange(selection, flags)) output.line(line);
     const tasks: TaskSummary[] = [];
     for await (const task of session.client.list({
       ...selection,

@@ -13,6 +13,7 @@ import type { Output } from '../../../cli/output';
 import { withRepairWorker } from '../../../cli/repair/with-repair-worker';
 import { type Session, openSession } from '../../../cli/session';
 import { hasWorker } from '../../../cli/with-worker';
+import { writeRange } from '../../../cli/write-range';
 import { WORKER_TIME_LIMIT } from '../../../client/deployment/no-worker';
 import { CadreError } from '../../../core/failures';
 import { type TaskSelection, isEmptySelection } from '../../../core/selection';
@@ -71,6 +72,7 @@ interface Run {
 
 async function showPreview({ action, selection, session, flags, output }: Run): Promise<number> {
   const preview = await session.client[PREVIEW_METHODS[action]](selection);
+  writeRange(preview.selection, flags, output);
   for (const line of formatBulkPreview(preview)) output.line(line);
   if (preview.items.length + preview.left.length === 0)
     for (const line of formatUnknownNames(selection, session.config)) output.line(line);
@@ -83,6 +85,7 @@ async function showPreview({ action, selection, session, flags, output }: Run): 
 
 async function confirm({ action, selection, session, flags, output }: Run, token: string): Promise<number> {
   const list = await readList(session.client, action, selection, token);
+  writeRange(list.selection, flags, output);
   const repair = { ids: [...new Set(list.tasks.map(({ id }) => id))], worker: flags.worker };
   let sent: Sent;
   if (action === 'retry') {

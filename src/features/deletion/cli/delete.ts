@@ -7,6 +7,7 @@ import { EXIT } from '../../../cli/exit';
 import { type Output, count, stamp } from '../../../cli/output';
 import { openSession } from '../../../cli/session';
 import { formatItem } from '../../undo/format/preview';
+import { writeRange } from '../../../cli/write-range';
 
 type DeleteFlags = CommonFlags & Pick<DeleteOptions, 'kind' | 'expired'>;
 type PruneFlags = CommonFlags &
@@ -34,7 +35,7 @@ export function pruneCommand(program: Command, execute: Execute): void {
     program
       .command('prune')
       .description('list or delete old tasks, batches and threads')
-      .requiredOption('--older-than <age>', 'time since the last activity, such as 30d')
+      .requiredOption('--older-than <age>', 'time since the last activity, such as 30d, or a date')
       .option('--yes', 'delete them (default: only list them)')
       .option('--keep-threads', 'keep threads, and remove only the recorded calls of expired turns')
       .option('--expired', EXPIRED),
@@ -73,8 +74,9 @@ async function prune(
   try {
     const report = await session.client.prune({ olderThan, remove: yes, expired, keepThreads });
     const { before, deletions, refused, failed, uploads, undos = [], shrunk = [] } = report;
+    writeRange({ until: before }, { until: olderThan }, output);
     const verb = yes ? 'Deleted' : 'Would delete';
-    output.line(`${verb} ${count(deletions.length, 'item')} last active before ${stamp(before)}.`);
+    output.line(`${verb} ${count(deletions.length, 'item')} last active before ${stamp(before)} UTC.`);
     if (deletions.length > 0) output.table(deletions.map((one) => [one.kind, one.id, amounts(one)]));
     if (uploads > 0) output.line(`${verb} ${count(uploads, 'uploaded file')} that no task has used.`);
     if (undos.length > 0)

@@ -28,6 +28,7 @@ import { isUploadKey, owningId } from '../../../storage/copies/copies';
 import { type StoredCopies, listOwnedCopies, readCopyOwner, removeOwnedCopies } from './stored-copies';
 import { deleteRehearsal, previewRehearsalDeletion } from './delete-rehearsal';
 import { RehearsalRecords } from '../../rehearsal/client/rehearsal-records';
+import { parseWhen } from '../../../core/when';
 
 const AT_ONCE = 16;
 
@@ -44,7 +45,7 @@ export async function prune(client: BatchClient, options: PruneOptions): Promise
   if (typeof keepThreads !== 'boolean') throw inputInvalid('`keepThreads`', 'true or false', keepThreads);
   const pruning = new Pruning(
     new Surveyor(client, options.expired === true),
-    Date.now() - ageOf(options),
+    readCutoff(options, Date.now()),
     keepThreads,
   );
   return withStores(client.artifacts, options.ledger, (stores) =>
@@ -52,16 +53,21 @@ export async function prune(client: BatchClient, options: PruneOptions): Promise
   );
 }
 
-function ageOf({ olderThan }: PruneOptions): number {
-  let age = Number.NaN;
+/** Returns the time before which activity counts as old. Throws InputInvalid. */
+function readCutoff({ olderThan }: PruneOptions, now: number): number {
+  const option = '--older-than (`olderThan` in code)';
+  let cutoff = Number.NaN;
   try {
     // A text without a unit would count as milliseconds.
-    if (typeof olderThan === 'number' || /[a-z]$/i.test(olderThan)) age = msToNumber(olderThan);
+    if (typeof olderThan === 'number' || /[a-z]$/i.test(olderThan)) cutoff = now - msToNumber(olderThan);
   } catch {
-    // The check below reports it.
+    // It may be a time, or a duration in several parts.
   }
-  if (age >= 0 && age <= Date.now()) return age;
-  throw inputInvalid('--older-than (`olderThan` in code)', 'a duration such as "30d" or "12h"', olderThan);
+  // Digits alone may be an age or a time.
+  if (Number.isNaN(cutoff) && typeof olderThan === 'string' && /[^\d\s.]|\..*\./.test(olderThan))
+    cutoff = parseWhen(option, olderThan, now);
+  if (cutoff >= 0 && cutoff <= now) return cutoff;
+  throw inputInvalid(option, 'a duration such as "30d" or "12h", or a time in the past', olderThan);
 }
 
 class Pruning {

@@ -1,4 +1,3 @@
-import { readFile } from 'node:fs/promises';
 import type { Command } from 'commander';
 import { listModels, namedModelOf } from '../../../models/agent-model';
 import { wholeTeam } from '../../../activities/delegation/whole-team';
@@ -7,6 +6,7 @@ import { EXIT } from '../../../cli/exit';
 import { onInterrupt } from '../../../cli/interrupt';
 import { BUDGET_FLAG, budgetOf } from '../../../cli/options/budget-flag';
 import { type CommonFlags, withCommonOptions } from '../../../cli/options/connection-options';
+import { readFileOption } from '../../../cli/options/file-option';
 import { logLevel } from '../../../cli/options/log-level';
 import {
   type SelectionFlags,
@@ -17,7 +17,8 @@ import {
 import { wholeNumber } from '../../../cli/options/whole-number';
 import type { Output } from '../../../cli/output';
 import { configOf, openSessionWithServer } from '../../../cli/session';
-import { CadreError, inputInvalid } from '../../../core/failures';
+import { writeRange } from '../../../cli/write-range';
+import { CadreError } from '../../../core/failures';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { AT_ONCE_MAXIMUM } from '../../../core/rows';
 import { scorerOf } from '../../evaluation/cli/scorer-flags';
@@ -87,16 +88,10 @@ async function readOptions(id: string | undefined, flags: RehearseFlags): Promis
     ...omitUndefined({ scorer: (await scorerOf(flags)) as GivenOptions['scorer'] }),
     ...(id !== undefined && { only: { id, ...omitUndefined({ step, call }) } }),
     ...(flags.budget !== undefined && { budget: budgetOf(flags.budget) }),
-    ...(file !== undefined && { instructions: await readInstructions(file) }),
+    ...(file !== undefined && { instructions: await readFileOption('--instructions', file) }),
   };
   checkOptions(options);
   return options;
-}
-
-function readInstructions(file: string): Promise<string> {
-  return readFile(file, 'utf8').catch(() => {
-    throw inputInvalid('--instructions', 'the path of a readable text file', file);
-  });
 }
 
 function writeJudge({ agents = [] }: GivenOptions['team'], name: string | undefined, output: Output): void {
@@ -126,6 +121,7 @@ async function run(options: GivenOptions, flags: RehearseFlags, output: Output):
       ...options,
       signal,
       onEstimate(estimate) {
+        writeRange(estimate.range ?? {}, flags, output);
         writeEstimate(estimate, output);
         writeJudge(options.team, flags.judge, output);
       },

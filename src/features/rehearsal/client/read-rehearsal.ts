@@ -64,6 +64,7 @@ export async function buildReport(
   const report = {
     id: plan.id,
     startedAt: plan.startedAt,
+    ...(plan.range && { range: plan.range }),
     steps: countSteps(calls),
     calls: calls.length,
     ...summarize(calls),

@@ -16,7 +16,7 @@ export interface PlannedCall {
   readonly baseline?: true;
 }
 
-export interface RehearsalPlan extends Pick<Rehearsal, 'id' | 'startedAt' | 'unreadable'> {
+export interface RehearsalPlan extends Pick<Rehearsal, 'id' | 'startedAt' | 'range' | 'unreadable'> {
   readonly calls: readonly PlannedCall[];
   readonly hasScorer: boolean;
 }

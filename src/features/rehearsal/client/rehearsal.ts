@@ -30,7 +30,7 @@ export interface RehearsalOptions extends TaskSelection {
   readonly signal?: AbortSignal;
 }
 
-export interface RehearsalEstimate {
+export interface RehearsalEstimate extends Pick<Rehearsal, 'range'> {
   /** Number of calls that an earlier run has answered. Absent for a new rehearsal. */
   readonly answered?: number;
   /** The remaining calls per model, without those of a judge. */
@@ -80,6 +80,8 @@ export interface Rehearsal extends RehearsalComparison {
   readonly id: string;
   /** In ms since 1970. */
   readonly startedAt: number;
+  /** The selected range of time, in ISO 8601. Absent if the selection has none. */
+  readonly range?: { readonly since?: string; readonly until?: string };
   /** Numbers of selected steps and model calls. */
   readonly steps: number;
   readonly calls: number;

@@ -2,6 +2,8 @@
 import type { SelectionSource } from '../../../client/listing/select-tasks';
 import { CadreError } from '../../../core/failures';
 import { omitUndefined } from '../../../core/omit-undefined';
+import { fixSelection } from '../../../core/selection';
+import { toIsoRange } from '../../../format/time-range';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { teamHash } from '../../../workers/team-hash';
 import type { BatchClient } from '../../batch/client/batch-index';
@@ -34,6 +36,7 @@ export async function rehearse(
   };
   const prefix = formatIdPrefix(makeFingerprint(options));
   const startedAt = Date.now();
+  const range = toIsoRange(fixSelection(pickSelection(options), startedAt));
 
   await stopAbandoned(client);
   const earlier = mayContinue ? await findUnfinished(client, prefix, { source, change, signal }) : undefined;
@@ -41,7 +44,8 @@ export async function rehearse(
     id: makeRehearsalId(prefix, startedAt),
     startedAt,
     hasScorer: scoreText !== undefined,
-    ...(await selectCalls(client, source.records, options)),
+    ...((range.since ?? range.until) !== undefined && { range }),
+    ...(await selectCalls(client, source.records, { ...options, ...range })),
   };
   const store = new AnswerStore(client, plan);
   const work = { plan, store, source, change, scoreText };
@@ -109,6 +113,7 @@ async function estimateRest(
   });
   return {
     ...(continues && { answered }),
+    ...(plan.range && { range: plan.range }),
     models: [...models.values()].sort((a, b) => a.model.localeCompare(b.model)),
   };
 }

@@ -6,6 +6,7 @@ import type { Repair } from '../../../cli/repair/repair';
 import type { Output } from '../../../cli/output';
 import { type Session, openSessionWithServer } from '../../../cli/session';
 import { withTeam } from '../../../cli/task/follow';
+import { writeRange } from '../../../cli/write-range';
 import type { TaskSelection } from '../../../core/selection';
 import { validToken } from '../client/selection/preview-records';
 import { UndoRecords } from '../client/selection/undo-records';
@@ -20,6 +21,7 @@ export async function undoBySelection(flags: ConfirmFlags, output: Output): Prom
   const options = { token: validToken(flags.token), atOnce: flags.atOnce };
   const run = async (session: Session, signal: AbortSignal): Promise<number> => {
     const started = await (await session.client.undo(selection, options)).report();
+    writeRange(started.preview.selection, flags, output);
     output.line(`  undo    ${started.id}`);
     if (flags.detach) {
       output.value(started);
@@ -49,6 +51,7 @@ async function showPreview(selection: TaskSelection, flags: ConfirmFlags, output
   const session = await openSessionWithServer(flags, output);
   try {
     const preview = await session.client.previewUndo(selection);
+    writeRange(preview.selection, flags, output);
     for (const line of formatSelectionPreview(preview)) output.line(line);
     if (preview.runs.length + preview.left.length === 0)
       for (const line of formatUnknownNames(selection, session.config)) output.line(line);

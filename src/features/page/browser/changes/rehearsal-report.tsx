@@ -18,6 +18,7 @@ import { Value } from '../parts/value';
 import { Section } from '../team/section';
 import { GrowingList } from './growing-list';
 import { ReportFrame } from './report-frame';
+import { RangeNote } from './range-note';
 
 /** A finished rehearsal may have failed its gate, so it is not green. */
 export const REHEARSAL_TONES = {
@@ -58,6 +59,7 @@ function Report({ report }: { readonly report: ShownRehearsal }): JSX.Element {
         )}
         <ShortTime at={report.startedAt} />
       </p>
+      <RangeNote range={report.range ?? {}} />
       {state === 'running' && (
         <progress value={calls - report.pending} max={calls} aria-label="Answered calls" />
       )}

@@ -6,6 +6,7 @@ import { chatPath } from '../data/route';
 import { usePolled } from '../data/use-polled';
 import { Failure } from '../parts/failure';
 import { Link } from '../parts/link';
+import { localTime } from '../data/local-time';
 
 interface EarlierChatsProps {
   readonly current: string;
@@ -26,8 +27,7 @@ export function EarlierChats({ current, version = '' }: EarlierChatsProps): JSX.
           <Link to={chatPath(id)} current={id === current}>
             <span>{title || 'A message without text'}</span>
             <span class="hint">
-              {readChatAgent(id)} ·{' '}
-              {new Date(activeAt).toLocaleString(undefined, { dateStyle: 'medium', timeStyle: 'short' })}
+              {readChatAgent(id)} · {localTime(activeAt, 'short')}
             </span>
           </Link>
         </li>

@@ -1,6 +1,6 @@
-/** Formats a time in ms since 1970 in the browser's language and time zone. Its spaces do not break a line. */
+import { formatLocalTime } from '../../../../format/time-range';
+
+/** Formats a time in the browser's zone, and names that zone. A selection accepts it. Its spaces do not break a line. */
 export function localTime(time: number, timeStyle: 'short' | 'medium' = 'medium'): string {
-  return new Date(time)
-    .toLocaleString(undefined, { dateStyle: 'medium', timeStyle })
-    .replaceAll(' ', '\u00a0');
+  return formatLocalTime(time, timeStyle === 'short' ? 'minutes' : 'seconds').replaceAll(' ', '\u00a0');
 }

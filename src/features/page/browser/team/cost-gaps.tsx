@@ -1,6 +1,7 @@
 /** Names the tasks that the cost and the charts leave out. */
 import type { JSX } from 'preact';
 import { countOf } from '../../../../core/count-of';
+import { utc } from '../../../../core/details-text';
 import type { CostGaps } from '../../list-api';
 
 /** Time in ms between two requests while the server reads further tasks. */
@@ -18,7 +19,7 @@ export function Gaps({ unread, coverage }: CostGaps): JSX.Element {
         <p class="warning" role="status">
           {coverage.from === 0
             ? 'These figures are out of date.'
-            : `These figures lack the tasks that ended before ${formatTime(coverage.from)}.`}{' '}
+            : `These figures lack the tasks that ended before ${utc(coverage.from)}.`}{' '}
           {coverage.isLoading ? (
             'Reading more…'
           ) : (
@@ -35,9 +36,4 @@ export function Gaps({ unread, coverage }: CostGaps): JSX.Element {
       )}
     </>
   );
-}
-
-function formatTime(time: number): string {
-  const format = { dateStyle: 'medium', timeStyle: 'short', timeZone: 'UTC' } as const;
-  return `${new Date(time).toLocaleString(undefined, format)} UTC`;
 }

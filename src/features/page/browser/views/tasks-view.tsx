@@ -1,11 +1,12 @@
 /** All tasks: running ones first, then those that ended last. */
 import type { JSX } from 'preact';
-import { useRef, useState } from 'preact/hooks';
+import { useMemo, useRef, useState } from 'preact/hooks';
 import type { TaskSummary } from '../../../../client/task/list-tasks';
-import { isEmptySelection } from '../../../../core/selection';
+import { fixSelection, isEmptySelection } from '../../../../core/selection';
 import { flagsOfSelection } from '../../../../format/selection-flags';
 import type { TaskPage } from '../../api';
 import { CopyCommand } from '../changes/copy-command';
+import { RangeNote } from '../changes/range-note';
 import { SelectionForm, type TypedSelection, findProblem, pickSelection } from '../changes/selection-form';
 import { call } from '../data/call';
 import { useQueryFields } from '../data/route';
@@ -116,7 +117,11 @@ export function TasksView(): JSX.Element {
             </p>
           )}
           {isSelected && problem === undefined && (
-            <SelectionCommands selection={selection} isNarrowed={typed !== '' || shown !== 'all'} />
+            <SelectionCommands
+              selection={selection}
+              selected={selected}
+              isNarrowed={typed !== '' || shown !== 'all'}
+            />
           )}
         </section>
       )}
@@ -160,14 +165,19 @@ function Searched({ workflows, canContinue, more, hasFailed }: SearchedProps): J
 
 interface SelectionCommandsProps {
   readonly selection: TypedSelection;
+  /** Changes whenever the selection is applied. */
+  readonly selected: string;
   /** True if the search or the status filter may hide selected tasks. */
   readonly isNarrowed: boolean;
 }
 
-function SelectionCommands({ selection, isNarrowed }: SelectionCommandsProps): JSX.Element {
+function SelectionCommands({ selection, selected, isNarrowed }: SelectionCommandsProps): JSX.Element {
   const flags = flagsOfSelection(selection);
+  // A duration must not move with each render.
+  const range = useMemo(() => fixSelection(selection, Date.now()), [selected]);
   return (
     <>
+      <RangeNote range={range} typed={selection} />
       <CopyCommand label="Estimate a rehearsal" words={['rehearse', ...flags]} />
       <CopyCommand label="Preview an undo" words={['undo', ...flags]} />
       <CopyCommand label="Preview a retry" words={['retry', ...flags]} />
@@ -178,8 +188,8 @@ function SelectionCommands({ selection, isNarrowed }: SelectionCommandsProps): J
         </p>
       )}
       <p class="faint">
-        Run the commands in the folder of your project. Since and Until limit the start time, and their dates
-        are in UTC. Apply again to refresh the list.
+        Run the commands in the folder of your project. Since and Until limit the start time. A time without a
+        zone is in UTC. Apply again to refresh the list.
       </p>
     </>
   );

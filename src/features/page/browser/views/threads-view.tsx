@@ -11,6 +11,7 @@ import { useSettled } from '../data/use-settled';
 import { Failure } from '../parts/failure';
 import { Link } from '../parts/link';
 import { ThreadBadge } from '../parts/thread-badge';
+import { ShortTime } from '../parts/short-time';
 
 const PAGE = 25;
 const INTERVAL = 5000;
@@ -75,11 +76,7 @@ function ThreadRow({ thread }: { readonly thread: ThreadSummary }): JSX.Element 
       <span class="faint id">{last}</span>
       <span class="faint cost">{microUsd === 0 ? '' : dollars(microUsd)}</span>
       <span class="faint took">{turns > 0 && countOf(turns, 'turn')}</span>
-      {at !== undefined && (
-        <time class="faint" dateTime={new Date(at).toISOString()}>
-          {new Date(at).toLocaleString(undefined, { dateStyle: 'medium', timeStyle: 'short' })}
-        </time>
-      )}
+      {at !== undefined && <ShortTime at={at} />}
     </Link>
   );
 }
