@@ -588,8 +588,8 @@ export class CadreClient extends DeprecatedMethods {
   }
 
   /**
-   * Returns the cost of model calls by agent, model, task, day or tenant (see `by`). Includes running tasks and those
-   * that ended after `since`. For one task use `client.task(id).cost()`. Needs no worker. About a second
+   * Returns the cost of model calls by agent, model, task, day or tenant (see `by`). With `since`, counts the steps
+   * that have ended since then. For one task use `client.task(id).cost()`. Needs no worker. About a second
    * behind.
    */
   cost<By extends CostKey = CadreCost['by']>(options: CostOptions<By> = {}): Promise<CadreCost<By>> {

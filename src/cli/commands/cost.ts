@@ -11,6 +11,7 @@ import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import { type Output, count, stamp } from '../output';
 import { openSession } from '../session';
+import { writeRange } from '../write-range';
 import { formatUnreadable } from '../../format/unreadable';
 import { dollars } from '../../format/usage';
 import { parseWhen } from '../../core/when';
@@ -38,7 +39,7 @@ export function costCommand(program: Command, execute: Execute): void {
       )
       .option(
         '--since <when>',
-        'for all tasks: only those that ended since this time (in UTC, or such as 7d) or still run',
+        'for all tasks: only steps that ended since then, such as 7d, or a time (default zone: UTC)',
       ),
   ).action((id: string | undefined, flags: CostFlags) =>
     execute(flags, (output) => (id === undefined ? showTotal(flags, output) : showTask(id, flags, output))),
@@ -162,6 +163,7 @@ async function showTotal({ by, since, ...flags }: CostFlags, output: Output): Pr
   const session = await openSession(flags);
   try {
     const cost = await session.client.cost({ ...from, ...omitUndefined({ by }) });
+    writeRange(from, { since }, output);
     output.value(cost);
     writeAll(cost, session.config.cadre, output);
     return EXIT.done;
@@ -171,11 +173,11 @@ async function showTotal({ by, since, ...flags }: CostFlags, output: Output): Pr
 }
 
 function writeAll(
-  { by, since, costs, total, tasks, unread, unreadable = [] }: CadreCost<CostKey>,
+  { by, since, costs, total, tasks, unread, unreadable = [], beganEarlier = [] }: CadreCost<CostKey>,
   cadre: string,
   output: Output,
 ): void {
-  const when = since === undefined ? '' : ` since ${stamp(since)}`;
+  const when = since === undefined ? '' : ` since ${stamp(since)} UTC`;
   const warning = formatUnreadable(unreadable);
   if (tasks === 0)
     output.line(`No ${warning ? 'readable ' : ''}task of the cadre "${cadre}" has called a model${when}.`);
@@ -188,6 +190,12 @@ function writeAll(
       output.line(`  ${count(sorted.length - shown.length, 'task')} more: add --json to print all.`);
     }
     writeNotes(total, by === 'model' ? unpricedModels(costs) : [], output);
+    if (by === 'day')
+      output.line('  A task counts on the day in UTC on which it ended, or today if it still runs.');
+    if (beganEarlier.length > 0)
+      output.line(
+        `  ${count(beganEarlier.length, 'task')} began earlier, and may add earlier calls: a step or a batch counts with all its calls when it ends (${oneLine(beganEarlier.join(', '), IDS_WIDTH)}).`,
+      );
   }
   if (warning !== undefined) output.line(`${output.paint('yellow', '!')} Not included: ${warning}`);
   if (unread.length > unreadable.length) {
@@ -200,6 +208,7 @@ function writeAll(
 /** Maximum number of tasks in the table. */
 const TASKS_MAXIMUM = 50;
 const MESSAGE_WIDTH = 30;
+const IDS_WIDTH = 200;
 const READS_AT_ONCE = 8;
 
 /** Sorts the highest cost first. Models without a price are sorted by their tokens. */

@@ -5,6 +5,7 @@
  * 1. Each call counts once. A task that resumes another one also has the usage of that task, so this is
  *    subtracted.
  * 2. The result names the tasks that were not read.
+ * 3. For a period, the usage that a task had reported before its start is subtracted.
  */
 import type { Client } from '@temporalio/client';
 import {
@@ -31,10 +32,11 @@ import {
   taskQueue,
 } from '../../core/names';
 import { TaskProjection } from '../../core/task/projection';
+import type { TaskState } from '../../core/task/state';
 import { executionStatus } from '../listing/execution-status';
 import { type ListedExecution, listExecutions } from '../listing/list-executions';
 import { isNotFound } from '../connection/grpc-status';
-import { PRESENT_RUN, readFacts } from '../history/history-reader';
+import { PRESENT_RUN, type ReadOptions, readFacts } from '../history/history-reader';
 import { type UnreadableTask, readEachTask } from '../listing/unreadable-task';
 import { omitUndefined } from '../../core/omit-undefined';
 import { isTenant } from '../../core/task-scope';
@@ -50,6 +52,11 @@ export interface CadreCost<By extends CostKey = ReleasedKey> {
   readonly by: By;
   /** Start of the period in ms since 1970. Absent: all tasks that the server still has. */
   readonly since?: number;
+  /**
+   * Ids of counted tasks that began before `since`, and so may add earlier calls: a step counts with all its calls
+   * when it ends, and so does a batch. Absent if there are none.
+   */
+  readonly beganEarlier?: readonly string[];
   /** Costs sorted by key. */
   readonly costs: readonly Cost[];
   readonly total: Cost;
@@ -70,7 +77,7 @@ export interface CostOptions<By extends CostKey = CostKey> {
    * running tasks. Tasks without a tenant have the key `(none)`.
    */
   readonly by?: By;
-  /** Start of the period in ms since 1970. Default: all tasks. */
+  /** Start of the period in ms since 1970. Steps that ended before it do not count. Default: all tasks. */
   readonly since?: number;
 }
 
@@ -92,7 +99,50 @@ export async function readCost(
   { by = 'agent', since }: CostOptions = {},
 ): Promise<CadreCost<CostKey>> {
   const runs = listExecutions(client, { query: costQuery(cadre, since) });
-  return sumUsage(await readCadreUsage(client, runs), { by, ...omitUndefined({ since }) });
+  if (since === undefined) return sumUsage(await readCadreUsage(client, runs), { by });
+
+  const open = await listOpenAt(client, cadre, since);
+  const began = new Set<string>();
+  let historiesLeft = HISTORIES_MAXIMUM;
+  const usage = await readCadreUsage(client, runs, async (run, read) => {
+    const task = await read();
+    if (task.usage.size === 0) return task;
+    const earlier = open.get(run.workflowId);
+    const isBatch = run.memo?.[BATCH_MEMO] !== undefined;
+    let rest = task.usage;
+    // A later task may have the same id.
+    const isSameTask = earlier?.runId === run.runId || earlier?.status.name === 'CONTINUED_AS_NEW';
+    if (earlier !== undefined && isSameTask && !isBatch && historiesLeft-- > 0) {
+      const reported = await newUsage(client, run, await readUsageAt(client, earlier, since));
+      rest = subtractUsage(rest, reported.usage);
+    }
+    if (rest.size > 0 && (earlier !== undefined || (await continuesEarlierWork(client, run, since))))
+      began.add(task.task);
+    return { ...task, usage: rest };
+  });
+  return { ...sumUsage(usage, { by, since }), ...(began.size > 0 && { beganEarlier: [...began].sort() }) };
+}
+
+/** Returns the runs that were open at `time` by their workflow id, including those that have continued as new. */
+async function listOpenAt(client: Client, cadre: string, time: number): Promise<Map<string, CostRun>> {
+  const query = [...listConditions(cadre, time), `StartTime < "${new Date(time).toISOString()}"`].join(
+    ' AND ',
+  );
+  const open = new Map<string, CostRun>();
+  for await (const run of listExecutions(client, { query })) open.set(run.workflowId, toCostRun(run));
+  return open;
+}
+
+/** A continued batch and the resume of a terminated task also count the calls of the workflow before them. */
+async function continuesEarlierWork(client: Client, run: CostRun, time: number): Promise<boolean> {
+  const { workflowId, memo } = run;
+  const isContinued =
+    memo?.[BATCH_MEMO] !== undefined ||
+    (workflowId.endsWith(RESUMED) &&
+      (await memoOfTask(client, workflowId.slice(0, -RESUMED.length))) === undefined);
+  if (!isContinued) return false;
+  const query = `WorkflowId = ${JSON.stringify(originalId(workflowId))} AND StartTime < "${new Date(time).toISOString()}"`;
+  return (await client.workflow.count(query)).count > 0;
 }
 
 /** The fields of a listed workflow that decide its cost. */
@@ -209,13 +259,16 @@ function withoutRepeatedBatches(executions: readonly CostRun[]): CostRun[] {
  * workflows.
  */
 export function costQuery(cadre: string, since?: number): string {
+  return [...listConditions(cadre, since), 'ExecutionStatus != "ContinuedAsNew"'].join(' AND ');
+}
+
+function listConditions(cadre: string, since: number | undefined): string[] {
   const ended = since === undefined ? [] : [`CloseTime >= "${new Date(since).toISOString()}"`];
   return [
     `TaskQueue = "${taskQueue(cadre)}"`,
-    'ExecutionStatus != "ContinuedAsNew"',
     ...SERVICE_WORKFLOWS.map((type) => `WorkflowType != "${type}"`),
     ...ended.map((one) => `(ExecutionStatus = "Running" OR ${one})`),
-  ].join(' AND ');
+  ];
 }
 
 function memoOf({ memo }: { readonly memo?: Record<string, unknown> }): UsageByAgent | undefined {
@@ -241,18 +294,40 @@ async function ofMemo(client: Client, execution: CostRun): Promise<TaskUsage> {
 async function ofHistory(client: Client, execution: CostRun): Promise<TaskUsage> {
   const { workflowId, runId } = execution;
   const runs = isCutOff(execution) ? { firstRunId: runId, lastRunId: runId } : { firstRunId: PRESENT_RUN };
-  const projection = new TaskProjection();
-  try {
-    for await (const fact of readFacts(client, workflowId, runs)) projection.next(fact);
-  } catch (error) {
-    // The execution has passed its retention since it was listed.
-    if (!isNotFound(error)) throw error;
-  }
-  const { state } = projection;
+  const state = await readState(client, workflowId, runs);
   return {
     ...(await newUsage(client, execution, usageByAgent(withoutMappedUsage(state)))),
     tenant: state.tenant,
   };
+}
+
+/** Returns the usage that a run had reported before `time`. */
+async function readUsageAt(
+  client: Client,
+  { workflowId, runId }: CostRun,
+  time: number,
+): Promise<UsageByAgent> {
+  const state = await readState(client, workflowId, { firstRunId: runId, lastRunId: runId }, time);
+  return usageByAgent(withoutMappedUsage(state));
+}
+
+async function readState(
+  client: Client,
+  workflowId: string,
+  runs: ReadOptions,
+  before = Infinity,
+): Promise<TaskState> {
+  const projection = new TaskProjection();
+  try {
+    for await (const fact of readFacts(client, workflowId, runs)) {
+      if (fact.time >= before) break;
+      projection.next(fact);
+    }
+  } catch (error) {
+    // The execution has passed its retention since it was listed.
+    if (!isNotFound(error)) throw error;
+  }
+  return projection.state;
 }
 
 async function newUsage(

@@ -129,7 +129,7 @@ describe('after calls of models', () => {
     );
     expect(models?.stdout).toMatch(/^ {2}own\/model +1 +41 +0 +1 +price unknown$/m);
     expect(models?.stdout).toMatch(/The price of own\/model is unknown/);
-    expect(days?.stdout).toMatch(/^2 tasks of cadre since \d{4}-\d\d-\d\dT[\d:]+: 3 calls/m);
+    expect(days?.stdout).toMatch(/^2 tasks of cadre since \d{4}-\d\d-\d\dT[\d:]+ UTC: 3 calls/m);
     expect(days?.stdout).toMatch(/^ {2}DAY +CALLS.*\n {2}\d{4}-\d\d-\d\d +3 /m);
   });
 
@@ -137,6 +137,25 @@ describe('after calls of models', () => {
     const ended = await cli.run(['cost', '--by', 'task']);
     sane(ended);
     expect(ended.stdout).toMatch(/^ {2}TASK +CALLS.*\n {2}two-models +2 .*\n {2}own-model +1 /m);
+  });
+
+  test('--since leaves out the steps that ended before it, and names the tasks that began earlier', async () => {
+    const steps = [
+      step('early', 'asks', asks('openai/gpt-4.1', 100)),
+      step('late', 'tells', { needs: ['early'], approval: {}, ...asks('openai/gpt-4.1', 7) }),
+    ];
+    const plan = cli.folder.write('spans.json', JSON.stringify({ steps }));
+    expect((await cli.run(['run', 'a goal', '--id', 'spans', '--plan', plan, '--detach'])).code).toBe(0);
+    await until(async () => (await cli.run(['cost', 'spans'])).stdout.includes('1 call'));
+    const since = new Date().toISOString();
+    const flags = ['cost', '--since', since];
+    expect(await cli.json(flags)).toMatchObject({ tasks: 0, range: { since } });
+
+    await cli.run(['answer', 'spans', 'late', 'yes']);
+    await until(async () => (await cli.json(flags))['tasks'] === 1);
+    const ended = await cli.run([...flags, '--json']);
+    expect(json(ended)).toMatchObject({ total: { calls: 1, inputTokens: 7 }, beganEarlier: ['spans'] });
+    expect(ended.stderr).toMatch(/^Range: from .* UTC.*1 task began earlier.*\(spans\)/s);
   });
 
   test('a new price in CADRE_PRICES applies to later calls', async () => {

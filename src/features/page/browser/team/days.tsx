@@ -88,8 +88,8 @@ export function Days(): JSX.Element {
             <p class="warning">The cost lacks the calls of models without a price.</p>
           )}
           <p class="faint">
-            Days are in UTC. A dotted day has no data. Tasks past the server's retention are missing, and
-            batches count only in the cost.
+            Days are in UTC, and a task counts with its whole cost on the day it ended. A dotted day has no
+            data. Tasks past the server's retention are missing, and batches count only in the cost.
           </p>
           <DayTable days={days} />
         </>
