@@ -33,7 +33,7 @@ import {
 } from '../client/connection/connection';
 import { type CadreCost, type CostOptions, readCost } from '../client/budget/cadre-cost';
 import type * as deleting from '../features/deletion/client/delete';
-import type * as previewing from '../features/undo/client/selection/preview-selection';
+import type * as previewing from '../features/undo/client/selection/narrow-preview';
 import type * as undoing from '../features/undo/client/selection/undo-selection';
 import type { PreviewWithEffects } from '../features/undo/core/selection-undo';
 import type * as bulk from '../features/bulk/client/bulk';
@@ -500,12 +500,18 @@ export class CadreClient extends DeprecatedMethods {
 
   /**
    * Lists the completed tasks, turns and batches of a selection with their effects, and stores that list under a token.
-   * Undoes nothing, and needs no worker. Throws InputInvalid if the selection is empty, and InputTooLarge.
+   * `only` narrows an earlier preview. Undoes nothing, and needs no worker. Throws InputInvalid if the selection is empty
+   * or an id is unknown, and InputTooLarge.
    */
-  async previewUndo(selection: TaskSelection): Promise<PreviewWithEffects> {
-    return (
-      require('../features/undo/client/selection/preview-selection') as typeof previewing
-    ).previewSelection(this, selection);
+  async previewUndo(
+    selection: TaskSelection,
+    options?: previewing.PreviewUndoOptions,
+  ): Promise<PreviewWithEffects> {
+    return (require('../features/undo/client/selection/narrow-preview') as typeof previewing).previewUndo(
+      this,
+      selection,
+      options,
+    );
   }
 
   /**

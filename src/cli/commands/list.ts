@@ -18,6 +18,7 @@ import {
   type SelectionFlags,
   formatUnknownNames,
   selectionOfFlags,
+  warnOfRetention,
   withSelectionOptions,
 } from '../options/selection-flags';
 import { flagsOfSelection } from '../../format/selection-flags';
@@ -94,6 +95,9 @@ async function list(flags: ListFlags, output: Output): Promise<number> {
         output.line('  → Terminated tasks may have steps to undo: cadre saga sweep finds and undoes them.');
       }
     }
+    // A full list does not reach the start of the range.
+    if (tasks.length < limit && !flags.needsAttention)
+      await warnOfRetention(session.client.temporal, selection, output);
     return EXIT.done;
   } finally {
     await session.close();

@@ -1,8 +1,11 @@
 /** The options that select tasks. They have no defaults, and never read the environment or the configuration. */
+import type { Client } from '@temporalio/client';
 import { type Command, InvalidArgumentError } from 'commander';
 import type { LoadedConfig } from '../../assembly/config';
+import { checkRetention } from '../../client/listing/retention';
 import { type FixedSelection, type TaskSelection, fixSelection } from '../../core/selection';
 import { flagOf } from '../../format/selection-flags';
+import type { Output } from '../output';
 
 export type SelectionFlags = { readonly [Field in keyof TaskSelection]?: string };
 
@@ -25,6 +28,12 @@ function once(value: string, earlier: string | undefined): string {
 /** Throws InputInvalid. */
 export function selectionOfFlags(flags: SelectionFlags): FixedSelection {
   return fixSelection(flags, Date.now(), flagOf);
+}
+
+/** Warns if the range of a command begins before the server's retention. */
+export async function warnOfRetention(client: Client, range: FixedSelection, output: Output): Promise<void> {
+  const warning = await checkRetention(client, range);
+  if (warning !== undefined) output.line(`${output.paint('yellow', '!')} ${warning}.`);
 }
 
 /** Explains an empty result. An unknown name is no error, because an earlier deployment may have had it. */

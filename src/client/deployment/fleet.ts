@@ -3,6 +3,7 @@
  * worker.
  */
 import type { Client, WorkflowExecutionInfo } from '@temporalio/client';
+import { readRetention } from '../listing/retention';
 import { breakersQueue, taskQueue } from '../../core/names';
 import type { AgentReport } from '../../core/agent/agent-report';
 import type { AgentState } from '../../core/agent/agent-state';
@@ -113,7 +114,8 @@ const CONCURRENT = 8;
 export async function readFleetAt(client: Client, cadre: string, time?: number): Promise<FleetCut> {
   const asOf = Date.now();
   const at = checkedTime(time, asOf);
-  const [executions, from] = await Promise.all([openAt(client, cadre, at), retainedSince(client, asOf)]);
+  const [executions, retention] = await Promise.all([openAt(client, cadre, at), readRetention(client)]);
+  const from = retention === undefined ? undefined : asOf - retention;
   const read = await mapConcurrently(executions, CONCURRENT, (execution) => readCut(client, execution, at));
   const open = read.filter((one) => one !== undefined);
   const traffics = open.map(({ cut }) => cut.traffic);
@@ -180,16 +182,6 @@ async function readCut(
     return { execution, cut, failure: error instanceof Error ? error.message : String(error) };
   }
   return cut.isOpen ? { execution, cut } : undefined;
-}
-
-/** Returns the start of the server's retention, or undefined if the server does not report it. */
-async function retainedSince(client: Client, now: number): Promise<number | undefined> {
-  const { namespace } = client.options;
-  const { config } = await client.workflowService
-    .describeNamespace({ namespace })
-    .catch(() => ({ config: undefined }));
-  const seconds = Number(config?.workflowExecutionRetentionTtl?.seconds ?? 0);
-  return seconds > 0 ? now - seconds * 1000 : undefined;
 }
 
 /** Groups the executions by kind. */

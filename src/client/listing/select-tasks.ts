@@ -1,7 +1,7 @@
 /** Finds the tasks of a selection. Only its time enters a query, so no name can change that query. */
 import type { Client, WorkflowExecutionInfo } from '@temporalio/client';
 import { valueAt } from '../../core/json';
-import { BATCH_MEMO, BATCH_WORKFLOW } from '../../core/names';
+import { BATCH_MEMO, BATCH_WORKFLOW, originalId } from '../../core/names';
 import { omitUndefined } from '../../core/omit-undefined';
 import type { FixedSelection } from '../../core/selection';
 import type { TaskLabels } from '../../core/task/labels';
@@ -63,8 +63,10 @@ export async function* checkTasks(
   selection: FixedSelection,
   needsAttention = false,
   isWanted: (task: TaskSummary) => boolean = () => true,
+  openSince?: number,
 ): AsyncGenerator<CheckedTasks> {
-  const options = { limit: Infinity, needsAttention, ...omitUndefined({ since: selection.since }) };
+  const times = omitUndefined({ since: selection.since, openSince });
+  const options = { limit: Infinity, needsAttention, ...times };
   // A task that ends during the listing can appear on two pages.
   const seen = new Set<string>();
   for await (const page of listPages(source.temporal, cadre, options)) {
@@ -86,6 +88,21 @@ export async function* checkTasks(
       yield { count: read.length, matches: read.filter((task) => task !== undefined) };
     }
   }
+}
+
+/** Yields the tasks that were open at the start of the range, and match the other fields of the selection. */
+export async function* selectEarlierTasks(
+  source: SelectionSource,
+  cadre: string,
+  { since, ...others }: FixedSelection,
+): AsyncGenerator<SelectedTask> {
+  if (since === undefined) return;
+  // Only the labels of a resume have the start of its original.
+  const mayBeEarlier = ({ id, startedAt }: TaskSummary): boolean =>
+    startedAt < since || originalId(id) !== id;
+  const { until: _until, ...selection } = others;
+  for await (const { matches } of checkTasks(source, cadre, selection, false, mayBeEarlier, since))
+    yield* matches.filter(({ startedAt }) => startedAt < since);
 }
 
 /** Yields the first `limit` matches. */

@@ -94,6 +94,8 @@ export async function* listTasks(
 interface PageOptions extends Omit<ListOptions, keyof TaskSelection> {
   /** The earliest start of a task's last run, in ms since 1970. */
   readonly since?: number;
+  /** Leaves out tasks that ended before this time. */
+  readonly openSince?: number;
   readonly idPrefix?: string;
 }
 
@@ -109,15 +111,19 @@ const PAGE_SIZE_MAXIMUM = 200;
 export async function* listPages(
   client: Client,
   cadre: string,
-  { limit = 20, needsAttention = false, since, idPrefix }: PageOptions,
+  { limit = 20, needsAttention = false, since, openSince, idPrefix }: PageOptions,
 ): AsyncGenerator<ListedPage> {
   let left = limit;
   const which = needsAttention
     ? `ExecutionStatus = "Running" AND WorkflowType != "${BUDGET_WORKFLOW}"${(await hasAttentionAttribute(client)) ? MAY_NEED_ATTENTION : ''}`
     : `(${NOT_A_SERVICE} OR WorkflowType = "${UNDO_BATCH_WORKFLOW}") AND ExecutionStatus != "ContinuedAsNew"`;
   const from = since === undefined ? '' : ` AND StartTime >= "${new Date(since).toISOString()}"`;
+  const open =
+    openSince === undefined
+      ? ''
+      : ` AND (ExecutionStatus = "Running" OR CloseTime >= "${new Date(openSince).toISOString()}")`;
   const ids = idPrefix === undefined ? '' : ` AND WorkflowId STARTS_WITH ${JSON.stringify(idPrefix)}`;
-  const query = `TaskQueue = "${taskQueue(cadre)}" AND ${which}${from}${ids}`;
+  const query = `TaskQueue = "${taskQueue(cadre)}" AND ${which}${from}${open}${ids}`;
   const pageSize = Math.min(Math.max(left, 1), PAGE_SIZE_MAXIMUM);
   let page: ListedExecution[] = [];
   let workflows = 0;

@@ -6,7 +6,7 @@ import { ResultsTable } from '../client/results/results-table';
 import { codeOf } from '../../../core/error-code';
 import { CadreError, inputInvalid } from '../../../core/failures';
 
-const DELIMITERS: Readonly<Record<string, string>> = { '.csv': ',', '.tsv': '\t', '.tab': '\t' };
+export const DELIMITERS: Readonly<Record<string, string>> = { '.csv': ',', '.tsv': '\t', '.tab': '\t' };
 
 /** Throws InputInvalid if the extension of `path` promises a format that cannot be written. */
 export function checkResultsPath(path: string): void {
@@ -30,7 +30,7 @@ export async function checkWritable(path: string, rows: string): Promise<void> {
   });
 }
 
-function cannotWrite(path: string, cause: unknown): CadreError {
+export function cannotWrite(path: string, cause: unknown): CadreError {
   return new CadreError(
     'InputInvalid',
     `Cannot write to ${path}: ${codeOf(cause)}. Create its folder, or choose another --out`,

@@ -1,23 +1,28 @@
 /** `cadre undo` with a selection, and the parts of `cadre show` and `cadre cancel` for such an undo. */
 import { EXIT } from '../../../cli/exit';
 import type { CommonFlags } from '../../../cli/options/connection-options';
-import { formatUnknownNames } from '../../../cli/options/selection-flags';
 import type { Repair } from '../../../cli/repair/repair';
 import type { Output } from '../../../cli/output';
-import { type Session, openSessionWithServer } from '../../../cli/session';
+import type { Session } from '../../../cli/session';
 import { withTeam } from '../../../cli/task/follow';
 import { writeRange } from '../../../cli/write-range';
-import type { TaskSelection } from '../../../core/selection';
+import { CadreError } from '../../../core/failures';
 import { validToken } from '../client/selection/preview-records';
 import { UndoRecords } from '../client/selection/undo-records';
 import { followUndo } from '../client/selection/undo-selection';
 import { type SelectionUndoReport, selectionUndoId } from '../core/selection-undo';
-import { formatCounts, formatSelectionPreview, formatSelectionReport } from '../format/selection';
-import { type ConfirmFlags, formatCommand, typedSelection } from './confirmation';
+import { formatCounts, formatSelectionReport } from '../format/selection';
+import { formatCommand, typedSelection } from './confirmation';
+import { type UndoFlags, showPreview } from './show-preview';
 
-export async function undoBySelection(flags: ConfirmFlags, output: Output): Promise<number> {
+export async function undoBySelection(flags: UndoFlags, output: Output): Promise<number> {
+  if (!flags.yes) return showPreview(flags, output);
+  if ((flags.out ?? flags.only) !== undefined)
+    throw new CadreError(
+      'InputInvalid',
+      `${flags.only === undefined ? '--out' : '--only'} makes a new preview, so it cannot be combined with --yes. Leave out --yes, and then run the command that the preview prints`,
+    );
   const selection = typedSelection('undo', flags);
-  if (!flags.yes) return showPreview(selection, flags, output);
   const options = { token: validToken(flags.token), atOnce: flags.atOnce };
   const run = async (session: Session, signal: AbortSignal): Promise<number> => {
     const started = await (await session.client.undo(selection, options)).report();
@@ -45,25 +50,6 @@ async function readRepair({ client }: Session, token: string): Promise<Repair> {
   const { runs = [] } = (await new UndoRecords(client, token).readPreview())?.preview ?? {};
   const ended = runs.flatMap((run) => [run, ...(run.jobs ?? [])].map(({ id }) => id));
   return { ids: [selectionUndoId(token)], ended };
-}
-
-async function showPreview(selection: TaskSelection, flags: ConfirmFlags, output: Output): Promise<number> {
-  const session = await openSessionWithServer(flags, output);
-  try {
-    const preview = await session.client.previewUndo(selection);
-    writeRange(preview.selection, flags, output);
-    for (const line of formatSelectionPreview(preview)) output.line(line);
-    if (preview.runs.length + preview.left.length === 0)
-      for (const line of formatUnknownNames(selection, session.config)) output.line(line);
-    const command = preview.runs.length === 0 ? undefined : formatCommand('undo', preview, flags);
-    if (command !== undefined)
-      for (const line of ['To undo exactly this list, run:', `  ${command}`]) output.line(line);
-    output.value({ ...preview, command });
-    return EXIT.done;
-  } finally {
-    await session.close();
-    await session.server.stop();
-  }
 }
 
 export function showSelectionUndo(report: SelectionUndoReport, flags: CommonFlags, output: Output): void {

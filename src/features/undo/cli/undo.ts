@@ -16,6 +16,7 @@ import { UNDOS_AT_ONCE } from '../core/selection-undo';
 import type { UndoPreview } from '../core/preview';
 import { formatForks, formatItem, formatStaying } from '../format/preview';
 import type { ConfirmFlags } from './confirmation';
+import type { UndoFlags } from './show-preview';
 import { undoBySelection } from './undo-selection';
 
 export function undoCommand(program: Command, execute: Execute): void {
@@ -27,6 +28,11 @@ export function undoCommand(program: Command, execute: Execute): void {
           .description('undo a completed task, turn or batch, or a selection of them')
           .argument('[id]', 'id of the task, turn or batch'),
       )
+        .option(
+          '--out <file>',
+          'with a selection or --only: write a row per effect to this .csv or .tsv file',
+        )
+        .option('--only <file>', 'narrow a preview to the rows that remain in its file from --out')
         .option('--yes', 'undo it (default: only list what would be undone and what would stay)')
         .option('--token <token>', 'with a selection and --yes: the token that the preview has printed')
         .option(
@@ -36,14 +42,19 @@ export function undoCommand(program: Command, execute: Execute): void {
         )
         .option('--detach', 'start the undo, print its id, and do not wait'),
     ),
-  ).action((id: string | undefined, flags: ConfirmFlags) =>
+  ).action((id: string | undefined, flags: UndoFlags) =>
     execute(flags, (output) =>
       id === undefined ? undoBySelection(flags, output) : undoById(id, flags, output),
     ),
   );
 }
 
-async function undoById(id: string, flags: ConfirmFlags, output: Output): Promise<number> {
+async function undoById(id: string, flags: UndoFlags, output: Output): Promise<number> {
+  if ((flags.out ?? flags.only) !== undefined)
+    throw new CadreError(
+      'InputInvalid',
+      `The id "${id}" cannot be combined with --out or --only, which are for a selection. Leave out the id or those flags`,
+    );
   if (!isEmptySelection(selectionOfFlags(flags)) || (flags.token ?? flags.atOnce) !== undefined)
     throw new CadreError(
       'InputInvalid',

@@ -68,7 +68,8 @@ export interface RunToUndo extends SelectedRun {
 }
 
 export interface LeftRun extends SelectedRun {
-  readonly reason: 'running' | 'undone' | 'nothingToUndo' | 'refused' | 'unreadable';
+  /** `removed`: one of its rows was removed to narrow the preview. */
+  readonly reason: 'running' | 'undone' | 'nothingToUndo' | 'refused' | 'unreadable' | 'removed';
   readonly message: string;
 }
 

@@ -6,7 +6,7 @@ import { MICRO, totalOf } from '../../../../core/usage';
 import { RowSpool } from './row-spool';
 
 /** Matches texts that a spreadsheet would evaluate. */
-const FORMULA = /^\s*[=+\-@＝＋－＠]|^[\t\r]/;
+export const FORMULA = /^\s*[=+\-@＝＋－＠]|^[\t\r]/;
 const PIECE_LENGTH = 64 * 1024;
 
 /** Joins the inputs and results of a batch into CSV or TSV. Any result can add a column. */
@@ -49,13 +49,15 @@ export class ResultsTable {
   *text(rows: Iterable<number>): Generator<string> {
     // Excel needs the byte-order mark to recognize UTF-8.
     let piece =
-      (this.spools.every(({ isAscii }) => isAscii) ? '' : '\uFEFF') + this.line(this.header().map(cellOf));
+      (this.spools.every(({ isAscii }) => isAscii) ? '' : '\uFEFF') +
+      formatLine(this.header().map(cellOf), this.delimiter);
     for (const row of [...rows].sort((a, b) => a - b)) {
       // Negative numbers from a table arrive as texts, and must stay numbers.
       const input = this.inputs
         .get(row)
         .map((value) => (typeof value === 'string' && readNumber(value) ? value : cellOf(value)));
-      piece += this.line([...input, ...[...this.outputs.get(row), ...this.details.get(row)].map(cellOf)]);
+      const results = [...this.outputs.get(row), ...this.details.get(row)].map(cellOf);
+      piece += formatLine([...input, ...results], this.delimiter);
       if (piece.length < PIECE_LENGTH) continue;
       yield piece;
       piece = '';
@@ -77,11 +79,11 @@ export class ResultsTable {
     for (const name of this.details.columns) add(name, 'batch');
     return [...names];
   }
+}
 
-  private line(cells: string[]): string {
-    // Spreadsheets may also split at other separators.
-    return `${Papa.unparse([cells], { delimiter: this.delimiter, quotes: cells.map((cell) => /[,;\t]/.test(cell)) })}\r\n`;
-  }
+export function formatLine(cells: string[], delimiter: string): string {
+  // Spreadsheets may also split at other separators.
+  return `${Papa.unparse([cells], { delimiter, quotes: cells.map((cell) => /[,;\t]/.test(cell)) })}\r\n`;
 }
 
 function cellOf(value: unknown): string {

@@ -20,6 +20,7 @@ import { findCallers } from './find-callers';
 import { orderRuns } from './order-runs';
 import { type StoredPreview, makeToken, requireSelection } from './preview-records';
 import { type RunPreview, previewRun } from './preview-run';
+import { warnOfRange } from './range-warnings';
 import { READS_AT_ONCE } from './run-undo';
 import { type UndoClient, UndoRecords } from './undo-records';
 
@@ -45,7 +46,8 @@ export async function previewSelection(
 ): Promise<PreviewWithEffects> {
   const selection = requireSelection('undo', given);
   const { selected, unreadable } = await findCallers(source, selection);
-  return buildPreview(source, { selection, given, selected, left: unreadable });
+  const warnings = await warnOfRange(source, selection, selected);
+  return buildPreview(source, { selection, given, selected, left: unreadable, warnings });
 }
 
 /** Reads the runs, and stores their list without the contents of its rows. */
