@@ -45,8 +45,19 @@ export async function addToIndex(
 ): Promise<void> {
   if (!canDelete(artifacts)) return;
   const owner = { namespace: task.namespace, cadre: task.cadre, id: owningId(task.id) };
-  const name = `${idFolder(owner.id)}/${indexName(owner)}/${digest(JSON.stringify(entry), 32)}`;
-  await artifacts.record(name, toRecord({ ...entry, owner } satisfies StoredEntry));
+  await artifacts.record(entryName(task, entry), toRecord({ ...entry, owner } satisfies StoredEntry));
+}
+
+export async function isInIndex(
+  artifacts: ArtifactStore,
+  task: OwnerNote,
+  entry: IndexEntry,
+): Promise<boolean> {
+  return (await artifacts.recall(entryName(task, entry))) !== undefined;
+}
+
+function entryName(task: OwnerNote, entry: IndexEntry): string {
+  return `${idFolder(owningId(task.id))}/${indexName(task)}/${digest(JSON.stringify(entry), 32)}`;
 }
 
 /** `names`: the records of an index. */

@@ -5,6 +5,7 @@ import type { CostKey } from '../../core/cost';
 import type { ModelUsage } from '../../core/usage';
 import type { BulkReport } from '../bulk/core/bulk';
 import type { Rehearsal } from '../rehearsal/client/rehearsal';
+import type { EffectRow } from '../undo/core/effect-rows';
 import type { SelectionUndoReport } from '../undo/core/selection-undo';
 
 export interface ListApi {
@@ -17,9 +18,17 @@ export interface ListApi {
   rehearsal(request: { readonly id: string }): Promise<ShownRehearsal>;
   selectionUndos(request: { readonly limit: number }): Promise<ReportPage<UndoRow>>;
   selectionUndo(request: { readonly id: string }): Promise<SelectionUndoReport>;
+  undoEffects(request: {
+    readonly id: string;
+    readonly offset: number;
+    readonly limit: number;
+  }): Promise<ShownEffect[]>;
   bulkReports(request: { readonly limit: number }): Promise<ReportPage<BulkRow>>;
   bulkReport(request: { readonly id: string }): Promise<BulkReport>;
 }
+
+/** Long texts in the input are cut. */
+export type ShownEffect = EffectRow & { readonly input: string };
 
 export interface TeamDays {
   /** Consecutive days. The last one is today. */

@@ -236,6 +236,7 @@ const CALLS: ReadonlySet<string> = new Set<keyof PageApi>([
   'task',
   'tasks',
   'team',
+  'undoEffects',
   'teamsWithWorkers',
   'thread',
   'threads',

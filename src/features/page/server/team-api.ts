@@ -129,6 +129,8 @@ export class TeamApi implements PageApi {
   rehearsal: PageApi['rehearsal'] = ({ id }) => this.reports.readRehearsal(id);
   selectionUndos: PageApi['selectionUndos'] = ({ limit }) => this.reports.listUndos(limit);
   selectionUndo: PageApi['selectionUndo'] = ({ id }) => this.reports.readUndo(id);
+  undoEffects: PageApi['undoEffects'] = ({ id, offset, limit }) =>
+    this.reports.readEffects(id, offset, limit);
   bulkReports: PageApi['bulkReports'] = ({ limit }) => this.reports.listBulk(limit);
   bulkReport: PageApi['bulkReport'] = ({ id }) => this.reports.readBulk(id);
   pauseSchedule: PageApi['pauseSchedule'] = ({ task, paused }) =>

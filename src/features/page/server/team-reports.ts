@@ -2,6 +2,7 @@
 import type { CadreClient } from '../../../assembly/cadre-client';
 import { orUnreadable } from '../../../client/listing/unreadable-task';
 import { CadreError } from '../../../core/failures';
+import { truncate } from '../../../core/one-line';
 import { flagsOfSelection } from '../../../format/selection-flags';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { findBulkReport, listBulkReports } from '../../bulk/client/read-report';
@@ -9,12 +10,15 @@ import type { BulkReport } from '../../bulk/core/bulk';
 import { readRehearsal } from '../../rehearsal/client/read-rehearsal';
 import { RehearsalRecords } from '../../rehearsal/client/rehearsal-records';
 import { isRunning } from '../../rehearsal/client/stop-workflows';
+import { readStoredRows } from '../../undo/client/effects/list-rows';
 import { findSelectionUndo, listSelectionUndos } from '../../undo/client/selection/read-report';
 import { UndoRecords } from '../../undo/client/selection/undo-records';
 import { type SelectionUndoReport, tokenOfId } from '../../undo/core/selection-undo';
-import type { BulkRow, RehearsalRow, ReportPage, ShownRehearsal, UndoRow } from '../list-api';
+import { formatInput } from '../../undo/format/effect-rows';
+import type { ShownEffect, BulkRow, RehearsalRow, ReportPage, ShownRehearsal, UndoRow } from '../list-api';
 
 const READS_AT_ONCE = 8;
+const INPUT_LENGTHS = { field: 160, whole: 1000 } as const;
 
 type Scope = Pick<RehearsalRow, 'calls' | 'agents'>;
 
@@ -66,6 +70,18 @@ export class TeamReports {
     const report = await findSelectionUndo(this.client, id);
     if (report === undefined) throw this.makeNotFound('undo', id);
     return report;
+  }
+
+  /** Keeps nothing, so that erased data is gone at once. */
+  async readEffects(id: string, offset: number, limit: number): Promise<ShownEffect[]> {
+    const token = tokenOfId(id);
+    const stored = token === undefined ? undefined : await new UndoRecords(this.client, token).readPreview();
+    if (stored === undefined) throw this.makeNotFound('undo', id);
+    const rows = await readStoredRows(this.client, stored.preview, offset, limit);
+    return rows.map((row) => ({
+      ...row,
+      input: truncate(formatInput(row.input, INPUT_LENGTHS.field), INPUT_LENGTHS.whole),
+    }));
   }
 
   async listBulk(limit: number): Promise<ReportPage<BulkRow>> {

@@ -3,7 +3,8 @@ import { countOf } from '../../../core/count-of';
 import { isRecord } from '../../../core/json';
 import { truncate } from '../../../core/one-line';
 import { stamp } from '../../../format/units';
-import type { EffectRow } from '../core/effect-rows';
+import { type EffectRow, isUndone } from '../core/effect-rows';
+import type { SelectedRun } from '../core/selection-undo';
 
 /** Maximum number of rows of each outcome in a terminal. */
 const ROWS_SHOWN = 25;
@@ -39,6 +40,14 @@ export function formatEffectTable(effects: readonly EffectRow[]): string[] {
       ? [`  ${countOf(hidden, 'more row')}. \`--out FILE\` and \`--json\` have all rows in full.`]
       : []),
   ];
+}
+
+/** Counts the stored rows of runs. `restored`: those of the undone rows that are not steps. */
+export function countRows(runs: readonly SelectedRun[]): Record<'undone' | 'restored' | 'stay', number> {
+  const fates = runs.flatMap(({ rows = [] }) => rows.map(([, fate]) => fate));
+  const undone = fates.filter(isUndone);
+  const restored = undone.filter((fate) => fate === 'restored').length;
+  return { undone: undone.length, restored, stay: fates.length - undone.length };
 }
 
 export function formatOwner({ tenant, user, thread }: EffectRow): string {

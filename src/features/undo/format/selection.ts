@@ -1,6 +1,5 @@
 /** The lines of the preview and the report of an undo by selection. */
 import { countOf } from '../../../core/count-of';
-import { isUndone } from '../core/effect-rows';
 import type {
   LeftRun,
   PreviewWithEffects,
@@ -10,7 +9,7 @@ import type {
   SelectionUndoPreview,
   SelectionUndoReport,
 } from '../core/selection-undo';
-import { formatEffectTable } from './effect-rows';
+import { countRows, formatEffectTable } from './effect-rows';
 import { formatForks, formatItem, formatStaying } from './preview';
 import { displayMessage } from '../../../core/display-names';
 
@@ -49,7 +48,7 @@ export function formatSelectionPreview(
     ...formatEffectTable(effects),
     ...section(
       `The undo takes back ${kinds.join(', ')}, newest first:`,
-      limitLines(runs.map((run) => `${formatRun(run)}: ${countOf(countUndoneRows(run), 'effect')}`)),
+      limitLines(runs.map((run) => `${formatRun(run)}: ${formatEffectCount(run)}`)),
     ),
     ...section('It compensates:', undoes.map(formatItem)),
     ...formatRemains(preview),
@@ -61,6 +60,7 @@ export function formatSelectionPreview(
 
 export function formatSelectionReport(report: SelectionUndoReport): string[] {
   const { id, status, runs, counts, undone, skipped, message, preview } = report;
+  const restored = countRestored(report);
   const open = runs.filter(
     (run) => run.status !== 'undone' && (run.status !== 'pending' || status !== 'running'),
   );
@@ -83,7 +83,7 @@ export function formatSelectionReport(report: SelectionUndoReport): string[] {
         ]),
     ...(counts.waiting > 0 ? ['`cadre inbox` lists the undos that wait for a person.'] : []),
     ...(message === undefined ? [] : [message]),
-    `${id} ${STATUS[status]}: ${formatCounts(report)} (${countOf(undone, 'step')}${skipped > 0 ? `, ${skipped} skipped` : ''}).`,
+    `${id} ${STATUS[status]}: ${formatCounts(report)} (${countOf(undone, 'step')}${restored > 0 ? `, ${countOf(restored, 'change')} to knowledge or files` : ''}${skipped > 0 ? `, ${skipped} skipped` : ''}).`,
   ];
 }
 
@@ -130,8 +130,15 @@ function limitLines(lines: readonly string[]): readonly string[] {
 }
 
 /** Previews of earlier releases have no rows. */
-export function countUndoneRows({ rows, effects = 0 }: Partial<RunToUndo>): number {
-  return rows?.filter(([, fate]) => isUndone(fate)).length ?? effects;
+export function formatEffectCount(run: SelectedRun & Partial<RunToUndo>): string {
+  return countOf(run.rows ? countRows([run]).undone : (run.effects ?? 0), 'effect');
+}
+
+/** Counts the changes to knowledge and files in the runs that are undone without a skip. */
+export function countRestored({ runs, preview }: SelectionUndoReport): number {
+  return countRows(
+    preview.runs.filter((_run, index) => runs[index]?.status === 'undone' && !runs[index]?.skipped),
+  ).restored;
 }
 
 export function mayHaveEffects({ reason }: LeftRun): boolean {

@@ -1,11 +1,15 @@
 /** The report of an undo by selection, or its preview if it has not started. */
 import type { JSX } from 'preact';
-import { countOf } from '../../../../core/count-of';
 import { displayMessage } from '../../../../core/display-names';
 import { flagsOfSelection } from '../../../../format/selection-flags';
 import type { RunUndoStatus, SelectedRun, SelectionUndoReport } from '../../../undo/core/selection-undo';
 import { formatItem, formatStaying } from '../../../undo/format/preview';
-import { formatCounts, mayHaveEffects } from '../../../undo/format/selection';
+import {
+  countRestored,
+  formatCounts,
+  formatEffectCount,
+  mayHaveEffects,
+} from '../../../undo/format/selection';
 import { Fact } from '../batch/fact';
 import { call } from '../data/call';
 import { taskPath } from '../data/route';
@@ -15,6 +19,7 @@ import { Badge, type Tone } from '../parts/tone';
 import { CopyCommand } from './copy-command';
 import { GrowingList } from './growing-list';
 import { ReportFrame } from './report-frame';
+import { UndoEffects } from './undo-effects';
 import { WholeWords } from './whole-words';
 
 /** Tasks are listed in this order, so that problems come first. */
@@ -44,6 +49,7 @@ export function UndoReport({ id }: { readonly id: string }): JSX.Element {
 
 function Report({ report }: { readonly report: SelectionUndoReport }): JSX.Element {
   const { id, status, counts, message, preview } = report;
+  const restored = countRestored(report);
   const flags = flagsOfSelection(preview.selection);
   const runs = report.runs.map((run, index) => ({ ...preview.runs[index], ...run }));
   const sorted = Object.keys(LOOKS).flatMap((one) => runs.filter((run) => run.status === one));
@@ -64,6 +70,7 @@ function Report({ report }: { readonly report: SelectionUndoReport }): JSX.Eleme
       <dl class="facts">
         <Fact name="Tasks" value={formatCounts(report)} />
         <Fact name="Undone steps" value={String(report.undone)} />
+        {restored > 0 && <Fact name="Undone changes to knowledge or files" value={String(restored)} />}
         {report.skipped > 0 && (
           <Fact name="Skipped steps, whose effects stay" value={String(report.skipped)} />
         )}
@@ -80,6 +87,12 @@ function Report({ report }: { readonly report: SelectionUndoReport }): JSX.Eleme
           words={['undo', ...flags, '--yes', '--token', preview.token]}
         />
       )}
+      <Part
+        title="Warnings"
+        items={preview.warnings ?? []}
+        render={(warning) => <span class="warning">{renderText(warning.message)}</span>}
+      />
+      <UndoEffects report={report} />
       <Part
         title="It compensates"
         items={preview.undoes.map((item) => formatItem(item))}
@@ -98,7 +111,7 @@ function Report({ report }: { readonly report: SelectionUndoReport }): JSX.Eleme
           <>
             <Badge {...LOOKS[run.status]} />
             <div>
-              {renderRun(run)} <span class="faint whole-word">· {countOf(run.effects ?? 0, 'effect')}</span>
+              {renderRun(run)} <span class="faint whole-word">· {formatEffectCount(run)}</span>
               {Boolean(run.skipped) && <span class="warning"> · {run.skipped} skipped</span>}
               {run.message !== undefined && <p>{displayMessage(run.message, run.id)}</p>}
             </div>

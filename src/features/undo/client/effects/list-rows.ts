@@ -59,16 +59,13 @@ export function toRow(
   return { id: effectId(token, key), run, ...facts, ...outcomeOf(fate) };
 }
 
-/**
- * Reads up to `limit` rows of a stored preview from its tasks. Rows whose data has been erased are missing. `next`: the
- * offset of the following rows, if there are any.
- */
+/** Reads up to `limit` rows of a stored preview from its tasks. Rows whose data has been erased are missing. */
 export async function readStoredRows(
   client: UndoClient,
   { runs, left, token, narrows = token }: SelectionUndoPreview,
   offset: number,
   limit: number,
-): Promise<{ readonly rows: EffectRow[]; readonly next?: number }> {
+): Promise<EffectRow[]> {
   const stored = [...runs, ...left].flatMap(({ id, rows = [] }) =>
     rows.map(([key, fate]) => ({ id, key, fate })),
   );
@@ -79,11 +76,10 @@ export async function readStoredRows(
       return [id, new Map(found.map((one) => [one.key, one]))] as const;
     }),
   );
-  const rows = wanted.flatMap(({ id, key, fate }) => {
+  return wanted.flatMap(({ id, key, fate }) => {
     const found = byRun.get(id)?.get(key);
     return found === undefined ? [] : toRow(narrows, id, { ...found, fate });
   });
-  return { rows, ...(offset + limit < stored.length && { next: offset + limit }) };
 }
 
 async function tryRead(client: UndoClient, id: string): Promise<{ found: FoundEffect[]; failure?: string }> {

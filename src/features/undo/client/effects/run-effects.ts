@@ -6,6 +6,7 @@ import { readThreadOfTask } from '../../../../client/listing/read-thread';
 import { sharedSteps } from '../../../../client/saga/undone';
 import { lastState } from '../../../../client/task/last-state';
 import { mapBatchId } from '../../../../core/delegation/map';
+import { idempotencyKey } from '../../../../core/envelope';
 import { BATCH_MEMO, BATCH_WORKFLOW } from '../../../../core/names';
 import { omitUndefined } from '../../../../core/omit-undefined';
 import { rowTaskId } from '../../../../core/rows';
@@ -13,17 +14,19 @@ import type { TaskEvent } from '../../../../core/task/event';
 import { TaskProjection } from '../../../../core/task/projection';
 import { type TaskState, rootOfStep } from '../../../../core/task/state';
 import { callStoreOfRow } from '../../../../storage/call-places';
+import { isInIndex } from '../../../../storage/task-index';
 import { mapConcurrently } from '../../../../util/map-concurrently';
 import { BatchIndex } from '../../../batch/client/batch-index';
 import { BatchReader } from '../../../batch/client/batch-reader';
 import { type BatchInput, batchRoot } from '../../../batch/core/batch';
 import { RowState } from '../../../batch/core/row-state';
 import { type Fate, isUndone } from '../../core/effect-rows';
+import { jobOfStep } from '../../core/job-of-step';
 import { READS_AT_ONCE, describeChain } from '../selection/run-undo';
 import type { UndoClient } from '../selection/undo-records';
 import { fitsTask, hasStepsToUndo } from '../task-undo';
 import { readFileEffect } from './file-effect';
-import { type FoundEffect, type TimedState, effectKey, jobOfStep, readTaskEffects } from './task-effects';
+import { type FoundEffect, type TimedState, effectKey, readTaskEffects } from './task-effects';
 
 /** Returns the effects, newest first. Returns none if the run was deleted or has expired. */
 export async function readRunEffects(client: UndoClient, id: string): Promise<FoundEffect[]> {
@@ -52,10 +55,15 @@ async function readChainEffects(client: UndoClient, id: string): Promise<FoundEf
   }
   const { state: ended, ...timing } = await readTimedState(temporal, id, work.workflowId);
   const state = undoing ? await lastState(temporal, undoing.workflowId) : ended;
+  const hasUsedOnce = (step: string): Promise<boolean> => {
+    const action = idempotencyKey({ root: rootOfStep(state, step), step, kind: 'act' });
+    const owner = { namespace: temporal.options.namespace, cadre: client.cadre, id };
+    return isInIndex(artifacts, owner, { kind: 'action', action });
+  };
   const effects = [
     ...(await readTreeEffects(
       client,
-      { ...timing, state, calls: artifacts },
+      { ...timing, state, calls: artifacts, hasUsedOnce },
       await sharedSteps(temporal, id),
     )),
     ...(await readFileEffect(artifacts, id, ended, work.closeTime?.getTime() ?? timing.startedAt)),
@@ -119,7 +127,12 @@ async function readBatchEffects(client: UndoClient, id: string, batch: BatchInpu
       const times = new Map<string, number>();
       for (const { at, events } of own) for (const event of events) noteTime(times, event, at);
       const startedAt = own[0]?.at ?? 0;
-      let task = { state: run.snapshot(), times, startedAt, calls: callStoreOfRow(run, artifacts) };
+      // The journal has no event for the end of a row.
+      const state: TaskState = {
+        ...run.snapshot(),
+        ...(record?.kind === 'completed' && { phase: { kind: 'completed' } }),
+      };
+      let task = { state, times, startedAt, calls: callStoreOfRow(run, artifacts) };
       const name = rowTaskId(id, row);
       if (record?.kind === 'task') {
         const later = await readTimedState(temporal, record.task, record.task).catch(unlessNotFound);

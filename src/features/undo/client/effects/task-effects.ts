@@ -15,7 +15,6 @@ import {
   stepState,
 } from '../../../../core/task/state';
 import { actInput, stepInputs } from '../../../../core/task/step-inputs';
-import { jobOfTask } from '../../../../core/thread/job';
 import type { ArtifactStore } from '../../../../storage/artifact-store';
 import type { CallJournal } from '../../../../storage/call-journal';
 import type { CallStore } from '../../../../storage/call-places';
@@ -42,6 +41,8 @@ export interface TimedState {
   readonly startedAt: number;
   /** The store with the records of its calls. */
   readonly calls: CallStore;
+  /** Returns true if the step has called `once`. Unknown for a row. */
+  readonly hasUsedOnce?: (step: string) => Promise<boolean>;
 }
 
 const READS_AT_ONCE = 4;
@@ -65,13 +66,6 @@ export async function readTaskEffects(
   );
 }
 
-/** Returns the id of the job that the step has started. */
-export function jobOfStep(state: TaskState, step: string): string | undefined {
-  const job = valueAt(stepState(state, step), ['output', 'value', 'output', 'job']);
-  const isStart = typeof job === 'string' && step.includes('--') && jobOfTask(job) !== undefined;
-  return isStart ? job : undefined;
-}
-
 export function effectKey(...parts: readonly (string | number)[]): string {
   return digest(JSON.stringify(parts), ROW_KEY_LENGTH);
 }
@@ -90,7 +84,7 @@ export function unlessDamaged(error: unknown): undefined {
 }
 
 async function readStepEffects(
-  { state, times, startedAt }: TimedState,
+  { state, times, startedAt, hasUsedOnce }: TimedState,
   step: Step,
   artifacts: ArtifactStore,
   open: (step: Step, agent: string) => Promise<CallJournal>,
@@ -124,6 +118,9 @@ async function readStepEffects(
     for (const { call, ...effect } of await readToolEffects(await open(step, agent), agent))
       add(`${agent} ${call}`, { ...effect, time: effect.time ?? time, kind: 'tool' });
   }
+  // A tool that claims to read may still call `once`. Only the ledger has the names of those effects.
+  if (effects.length === 0 && hasAgent && !step.run && (await hasUsedOnce?.(id)))
+    add('once', { time, tool: `${actorOf(state, step)} (once)`, fate: 'noCompensate' });
   const changes = (await readKnowledgeEffects(state, id, artifacts).catch(unlessDamaged)) ?? [];
   for (const [index, change] of changes.entries()) add(`change ${index}`, { ...change, time });
   return effects;

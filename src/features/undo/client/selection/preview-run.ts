@@ -9,6 +9,7 @@ import { queueId } from '../../../../core/task/queue';
 import { hasSaves } from '../../../../core/task/saves';
 import { type TaskState, pivotPassed } from '../../../../core/task/state';
 import { isTurn } from '../../../../core/thread/turn-of-task';
+import { jobOfStep } from '../../core/job-of-step';
 import { type UndoEffects, countEffects } from '../../core/preview';
 import type { LeftRun, RunToUndo, SelectedRun } from '../../core/selection-undo';
 import type { PreviewSource } from '../preview-source';
@@ -26,6 +27,8 @@ export interface Undoable extends UndoEffects {
   readonly keys: ReadonlyMap<string, number>;
   /** The time at which the run got its queue's key or its lock, or otherwise started, in ms since 1970. */
   readonly at: number;
+  /** The step that has started each of its jobs, by the id of the job. */
+  readonly jobStarts: ReadonlyMap<string | undefined, string>;
 }
 
 export type RunPreview =
@@ -84,7 +87,8 @@ async function previewAlone(client: UndoClient & PreviewSource, selected: Select
   const ranks = new Map([...keys].map((key) => [key, at]));
   // A fork is undone before its original.
   ranks.set(id.replace(/(?:\.resume|\.fork-\d+)+$/, ''), id.split('.fork-').length);
-  return { kind: 'undoable', run, undoes, stays, forks, keys: ranks, at };
+  const jobStarts = new Map(task?.state.stack?.map(({ step }) => [jobOfStep(task.state, step), step]));
+  return { kind: 'undoable', run, undoes, stays, forks, keys: ranks, at, jobStarts };
 }
 
 /** The undo of a turn cancels or undoes its jobs. So the turn stays if a job has effects that no preview can list. */
@@ -104,7 +108,12 @@ async function addJobs(
     if (job.kind === 'left' && status === 'completed' && ['refused', 'unreadable'].includes(job.run.reason))
       return leave(selected, job.run.reason, `its job ${id} cannot be undone: ${job.run.message}`);
     const added = job.kind === 'undoable' ? job : { undoes: [], keys: [] };
-    const undoes = [...all.undoes, ...added.undoes];
+    // The effects of the job replace the step that has started it.
+    const start = job.kind === 'undoable' ? turn.jobStarts.get(id) : undefined;
+    const undoes = [
+      ...all.undoes.filter(({ step }) => start === undefined || step !== start),
+      ...added.undoes,
+    ];
     const run = {
       ...all.run,
       effects: countEffects(undoes),

@@ -10,10 +10,11 @@ import { failureInfo } from '../../../../core/failure-info';
 import { errorChain } from '../../../../core/key-failure';
 import { NEEDS_ATTENTION, TASK_WORKFLOW, UNDO_BATCH_WORKFLOW } from '../../../../core/names';
 import { outageOf } from '../../../../core/store-outage';
-import { type UndoResult, countUndone } from '../../../../core/task/take-back';
+import type { UndoResult } from '../../../../core/task/take-back';
 import { mapConcurrently } from '../../../../util/map-concurrently';
 import { countEffects } from '../../core/preview';
 import type { RunProgress, RunToUndo, RunUndoStatus, SelectionUndoPreview } from '../../core/selection-undo';
+import { countUndoneSteps } from '../count-undone-steps';
 import { undoRefused } from '../refusal';
 import { previewUndo, undo } from '../undo';
 
@@ -114,7 +115,7 @@ async function readRunUndo(temporal: Client, { id, kind, jobs = [] }: RunToUndo)
   const { undone, skipped } =
     kind === 'batch'
       ? ((await waitForResult(temporal, workflowId)) as UndoResult)
-      : countUndone(await lastState(temporal, workflowId));
+      : await countUndoneSteps(temporal, workflowId);
   return { status: 'undone', undone, skipped };
 }
 

@@ -1,0 +1,10 @@
+import { valueAt } from '../../../core/json';
+import { type TaskState, stepState } from '../../../core/task/state';
+import { jobOfTask } from '../../../core/thread/job';
+
+/** Returns the id of the job that the step has started. */
+export function jobOfStep(state: TaskState, step: string): string | undefined {
+  const job = valueAt(stepState(state, step), ['output', 'value', 'output', 'job']);
+  const isStart = typeof job === 'string' && step.includes('--') && jobOfTask(job) !== undefined;
+  return isStart ? job : undefined;
+}
