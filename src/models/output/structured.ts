@@ -9,6 +9,7 @@ import { markParsed } from '../../activities/attempt/parsed-values';
 import { validate } from '../../activities/validate';
 import { failureInfo } from '../../core/failure-info';
 import { omitUndefined } from '../../core/omit-undefined';
+import { removeFence } from '../../core/remove-fence';
 import type { Reading } from '../loop/conversation-options';
 
 export const JSON_RULE = 'Answer with JSON alone: no other text, and no fence around it.';
@@ -71,14 +72,10 @@ function jsonOutput(schema: ReturnType<typeof jsonSchemaOf>): Output {
   };
 }
 
-/** Matches a Markdown code fence, which some models put around the JSON despite the instructions. */
-const FENCED = /^```(?:json)?\s*\n([\s\S]*?)\n?```$/;
-
 function parse(text: string): Reading<unknown> {
-  const trimmed = text.trim();
-  if (trimmed === '') return { problem: 'it was empty' };
+  if (text.trim() === '') return { problem: 'it was empty' };
   try {
-    return { value: JSON.parse(FENCED.exec(trimmed)?.[1] ?? trimmed) as unknown };
+    return { value: JSON.parse(removeFence(text)) as unknown };
   } catch (error) {
     return { problem: `it is not JSON: ${failureInfo(error).message}` };
   }

@@ -8,6 +8,7 @@ import { CallRecords } from '../../rehearsal/call/call-records';
 import { estimateCall, findAndCheck } from '../../rehearsal/call/rehearse-call';
 import type { CallRef } from '../../rehearsal/call/types';
 import type { Rehearsal, RehearsalEstimate } from '../../rehearsal/client/rehearsal';
+import { shortenSummary } from '../../rehearsal/format/summary';
 import type { TryPreview, TryRequest, TryResult } from '../try-api';
 import { makeError } from '../server/try-process';
 import { omitAddedParagraphs } from './added-paragraphs';
@@ -49,9 +50,10 @@ export async function tryCall(
     signal,
   };
   const report = await rehearse(client, options, { mayContinue: false });
-  const { id, answers, writes, reads } = report;
+  const { id, answers, writes, reads, texts, excused } = report;
   if (answers === undefined) throw explainMissingAnswer(report);
-  return { id, ...answers, differences: [...writes.groups, ...reads.groups].map(({ summary }) => summary) };
+  const groups = [...writes.groups, ...reads.groups, ...texts.groups, ...excused];
+  return { id, ...answers, differences: groups.map(shortenSummary) };
 }
 
 function checkRecipient({ models }: RehearsalEstimate, named: TryRequest['recipient']): void {

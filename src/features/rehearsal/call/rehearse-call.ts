@@ -11,12 +11,13 @@ import { outputTokensFor } from '../../../models/cost/output-tokens';
 import { priceOf, usageOf } from '../../../models/prices';
 import { languageModel, modelName } from '../../../models/providers/model-object';
 import { readModelHost } from '../../../models/providers/providers';
-import { compareToolCalls } from '../client/compare-answers';
+import { hasSameCalls } from '../client/compare-answers';
 import { buildRequest } from './build-request';
 import { toCallAnswer } from './call-answer';
 import type { CallRecords } from './call-records';
 import { checkAnswer } from './check-answer';
 import { type CheckedCall, checkCall, readProvider } from './check-call';
+import { describeContext } from './describe-context';
 import { type LocalConversation, openLocalConversation } from './local-conversation';
 import { failSetup, toNotRehearsed } from './not-rehearsed';
 import { makeReadOnlyContext } from './read-only-context';
@@ -160,13 +161,15 @@ async function send(
   const recorded = toCallAnswer(entry.name, record, conversation.rights);
   const usage = call.usageOf?.(result);
   const answer = toCallAnswer(name, { result, ...omitUndefined({ usage }) }, conversation.rights);
-  if (compareToolCalls(recorded, answer).length === 0) checkAnswer(checked, request, result);
+  const context = describeContext(checked, request, { recorded, answer }, conversation.rights);
+  if (hasSameCalls({ recorded, answer, context })) checkAnswer(checked, request, result);
   return {
     kind: 'rehearsed',
     request: identity,
     input: asked.flatMap((part) => (part.type === 'text' ? [part.text] : [])).join('\n\n'),
     recorded,
     answer,
+    context,
     ...(change.baseline && entry.settings === undefined && { usesLocalSettings: true }),
   };
 }

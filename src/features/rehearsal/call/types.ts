@@ -90,6 +90,16 @@ export interface RequestIdentity {
   readonly madeAt: number;
 }
 
+/** The facts about a step and its schemas that the comparison of two answers needs. */
+export interface AnswerContext {
+  /** The fields that their schema limits to choices or to a format, such as `refund.currency`. */
+  readonly fixedFields: readonly string[];
+  /** The calls of the new answer's tools in the later recorded answers of the step. */
+  readonly laterCalls: readonly ProposedCall[];
+  /** The tools of the recorded answer that the new request does not offer. */
+  readonly removedTools: readonly string[];
+}
+
 export interface RehearsedCall {
   readonly kind: 'rehearsed';
   readonly request: RequestIdentity;
@@ -97,6 +107,8 @@ export interface RehearsedCall {
   readonly input: string;
   readonly recorded: CallAnswer;
   readonly answer: CallAnswer;
+  /** Absent in an outcome that 0.3.0 has stored. */
+  readonly context?: AnswerContext;
   /** Changes that the answer cannot show, in one sentence each. */
   readonly untried?: readonly string[];
   /** Present in the baseline of a call whose release recorded no tools and options. It has used the local ones. */

@@ -28,7 +28,7 @@ import { writeEstimate, writeRehearsal } from './write-rehearsal';
 interface RehearseFlags
   extends CommonFlags,
     SelectionFlags,
-    Pick<GivenOptions, 'model' | 'instructions' | 'baseline' | 'maxChanged' | 'atOnce'> {
+    Pick<GivenOptions, 'model' | 'instructions' | 'baseline' | 'prose' | 'maxChanged' | 'atOnce'> {
   readonly budget?: string;
   readonly step?: string;
   readonly call?: number;
@@ -49,7 +49,15 @@ export function rehearseCommand(program: Command, execute: Execute): void {
       )
       .option('--model <model>', "a provider/model to try instead of the agents' models")
       .option('--instructions <file>', "a text file that replaces the agent's instructions")
-      .option('--baseline', 'also repeat the unchanged requests, to show how much the model varies')
+      .option('--baseline', 'also repeat the unchanged requests, and excuse texts whose wording varies there')
+      .option(
+        '--prose <field>',
+        'a text field whose wording does not count, such as note, refund.note or output.reason; repeatable',
+        (text: string, earlier: readonly string[] = []) => [
+          ...earlier,
+          ...text.split(',').map((name) => name.trim()),
+        ],
+      )
       .option('--judge <agent>', 'an agent without tools that scores each new text against the recorded one')
       .option('--scorer <scorer>', 'exact, or a module that exports such a function')
       .option(
@@ -74,7 +82,7 @@ export function rehearseCommand(program: Command, execute: Execute): void {
 }
 
 async function readOptions(id: string | undefined, flags: RehearseFlags): Promise<GivenOptions> {
-  const { step, call, model, baseline, maxChanged, atOnce, instructions: file } = flags;
+  const { step, call, model, baseline, prose, maxChanged, atOnce, instructions: file } = flags;
   if (id === undefined && (step ?? call) !== undefined)
     throw new CadreError('InputInvalid', '--step and --call need the id of a task');
   if (flags.judge !== undefined && flags.scorer !== undefined)
@@ -84,7 +92,7 @@ async function readOptions(id: string | undefined, flags: RehearseFlags): Promis
     team: await configOf(flags),
     // The times stay as they were typed, so that the same command finds its rehearsal again.
     ...pickSelection(flags),
-    ...omitUndefined({ model, baseline, maxChanged, atOnce }),
+    ...omitUndefined({ model, baseline, prose, maxChanged, atOnce }),
     ...omitUndefined({ scorer: (await scorerOf(flags)) as GivenOptions['scorer'] }),
     ...(id !== undefined && { only: { id, ...omitUndefined({ step, call }) } }),
     ...(flags.budget !== undefined && { budget: budgetOf(flags.budget) }),
@@ -101,7 +109,7 @@ function writeJudge({ agents = [] }: GivenOptions['team'], name: string | undefi
     .flatMap((one) => namedModelOf(one) ?? [])
     .join(', ');
   output.line(
-    `The judge ${judge.name}${models && ` (${models})`} will get the texts that differ, with their questions. The estimate does not include it.`,
+    `The judge ${judge.name}${models && ` (${models})`} will get the texts that differ, also those in tool inputs, with their questions. The estimate does not include it.`,
   );
 }
 

@@ -5,15 +5,17 @@ import { dollars } from '../../../format/usage';
 import type { CallAnswer } from '../call/types';
 import type { CallGroup, Rehearsal, RehearsalComparison, RehearsalEstimate } from '../client/rehearsal';
 import { formatCost, formatCount } from '../format/cost';
+import {
+  formatSame,
+  formatUnscored,
+  listChangedSections,
+  listExcusedSections,
+  shortenSummary,
+} from '../format/summary';
 import { displayMessage } from '../../../core/display-names';
 
 const GROUPS_SHOWN = 10;
 const ANSWER_LENGTH = 2000;
-const VERBS = [
-  ['writes', 'write'],
-  ['reads', 'read'],
-  ['texts', 'answer'],
-] as const;
 
 export function writeEstimate({ answered, models }: RehearsalEstimate, output: Output): void {
   if (answered !== undefined)
@@ -46,6 +48,7 @@ export function writeRehearsal(report: Rehearsal, output: Output): void {
   }
   if (stopped !== undefined)
     output.line(`${output.paint('red', '✗')} ${stopped.type}: ${displayMessage(stopped.message)}`);
+  for (const warning of report.warnings ?? []) output.text(`! ${warning}.\n`);
   for (const problem of problems) output.line(`${output.paint('red', '✗')} ${problem}.`);
   if (report.passed)
     output.line(
@@ -59,18 +62,14 @@ export function writeRehearsal(report: Rehearsal, output: Output): void {
 }
 
 function writeComparison(comparison: RehearsalComparison, output: Output): void {
-  const { compared, changed, unscored, notRehearsed, failed, pending } = comparison;
-  for (const [kind, verb] of VERBS) {
-    const { steps, groups } = comparison[kind];
-    if (steps > 0) output.line(`  ${formatCount(steps, 'step')} would ${verb} differently`);
+  const { unscored, notRehearsed, failed, pending } = comparison;
+  const same = formatSame(comparison);
+  if (same !== undefined) output.line(`  ${same}`);
+  for (const { title, groups } of [...listChangedSections(comparison), ...listExcusedSections(comparison)]) {
+    output.line(`  ${title}`);
     writeGroups(groups, (group) => group.steps, output);
   }
-  if (compared > 0 && changed === 0)
-    output.line(`  Same tool calls in ${formatCount(compared, 'compared answer')}`);
-  if (unscored > 0)
-    output.line(
-      `  ${formatCount(unscored, 'answer')} with another text, which counts only with --judge or --scorer`,
-    );
+  if (unscored > 0) output.line(`  ${formatUnscored(unscored).replaceAll('`', '')}`);
   for (const [label, groups] of [
     ['not rehearsed', notRehearsed],
     ['with a change that the rehearsal cannot try', comparison.untried ?? []],
@@ -83,16 +82,20 @@ function writeComparison(comparison: RehearsalComparison, output: Output): void 
   if (pending > 0) output.line(`  ${formatCount(pending, 'call')} left`);
 }
 
+/** Prints the first groups, and the first group of every other field. */
 function writeGroups(
   groups: readonly CallGroup[],
   count: (group: CallGroup) => number,
   output: Output,
 ): void {
+  const fields = groups.map(({ field }) => field);
   const rows = groups
-    .slice(0, GROUPS_SHOWN)
+    .filter(
+      ({ field }, index) => index < GROUPS_SHOWN || (field !== undefined && fields.indexOf(field) === index),
+    )
     .map((group) => [
       String(count(group)).padStart(6),
-      group.summary,
+      shortenSummary(group),
       ...group.calls.slice(0, 1).map(({ task, step, call }) => `${task}, call ${call} of ${step}`),
     ]);
   for (const line of table(rows)) output.text(`${line}\n`);

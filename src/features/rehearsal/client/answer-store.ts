@@ -23,7 +23,10 @@ import { type PlannedCall, type RehearsalPlan, requireDeletingStore } from './re
 /** The records of one call, by name. */
 interface CallContent {
   readonly outcome: RehearsedCall | NotRehearsed;
+  /** The verdict on the text of the answer. */
   readonly score: Score;
+  /** The verdict on a text in a tool's input. */
+  readonly [field: `score-${string}`]: Score;
   /** The error of the last failed attempt. */
   readonly failure: string;
   readonly [raw: `result-${string}`]: { readonly result: unknown };

@@ -1,100 +1,184 @@
-/** Compares the tool calls of two answers. The order of calls and of keys does not count. */
-import { canonicalJson, isRecord } from '../../../core/json';
-import { oneLine } from '../../../core/one-line';
-import type { CallAnswer, ProposedCall } from '../call/types';
+/** Compares the new answers of one step with the recorded ones, field by field. */
+import { canonicalJson } from '../../../core/json';
+import { omitUndefined } from '../../../core/omit-undefined';
+import { hashJson } from '../../../util/hash-json';
+import type { ProposedCall } from '../call/types';
+import { formatChange } from '../core/format-change';
+import {
+  type ChangedField,
+  type TextChange,
+  joinText,
+  listChangedFields,
+  listReplacedFacts,
+  nameField,
+} from './changed-fields';
+import { type AnswerPair, type CallPair, type Pairing, pairCalls } from './pair-calls';
+import { OUTPUT, readOutput } from './read-output';
+import type { FieldChange } from './rehearsal';
+
+/** Two texts for a scorer. `record` is the name under which its verdict is stored. */
+export interface Question {
+  readonly record: 'score' | `score-${string}`;
+  readonly expected: string;
+  readonly output: string;
+}
 
 export interface Difference {
   readonly kind: 'writes' | 'reads' | 'texts';
-  /** The tools and fields that differ, without their values. */
+  /** `value` includes new and lost calls. `answer` is the plain text of an answer. */
+  readonly aspect: 'value' | 'order' | 'answer' | TextChange;
+  /** The tools or the field that differ, without their values. */
   readonly shape: string;
   readonly summary: string;
+  readonly field?: string;
+  readonly change?: Omit<FieldChange, 'call'>;
+  /** Present for a text. */
+  readonly question?: Question;
+  /** True for a text whose tool call or output also has another value. */
+  readonly followsValue?: boolean;
 }
 
-interface ChangedField {
-  readonly path: string;
-  readonly before: unknown;
-  readonly after: unknown;
+/** Returns the differences of each answer. `answers` are those of one step, in their order. */
+export function compareAnswers(answers: readonly AnswerPair[]): Difference[][] {
+  const missed = new Set<ProposedCall>();
+  const madeEarly: string[] = [];
+  const pairings = answers.map((one) => {
+    const { pairs, added, removed: absent } = pairCalls(one, [...missed]);
+    const removed = absent.filter((call) => !removeOnce(madeEarly, identify(call)));
+    for (const { before, timing } of pairs) {
+      if (timing === 'late') missed.delete(before);
+      if (timing === 'early') madeEarly.push(identify(before));
+    }
+    for (const call of removed) missed.add(call);
+    return { one, pairs, added, removed };
+  });
+  const postponed = new Set<ProposedCall>();
+  return pairings.map(({ one, pairs, added, removed }) => {
+    // The next call gets the recorded conversation, so a postponed tool call may appear in no new answer.
+    const waiting = pairs.some(({ timing }) => timing === 'early')
+      ? removed.filter(({ name }) => !one.context?.removedTools.includes(name))
+      : [];
+    for (const call of waiting) postponed.add(call);
+    const lost = removed.filter((call) => missed.has(call) && !postponed.has(call));
+    return [
+      ...pairs.flatMap(({ before, after, fields }) => describeFields(chooseKind([before, after]), fields)),
+      ...describeCalls(lost, added),
+      ...describeEarly(pairs, waiting),
+      ...describeOrder(
+        pairs
+          .filter(({ timing, before }) => timing === 'late' && !postponed.has(before))
+          .map(({ after }) => after),
+        (names) => `in another order: ${names} in a later answer`,
+      ),
+      ...(hasSameValues(pairCalls(one, [])) ? compareTexts(one) : []),
+    ];
+  });
 }
 
-const VALUE_LENGTH = 40;
-const SUMMARY_LENGTH = 200;
-/** Number of equal characters that are shown before the first difference in a long value. */
-const LEAD_LENGTH = 10;
+/** Returns true if the tool calls of the answers differ at most in their texts and their order. */
+export function hasSameCalls(answers: AnswerPair): boolean {
+  const [differences = []] = compareAnswers([answers]);
+  return !differences.some(({ kind, aspect }) => kind !== 'texts' && aspect === 'value');
+}
 
-export function compareToolCalls(recorded: CallAnswer, answer: CallAnswer): Difference[] {
-  const removed = new Set(recorded.toolCalls);
-  const added = new Set(answer.toolCalls);
-  const pairs = sortCalls(removed).flatMap((before) =>
-    sortCalls(added)
-      .filter(({ name }) => name === before.name)
-      .map((after) => ({ before, after, fields: listChangedFields(before.input, after.input, '') })),
-  );
-  const differences: Difference[] = [];
-  // The most similar calls of a tool are paired first.
-  for (const { before, after, fields } of pairs.sort((a, b) => a.fields.length - b.fields.length)) {
-    if (!removed.has(before) || !added.delete(after)) continue;
-    removed.delete(before);
-    if (fields.length === 0) continue;
-    const shape = `${before.name}: ${fields.map(({ path }) => path.replace(/\.\d+\b/g, '')).join()}`;
-    differences.push(
-      makeDifference([before, after], shape, `${before.name}: ${fields.map(formatField).join(', ')}`),
+function hasSameValues({ pairs, added, removed }: Pairing): boolean {
+  const isSame = ({ timing, fields }: CallPair): boolean =>
+    timing === 'same' && fields.every(({ text }) => text);
+  return added.length + removed.length === 0 && pairs.every(isSame);
+}
+
+/** A scorer gets a structured output as a whole. */
+function compareTexts({ recorded, answer, context }: AnswerPair): Difference[] {
+  const question = { record: 'score', expected: recorded.text, output: answer.text } as const;
+  const [before, after] = [readOutput(recorded), readOutput(answer)];
+  if (before !== undefined && after !== undefined)
+    return describeFields(
+      'texts',
+      listChangedFields(before, after, [OUTPUT], context?.fixedFields ?? []),
+      question,
     );
-  }
-  for (const writes of [true, false]) {
-    const sides = [removed, added].map((side) => sortCalls(side).filter((call) => call.writes === writes));
-    const summary = sides.map((side) => side.map(({ name }) => name).join(', ') || 'no call').join(' → ');
-    if (sides.flat().length > 0) differences.push(makeDifference(sides.flat(), summary, summary));
-  }
-  return differences;
+  const change = { before: before ?? recorded.text, after: after ?? answer.text };
+  if ((before ?? after) !== undefined) return describeFields('texts', [{ path: [OUTPUT], ...change }]);
+  if (recorded.text.trim() === answer.text.trim()) return [];
+  return [{ kind: 'texts', aspect: 'answer', shape: '', summary: 'another text', change, question }];
 }
 
-/** Returns true if only a scorer can tell whether the answer has changed. */
-export function differsOnlyInText(recorded: CallAnswer, answer: CallAnswer): boolean {
-  return (
-    normalizeText(recorded.text) !== normalizeText(answer.text) &&
-    compareToolCalls(recorded, answer).length === 0
+function describeFields(
+  kind: Difference['kind'],
+  fields: readonly ChangedField[],
+  whole?: Question,
+): Difference[] {
+  const followsValue = fields.some(({ text }) => text === undefined);
+  return fields.map(({ path, before, after, text }) => {
+    const field = nameField(path);
+    const label = [`${path[0]}:`, nameField(path.slice(1))].join(' ').trim();
+    const facts = text === 'facts' ? listReplacedFacts(before, after).map((side) => side.join(', ')) : [];
+    return {
+      kind,
+      aspect: text ?? 'value',
+      field,
+      shape: `${field} ${text ?? 'value'}`,
+      summary: `${label} ${facts.length > 0 ? `(with ${facts.join(' → ')}) ` : ''}${formatChange(before, after)}`,
+      change: { path: path.join('.'), ...omitUndefined({ before, after }) },
+      ...(text && { followsValue, question: whole ?? makeQuestion(joinText(before), joinText(after)) }),
+    };
+  });
+}
+
+function makeQuestion(expected: string, output: string): Question {
+  return { record: `score-${hashJson([expected, output])}`, expected, output };
+}
+
+function describeCalls(lost: readonly ProposedCall[], added: readonly ProposedCall[]): Difference[] {
+  return [true, false].flatMap((writes) => {
+    const before = lost.filter((call) => call.writes === writes);
+    const after = added.filter((call) => call.writes === writes);
+    if (before.length + after.length === 0) return [];
+    const summary = `${listNames(before) || 'no call'} → ${listNames(after) || 'no call'}`;
+    const kind = writes ? 'writes' : 'reads';
+    return [{ kind, aspect: 'value', shape: summary, summary, change: { before, after } } as const];
+  });
+}
+
+function describeEarly(pairs: readonly CallPair[], waiting: readonly ProposedCall[]): Difference[] {
+  const listCalls = (wanted: CallPair['timing']): ProposedCall[] =>
+    pairs.filter(({ timing }) => timing === wanted).map(({ after }) => after);
+  const [early, same] = [listCalls('early'), listCalls('same')];
+  if (waiting.length > 0)
+    return describeOrder(
+      [...early, ...waiting],
+      () => `in another order: ${listNames(early)} before ${listNames(waiting)}`,
+    );
+  return describeOrder(early, (names) =>
+    same.length > 0
+      ? `together: ${listNames(same)} with ${names}`
+      : `in another order: ${names} in an earlier answer`,
   );
 }
 
-function normalizeText(text: string): string {
-  try {
-    const value: unknown = JSON.parse(text);
-    return isRecord(value) ? canonicalJson(value) : text.trim();
-  } catch {
-    return text.trim();
-  }
+function describeOrder(moved: readonly ProposedCall[], describe: (names: string) => string): Difference[] {
+  if (moved.length === 0) return [];
+  const summary = `the same calls ${describe(listNames(moved))}`;
+  return [{ kind: chooseKind(moved), aspect: 'order', shape: summary, summary }];
 }
 
-function sortCalls(calls: Iterable<ProposedCall>): ProposedCall[] {
-  const format = ({ name, input }: ProposedCall): string => canonicalJson([name, input]);
-  return [...calls].sort((a, b) => (format(a) < format(b) ? -1 : 1));
+function chooseKind(calls: readonly ProposedCall[]): Difference['kind'] {
+  return calls.some(({ writes }) => writes) ? 'writes' : 'reads';
 }
 
-function makeDifference(calls: readonly ProposedCall[], shape: string, summary: string): Difference {
-  const kind = calls.some(({ writes }) => writes) ? 'writes' : 'reads';
-  return { kind, shape, summary: oneLine(summary, SUMMARY_LENGTH) };
-}
-
-function listChangedFields(before: unknown, after: unknown, path: string): ChangedField[] {
-  if (formatValue(before) === formatValue(after)) return [];
-  const areLists = Array.isArray(before) && Array.isArray(after) && before.length === after.length;
-  if (!areLists && !(isRecord(before) && isRecord(after))) return [{ path, before, after }];
-  const old = new Map(Object.entries(before as object));
-  const now = new Map(Object.entries(after as object));
-  return [...new Set([...old.keys(), ...now.keys()])]
+function listNames(calls: readonly ProposedCall[]): string {
+  return calls
+    .map(({ name }) => name)
     .sort()
-    .flatMap((key) => listChangedFields(old.get(key), now.get(key), path === '' ? key : `${path}.${key}`));
+    .join(', ');
 }
 
-function formatValue(value: unknown): string {
-  return value === undefined ? 'absent' : canonicalJson(value);
+function identify({ name, input }: ProposedCall): string {
+  return canonicalJson([name, input]);
 }
 
-function formatField({ path, before, after }: ChangedField): string {
-  const [old, now] = [formatValue(before), formatValue(after)];
-  let equal = 0;
-  while (old[equal] === now[equal]) equal += 1;
-  const shorten = (text: string): string =>
-    oneLine(equal > VALUE_LENGTH - LEAD_LENGTH ? `…${text.slice(equal - LEAD_LENGTH)}` : text, VALUE_LENGTH);
-  return `${path} ${shorten(old)} → ${shorten(now)}`;
+function removeOnce(items: string[], item: string): boolean {
+  const index = items.indexOf(item);
+  if (index >= 0) items.splice(index, 1);
+  return index >= 0;
 }

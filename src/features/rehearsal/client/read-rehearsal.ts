@@ -1,38 +1,17 @@
 /** Computes the report of a rehearsal from the answers under their sources. The report is never stored. */
 import { countOf } from '../../../core/count-of';
 import { omitUndefined } from '../../../core/omit-undefined';
-import { oneLine } from '../../../core/one-line';
-import { type ModelUsage, addUsage } from '../../../core/usage';
-import { mapConcurrently } from '../../../util/map-concurrently';
+import { addUsage } from '../../../core/usage';
 import type { BatchClient } from '../../batch/client/batch-index';
 import { openBatch } from '../../batch/client/start-batch';
-import type { NotRehearsed } from '../call/types';
-import { AnswerStore, READS_AT_ONCE } from './answer-store';
-import { type Difference, compareToolCalls, differsOnlyInText } from './compare-answers';
+import { AnswerStore } from './answer-store';
+import type { Difference } from './compare-answers';
+import { type Excuse, type ScoredDifference, makeExcuse } from './excuse-differences';
+import { isUnscored, listUncheckedAgents, listUnusedProse } from './find-unchecked';
 import { countSteps, groupFindings } from './group-findings';
+import { type CallState, readSteps } from './read-steps';
 import type { CallGroup, Differences, Rehearsal, RehearsalComparison } from './rehearsal';
 import { type PlannedCall, type RehearsalPlan, RehearsalRecords, type RunEnd } from './rehearsal-records';
-
-type CallState =
-  | NotRehearsed
-  | { readonly kind: 'pending' }
-  | { readonly kind: 'failed'; readonly message: string }
-  | {
-      readonly kind: 'compared';
-      readonly differences: readonly Difference[];
-      readonly isUnscored: boolean;
-      readonly usesLocalSettings: boolean;
-      readonly untried: readonly string[];
-      readonly recordedUsage: ModelUsage | undefined;
-    };
-
-const LOWEST_EQUAL_SCORE = 0.5;
-const MESSAGE_LENGTH = 300;
-const DELETED: NotRehearsed = {
-  kind: 'notRehearsed',
-  reason: 'dataMissing',
-  message: 'The task or thread was deleted',
-};
 
 /** Returns the report so far, or undefined if the team has no such rehearsal. Needs no worker. */
 export async function readRehearsal(client: BatchClient, id: string): Promise<Rehearsal | undefined> {
@@ -50,12 +29,13 @@ export async function buildReport(
   { usage, stopped, maxChanged }: Omit<RunEnd, 'isFinished'>,
 ): Promise<Rehearsal> {
   const store = new AnswerStore(client, plan);
-  const states = await mapConcurrently(plan.calls, READS_AT_ONCE, async (call) => ({
-    ...call,
-    ...(await readState(store, call, plan.hasScorer)),
-  }));
+  const states = await readSteps(store, plan);
   const calls = states.filter(({ baseline }) => !baseline);
   const repeated = states.filter(({ baseline }) => baseline);
+  const compared = calls.filter((call) => call.kind === 'compared');
+  const noise = listDifferences(repeated);
+  const excuse = makeExcuse(listDifferences(calls), noise, plan.prose);
+  const warnings = listUnusedProse(compared, plan.prose);
   const withLocalSettings = repeated.filter(
     (call) => call.kind === 'compared' && call.usesLocalSettings,
   ).length;
@@ -67,51 +47,38 @@ export async function buildReport(
     ...(plan.range && { range: plan.range }),
     steps: countSteps(calls),
     calls: calls.length,
-    ...summarize(calls),
+    ...summarize(calls, excuse),
     unreadable: plan.unreadable,
     usage,
-    recordedUsage: addUsage(calls.flatMap((call) => (call.kind === 'compared' && call.recordedUsage) || [])),
-    ...(repeated.length > 0 && { baseline: { ...summarize(repeated), withLocalSettings } }),
+    recordedUsage: addUsage(compared.flatMap((call) => call.recordedUsage ?? [])),
+    ...(repeated.length > 0 && {
+      baseline: { ...summarize(repeated, makeExcuse(noise, noise, plan.prose)), withLocalSettings },
+    }),
     ...(single?.kind === 'rehearsed' && { answers: { recorded: single.recorded, rehearsed: single.answer } }),
     ...omitUndefined({ stopped }),
+    ...(warnings.length > 0 && { warnings }),
   };
   const problems = listProblems(report, maxChanged);
+  if (maxChanged !== undefined) problems.push(...listUncheckedAgents(compared, excuse));
   return { ...report, passed: problems.length === 0, problems };
 }
 
-async function readState(store: AnswerStore, call: PlannedCall, hasScorer: boolean): Promise<CallState> {
-  if (!(await store.hasSource(call))) return DELETED;
-  const outcome = await store.read(call, 'outcome');
-  if (outcome === undefined) return readUnfinished(store, call);
-  if (outcome.kind === 'notRehearsed') return outcome;
-  const { recorded, answer, usesLocalSettings = false } = outcome;
-  const differences = compareToolCalls(recorded, answer);
-  const hasOtherText = differsOnlyInText(recorded, answer);
-  if (hasOtherText && hasScorer) {
-    const verdict = await store.read(call, 'score');
-    if (verdict === undefined) return readUnfinished(store, call);
-    const summary = oneLine(verdict.reason || 'another text', MESSAGE_LENGTH);
-    if (verdict.score < LOWEST_EQUAL_SCORE) differences.push({ kind: 'texts', shape: '', summary });
-  }
-  return {
-    kind: 'compared',
-    differences,
-    usesLocalSettings,
-    untried: outcome.untried ?? [],
-    isUnscored: hasOtherText && !hasScorer,
-    recordedUsage: recorded.usage,
-  };
+function listDifferences(calls: readonly CallState[]): ScoredDifference[] {
+  return calls.flatMap((call) => (call.kind === 'compared' ? call.differences : []));
 }
 
-async function readUnfinished(store: AnswerStore, call: PlannedCall): Promise<CallState> {
-  const message = await store.read(call, 'failure');
-  return message === undefined ? { kind: 'pending' } : { kind: 'failed', message };
+function addVerdict(difference: ScoredDifference): ScoredDifference {
+  const { aspect, summary, verdict: { reason } = {} } = difference;
+  if (!reason) return difference;
+  return { ...difference, summary: aspect === 'answer' ? reason : `${summary}: ${reason}` };
 }
 
-function summarize(calls: readonly (PlannedCall & CallState)[]): RehearsalComparison {
+function summarize(calls: readonly CallState[], excuse: Excuse): RehearsalComparison {
   const compared = calls.filter((call) => call.kind === 'compared');
   const skipped = calls.filter((call) => call.kind === 'notRehearsed');
-  const findings = compared.flatMap(({ ref, differences }) => differences.map((one) => ({ ...one, ref })));
+  const differences = listDifferences(calls);
+  const scored = differences.filter((one) => !isUnscored(one));
+  const findings = scored.filter((one) => excuse(one) === undefined).map(addVerdict);
   const untried = compared.flatMap((call) => call.untried.map((message) => ({ ...call, message })));
   const collect = (kind: Difference['kind']): Differences => {
     const own = findings.filter((one) => one.kind === kind);
@@ -123,7 +90,10 @@ function summarize(calls: readonly (PlannedCall & CallState)[]): RehearsalCompar
     writes: collect('writes'),
     reads: collect('reads'),
     texts: collect('texts'),
-    unscored: compared.filter(({ isUnscored }) => isUnscored).length,
+    excused: (['judge', 'prose', 'baseline', 'order'] as const).flatMap((reason) =>
+      groupFindings(scored.filter((one) => excuse(one) === reason)).map((group) => ({ reason, ...group })),
+    ),
+    unscored: differences.length - scored.length,
     notRehearsed: [...new Set(skipped.map(({ reason }) => reason))].flatMap((reason) =>
       groupMessages(skipped.filter((one) => one.reason === reason)).map((group) => ({ reason, ...group })),
     ),
@@ -134,9 +104,7 @@ function summarize(calls: readonly (PlannedCall & CallState)[]): RehearsalCompar
 }
 
 function groupMessages(calls: readonly (PlannedCall & { readonly message: string })[]): CallGroup[] {
-  return groupFindings(
-    calls.map(({ ref, message }) => ({ ref, shape: '', summary: oneLine(message, MESSAGE_LENGTH) })),
-  );
+  return groupFindings(calls.map(({ ref, message }) => ({ ref, shape: '', summary: message })));
 }
 
 function listProblems(

@@ -1,4 +1,4 @@
-/** The rehearsal's own records, `rehearsals/TEAM/ID`. They hold only ids and counts. */
+/** The rehearsal's own records, `rehearsals/TEAM/ID`. They hold only ids, counts and options. */
 import { randomBytes } from 'node:crypto';
 import { CadreError } from '../../../core/failures';
 import { type DeletingStore, canDelete } from '../../../storage/owner-folder';
@@ -19,6 +19,9 @@ export interface PlannedCall {
 export interface RehearsalPlan extends Pick<Rehearsal, 'id' | 'startedAt' | 'range' | 'unreadable'> {
   readonly calls: readonly PlannedCall[];
   readonly hasScorer: boolean;
+  /** Absent in a plan of 0.3.0, whose scorer gets no tool inputs. */
+  readonly scoresFields?: true;
+  readonly prose?: readonly string[];
 }
 
 /** The end of one run. A killed process leaves none. */

@@ -16,9 +16,14 @@ export interface RehearsalOptions extends TaskSelection {
   readonly model?: string;
   /** Replaces the instructions of the rehearsed agent. */
   readonly instructions?: string;
-  /** Also repeats each unchanged request, to show how much the model varies. Default false. */
+  /** Also repeats each unchanged request. A text field whose wording varies there does not count. Default false. */
   readonly baseline?: boolean;
-  /** Scores a new text (`output`) against the recorded one (`expected`). Below 0.5, it has changed. Default: texts do not count. */
+  /** Text fields whose wording does not count: `note` for every tool, `refund.note` or `output.reason`. */
+  readonly prose?: readonly string[];
+  /**
+   * Scores a new text (`output`) against the recorded one (`expected`). Below 0.5, it has changed.
+   * Default: the text of a field counts if it differs, and the plain text of an answer is not compared.
+   */
   readonly scorer?: 'exact' | { readonly judge: string } | ScoreFunction;
   /** Largest number of changed steps that passes. Every call but a summary must then have been compared, and no change be `untried`. */
   readonly maxChanged?: number;
@@ -45,28 +50,49 @@ export interface RehearsalEstimate extends Pick<Rehearsal, 'range'> {
   }[];
 }
 
+/** The whole values of one difference. For new and lost tool calls, they are lists of calls. */
+export interface FieldChange {
+  readonly call: CallRef;
+  /** The field with its list positions, such as `order.items.0.price`. */
+  readonly path?: string;
+  /** Absent if that answer lacks the field. */
+  readonly before?: unknown;
+  readonly after?: unknown;
+}
+
 /** Calls with the same difference or problem. */
 export interface CallGroup {
   readonly summary: string;
   readonly steps: number;
   readonly calls: readonly CallRef[];
+  /** Present if a field differs, such as `refund.total` or `output.approve`. */
+  readonly field?: string;
+  /** The first one is the example in `summary`. */
+  readonly changes?: readonly FieldChange[];
+}
+
+/** Differences that do not count. `judge` includes a scorer, and `order` is the order of reads. */
+export interface ExcusedGroup extends CallGroup {
+  readonly reason: 'judge' | 'prose' | 'baseline' | 'order';
 }
 
 export interface Differences {
   readonly steps: number;
-  /** The largest group comes first. */
+  /** Numbers, booleans, choices and ids come before texts. Among those, the largest group comes first. */
   readonly groups: readonly CallGroup[];
 }
 
 export interface RehearsalComparison {
   /** Number of calls whose answers were compared. */
   readonly compared: number;
-  /** Number of steps with any difference. */
+  /** Number of steps with a difference that counts. */
   readonly changed: number;
   readonly writes: Differences;
   readonly reads: Differences;
+  /** The fields of structured outputs, and the plain texts that a scorer has rejected. */
   readonly texts: Differences;
-  /** Number of calls with the same tool calls and another text, if there is no scorer. */
+  readonly excused: readonly ExcusedGroup[];
+  /** Number of calls with the same tool calls and another plain text, if there is no scorer. */
   readonly unscored: number;
   readonly notRehearsed: readonly (CallGroup & { readonly reason: string })[];
   /** Changes that a new answer cannot show, such as another `prompt`. They fail a gate. Absent if there are none. */
@@ -100,4 +126,6 @@ export interface Rehearsal extends RehearsalComparison {
   readonly passed: boolean;
   /** The reasons why `passed` is false. */
   readonly problems: readonly string[];
+  /** Present if a name in `prose` matches no text field. */
+  readonly warnings?: readonly string[];
 }

@@ -26,6 +26,7 @@ const OPTIONS = {
   model: true,
   instructions: true,
   baseline: true,
+  prose: true,
   scorer: true,
   maxChanged: true,
   atOnce: true,
@@ -43,7 +44,7 @@ export function checkOptions(options: GivenOptions): void {
   const unknown = Object.keys(options).find((name) => !Object.hasOwn(OPTIONS, name));
   if (unknown !== undefined)
     throw inputInvalid('each option', `one of ${Object.keys(OPTIONS).join(', ')}`, unknown);
-  const { team, budget, baseline = false, scorer = 'exact' } = options;
+  const { team, budget, baseline = false, scorer = 'exact', prose = [] } = options;
   if (!Array.isArray(team?.agents)) throw inputInvalid('`team`', 'a result of defineTeam', typeof team);
   checkSelection(options);
   if (budget !== undefined) {
@@ -57,6 +58,8 @@ export function checkOptions(options: GivenOptions): void {
       throw inputInvalid(`\`${name}\``, 'a text that is not empty', text);
   }
   if (typeof baseline !== 'boolean') throw inputInvalid('`baseline`', 'true or false', baseline);
+  if (!Array.isArray(prose) || prose.some((name) => typeof name !== 'string' || name.trim() === ''))
+    throw inputInvalid('`prose`', 'a list of fields, such as note, refund.note or output.reason', prose);
   if (scorer !== 'exact' && typeof scorer !== 'function' && !(isRecord(scorer) && 'judge' in scorer))
     throw inputInvalid('the scorer', '"exact", a function or { judge: AGENT }', scorer);
   checkWholeNumber('maxChanged', options.maxChanged, 0);

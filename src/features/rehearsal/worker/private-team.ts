@@ -13,7 +13,7 @@ import { outageOf } from '../../../core/store-outage';
 import { type CallSource, rehearseCall } from '../call/rehearse-call';
 import type { CallChange } from '../call/types';
 import { type AnswerStore, SourceDeleted } from '../client/answer-store';
-import { differsOnlyInText } from '../client/compare-answers';
+import { listQuestions } from '../client/excuse-differences';
 import type { PlannedCall, RehearsalPlan } from '../client/rehearsal-records';
 import type { ScoreText } from './score-text';
 import { SourceCalls, ignoreDeletion } from './source-calls';
@@ -68,7 +68,7 @@ export function makePrivateTeam(
 }
 
 async function answerAndScore(
-  { store, source, change, scoreText }: RehearsalWork,
+  { plan, store, source, change, scoreText }: RehearsalWork,
   call: PlannedCall,
   attempt: AgentContext,
 ): Promise<void> {
@@ -81,13 +81,10 @@ async function answerAndScore(
     outcome = await store.write(call, 'outcome', made);
   }
   if (outcome.kind !== 'rehearsed' || scoreText === undefined) return;
-  const { input, answer, recorded } = outcome;
-  if (!differsOnlyInText(recorded, answer) || (await store.read(call, 'score'))) return;
-  await store.write(
-    call,
-    'score',
-    await scoreText({ input, output: answer.text, expected: recorded.text }, context),
-  );
+  for (const { record, output, expected } of listQuestions(outcome, plan)) {
+    if (await store.read(call, record)) continue;
+    await store.write(call, record, await scoreText({ input: outcome.input, output, expected }, context));
+  }
 }
 
 /** Stores the message under the source, because it may quote the conversation. Returns an error without it. */

@@ -12,7 +12,12 @@ import { estimateCall } from '../call/rehearse-call';
 import { AnswerStore, READS_AT_ONCE } from '../client/answer-store';
 import { buildReport } from '../client/read-rehearsal';
 import type { Rehearsal, RehearsalEstimate } from '../client/rehearsal';
-import { RehearsalRecords, formatIdPrefix, makeRehearsalId } from '../client/rehearsal-records';
+import {
+  type RehearsalPlan,
+  RehearsalRecords,
+  formatIdPrefix,
+  makeRehearsalId,
+} from '../client/rehearsal-records';
 import { stopAbandoned } from '../client/stop-workflows';
 import { type GivenOptions, checkOptions, pickSelection } from './check-options';
 import { findUnfinished } from './find-unfinished';
@@ -40,10 +45,12 @@ export async function rehearse(
 
   await stopAbandoned(client);
   const earlier = mayContinue ? await findUnfinished(client, prefix, { source, change, signal }) : undefined;
-  const plan = earlier ?? {
+  const plan: RehearsalPlan = earlier ?? {
     id: makeRehearsalId(prefix, startedAt),
     startedAt,
     hasScorer: scoreText !== undefined,
+    scoresFields: true,
+    ...omitUndefined({ prose: options.prose }),
     ...((range.since ?? range.until) !== undefined && { range }),
     ...(await selectCalls(client, source.records, { ...options, ...range })),
   };
@@ -77,13 +84,14 @@ export async function rehearse(
 
 /** Identifies the work. It has the selection as it was given, so `1d` stays the same while time passes. */
 function makeFingerprint(options: GivenOptions): string {
-  const { team, only, model, instructions, baseline = false, scorer } = options;
+  const { team, only, model, instructions, baseline = false, scorer, prose = [] } = options;
   return JSON.stringify([
     teamHash(team.agents ?? [], team.tasks),
     pickSelection(options),
     [only?.id, only?.step, only?.call],
     [model, instructions, baseline],
     typeof scorer === 'function' ? String(scorer) : scorer,
+    ...[...new Set(prose)].sort(),
   ]);
 }
 

@@ -5,6 +5,13 @@ import { displayMessage, displayStep } from '../../../../core/display-names';
 import type { CallAnswer } from '../../../rehearsal/call/types';
 import type { CallGroup, RehearsalComparison } from '../../../rehearsal/client/rehearsal';
 import { formatCost } from '../../../rehearsal/format/cost';
+import {
+  formatSame,
+  formatUnscored,
+  listChangedSections,
+  listExcusedSections,
+  shortenSummary,
+} from '../../../rehearsal/format/summary';
 import type { ShownRehearsal } from '../../list-api';
 import { Fact } from '../batch/fact';
 import { call } from '../data/call';
@@ -27,12 +34,6 @@ export const REHEARSAL_TONES = {
   incomplete: 'asks',
   unreadable: 'bad',
 } as const;
-
-const VERBS = [
-  ['writes', 'write'],
-  ['reads', 'read'],
-  ['texts', 'answer'],
-] as const;
 
 export function RehearsalReport({ id }: { readonly id: string }): JSX.Element {
   return (
@@ -65,7 +66,7 @@ function Report({ report }: { readonly report: ShownRehearsal }): JSX.Element {
       )}
       {stopped && <Failure failure={{ ...stopped, message: displayMessage(stopped.message) }} />}
       {state !== 'running' &&
-        problems.map((problem) => (
+        [...problems, ...(report.warnings ?? [])].map((problem) => (
           <p key={problem} class="problem">
             <Commands text={`${problem}.`} />
           </p>
@@ -107,21 +108,17 @@ function Report({ report }: { readonly report: ShownRehearsal }): JSX.Element {
 }
 
 function Comparison({ comparison }: { readonly comparison: RehearsalComparison }): JSX.Element {
-  const { compared, changed, unscored, notRehearsed, failed, pending } = comparison;
+  const { unscored, notRehearsed, failed, pending } = comparison;
+  const same = formatSame(comparison);
   return (
     <>
-      {VERBS.map(([kind, verb]) => (
-        <Groups
-          key={kind}
-          title={`${countOf(comparison[kind].steps, 'step')} would ${verb} differently`}
-          groups={comparison[kind].groups}
-        />
+      {same && <p>{same}.</p>}
+      {[...listChangedSections(comparison), ...listExcusedSections(comparison)].map(({ title, groups }) => (
+        <Groups key={title} title={title} groups={groups} />
       ))}
-      {compared > 0 && changed === 0 && <p>Same tool calls in {countOf(compared, 'compared answer')}.</p>}
       {unscored > 0 && (
         <p class="faint">
-          {countOf(unscored, 'answer')} with another text, which counts only with <code>--judge</code> or{' '}
-          <code>--scorer</code>.
+          <Commands text={`${formatUnscored(unscored)}.`} />
         </p>
       )}
       <Groups title="Not rehearsed" groups={notRehearsed} />
@@ -144,12 +141,12 @@ function Groups({
     <>
       <h3>{title}</h3>
       <GrowingList items={groups} first={10} class="report-rows">
-        {({ summary, calls }) => (
+        {(group) => (
           <>
-            <span class="faint">{countOf(calls.length, 'call')}</span>
+            <span class="faint">{countOf(group.calls.length, 'call')}</span>
             <div>
-              <strong>{summary}</strong>
-              <GrowingList items={calls} first={3}>
+              <strong>{shortenSummary(group)}</strong>
+              <GrowingList items={group.calls} first={3}>
                 {({ task, step, call: number }) => (
                   <Link to={`${taskPath(task)}?step=${encodeURIComponent(step)}&call=${number}`}>
                     {task}, call {number} of {displayStep(step)}
