@@ -10,6 +10,7 @@ import { type CommonFlags, withCommonOptions } from '../options/connection-optio
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import { type Output, count, stamp } from '../output';
+import { warnOfRetention } from '../options/selection-flags';
 import { openSession } from '../session';
 import { writeRange } from '../write-range';
 import { formatUnreadable } from '../../format/unreadable';
@@ -166,6 +167,7 @@ async function showTotal({ by, since, ...flags }: CostFlags, output: Output): Pr
     writeRange(from, { since }, output);
     output.value(cost);
     writeAll(cost, session.config.cadre, output);
+    await warnOfRetention(session.client.temporal, from, output);
     return EXIT.done;
   } finally {
     await session.close();

@@ -94,13 +94,13 @@ export async function* checkTasks(
 export async function* selectEarlierTasks(
   source: SelectionSource,
   cadre: string,
-  { since, ...others }: FixedSelection,
+  { since, until: _until, ...selection }: FixedSelection,
+  isWanted: (task: TaskSummary) => boolean = () => true,
 ): AsyncGenerator<SelectedTask> {
   if (since === undefined) return;
-  // Only the labels of a resume have the start of its original.
-  const mayBeEarlier = ({ id, startedAt }: TaskSummary): boolean =>
-    startedAt < since || originalId(id) !== id;
-  const { until: _until, ...selection } = others;
+  // Only later reads find the first start of a resume or a batch.
+  const mayBeEarlier = (task: TaskSummary): boolean =>
+    (task.startedAt < since || task.kind === 'batch' || originalId(task.id) !== task.id) && isWanted(task);
   for await (const { matches } of checkTasks(source, cadre, selection, false, mayBeEarlier, since))
     yield* matches.filter(({ startedAt }) => startedAt < since);
 }

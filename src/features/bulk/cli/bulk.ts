@@ -9,14 +9,17 @@ import {
   withSelectionOptions,
 } from '../../../cli/options/selection-flags';
 import { withWorkerOptions } from '../../../cli/options/worker-flags';
-import type { Output } from '../../../cli/output';
+import { type Output, count } from '../../../cli/output';
 import { withRepairWorker } from '../../../cli/repair/with-repair-worker';
 import { type Session, openSession } from '../../../cli/session';
 import { hasWorker } from '../../../cli/with-worker';
 import { writeRange } from '../../../cli/write-range';
 import { WORKER_TIME_LIMIT } from '../../../client/deployment/no-worker';
+import { selectEarlierTasks } from '../../../client/listing/select-tasks';
+import type { TaskSummary } from '../../../client/task/list-tasks';
 import { CadreError } from '../../../core/failures';
-import { type TaskSelection, isEmptySelection } from '../../../core/selection';
+import { type FixedSelection, type TaskSelection, isEmptySelection } from '../../../core/selection';
+import { firstFew } from '../../../util/first-few';
 import { type ConfirmFlags, formatCommand, typedSelection } from '../../undo/cli/confirmation';
 import { validToken } from '../../undo/client/selection/preview-records';
 import { type ConfirmedList, PREVIEW_METHODS, applyList, readList } from '../client/bulk';
@@ -76,11 +79,30 @@ async function showPreview({ action, selection, session, flags, output }: Run): 
   for (const line of formatBulkPreview(preview)) output.line(line);
   if (preview.items.length + preview.left.length === 0)
     for (const line of formatUnknownNames(selection, session.config)) output.line(line);
+  await warnOfEarlier(action, session, preview.selection, output);
   const command = preview.items.length === 0 ? undefined : formatCommand(action, preview, flags);
   if (command !== undefined)
     for (const line of [`To ${action} exactly this list, run:`, `  ${command}`]) output.line(line);
   output.value({ ...preview, command });
   return EXIT.done;
+}
+
+/** Names the running tasks that the selection misses only because they began before its range. */
+async function warnOfEarlier(
+  action: BulkAction,
+  { client }: Session,
+  selection: FixedSelection,
+  output: Output,
+): Promise<void> {
+  const isWanted = ({ status, needsAttention }: TaskSummary): boolean =>
+    action === 'retry' ? needsAttention !== undefined : status === 'running';
+  const ids: string[] = [];
+  for await (const { id } of selectEarlierTasks(client, client.cadre, selection, isWanted)) ids.push(id);
+  if (ids.length === 0) return;
+  const tasks = count(ids.length, action === 'retry' ? 'waiting task' : 'running task');
+  output.line(
+    `${output.paint('yellow', '!')} ${tasks} began before the range: ${firstFew(ids)}. To include such tasks, use an earlier --since.`,
+  );
 }
 
 async function confirm({ action, selection, session, flags, output }: Run, token: string): Promise<number> {

@@ -12,6 +12,7 @@ import {
   type SelectionFlags,
   formatUnknownNames,
   selectionOfFlags,
+  warnOfRetention,
   withSelectionOptions,
 } from '../../../cli/options/selection-flags';
 import { wholeNumber } from '../../../cli/options/whole-number';
@@ -125,6 +126,7 @@ async function run(options: GivenOptions, flags: RehearseFlags, output: Output):
   const { signal } = interrupt;
   try {
     session = await openSessionWithServer(flags, output, signal);
+    await warnOfRetention(session.client.temporal, selectionOfFlags(flags), output);
     const report = await rehearse(session.client, {
       ...options,
       signal,

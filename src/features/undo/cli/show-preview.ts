@@ -45,7 +45,8 @@ export async function showPreview(flags: UndoFlags, output: Output): Promise<num
       ? narrowPreview(client, selection, ids, token)
       : client.previewUndo(selection));
     writeRange(preview.selection, flags, output);
-    for (const line of formatSelectionPreview(preview)) output.line(line);
+    if (ids?.length === 0) warn(NO_ROWS.message);
+    else for (const line of formatSelectionPreview(preview)) output.line(line);
     if (preview.runs.length + preview.left.length === 0)
       for (const line of formatUnknownNames(selection, config)) output.line(line);
     if (out !== undefined) await saveRows(out, preview, output);

@@ -178,6 +178,14 @@ test('the preview names work that began earlier and acted within the range', asy
   const waiting = [await start('acts', [0, 2]), await start('idle', [0])];
   const since = Date.now() + 1;
   await until(() => Date.now() > since);
+  // The list shows an ended task as running for a moment.
+  await until(async () => {
+    const statuses: string[] = [];
+    for await (const { status } of client.list({ tenant: 'range' })) statuses.push(status);
+    return statuses.join() === 'running,running,completed';
+  }, 20_000);
+  const { stdout } = await cli.run(['cancel', '--tenant', 'range', '--since', new Date(since).toISOString()]);
+  expect(stdout).toContain('2 running tasks began before the range');
   for (const task of waiting) await task.send('go');
   for (const task of waiting) await task.result();
   await preview({ tenant: 'range' }, 2, 1);
