@@ -1,0 +1,21 @@
+import { z } from 'zod';
+import type { AgentContext } from '../../../../src/activities/agent-context';
+import { omitAddedParagraphs } from '../../../../src/features/page/cli/added-paragraphs';
+import { completeInstructions, withLastCallRule } from '../../../../src/models/loop/instructions';
+import { MEMORY_RULE } from '../../../../src/models/memory/user-memory';
+import { structured } from '../../../../src/models/output/structured';
+
+const { paragraphs: schema } = structured({} as AgentContext, z.object({ dollars: z.number() }));
+const memory = `${MEMORY_RULE}\n[1a2b] "Likes tea"`;
+
+test.each(['', 'Refund $40.\n\nBe brief.', `${MEMORY_RULE}\n\nThat was a quote.`])(
+  'the instructions %p are offered for editing without the paragraphs that a rehearsal adds again',
+  (own) => {
+    for (const system of [[], schema, [memory], [...schema, memory]])
+      for (const hasTools of [true, false]) {
+        const whole = completeInstructions(own, { system, hasMarkedInstructions: false }, hasTools, []);
+        for (const recorded of [whole, withLastCallRule(whole, 'no steps are left')])
+          expect(omitAddedParagraphs(recorded as string)).toBe(own);
+      }
+  },
+);
