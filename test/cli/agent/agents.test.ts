@@ -201,7 +201,9 @@ describe('after some tasks', () => {
     expect(await Promise.all([new Date(second).toISOString(), '1h'].map(since))).toEqual([['two'], all]);
     const none = await run('agent', 'judge', 'decisions', '--since', '1ms');
     sane(none);
-    expect(none.stdout).toMatch(/^No decisions of judge since [\d:T-]{19} UTC\n$/);
+    expect(none.stdout).toMatch(
+      /^Range: from [\d: -]{19} UTC.*\nNo decisions of judge since [\d:T-]{19} UTC\n$/,
+    );
   });
 
   test('messages that a replica rejected or cannot read yet are shown', async () => {

@@ -74,9 +74,9 @@ async function prune(
   try {
     const report = await session.client.prune({ olderThan, remove: yes, expired, keepThreads });
     const { before, deletions, refused, failed, uploads, undos = [], shrunk = [] } = report;
-    writeRange({ until: before }, { until: olderThan }, output);
     const verb = yes ? 'Deleted' : 'Would delete';
     output.line(`${verb} ${count(deletions.length, 'item')} last active before ${stamp(before)} UTC.`);
+    writeRange({ until: before }, { until: olderThan }, output);
     if (deletions.length > 0) output.table(deletions.map((one) => [one.kind, one.id, amounts(one)]));
     if (uploads > 0) output.line(`${verb} ${count(uploads, 'uploaded file')} that no task has used.`);
     if (undos.length > 0)

@@ -64,11 +64,20 @@ test('prune lists, then deletes a fork before its original, and expired data onl
   expect(await stage.records()).toEqual([]);
 });
 
-test.each(['30', 'soon', '-1d'])('prune rejects the age %s', async (olderThan) => {
-  await expect(stage.client.prune({ olderThan: olderThan as '1d', remove: true })).rejects.toMatchObject({
-    type: 'InputInvalid',
-  });
+test('prune takes a pasted time, and echoes it with its zone', async () => {
+  const { stdout, stderr } = await cli.run(['prune', '--older-than', '2026-01-05 15:00:00 +0100', '--json']);
+  expect(stderr).toContain('Range: until 2026-01-05 14:00:00 UTC');
+  expect(JSON.parse(stdout)).toMatchObject({ range: { until: '2026-01-05T14:00:00.000Z' } });
 });
+
+test.each(['30', 'soon', '-1d', '1767621600', '2999-01-01'])(
+  'prune rejects the age %s',
+  async (olderThan) => {
+    await expect(stage.client.prune({ olderThan: olderThan as '1d', remove: true })).rejects.toMatchObject({
+      type: 'InputInvalid',
+    });
+  },
+);
 
 longTest(
   "a thread whose deletion was killed is in its owner's list, and the next deletion finishes",

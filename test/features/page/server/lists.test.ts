@@ -247,6 +247,7 @@ describe('in a browser', () => {
     await page.reload();
     await page.locator('.task-row').getByText('The card was stolen').waitFor();
     expect(await page.locator('.task-row').count()).toBe(1);
+    await page.getByText(/^Range: from [\d: -]{19} UTC/).waitFor();
     for (const verb of ['undo', 'retry', 'cancel'])
       await page
         .getByText(`cadre ${verb} --tenant globex --since '2 h' --cadre ${cadre.client.cadre}`)
