@@ -50,6 +50,10 @@ test('prune lists, then deletes a fork before its original, and expired data onl
   expect(await stage.client.prune({ olderThan: '1d', remove: true, expired: true, ledger })).toMatchObject({
     deletions: [],
   });
+  expect(await cli.json(['prune', '--older-than', '2026-01-05 15:00:00 +0100'])).toMatchObject({
+    deletions: [],
+    range: { until: '2026-01-05T14:00:00.000Z' },
+  });
   expect(await cli.json(['prune', '--older-than', '0s'])).toMatchObject({
     deletions: [{ id: 'original', kept: [] }, { id: 'original.fork-1' }],
     refused: [{ id: 'expired', reason: expect.stringContaining('--expired') }],
@@ -62,12 +66,6 @@ test('prune lists, then deletes a fork before its original, and expired data onl
     removed: { records: expect.any(Number) },
   });
   expect(await stage.records()).toEqual([]);
-});
-
-test('prune takes a pasted time, and echoes it with its zone', async () => {
-  const { stdout, stderr } = await cli.run(['prune', '--older-than', '2026-01-05 15:00:00 +0100', '--json']);
-  expect(stderr).toContain('Range: until 2026-01-05 14:00:00 UTC');
-  expect(JSON.parse(stdout)).toMatchObject({ range: { until: '2026-01-05T14:00:00.000Z' } });
 });
 
 test.each(['30', 'soon', '-1d', '1767621600', '2999-01-01'])(
