@@ -75,7 +75,7 @@ export async function narrowPreview(
       ...(keys.size === 0 ? [NO_ROWS] : warnOfRemovals(first, leftOut, keys)),
     ],
   });
-  const { rows } = await readStoredRows(client, { ...first, runs: [], left }, 0, Infinity);
+  const rows = await readStoredRows(client, { ...first, runs: [], left }, 0, Infinity);
   return { ...preview, effects: [...preview.effects, ...rows] };
 }
 
