@@ -1,13 +1,14 @@
 /** Takes back saves with the reversals in their receipts. A repeated call counts once. */
 import { MESSAGE_VERSION } from '../../core/agent/agent-messages';
 import { memberFor } from '../../core/agent/members';
-import { type Reversal, newestFirst, reverseCounters } from '../../core/crdt/reversal';
+import { type KeyReversal, type Reversal, newestFirst, reverseCounters } from '../../core/crdt/reversal';
 import { CadreError, type FailureInfo } from '../../core/failures';
 import { jsonBytes } from '../../core/json';
 import type { Save } from '../../core/task/save-state';
 import { userOfTarget } from '../../core/task/saves';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { readReceipt, writeReceipt } from '../../storage/knowledge/receipts';
+import { type SavedReversal, UndoneWrites } from '../../storage/knowledge/undone-writes';
 import { UserStore } from '../../storage/knowledge/user-store';
 import { digest } from '../../util/digest';
 import { mapConcurrently } from '../../util/map-concurrently';
@@ -25,8 +26,6 @@ export interface TakeBackOptions {
 
 /** A failure, `waits` if a replica has not processed a message yet, or undefined if the saves are taken back. */
 export type TakeBackResult = FailureInfo | 'waits' | undefined;
-
-type DatedReversal = Reversal & { readonly deletedAt: number | undefined };
 
 /** Groups saves by the knowledge that they changed: first the team's, and then that of each user. */
 export function groupSaves(saves: readonly Save[]): Save[][] {
@@ -50,30 +49,61 @@ export async function takeBackGroup(
   const names = group.map(({ receipt, row }) => `${receipt} ${row}`).sort();
   const id = `undo-${digest(names.join('\n'), 32)}`;
   const { target, receipt } = group.reduce((first, one) => (one.receipt < first.receipt ? one : first));
-  const user = userOfTarget(target);
-  const { artifacts } = dependencies;
-  const marker = `${receipt}/${id}`;
-  let reversals: DatedReversal[];
+  const { artifacts, replicas } = dependencies;
+  const undone = new UndoneWrites(artifacts, replicas.team, userOfTarget(target));
+  const isLast = options.isLast === true;
+  const tolerate = <Value>(work: Promise<Value>, fallback: Value): Promise<Value> =>
+    isLast ? work.catch((error: unknown) => (unlessOutage(error), fallback)) : work;
+  let reversals: SavedReversal[];
   try {
-    reversals = await readReversals(artifacts, group, options.isLast === true);
-    if (user !== undefined) return await takeBackForUser(artifacts, user, reversals, marker);
+    reversals = await readReversals(artifacts, group, isLast);
+    await tolerate(undone.add(reversals.filter(hasKey)), undefined);
   } catch (error) {
     return unlessOutage(error);
   }
-  const member = memberFor({ name: target, replicas: dependencies.agents.get(target)?.replicas ?? 1 }, id);
+  const send = (name: string, list: readonly SavedReversal[]): Promise<TakeBackResult> =>
+    sendReversals(dependencies, list, { ...options, target, receipt, group: id, id: name });
+  const sentChains = new Set<string>();
+  /** Sends the reversals of keys with undone earlier values, until no concurrent undo has added such a value. */
+  const sendChains = async (): Promise<TakeBackResult> => {
+    for (;;) {
+      const chain = await tolerate(undone.readChain(reversals.filter(hasKey)), []).catch(unlessOutage);
+      if (!Array.isArray(chain)) return chain;
+      const name = `${id}-${digest(JSON.stringify(chain), 16)}`;
+      if (chain.length === 0 || sentChains.has(name)) return undefined;
+      sentChains.add(name);
+      const result = await send(name, chain);
+      if (result !== undefined) return result;
+    }
+  };
+  // Of two concurrent undos, one sees the note of the other after its own write, or finds the restored value.
+  return (await sendChains()) ?? (await send(id, reversals)) ?? sendChains();
+}
+
+interface SendOptions extends TakeBackOptions, Pick<Save, 'target' | 'receipt'> {
+  /** The id of the group, which selects the replica. */
+  readonly group: string;
+  /** The same in each try with these reversals. */
+  readonly id: string;
+}
+
+async function sendReversals(
+  dependencies: SaveDependencies,
+  reversals: readonly SavedReversal[],
+  { target, receipt, group, id, task, isSent }: SendOptions,
+): Promise<TakeBackResult> {
+  const user = userOfTarget(target);
+  const marker = `${receipt}/${id}`;
+  if (user !== undefined)
+    return takeBackForUser(dependencies.artifacts, user, reversals, marker).catch(unlessOutage);
+  const member = memberFor({ name: target, replicas: dependencies.agents.get(target)?.replicas ?? 1 }, group);
   for (const [index, part] of split(inOrder(reversals)).entries()) {
-    const message = {
-      id: `${id}#${index}`,
-      task: options.task,
-      decisions: [],
-      operations: [],
-      reversals: part,
-    };
+    const message = { id: `${id}#${index}`, task, decisions: [], operations: [], reversals: part };
     const sent = await deliver(
       dependencies,
       member,
       { version: MESSAGE_VERSION, ...message },
-      { name: `${marker}-${index}`, isSent: options.isSent },
+      { name: `${marker}-${index}`, isSent },
     );
     if (sent === 'waits' || 'type' in sent) return sent;
     if (sent.refusal !== undefined) return sent.refusal;
@@ -85,12 +115,12 @@ export async function takeBackGroup(
 async function takeBackForUser(
   artifacts: ArtifactStore,
   user: string,
-  reversals: readonly DatedReversal[],
+  reversals: readonly SavedReversal[],
   marker: string,
 ): Promise<undefined> {
   if ((await readReceipt(artifacts, marker)) !== undefined) return;
   await new UserStore(artifacts, user).takeBack(marker, (deletedAt) =>
-    inOrder(reversals.filter((one) => one.deletedAt === deletedAt)),
+    inOrder(reversals.filter((one) => one.deletedAt === deletedAt)).map(withAllCopies),
   );
   await writeReceipt(artifacts, marker, { reversals: [] });
 }
@@ -100,11 +130,11 @@ async function readReversals(
   artifacts: ArtifactStore,
   saves: readonly Save[],
   isLast: boolean,
-): Promise<DatedReversal[]> {
+): Promise<SavedReversal[]> {
   const undoneRows = new Map<string, Set<number | undefined>>();
   for (const { receipt, row } of saves)
     undoneRows.set(receipt, (undoneRows.get(receipt) ?? new Set()).add(row));
-  const read = async (name: string): Promise<DatedReversal[]> => {
+  const read = async (name: string): Promise<SavedReversal[]> => {
     const receipt = await readReceipt(artifacts, name);
     if (receipt === undefined)
       throw new CadreError(
@@ -113,7 +143,7 @@ async function readReversals(
       );
     const deletedAt = receipt.version?.deletedAt;
     return receipt.reversals.flatMap(({ rows = [], ...reversal }) =>
-      rows.every((row) => undoneRows.get(name)?.has(row)) ? [{ ...reversal, deletedAt }] : [],
+      rows.every((row) => undoneRows.get(name)?.has(row)) ? [{ ...reversal, receipt: name, deletedAt }] : [],
     );
   };
   const lists = await mapConcurrently([...undoneRows.keys()].sort(), READS_AT_ONCE, (name) =>
@@ -123,11 +153,13 @@ async function readReversals(
 }
 
 /** Returns one change for each counter, and then the keys. */
-function inOrder(reversals: readonly DatedReversal[]): Reversal[] {
+function inOrder(reversals: readonly SavedReversal[]): Reversal[] {
   const saved = reversals.flatMap(({ type, name, ...one }) =>
     'by' in one ? [{ type, name, by: -one.by }] : [],
   );
-  const keys = reversals.flatMap(({ deletedAt: _deletedAt, ...one }) => ('written' in one ? [one] : []));
+  const keys = reversals
+    .filter(hasKey)
+    .map(({ type, name, key, written, replaced }) => ({ type, name, key, written, replaced }));
   return [...reverseCounters(saved), ...newestFirst(keys)];
 }
 
@@ -141,7 +173,16 @@ function split(reversals: readonly Reversal[]): Reversal[][] {
       bytes = more;
       parts.push([]);
     }
-    parts.at(-1)?.push(reversal);
+    // The parts must be those of earlier releases, so the flag does not count towards the size.
+    parts.at(-1)?.push(withAllCopies(reversal));
   }
   return parts;
+}
+
+function withAllCopies(reversal: Reversal): Reversal {
+  return 'written' in reversal ? { ...reversal, allCopies: true } : reversal;
+}
+
+function hasKey(reversal: SavedReversal): reversal is SavedReversal<KeyReversal> {
+  return 'written' in reversal;
 }

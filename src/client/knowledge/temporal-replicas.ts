@@ -82,6 +82,10 @@ export class TemporalReplicas implements Replicas {
     this.signals = new PacedSignals(client);
   }
 
+  get team(): { readonly namespace: string; readonly cadre: string } {
+    return { namespace: this.client.options.namespace, cadre: this.cadre };
+  }
+
   async remember(member: Member, message: Remember): Promise<void> {
     const options = {
       ...this.startOptions(member),

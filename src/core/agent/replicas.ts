@@ -25,6 +25,8 @@ export type TeamKnowledge = KnowledgePart & { readonly isBehind?: true };
  * Temporal's errors.
  */
 export interface Replicas {
+  /** Identifies the team in a store that several teams share. */
+  readonly team?: { readonly namespace: string; readonly cadre: string };
   /** Sends a message to `member`. Starts `member` if it does not exist. */
   remember(member: Member, message: Remember): Promise<void>;
   /**

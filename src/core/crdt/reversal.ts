@@ -5,8 +5,10 @@
  * 2. A key loses the saved write if nothing has replaced it. If that empties the key, the values before return.
  * 3. A value that returns has a new dot, but its original time. So it loses against later writes, and the reversal
  *    of the save that wrote it still recognises it.
- * 4. Removals, logs and grow-only types are never reversed.
+ * 4. If the save of a returning value was undone earlier, its reversal is applied again. So the order does not matter.
+ * 5. Removals, logs and grow-only types are never reversed.
  */
+import { canonicalJson } from '../json';
 import { elementKey, isRemoval } from './collection';
 import type { Effect } from './crdt-type';
 import type { HybridTime } from './hybrid-clock';
@@ -24,6 +26,8 @@ export interface KeyReversal extends Place {
   readonly written: readonly Sibling[];
   /** The values that these writes replaced. */
   readonly replaced: readonly Sibling[];
+  /** Present if all restored copies of a write go. Two undos can each restore it. Earlier releases remove one copy. */
+  readonly allCopies?: true;
 }
 
 /** Returns true if an undo takes the operation back. */
@@ -80,6 +84,30 @@ export function newestFirst<One extends Reversal>(reversals: readonly One[]): On
   return reversals.toSorted((a, b) => timeOf(b)[0] - timeOf(a)[0] || timeOf(b)[1] - timeOf(a)[1]);
 }
 
+/**
+ * Returns the reversals to apply together so that `own` restores no value of an undone save: those of the undone saves,
+ * and those of `own` under the same keys. Returns none if there is no such value. `findUndone` returns the reversal of
+ * a write that `later` has replaced, or undefined if that write is not undone.
+ */
+export async function chainReversals<One extends KeyReversal>(
+  own: readonly One[],
+  findUndone: (writes: readonly (readonly [later: One, write: Sibling])[]) => Promise<(One | undefined)[]>,
+): Promise<One[]> {
+  const identify = (one: One, write: Sibling): string => JSON.stringify([addressOf(one), timeOfWrite(write)]);
+  const seen = new Set(own.flatMap((one) => one.written.map((write) => identify(one, write))));
+  const isNew = (id: string): boolean => !seen.has(id) && Boolean(seen.add(id));
+  const earlier = new Map<string, One>();
+  for (let level = own; level.length > 0; ) {
+    const writes = level.flatMap((one) =>
+      one.replaced.filter((write) => isNew(identify(one, write))).map((write) => [one, write] as const),
+    );
+    level = (await findUndone(writes)).filter((one) => one !== undefined);
+    for (const one of level) earlier.set(JSON.stringify([addressOf(one), one.written]), one);
+  }
+  const addresses = new Set([...earlier.values()].map(addressOf));
+  return newestFirst([...own.filter((one) => addresses.has(addressOf(one))), ...earlier.values()]);
+}
+
 /** Applies the reversals in order at `now` (ms since 1970), and returns their delta. */
 export function applyReversals(
   replica: ReplicaState,
@@ -102,9 +130,16 @@ function reverseKey(replica: ReplicaState, reversal: KeyReversal, now: number): 
   const { key, written, replaced } = reversal;
   const present = replica.entries(reversal).get(key) ?? [];
   const find = (one: Sibling): Sibling | undefined =>
-    present.find((other) => isSameDot(one, other)) ??
-    present.find((other) => one[2] === other[2] && one[3] === other[3]);
-  const own = written.map(find).filter((one) => one !== undefined);
+    present.find((other) => isSameDot(one, other)) ?? present.find((other) => isSameTime(one, other));
+  const found = written.map(find).filter((one) => one !== undefined);
+  const isCopy = (one: Sibling): boolean =>
+    found.some(
+      (other) =>
+        !written.some((write) => isSameDot(write, other)) &&
+        isSameTime(one, other) &&
+        canonicalJson(valueOf(one)) === canonicalJson(valueOf(other)),
+    );
+  const own = reversal.allCopies ? present.filter((one) => found.includes(one) || isCopy(one)) : found;
   if (own.length === 0) return [];
   const removal = replica.write(reversal, { replaces: [[key, own]] }, now);
   const restore = (one: Sibling): Knowledge => {
@@ -121,7 +156,12 @@ function without(siblings: readonly Sibling[], others: readonly Sibling[]): Sibl
   return siblings.filter((one) => !others.some((other) => isSameDot(one, other)));
 }
 
-function withoutValue([replica, counter, ms, logical]: Sibling): Sibling {
+/** A restored value has the time of its original write. */
+export function isSameTime(a: Sibling, b: Sibling): boolean {
+  return a[2] === b[2] && a[3] === b[3];
+}
+
+export function withoutValue([replica, counter, ms, logical]: Sibling): Sibling {
   return [replica, counter, ms, logical, null];
 }
 

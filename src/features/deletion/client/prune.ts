@@ -7,6 +7,7 @@ import { msToNumber } from '../../../core/sdk-time';
 import { threadKey, threadWorkflowId } from '../../../core/thread/turn';
 import { isTurn } from '../../../core/thread/turn-of-task';
 import { type DeletingStore, OWNERS_FOLDER, canDelete } from '../../../storage/owner-folder';
+import { pruneUndoneWrites } from '../../../storage/knowledge/undone-writes';
 import { INDEX_PREFIX } from '../../../storage/task-index';
 import { THREADS_FOLDER, Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import { warnOfUnknown } from '../../../util/warn-of-options';
@@ -161,8 +162,11 @@ class Pruning {
           )
         : [];
     for (const list of [deletions, refused, failed]) list.sort((a, b) => a.id.localeCompare(b.id));
-    if (removes && canDelete(artifacts))
+    if (removes && canDelete(artifacts)) {
       for (const upload of this.uploads) await removeOwnedCopies(artifacts, upload);
+      const team = { namespace: this.client.temporal.options.namespace, cadre: this.client.cadre };
+      await pruneUndoneWrites(artifacts, team, this.before);
+    }
     const uploads = this.uploads.reduce((sum, upload) => sum + upload.artifacts.size, 0);
     return {
       before: this.before,
