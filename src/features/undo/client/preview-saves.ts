@@ -1,16 +1,19 @@
 /** Finds out what an undo does to the knowledge that a task or row has saved. */
+import type { Operation } from '../../../core/crdt/replica';
 import { isReversible } from '../../../core/crdt/reversal';
 import { isDiscarded } from '../../../core/delegation/call-tree';
-import { failureInfo } from '../../../core/failure-info';
-import { DAMAGED } from '../../../core/store-outage';
+import type { Stored } from '../../../core/stored';
 import type { Step } from '../../../core/task/plan';
 import { userOfTarget } from '../../../core/task/saves';
 import { type TaskState, actorOf, stepState } from '../../../core/task/state';
-import { type StepChanges, isChangesReference } from '../../../core/task/step-changes';
+import { type Change, type StepChanges, isChangesReference } from '../../../core/task/step-changes';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { load } from '../../../storage/stored-values';
+import { unlessDamaged } from '../../../storage/unless-damaged';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { Tally, type UndoEffects, type UndoItem } from '../core/preview';
+
+export type StoredChanges = Stored<readonly Operation[]>;
 
 const READS_AT_ONCE = 8;
 
@@ -22,10 +25,13 @@ export async function previewSaves(state: TaskState, artifacts: ArtifactStore): 
         ? { name: target, count: 1, subject: 'knowledge' }
         : { name: 'memory', count: 1, subject: 'memory' },
   );
-  const stays = await mapConcurrently(state.plan?.steps ?? [], READS_AT_ONCE, async (step) =>
-    (await keepsChanges(state, step, artifacts).catch(unlessDamaged))
-      ? [{ name: actorOf(state, step), count: 1, reason: 'knowledge' as const }]
-      : [],
+  // Earlier releases left no receipts.
+  const hasReceipts = state.saves !== undefined || state.savesUndone === 'all';
+  const stays = await mapConcurrently(listSavedChanges(state), READS_AT_ONCE, async ({ step, changes }) =>
+    // Changes that cannot be read must not prevent the undo. The preview then promises nothing about them.
+    hasReceipts && (await loadChanges(artifacts, changes).catch(unlessDamaged))?.every(isReversible)
+      ? []
+      : [{ name: actorOf(state, step), count: 1, reason: 'knowledge' as const }],
   );
   return {
     undoes: new Tally<UndoItem>().add(undoes).list(),
@@ -33,20 +39,21 @@ export async function previewSaves(state: TaskState, artifacts: ArtifactStore): 
   };
 }
 
-/** Returns true if the step has saved changes that no undo takes back. */
-async function keepsChanges(state: TaskState, { id }: Step, artifacts: ArtifactStore): Promise<boolean> {
-  const step = stepState(state, id);
-  if (step.kind !== 'completed' || step.knowledge === undefined || isDiscarded(state, id)) return false;
-  // Earlier releases left no receipts.
-  if (state.saves === undefined && state.savesUndone !== 'all') return true;
-  const changes = isChangesReference(step.knowledge)
-    ? (await load<StepChanges>(artifacts, step.knowledge)).changes
-    : await load(artifacts, step.knowledge);
-  return !changes.every(isReversible);
+/** Lists the steps whose changes of knowledge the task saves. */
+export function listSavedChanges(state: TaskState): { step: Step; changes: StoredChanges }[] {
+  return (state.plan?.steps ?? []).flatMap((step) => {
+    const now = stepState(state, step.id);
+    return now.kind !== 'completed' || now.knowledge === undefined || isDiscarded(state, step.id)
+      ? []
+      : [{ step, changes: now.knowledge }];
+  });
 }
 
-/** Changes that cannot be read must not prevent the undo. The preview then promises nothing about them. */
-function unlessDamaged(error: unknown): true {
-  if (!DAMAGED.includes(failureInfo(error).type)) throw error;
-  return true;
+export async function loadChanges(
+  artifacts: ArtifactStore,
+  stored: StoredChanges,
+): Promise<readonly Change[]> {
+  return isChangesReference(stored)
+    ? (await load<StepChanges>(artifacts, stored)).changes
+    : load(artifacts, stored);
 }

@@ -65,6 +65,8 @@ export interface RunToUndo extends SelectedRun {
   readonly jobs?: readonly { readonly id: string; readonly runId: string }[];
   /** Positions in `runs` of those that must be undone first. */
   readonly after: readonly number[];
+  /** The positions in `after` of runs that only share an owner. This run starts even if they fail or wait. */
+  readonly ownerOnly?: readonly number[];
 }
 
 export interface LeftRun extends SelectedRun {

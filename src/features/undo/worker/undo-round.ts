@@ -2,7 +2,7 @@
  * The activity that advances an undo by selection for some seconds.
  *
  * 1. A run is recorded as running before its undo starts, so the limit also holds after a crash or a freeze.
- * 2. A run starts only if all runs in its `after` are undone, and the workflow was not asked to stop.
+ * 2. A run starts only if its order allows that (see `run-order.ts`), and the workflow was not asked to stop.
  * 3. No run starts after several failures in a row. Each start of the workflow retries the waiting runs once.
  */
 import { setTimeout as delay } from 'node:timers/promises';
@@ -17,6 +17,7 @@ import { findWaitingUndos } from '../client/selection/find-waits';
 import { describeChain, isOutage, refreshRuns, startRunUndo } from '../client/selection/run-undo';
 import { type UndoClient, UndoRecords } from '../client/selection/undo-records';
 import { type Recovery, countFreePlaces, hasStopped, recordOutcome } from '../core/recovery';
+import { findReady } from '../core/run-order';
 import type { RoundOutcome, RunProgress, RunUndoStatus, UndoRound } from '../core/selection-undo';
 import { retryUndo } from './retry-undo';
 
@@ -87,14 +88,16 @@ async function runRound(
   const workflow = client.temporal.workflow.getHandle(preview.id, info.workflowExecution?.runId);
   const deadline = Date.now() + ROUND_LENGTH;
   for (let checks = 1; ; checks += 1) {
-    const again = [...preview.runs.entries()]
-      .filter(([index]) => runs[index]?.status === 'waiting' && recovery.toRetry.includes(index))
+    // The retries keep the order too, because several runs of one owner may wait.
+    const ready = findReady(
+      preview.runs,
+      runs.map((run, index) => (run.status === 'waiting' && recovery.toRetry.includes(index) ? { status: 'pending' } : run)),
+    );
+    const again = ready
+      .filter(([index]) => runs[index]?.status === 'waiting')
       .slice(0, Math.max(0, atOnce - count('running')));
-    const pending = [...preview.runs.entries()]
-      .filter(
-        ([index, { after }]) =>
-          runs[index]?.status === 'pending' && after.every((newer) => runs[newer]?.status === 'undone'),
-      )
+    const pending = ready
+      .filter(([index]) => runs[index]?.status === 'pending')
       .slice(0, countFreePlaces(recovery, atOnce, count('running') + again.length));
     const next = [...again, ...pending];
     const { status, raw } = await workflow.describe();

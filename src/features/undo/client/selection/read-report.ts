@@ -4,6 +4,7 @@ import { listed } from '../../../../client/listing/listed';
 import { UNDO_SELECTION_WORKFLOW, taskQueue } from '../../../../core/names';
 import { errorOfRun } from '../../../batch/client/batch-workflow';
 import { hasStopped } from '../../core/recovery';
+import { listBlockers } from '../../core/run-order';
 import {
   type RunProgress,
   type SelectionUndoPreview,
@@ -87,9 +88,11 @@ export async function readReport(
 
 function markHeld(preview: SelectionUndoPreview, runs: readonly RunProgress[]): SelectionUndoReport['runs'] {
   const holders: (string | undefined)[] = [];
-  return preview.runs.map(({ id, after }, index) => {
+  return preview.runs.map(({ id, ...order }, index) => {
     const run = runs[index] ?? { status: 'pending' };
-    const holder = after.map((newer) => holders[newer]).find(Boolean);
+    const holder = listBlockers(order)
+      .map((newer) => holders[newer])
+      .find(Boolean);
     holders.push(run.status === 'failed' || run.status === 'waiting' ? id : holder);
     return holder === undefined
       ? { id, ...run }

@@ -1,0 +1,112 @@
+/** Collects what a run shares with other runs, and what its undo cannot bring back. Keys and owners are never stored. */
+import type { Client } from '@temporalio/client';
+import { PRESENT_RUN, readFacts } from '../../../../client/history/history-reader';
+import { isRemoval } from '../../../../core/crdt/collection';
+import { addressOf } from '../../../../core/crdt/reversal';
+import { valueAt } from '../../../../core/json';
+import { TaskProjection } from '../../../../core/task/projection';
+import { userOfTarget } from '../../../../core/task/saves';
+import type { TaskState } from '../../../../core/task/state';
+import type { ArtifactStore } from '../../../../storage/artifact-store';
+import { readReceipt } from '../../../../storage/knowledge/receipts';
+import { unlessDamaged } from '../../../../storage/unless-damaged';
+import { mapConcurrently } from '../../../../util/map-concurrently';
+import { type StoredChanges, listSavedChanges, loadChanges } from '../preview-saves';
+
+/** `knowledge` and `memory`: a saved key of the team or of a user. */
+export type KeyKind = 'queue' | 'lock' | 'knowledge' | 'memory';
+
+export interface Traces {
+  /** The time at which the run used each key, in ms since 1970. */
+  readonly keys: ReadonlyMap<string, number>;
+  readonly owners: readonly string[];
+  /** Number of entries that the run has removed from the memory of users, and from the team's knowledge. */
+  readonly removed: { readonly memory: number; readonly knowledge: number };
+}
+
+const READS_AT_ONCE = 8;
+
+/** Returns undefined for the keys of threads and forks. */
+export function kindOfKey(key: string): KeyKind | undefined {
+  return /^(queue|lock|knowledge|memory)\n/.exec(key)?.[1] as KeyKind | undefined;
+}
+
+/** A tenant alone is not an owner, because it may have any number of unrelated users. */
+export function formatOwner(user: string | number, tenant: string | undefined): string {
+  return JSON.stringify([tenant, String(user)]);
+}
+
+export class TraceReader {
+  private readonly held = new Set<string>();
+  private readonly owners = new Set<string>();
+  /** The key of the user of each receipt, or undefined for the team. */
+  private readonly receipts = new Map<string, string | undefined>();
+  private readonly changes: StoredChanges[] = [];
+
+  /** Adds the state of the task, or of one of its rows. Its queue key may be that of a task which it has called. */
+  readonly add = (state: TaskState): void => {
+    const { queue, tenant, options, context, saves = [] } = state;
+    if (queue) this.held.add(`queue\n${queue.key}\n${tenant ?? ''}`);
+    if (options?.lock) this.held.add(`lock\n${options.lock}`);
+    for (const user of [['user', 'id'], ['user'], ['userId']].map((path) => valueAt(context, path)))
+      if (typeof user === 'string' || typeof user === 'number') this.owners.add(formatOwner(user, tenant));
+    for (const { target, receipt } of saves) {
+      const user = userOfTarget(target);
+      this.receipts.set(receipt, user);
+      if (user !== undefined) this.owners.add(target);
+    }
+    for (const { changes } of listSavedChanges(state)) this.changes.push(changes);
+  };
+
+  /** `at`: the time at which the run got its queue key or its lock. Damaged records are skipped. */
+  async read(artifacts: ArtifactStore, at: number): Promise<Traces> {
+    const keys = new Map([...this.held].map((key) => [key, at]));
+    await mapConcurrently([...this.receipts], READS_AT_ONCE, async ([name, user]) => {
+      for (const one of (await readReceipt(artifacts, name).catch(unlessDamaged))?.reversals ?? []) {
+        if (!('written' in one)) continue;
+        const key = `${user === undefined ? 'knowledge' : `memory\n${user}`}\n${addressOf(one)}`;
+        for (const [, , ms, logical] of one.written)
+          keys.set(key, Math.max(keys.get(key) ?? 0, ms + Math.min(logical, 999) / 1000));
+      }
+    });
+    const removed = { memory: new Set<string>(), knowledge: new Set<string>() };
+    await mapConcurrently(this.changes, READS_AT_ONCE, async (stored) => {
+      // A removal without dots can only remove a value that the task itself has written.
+      for (const change of (await loadChanges(artifacts, stored).catch(unlessDamaged)) ?? [])
+        if (isRemoval(change) && change.dots.length > 0)
+          removed[change.user === undefined ? 'knowledge' : 'memory'].add(
+            `${change.user}\n${addressOf(change)}`,
+          );
+    });
+    return {
+      keys,
+      owners: [...this.owners],
+      removed: { memory: removed.memory.size, knowledge: removed.knowledge.size },
+    };
+  }
+}
+
+/** Adds the traces of a job to those of its turn. */
+export function joinTraces(a: Traces, b: Traces): Traces {
+  return {
+    keys: new Map([...a.keys, ...b.keys].sort(([, first], [, second]) => first - second)),
+    owners: [...a.owners, ...b.owners],
+    removed: {
+      memory: a.removed.memory + b.removed.memory,
+      knowledge: a.removed.knowledge + b.removed.knowledge,
+    },
+  };
+}
+
+/** `at`: the time at which the task got its queue key or its lock, or otherwise started. */
+export async function readTask(
+  temporal: Client,
+  { workflowId, startTime }: { readonly workflowId: string; readonly startTime: Date },
+): Promise<{ state: TaskState; at: number }> {
+  const projection = new TaskProjection();
+  let at = startTime.getTime();
+  for await (const fact of readFacts(temporal, workflowId, { firstRunId: PRESENT_RUN }))
+    for (const { type } of projection.next(fact))
+      if (type === 'dequeued' || type === 'lockAcquired') at = fact.time;
+  return { state: projection.state, at };
+}
