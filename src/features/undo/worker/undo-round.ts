@@ -91,7 +91,9 @@ async function runRound(
     // The retries keep the order too, because several runs of one owner may wait.
     const ready = findReady(
       preview.runs,
-      runs.map((run, index) => (run.status === 'waiting' && recovery.toRetry.includes(index) ? { status: 'pending' } : run)),
+      runs.map((run, index) =>
+        run.status === 'waiting' && recovery.toRetry.includes(index) ? { status: 'pending' } : run,
+      ),
     );
     const again = ready
       .filter(([index]) => runs[index]?.status === 'waiting')
