@@ -51,7 +51,8 @@ import { logBeforeTask, rowLog } from '../features/batch/client/row-log';
 import { readTimeline } from '../client/task/read-timeline';
 import type { TaskTarget } from '../client/task/task-source';
 import { callStoreOfRow } from '../storage/call-places';
-import { previewUndo, undo } from '../features/undo/client/undo';
+import { previewWithWarnings } from '../features/undo/client/selection/warn-of-losses';
+import { undo } from '../features/undo/client/undo';
 import type { UndoPreview } from '../features/undo/core/preview';
 import type { UndoResult } from '../core/task/take-back';
 import { readFiles } from '../features/workspace/client/read-files';
@@ -354,7 +355,7 @@ export class TaskHandle<Result = Record<string, unknown>> {
    * effects. Changes nothing, and needs no worker. Throws like {@link undo}.
    */
   async previewUndo(): Promise<UndoPreview> {
-    return previewUndo({ temporal: this.client, artifacts: this.artifacts }, this.id);
+    return previewWithWarnings({ temporal: this.client, artifacts: this.artifacts }, this.id);
   }
 
   /**

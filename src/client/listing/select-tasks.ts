@@ -168,7 +168,7 @@ function hasNames(
 }
 
 /** A batch that is continued, retried or updated starts a new workflow, and keeps the work of the earlier ones. */
-async function listBatchRuns(client: Client, last: ListedExecution): Promise<ListedExecution[]> {
+export async function listBatchRuns(client: Client, last: ListedExecution): Promise<ListedExecution[]> {
   const rowsOf = ({ memo }: ListedExecution): unknown =>
     valueAt(memo, [BATCH_MEMO, 'updated', 'origin', 'artifact']) ??
     valueAt(memo, [BATCH_MEMO, 'ranges', 'artifact']);

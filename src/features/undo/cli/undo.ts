@@ -14,7 +14,7 @@ import { CadreError } from '../../../core/failures';
 import { isEmptySelection } from '../../../core/selection';
 import { UNDOS_AT_ONCE } from '../core/selection-undo';
 import type { UndoPreview } from '../core/preview';
-import { formatForks, formatItem, formatStaying } from '../format/preview';
+import { formatItem, formatStaying, listWarnings } from '../format/preview';
 import type { ConfirmFlags } from './confirmation';
 import type { UndoFlags } from './show-preview';
 import { undoBySelection } from './undo-selection';
@@ -119,6 +119,5 @@ function writePreview(found: UndoPreview, output: Output): void {
   for (const item of undoes) output.line(`  ${formatItem(item)}`);
   if (stays.length > 0) output.line('These effects stay:');
   for (const item of stays) output.line(`  ${formatStaying(item)}`);
-  const warning = formatForks(found);
-  if (warning !== undefined) output.line(`${output.paint('yellow', '!')} ${warning}`);
+  for (const warning of listWarnings(found)) output.line(`${output.paint('yellow', '!')} ${warning}`);
 }

@@ -6,6 +6,17 @@ export interface UndoPreview {
   readonly stays: readonly (UndoItem & { readonly reason: StayReason })[];
   /** Ids of forks that share an effect which the undo removes. */
   readonly forks: readonly string[];
+  /** Later work under the same keys, and removals that stay. Absent if there is no warning. */
+  readonly warnings?: readonly UndoWarning[];
+}
+
+/** A risk of the undo. It is stored, so its message has no inputs, owners or facts. */
+export interface UndoWarning {
+  readonly kind: string;
+  /** Id of the task, turn or batch that it is about. */
+  readonly run?: string;
+  /** A deletion removes the warning if it has the deleted id as `run`, or as a word of this text. */
+  readonly message: string;
 }
 
 export type UndoEffects = Pick<UndoPreview, 'undoes' | 'stays'>;

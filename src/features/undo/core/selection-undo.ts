@@ -2,7 +2,9 @@
 import type { FixedSelection } from '../../../core/selection';
 import type { UndoResult } from '../../../core/task/take-back';
 import type { EffectRow, RunRows } from './effect-rows';
-import type { UndoEffects } from './preview';
+import type { UndoEffects, UndoWarning } from './preview';
+
+export type { UndoWarning };
 
 /** Maximum number of tasks, turns and batches in one preview. */
 export const SELECTED_MAXIMUM = 20_000;
@@ -34,15 +36,6 @@ export interface PreviewWithEffects extends SelectionUndoPreview {
   /** The effects of `runs` and then those of `left`. Within a run, the newest comes first. */
   readonly effects: readonly EffectRow[];
   readonly warnings: readonly UndoWarning[];
-}
-
-/** A risk of the undo. It is stored, so its message has no inputs, owners or facts. */
-export interface UndoWarning {
-  readonly kind: string;
-  /** Id of the task, turn or batch that it is about. */
-  readonly run?: string;
-  /** A deletion removes the warning if it has the deleted id as `run`, or as a word of this text. */
-  readonly message: string;
 }
 
 export interface SelectedRun {

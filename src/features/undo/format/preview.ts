@@ -30,6 +30,11 @@ export function formatStaying(item: UndoPreview['stays'][number]): string {
   return STAYS[item.reason](item);
 }
 
+/** Returns the warnings of the preview of one task, turn or batch. */
+export function listWarnings(preview: UndoPreview): string[] {
+  return [formatForks(preview) ?? [], preview.warnings?.map(({ message }) => message) ?? []].flat();
+}
+
 export function formatForks({ forks }: UndoPreview): string | undefined {
   if (forks.length === 0) return undefined;
   return `These forks rely on effects that will be undone: ${forks.join(', ')}`;

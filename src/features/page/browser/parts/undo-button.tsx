@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { formatForks, formatItem, formatStaying } from '../../../undo/format/preview';
+import { formatItem, formatStaying, listWarnings } from '../../../undo/format/preview';
 import { call } from '../data/call';
 import { usePolled } from '../data/use-polled';
 import { Action } from './action';
@@ -41,7 +41,6 @@ function Preview({ id, start }: { readonly id: string; readonly start: () => Pro
   const { value: preview, error } = usePolled(() => call('undoPreview', { id }), id);
   if (error !== undefined) return <Failure failure={error} />;
   if (preview === undefined) return <p class="faint">Reading…</p>;
-  const warning = formatForks(preview);
   return (
     <>
       <p>These steps will be undone, in this order:</p>
@@ -62,7 +61,11 @@ function Preview({ id, start }: { readonly id: string; readonly start: () => Pro
           </ul>
         </>
       )}
-      {warning !== undefined && <p class="warning">{warning}</p>}
+      {listWarnings(preview).map((text) => (
+        <p key={text} class="warning">
+          {text}
+        </p>
+      ))}
       <div class="actions">
         <Action kind="danger" run={start}>
           Undo it

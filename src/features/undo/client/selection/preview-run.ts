@@ -1,13 +1,9 @@
 /** Previews the undo of one run in a selection, and finds what decides its place in the order. */
-import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
-import { PRESENT_RUN, readFacts } from '../../../../client/history/history-reader';
 import { executionStatus } from '../../../../client/listing/execution-status';
 import { failureInfo } from '../../../../core/failure-info';
-import { BATCH_WORKFLOW, lockId } from '../../../../core/names';
-import { TaskProjection } from '../../../../core/task/projection';
-import { queueId } from '../../../../core/task/queue';
+import { BATCH_WORKFLOW } from '../../../../core/names';
 import { hasSaves } from '../../../../core/task/saves';
-import { type TaskState, pivotPassed } from '../../../../core/task/state';
+import { pivotPassed } from '../../../../core/task/state';
 import { isTurn } from '../../../../core/thread/turn-of-task';
 import { jobOfStep } from '../../core/job-of-step';
 import { type UndoEffects, countEffects } from '../../core/preview';
@@ -16,10 +12,11 @@ import type { PreviewSource } from '../preview-source';
 import { hasStepsToUndo, previewState } from '../task-undo';
 import { previewFiles } from '../turn-files';
 import { previewUndo } from '../undo';
+import { TraceReader, type Traces, joinTraces, readTask } from './run-traces';
 import { describeChain, isOutage } from './run-undo';
 import type { UndoClient } from './undo-records';
 
-export interface Undoable extends UndoEffects {
+export interface Undoable extends UndoEffects, Traces {
   readonly kind: 'undoable';
   readonly run: Omit<RunToUndo, 'after'>;
   readonly forks: readonly string[];
@@ -33,7 +30,12 @@ export interface Undoable extends UndoEffects {
 
 export type RunPreview =
   | Undoable
-  | { readonly kind: 'left'; readonly run: LeftRun; readonly stays: UndoEffects['stays'] };
+  | {
+      readonly kind: 'left';
+      readonly run: LeftRun;
+      readonly stays: UndoEffects['stays'];
+      readonly removed?: Traces['removed'];
+    };
 
 /** `jobs`: the ids of the jobs that a turn has started. */
 export async function previewRun(
@@ -53,42 +55,41 @@ export async function previewRun(
 }
 
 async function previewAlone(client: UndoClient & PreviewSource, selected: SelectedRun): Promise<RunPreview> {
-  const { temporal, artifacts, cadre } = client;
+  const { temporal, artifacts } = client;
   const { id } = selected;
   const { work, undoing } = await describeChain(temporal, id);
   if (undoing?.status.name === 'COMPLETED') return leave(selected, 'undone', 'it is already undone');
   if (work === undefined) return leave(selected, 'refused', 'it was deleted, or its history has expired');
   if (executionStatus(work) === 'running') return leave(selected, 'running', 'it still runs');
-  const keys = new Set<string>();
-  const addKeys = ({ queue, tenant, options }: TaskState): void => {
-    if (queue) keys.add(queueId(cadre, queue.key, tenant));
-    if (options?.lock) keys.add(lockId(cadre, options.lock));
-  };
+  const reader = new TraceReader();
   const kind = work.type === BATCH_WORKFLOW ? 'batch' : isTurn(id) ? 'turn' : 'task';
   const task =
     kind !== 'batch' && work.status.name === 'COMPLETED' ? await readTask(temporal, work) : undefined;
   if (task !== undefined) {
     const { state } = task;
-    addKeys(state);
+    reader.add(state);
     if (pivotPassed(state))
       return leave(selected, 'refused', 'it has passed its pivot, so all its effects stay');
     const files = hasStepsToUndo(state) || hasSaves(state) ? undefined : await previewFiles(client, state);
     if (files?.undoes.length === 0) {
       const { stays } = await previewState(state, artifacts);
-      return leave(selected, 'nothingToUndo', 'it has nothing that can be undone', [
+      const { removed } = await reader.read(artifacts, task.at);
+      const left = leave(selected, 'nothingToUndo', 'it has nothing that can be undone', [
         ...stays,
         ...files.stays,
       ]);
+      return { ...left, removed };
     }
   }
-  const { undoes, stays, forks } = await previewUndo({ ...client, onRow: addKeys }, id);
+  const { undoes, stays, forks } = await previewUndo({ ...client, onRow: reader.add }, id);
   const run = { ...selected, kind, runId: work.runId, effects: countEffects(undoes) } as const;
   const at = task?.at ?? work.startTime.getTime();
-  const ranks = new Map([...keys].map((key) => [key, at]));
+  const traces = await reader.read(artifacts, at);
+  const ranks = new Map(traces.keys);
   // A fork is undone before its original.
   ranks.set(id.replace(/(?:\.resume|\.fork-\d+)+$/, ''), id.split('.fork-').length);
   const jobStarts = new Map(task?.state.stack?.map(({ step }) => [jobOfStep(task.state, step), step]));
-  return { kind: 'undoable', run, undoes, stays, forks, keys: ranks, at, jobStarts };
+  return { kind: 'undoable', run, undoes, stays, forks, ...traces, keys: ranks, at, jobStarts };
 }
 
 /** The undo of a turn cancels or undoes its jobs. So the turn stays if a job has effects that no preview can list. */
@@ -107,34 +108,20 @@ async function addJobs(
     const job = await previewRun(client, { id });
     if (job.kind === 'left' && status === 'completed' && ['refused', 'unreadable'].includes(job.run.reason))
       return leave(selected, job.run.reason, `its job ${id} cannot be undone: ${job.run.message}`);
-    const added = job.kind === 'undoable' ? job : { undoes: [], keys: [] };
     // The effects of the job replace the step that has started it.
     const start = job.kind === 'undoable' ? turn.jobStarts.get(id) : undefined;
     const undoes = [
       ...all.undoes.filter(({ step }) => start === undefined || step !== start),
-      ...added.undoes,
+      ...(job.kind === 'undoable' ? job.undoes : []),
     ];
     const run = {
       ...all.run,
       effects: countEffects(undoes),
       jobs: [...(all.run.jobs ?? []), { id, runId: work.runId }],
     };
-    const keys = new Map([...all.keys, ...added.keys].sort(([, a], [, b]) => a - b));
-    all = { ...all, run, undoes, stays: [...all.stays, ...job.stays], keys };
+    all = { ...all, run, undoes, stays: [...all.stays, ...job.stays], ...joinTraces(all, job) };
   }
   return all;
-}
-
-async function readTask(
-  temporal: Client,
-  { workflowId, startTime }: WorkflowExecutionDescription,
-): Promise<{ state: TaskState; at: number }> {
-  const projection = new TaskProjection();
-  let at = startTime.getTime();
-  for await (const fact of readFacts(temporal, workflowId, { firstRunId: PRESENT_RUN }))
-    for (const { type } of projection.next(fact))
-      if (type === 'dequeued' || type === 'lockAcquired') at = fact.time;
-  return { state: projection.state, at };
 }
 
 function leave(

@@ -23,6 +23,7 @@ import { type RunPreview, previewRun } from './preview-run';
 import { warnOfRange } from './range-warnings';
 import { READS_AT_ONCE } from './run-undo';
 import { type UndoClient, UndoRecords } from './undo-records';
+import { warnOfLosses } from './warn-of-losses';
 
 /** `before`: the number of earlier turns in its thread. */
 type SelectedTurn = { readonly run: SelectedRun; readonly before: number };
@@ -87,6 +88,7 @@ export async function buildPreview(source: UndoClient, request: PreviewRequest):
     ...omitUndefined({ narrows }),
   };
   const warnings: UndoWarning[] = [...(request.warnings ?? []), ...warnOfUnreadEffects(effects)];
+  warnings.push(...(await warnOfLosses(client, selection, previews)));
   // A message may depend on the clock.
   const token = makeToken(client, [list, warnings.map(({ kind, run }) => [kind, run])]);
   const preview = { id: selectionUndoId(token), token, ...list, warnings };
@@ -143,6 +145,8 @@ async function previewThread(
   turns: readonly SelectedTurn[],
 ): Promise<Previews> {
   const jobs = await new JobList(client.artifacts, key).read();
+  const transcript = new Transcript(client.artifacts, key);
+  const owner = await transcript.owner.read();
   const undoneFirst = new Set<string>();
   const previews: RunPreview[] = [];
   let oldest: { before: number; at: number } | undefined;
@@ -156,10 +160,10 @@ async function previewThread(
     // The order of the transcript counts, even if an older turn was resumed later.
     oldest = { before, at: Math.min(preview.at, oldest?.at ?? Infinity) };
     undoneFirst.add(run.id);
-    previews.push({ ...preview, at: oldest.at, keys: new Map(preview.keys).set(key, before) });
+    const owners = preview.owners.concat(owner ?? []);
+    previews.push({ ...preview, at: oldest.at, owners, keys: new Map(preview.keys).set(key, before) });
   }
   if (oldest === undefined) return { previews, laterTurns: [] };
-  const transcript = new Transcript(client.artifacts, key);
   const entries = await transcript.readEntries(oldest.before, (await transcript.state(oldest.before)).ended);
   const gone = new Set([...undoneFirst, ...(await transcript.readUndone(0))]);
   return { previews, laterTurns: entries.map(({ turn }) => turn).filter((turn) => !gone.has(turn)) };

@@ -3,7 +3,6 @@ import type { Client } from '@temporalio/client';
 import { PRESENT_RUN, readFacts } from '../../../../client/history/history-reader';
 import { isRemoval } from '../../../../core/crdt/collection';
 import { addressOf } from '../../../../core/crdt/reversal';
-import { valueAt } from '../../../../core/json';
 import { TaskProjection } from '../../../../core/task/projection';
 import { userOfTarget } from '../../../../core/task/saves';
 import type { TaskState } from '../../../../core/task/state';
@@ -11,6 +10,7 @@ import type { ArtifactStore } from '../../../../storage/artifact-store';
 import { readReceipt } from '../../../../storage/knowledge/receipts';
 import { unlessDamaged } from '../../../../storage/unless-damaged';
 import { mapConcurrently } from '../../../../util/map-concurrently';
+import { ownerOfState } from '../effects/task-effects';
 import { type StoredChanges, listSavedChanges, loadChanges } from '../preview-saves';
 
 /** `knowledge` and `memory`: a saved key of the team or of a user. */
@@ -19,6 +19,7 @@ export type KeyKind = 'queue' | 'lock' | 'knowledge' | 'memory';
 export interface Traces {
   /** The time at which the run used each key, in ms since 1970. */
   readonly keys: ReadonlyMap<string, number>;
+  /** Ids and memory keys of users. A tenant is not an owner, because it may have any number of unrelated users. */
   readonly owners: readonly string[];
   /** Number of entries that the run has removed from the memory of users, and from the team's knowledge. */
   readonly removed: { readonly memory: number; readonly knowledge: number };
@@ -31,11 +32,6 @@ export function kindOfKey(key: string): KeyKind | undefined {
   return /^(queue|lock|knowledge|memory)\n/.exec(key)?.[1] as KeyKind | undefined;
 }
 
-/** A tenant alone is not an owner, because it may have any number of unrelated users. */
-export function formatOwner(user: string | number, tenant: string | undefined): string {
-  return JSON.stringify([tenant, String(user)]);
-}
-
 export class TraceReader {
   private readonly held = new Set<string>();
   private readonly owners = new Set<string>();
@@ -45,11 +41,11 @@ export class TraceReader {
 
   /** Adds the state of the task, or of one of its rows. Its queue key may be that of a task which it has called. */
   readonly add = (state: TaskState): void => {
-    const { queue, tenant, options, context, saves = [] } = state;
+    const { queue, tenant, options, saves = [] } = state;
     if (queue) this.held.add(`queue\n${queue.key}\n${tenant ?? ''}`);
     if (options?.lock) this.held.add(`lock\n${options.lock}`);
-    for (const user of [['user', 'id'], ['user'], ['userId']].map((path) => valueAt(context, path)))
-      if (typeof user === 'string' || typeof user === 'number') this.owners.add(formatOwner(user, tenant));
+    const owner = ownerOfState(state).user;
+    if (owner !== undefined) this.owners.add(owner);
     for (const { target, receipt } of saves) {
       const user = userOfTarget(target);
       this.receipts.set(receipt, user);
@@ -87,13 +83,13 @@ export class TraceReader {
 }
 
 /** Adds the traces of a job to those of its turn. */
-export function joinTraces(a: Traces, b: Traces): Traces {
+export function joinTraces(a: Traces, { keys = new Map(), owners = [], removed }: Partial<Traces>): Traces {
   return {
-    keys: new Map([...a.keys, ...b.keys].sort(([, first], [, second]) => first - second)),
-    owners: [...a.owners, ...b.owners],
+    keys: new Map([...a.keys, ...keys].sort(([, first], [, second]) => first - second)),
+    owners: [...a.owners, ...owners],
     removed: {
-      memory: a.removed.memory + b.removed.memory,
-      knowledge: a.removed.knowledge + b.removed.knowledge,
+      memory: a.removed.memory + (removed?.memory ?? 0),
+      knowledge: a.removed.knowledge + (removed?.knowledge ?? 0),
     },
   };
 }
