@@ -13,6 +13,7 @@ import { ScriptedModel } from '../../../../src/testing/scripted-model';
 import { installRuntime } from '../../../../src/workers/runtime';
 import { until } from '../../../support/cli';
 import { CliStage } from '../../../support/cli-stage';
+import { longTest } from '../../../support/long';
 
 const undone: string[] = [];
 const broken = new Set<string>();
@@ -101,7 +102,7 @@ async function complete(
 }
 
 /** Waits until the server's list has caught up. */
-async function preview(selection: { tenant: string; task?: string }, runs: number, warnings = 0) {
+async function preview(selection: { tenant: string; until?: string }, runs: number, warnings = 0) {
   await until(async () => {
     const found = await client.previewUndo(selection);
     return found.runs.length === runs && found.warnings.length >= warnings;
@@ -109,11 +110,11 @@ async function preview(selection: { tenant: string; task?: string }, runs: numbe
   return client.previewUndo(selection);
 }
 
-test('single undos from the oldest to the newest restore the value from before them', async () => {
+longTest('single undos from the oldest to the newest restore the value from before them', async () => {
   for (const id of ['good', 'bad1', 'bad2']) await complete('plain', 'single', id, { key: 'price' });
   await until(async () => (await client.task('bad1').previewUndo()).warnings?.[0]?.run === 'bad2');
   for (const id of ['bad1', 'bad2']) await (await client.task(id).undo()).result();
-  expect(await complete('plain', 'single', 'reads', { key: 'price' })).toMatchObject({ output: ['good'] });
+  expect(await complete('plain', 'single', 'reads', { key: 'price' })).toEqual(['good']);
 });
 
 test('a saved key holds older runs, an owner only orders them, and a tenant does neither', async () => {
@@ -142,15 +143,14 @@ test('a saved key holds older runs, an owner only orders them, and a tenant does
 test('the preview names later work under the same queue key, and stores no key', async () => {
   await complete('caller', 'later', 'earlier');
   await complete('queued', 'later', 'wrong');
+  const end = new Date().toISOString();
   await complete('caller', 'later', 'correction');
   await complete('queued', 'elsewhere', 'unrelated');
   await until(async () => (await client.task('wrong').previewUndo()).warnings !== undefined);
   expect((await cli.run(['undo', 'wrong'])).stdout).toMatch(
     /! correction is not undone.*queue key after wrong/,
   );
-  const { effects } = await preview({ tenant: 'later' }, 3);
-  const only = effects.filter(({ run }) => run === 'wrong').map(({ id }) => id);
-  const { warnings } = await client.previewUndo({ tenant: 'later' }, { only });
+  const { warnings } = await preview({ tenant: 'later', until: end }, 2, 1);
   expect(warnings).toMatchObject([{ kind: 'laterWork', run: 'correction' }]);
   for await (const { name } of client.artifacts.listRecords?.('undos') ?? [])
     expect(gunzipSync((await client.artifacts.recall(name)) ?? '').toString()).not.toMatch(
@@ -161,7 +161,7 @@ test('the preview names later work under the same queue key, and stores no key',
 test('the preview warns of a forgotten fact without naming it', async () => {
   const say = async (thread: string, ...calls: object[]) => {
     const options = { agent: 'desk', tenant: 'facts', context: { user: { id: 'eve' } } };
-    const turn = await client.thread(thread).send(JSON.stringify(calls), options);
+    const turn = await client.thread(thread, options).send(JSON.stringify(calls));
     return { id: turn.id, text: JSON.stringify(await turn.result()) };
   };
   const first = await say('one', { name: 'remember', input: { fact: 'Is allergic to peanuts' } });
