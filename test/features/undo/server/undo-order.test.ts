@@ -152,6 +152,9 @@ test('the preview names later work under the same queue key, and stores no key',
   );
   const { warnings } = await preview({ tenant: 'later', until: end }, 2, 1);
   expect(warnings).toMatchObject([{ kind: 'laterWork', run: 'correction' }]);
+  const { effects } = await preview({ tenant: 'later' }, 3);
+  const only = effects.filter(({ run }) => run === 'wrong').map(({ id }) => id);
+  expect((await client.previewUndo({ tenant: 'later' }, { only })).warnings).toContainEqual(warnings[0]);
   for await (const { name } of client.artifacts.listRecords?.('undos') ?? [])
     expect(gunzipSync((await client.artifacts.recall(name)) ?? '').toString()).not.toMatch(
       /secret|stock|\bada\b/,
