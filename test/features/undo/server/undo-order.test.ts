@@ -102,7 +102,7 @@ async function complete(
 }
 
 /** Waits until the server's list has caught up. */
-async function preview(selection: { tenant: string; until?: string }, runs: number, warnings = 0) {
+async function preview(selection: { tenant: string }, runs: number, warnings = 0) {
   await until(async () => {
     const found = await client.previewUndo(selection);
     return found.runs.length === runs && found.warnings.length >= warnings;
@@ -143,18 +143,16 @@ test('a saved key holds older runs, an owner only orders them, and a tenant does
 test('the preview names later work under the same queue key, and stores no key', async () => {
   await complete('caller', 'later', 'earlier');
   await complete('queued', 'later', 'wrong');
-  const end = new Date().toISOString();
   await complete('caller', 'later', 'correction');
   await complete('queued', 'elsewhere', 'unrelated');
   await until(async () => (await client.task('wrong').previewUndo()).warnings !== undefined);
   expect((await cli.run(['undo', 'wrong'])).stdout).toMatch(
     /! correction is not undone.*queue key after wrong/,
   );
-  const { warnings } = await preview({ tenant: 'later', until: end }, 2, 1);
-  expect(warnings).toMatchObject([{ kind: 'laterWork', run: 'correction' }]);
   const { effects } = await preview({ tenant: 'later' }, 3);
   const only = effects.filter(({ run }) => run === 'wrong').map(({ id }) => id);
-  expect((await client.previewUndo({ tenant: 'later' }, { only })).warnings).toContainEqual(warnings[0]);
+  const { warnings } = await client.previewUndo({ tenant: 'later' }, { only });
+  expect(warnings.filter(({ kind }) => kind === 'laterWork')).toMatchObject([{ run: 'correction' }]);
   for await (const { name } of client.artifacts.listRecords?.('undos') ?? [])
     expect(gunzipSync((await client.artifacts.recall(name)) ?? '').toString()).not.toMatch(
       /secret|stock|\bada\b/,

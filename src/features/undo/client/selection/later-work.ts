@@ -15,8 +15,8 @@ export interface UndoneRun extends Pick<Traces, 'keys'> {
   readonly id: string;
 }
 
-/** The first use of a key by a run that is undone. */
-type FirstUse = { readonly id: string; readonly at: number; readonly kind: KeyKind };
+/** The use of a key by a run that is undone. */
+type KeyUse = { readonly id: string; readonly at: number; readonly kind: KeyKind };
 
 const KEY_NAMES: Readonly<Record<KeyKind, string>> = {
   queue: 'queue key',
@@ -31,23 +31,25 @@ export async function warnOfLaterWork(
   runs: readonly UndoneRun[],
   limit: number,
 ): Promise<UndoWarning[]> {
-  const firstUses = new Map<string, FirstUse>();
+  const uses = new Map<string, KeyUse[]>();
   let since = Infinity;
   for (const { id, keys } of runs)
     for (const [key, at] of keys) {
       const kind = kindOfKey(key);
-      if (kind === undefined || at >= (firstUses.get(key)?.at ?? Infinity)) continue;
-      firstUses.set(key, { id, at, kind });
+      if (kind === undefined) continue;
+      if (!uses.has(key)) uses.set(key, []);
+      uses.get(key)?.push({ id, at, kind });
       since = Math.min(since, at);
     }
-  if (firstUses.size === 0) return [];
+  if (uses.size === 0) return [];
+  for (const ofKey of uses.values()) ofKey.sort((a, b) => a.at - b.at);
   const undone = new Set(runs.map(({ id }) => id));
   const candidates = await listCandidates(client, Math.floor(since), undone, limit + 1);
   let isComplete = candidates.length <= limit;
   const warnings = new Map<string, UndoWarning>();
   const found = await mapConcurrently(candidates.slice(0, limit), READS_AT_ONCE, async (task) => {
     try {
-      return await checkTask(client, task, firstUses, undone).catch(unlessNotFound);
+      return await checkTask(client, task, uses, undone).catch(unlessNotFound);
     } catch (error) {
       if (isOutage(error)) throw error;
       isComplete = false;
@@ -81,25 +83,24 @@ async function listCandidates(
 async function checkTask(
   client: UndoClient,
   task: TaskSummary,
-  firstUses: ReadonlyMap<string, FirstUse>,
+  uses: ReadonlyMap<string, readonly KeyUse[]>,
   undone: ReadonlySet<string>,
 ): Promise<UndoWarning | undefined> {
-  const uses = [...(await readKeys(client, task))].flatMap(([key, at]) => {
-    const first = firstUses.get(key);
-    return first !== undefined && at > first.at ? first : [];
-  });
-  const first = uses.find(({ kind }) => kind === 'queue' || kind === 'lock') ?? uses[0];
-  if (first === undefined) return undefined;
+  const before = [...(await readKeys(client, task))].flatMap(
+    ([key, at]) => uses.get(key)?.findLast((use) => use.at < at) ?? [],
+  );
+  const use = before.find(({ kind }) => kind === 'queue' || kind === 'lock') ?? before[0];
+  if (use === undefined) return undefined;
   const run = await findOutermost(client, originalId(task.id), task.kind === 'batch');
   if (undone.has(run) || (await describeChain(client.temporal, run)).undoing) return undefined;
   const risk =
-    first.kind === 'queue' || first.kind === 'lock'
+    use.kind === 'queue' || use.kind === 'lock'
       ? 'The undo may overwrite its work'
       : 'Its value stays, but it may be based on the undone one';
   return {
     kind: 'laterWork',
     run,
-    message: `${run} is not undone, and used the same ${KEY_NAMES[first.kind]} after ${first.id}. ${risk}`,
+    message: `${run} is not undone, and used the same ${KEY_NAMES[use.kind]} after ${use.id}. ${risk}`,
   };
 }
 
