@@ -55,6 +55,17 @@ export function allowSystemMessages<Input>(make: MessageFunction<Input>): Messag
   return Object.assign(make.bind(undefined), { [ALLOWS_SYSTEM]: true, toString: () => String(make) });
 }
 
+/** Returns the fields that identify the recorded result of the function `field`. */
+export function identifyResult(
+  agent: string,
+  field: string,
+  make: (...given: never[]) => unknown,
+  input: unknown,
+): { readonly kind: 'tool'; readonly name: string; readonly request: unknown } {
+  const request = { source: String(make), input: JSON.stringify(input, asJson) ?? null };
+  return { kind: 'tool', name: `${agent}: ${field}`, request };
+}
+
 export class PromptFunctions<Input> {
   constructor(
     private readonly agent: string,
@@ -86,9 +97,7 @@ export class PromptFunctions<Input> {
     const { call: _call, ...context } = this.context;
     const result = read(await make(this.input, { ...context, ...added }));
     return context.calls.run({
-      kind: 'tool',
-      name: `${this.agent}: ${field}`,
-      request: { source: String(make), input: JSON.stringify(this.input, asJson) ?? null },
+      ...identifyResult(this.agent, field, make, this.input),
       run: async () => JSON.parse(JSON.stringify(result, asJson)) as Result,
       unpaid: () => true,
       trace: false,

@@ -139,14 +139,7 @@ export class Turn<Input> {
       keepHistory: (kept) => records.summarised.write(kept),
       readSummarised: () => records.summarised.read(),
     };
-    const prompt = isHanded
-      ? toMessages(
-          await withHandedFiles(
-            await buildPrompt(this.speaker, this.input, context, this.dataParts),
-            context,
-          ),
-        )
-      : await this.newMessages();
+    const prompt = await this.makeOpening();
     const conversation: Conversing<Value> = {
       ...given,
       declaredRights: given.rights,
@@ -155,6 +148,15 @@ export class Turn<Input> {
       turn,
     };
     return converse(conversation, undefined, ending);
+  }
+
+  /** Returns the messages with which the agent's part of the turn begins. */
+  async makeOpening(): Promise<ModelMessage[]> {
+    const { speaker, input, context } = this;
+    if (context.step === ANSWER_STEP) return this.newMessages();
+    return toMessages(
+      await withHandedFiles(await buildPrompt(speaker, input, context, this.dataParts), context),
+    );
   }
 
   /** Throws InputInvalid if `model` cannot read a file. A success is recorded, so a later attempt does not fail halfway. */

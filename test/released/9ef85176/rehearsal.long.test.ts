@@ -23,7 +23,7 @@ test.each(Object.keys(STORES) as StoreName[])(
       site.model.becomes(() => 'Done.');
       const counts: Record<string, number> = {};
       for await (const { id } of site.client.list({ limit: 1000 })) {
-        await rehearseAll(source, id);
+        expect((await rehearseAll(source, id)).filter((one) => 'untried' in one)).toEqual([]);
         const sent = takeBodies();
         for (const one of await rehearseAll(source, id, { baseline: true })) {
           const outcome =

@@ -11,7 +11,7 @@ export function readContent(result: unknown): LanguageModelV3Content[] {
   return Array.isArray(content) ? (content.filter(isRecord) as LanguageModelV3Content[]) : [];
 }
 
-/** Tool inputs stay as the model sent them, because a schema may run code of the team. */
+/** Tool inputs stay as the model sent them. */
 export function toCallAnswer(
   model: string,
   { result, usage }: Pick<CallRecord, 'result' | 'usage'>,

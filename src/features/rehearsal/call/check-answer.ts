@@ -37,12 +37,15 @@ function findFlaw(result: unknown, settings: RequestSettings | undefined): strin
   return hasText || calls.length > 0 ? undefined : 'it is empty';
 }
 
-/** Uses the JSON schema that the model got, because the tool's own schema may run code of the team. */
 function isRefused(schema: object, json: string): boolean {
+  return readJsonSchema(schema)?.safeParse(parseJson(json, json)).success === false;
+}
+
+/** Returns undefined if Zod cannot read a keyword, such as `if`. */
+export function readJsonSchema(schema: object): z.ZodType | undefined {
   try {
-    return !z.fromJSONSchema(schema as z.core.JSONSchema.JSONSchema).safeParse(parseJson(json, json)).success;
+    return z.fromJSONSchema(schema as z.core.JSONSchema.JSONSchema);
   } catch {
-    // Zod cannot read some keywords, such as `if`.
-    return false;
+    return undefined;
   }
 }

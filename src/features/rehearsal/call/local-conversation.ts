@@ -4,12 +4,17 @@ import type { StoredFolder } from '../../../core/stored-folder';
 import { type OpenedAgent, openAgent } from '../../../models/act';
 import { modelName } from '../../../models/providers/model-object';
 import { type CheckedCall, readParsedInput, runsInstructions } from './check-call';
+import { findChangedOpening } from './check-opening';
 import { Recent } from './recent';
 import { RecordedClock } from './recorded-clock';
 import { runAtRecordedTime } from './recorded-time';
 import type { StepRecord } from './step-record';
 
-export type LocalConversation = OpenedAgent<unknown, unknown>['conversation'] & { readonly madeAt: number };
+export type LocalConversation = OpenedAgent<unknown, unknown>['conversation'] & {
+  readonly madeAt: number;
+  /** Present if the agent would begin the conversation with other messages. */
+  readonly changedOpening?: string | undefined;
+};
 
 /** The definitions of tools do not depend on the files, so this version is never read. */
 const NO_FILES: StoredFolder = { type: 'folder', files: 0, artifact: `sha256:${'0'.repeat(64)}`, bytes: 0 };
@@ -25,13 +30,14 @@ export function openLocalConversation(
   const ofAgent = opened.get(local) ?? new WeakMap<StepRecord, Recent<string, LocalConversation>>();
   const ofStep = ofAgent.get(step) ?? new Recent<string, LocalConversation>(CHANGES_KEPT);
   opened.set(local, ofAgent.set(step, ofStep));
-  return ofStep.read(JSON.stringify([change, modelName(model)]), async () =>
-    runAtRecordedTime(
+  return ofStep.read(JSON.stringify([change, modelName(model)]), async () => ({
+    ...(await runAtRecordedTime(
       await step.readResult('instructions', call.call.entry),
       (clock) => open(call, makeContext(), clock),
       ({ settings }) => JSON.stringify(settings.instructions) ?? '',
-    ),
-  );
+    )),
+    changedOpening: change.baseline ? undefined : await findChangedOpening(call, makeContext),
+  }));
 }
 
 async function open(

@@ -42,7 +42,10 @@ export function toNotRehearsed(error: unknown): NotRehearsed {
 
 /** Throws the error of the local agent as `setupFailed`. An outage keeps its type, so that the call is tried again. */
 export function failSetup(error: unknown): never {
-  const keepsType =
-    error instanceof Unrehearsable || [...MISSING, ...OUTAGES].includes(failureInfo(error).type);
-  throw keepsType ? error : new Unrehearsable('setupFailed', error);
+  throw isDataFailure(error) ? error : new Unrehearsable('setupFailed', error);
+}
+
+/** Returns true if the record is incomplete or out of reach, so that the local agent is not at fault. */
+export function isDataFailure(error: unknown): boolean {
+  return error instanceof Unrehearsable || [...MISSING, ...OUTAGES].includes(failureInfo(error).type);
 }

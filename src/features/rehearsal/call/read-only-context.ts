@@ -35,6 +35,9 @@ export interface ContextSource extends Pick<AgentContext, 'signal' | 'log'> {
   readonly step: StepRecord;
 }
 
+/** The start of the message with which the context refuses a write. */
+export const NO_EFFECT = 'A rehearsal has no effect';
+
 export function makeReadOnlyContext(source: ContextSource): AgentContext {
   const { step, signal, log } = source;
   const { inputs, work, task } = step;
@@ -84,7 +87,7 @@ function refusing(method: string): () => never {
   return () => {
     throw new CadreError(
       'CallInvalid',
-      `A rehearsal has no effect, so \`instructions\` and \`prepare\` cannot use \`${method}\``,
+      `${NO_EFFECT}, so \`instructions\`, \`prompt\` and \`prepare\` cannot use \`${method}\``,
     );
   };
 }
@@ -99,7 +102,7 @@ function replayCalls({ journal, work }: StepRecord): RecordedCalls {
   return {
     async run<Result>(call: Call<Result>): Promise<Result> {
       const { name } = call;
-      if (name === `${work.actor}: instructions`) return call.run();
+      if (name === `${work.actor}: instructions` || name === `${work.actor}: prompt`) return call.run();
       const key = keys.next(call);
       if (journal.countTries(key) === 0) {
         const isOwnRead = name === memoryRecordName(work.actor) || name.endsWith(': tools/list');
@@ -133,7 +136,7 @@ function openKnowledge(
   });
   return new Learning(
     source,
-    'A rehearsal has no effect, so `instructions` and `prepare` cannot write knowledge',
+    `${NO_EFFECT}, so \`instructions\`, \`prompt\` and \`prepare\` cannot write knowledge`,
   ).knowledge;
 }
 

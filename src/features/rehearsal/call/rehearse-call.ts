@@ -18,11 +18,13 @@ import type { CallRecords } from './call-records';
 import { checkAnswer } from './check-answer';
 import { type CheckedCall, checkCall, readProvider } from './check-call';
 import { describeContext } from './describe-context';
+import { findUntried } from './find-untried';
 import { type LocalConversation, openLocalConversation } from './local-conversation';
 import { failSetup, toNotRehearsed } from './not-rehearsed';
 import { makeReadOnlyContext } from './read-only-context';
-import { identifyRequest } from './request-identity';
+import { identifyRequest, withUntried } from './request-identity';
 import type {
+  CallAnswer,
   CallChange,
   CallEstimate,
   CallRef,
@@ -78,19 +80,22 @@ export async function rehearseCall(
   }
 }
 
-/** Identifies the request that would be sent now. Returns undefined if the call cannot be rehearsed. */
-export function identifyCall(
+/** Identifies the request that would be sent now, for its earlier `answer`. Returns undefined if the call cannot be rehearsed. */
+export async function identifyCall(
   source: CallSource,
   ref: CallRef,
   change: CallChange,
-  context: Omit<SendingContext, 'calls'>,
+  answer: CallAnswer,
+  signal: AbortSignal,
 ): Promise<RequestIdentity | undefined> {
-  return findAndCheck(source, ref, change, context)
-    .then((checked) => prepare(source, checked, context))
-    .then(
-      ({ identity }) => identity,
-      (error: unknown) => void toNotRehearsed(error),
-    );
+  const context = { signal, log: SILENT_LOG };
+  try {
+    const checked = await findAndCheck(source, ref, change, context);
+    const { conversation, request, identity } = await prepare(source, checked, context);
+    return withUntried(identity, await findUntried({ checked, conversation, request, answer }));
+  } catch (error) {
+    return void toNotRehearsed(error);
+  }
 }
 
 /** Throws Unrehearsable. */
@@ -163,13 +168,15 @@ async function send(
   const answer = toCallAnswer(name, { result, ...omitUndefined({ usage }) }, conversation.rights);
   const context = describeContext(checked, request, { recorded, answer }, conversation.rights);
   if (hasSameCalls({ recorded, answer, context })) checkAnswer(checked, request, result);
+  const untried = await findUntried({ checked, conversation, request, answer });
   return {
     kind: 'rehearsed',
-    request: identity,
+    request: withUntried(identity, untried),
     input: asked.flatMap((part) => (part.type === 'text' ? [part.text] : [])).join('\n\n'),
     recorded,
     answer,
     context,
+    ...(untried.length > 0 && { untried }),
     ...(change.baseline && entry.settings === undefined && { usesLocalSettings: true }),
   };
 }

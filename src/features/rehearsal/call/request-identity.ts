@@ -1,4 +1,4 @@
-/** Decides whether two requests for a call are the same, although their instructions tell the current time. */
+/** Decides whether two requests for a call are the same, although their instructions may tell the real time, such as that of a database. */
 import type { LanguageModelV3CallOptions } from '@ai-sdk/provider';
 import { hashSettings } from '../../../models/loop/request-settings';
 import { hashJson } from '../../../util/hash-json';
@@ -14,6 +14,11 @@ const TOLERANCE = 90_000;
 export function identifyRequest(request: LanguageModelV3CallOptions, madeAt: number): RequestIdentity {
   const text = request.prompt.flatMap(({ role, content }) => (role === 'system' ? [content] : [])).join('\n');
   return { hash: hashJson([text.split(TIME), hashSettings(request)]), times: text.match(TIME) ?? [], madeAt };
+}
+
+/** Adds the changes that the request does not show, so that a continued rehearsal keeps no outdated finding. */
+export function withUntried(identity: RequestIdentity, untried: readonly string[]): RequestIdentity {
+  return untried.length === 0 ? identity : { ...identity, hash: hashJson([identity.hash, untried]) };
 }
 
 /** A time may differ only by as much as the clock has advanced. So new opening hours are a change. */

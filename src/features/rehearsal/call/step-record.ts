@@ -1,5 +1,5 @@
 /** The recorded model calls of one agent in one step. Each record is read once, however many calls need it. */
-import type { ModelMessage } from 'ai';
+import type { ModelMessage, ToolResultPart } from 'ai';
 import { loadInput } from '../../../activities/agent-activity';
 import { valueAt } from '../../../core/json';
 import type { StepInputs } from '../../../core/task/activity-payloads';
@@ -14,6 +14,8 @@ import type { CallStore } from '../../../storage/call-places';
 import {
   type LoopState,
   type RequestSettings,
+  type TranscriptChange,
+  type Trust,
   type View,
   conversationAt,
 } from '../../../storage/transcript/entries';
@@ -40,6 +42,7 @@ export interface AnsweredCall {
 export interface RecordedConversation {
   readonly messages: ModelMessage[];
   readonly state: LoopState;
+  readonly trust: Trust;
 }
 
 const READ_AT_ONCE = 8;
@@ -97,18 +100,42 @@ export class StepRecord {
       );
   }
 
-  async readConversation({ place = '' }: CallEntry): Promise<RecordedConversation> {
-    const { begun } = this.journal;
-    const end = begun.findIndex((entry) => entry.place === place) + 1;
-    const changes = listChanges(begun.slice(0, end), conversationAt(place));
+  async readConversation(entry: CallEntry): Promise<RecordedConversation> {
+    const changes = this.listChanges(entry);
     const view = changes.findLast((change) => change.view !== undefined)?.view;
-    const state = changes.at(-1)?.state;
-    if (view === undefined || state === undefined) throw new Unrehearsable('promptNotRecorded');
+    const last = changes.at(-1);
+    if (view === undefined || last === undefined) throw new Unrehearsable('promptNotRecorded');
     return this.forgettingFailure(async () => {
       const earlier = await this.earlier.read(view, () => this.reader.readEarlier(view));
       const messages = viewMessages(view, earlier, await this.reader.readMessages(changes, view));
-      return { messages: await this.files.withContents(messages), state };
+      return { messages: await this.files.withContents(messages), state: last.state, trust: last.trust };
     });
+  }
+
+  /** Returns the first messages of the call's conversation, with references to their files. */
+  async readOpening(entry: CallEntry): Promise<ModelMessage[]> {
+    const [first] = this.listChanges(entry);
+    if (first?.view === undefined) throw new Unrehearsable('promptNotRecorded');
+    const messages = await this.forgettingFailure(() => this.reader.readMessages([first]));
+    return messages.slice(0, first.view.opening);
+  }
+
+  /** Returns the results of the tools that `call` has asked for. Empty if no later call has got them. */
+  async readToolResults({ entry: { place = '' } }: AnsweredCall): Promise<ToolResultPart[]> {
+    const { position } = this.journal.entryAt(place)?.transcript ?? {};
+    const next = this.journal.begun.find(
+      ({ place: other = '', transcript }) =>
+        transcript?.after !== undefined &&
+        transcript.after === position &&
+        conversationAt(other) === conversationAt(place),
+    )?.transcript;
+    if (next === undefined) return [];
+    const messages = (await this.forgettingFailure(() =>
+      this.reader.unpack(next.messages),
+    )) as ModelMessage[];
+    return messages
+      .flatMap(({ role, content }) => (role === 'tool' ? content : []))
+      .filter((part) => part.type === 'tool-result');
   }
 
   async readInstructions(entry: CallEntry): Promise<string[]> {
@@ -136,6 +163,12 @@ export class StepRecord {
     return this.journal.begun.find(
       ({ settings }) => settings?.value && settings.hash === entry.settings?.hash,
     )?.settings?.value;
+  }
+
+  private listChanges({ place = '' }: CallEntry): TranscriptChange[] {
+    const { begun } = this.journal;
+    const end = begun.findIndex((entry) => entry.place === place) + 1;
+    return listChanges(begun.slice(0, end), conversationAt(place));
   }
 
   /** Both readers keep failed reads, which a retry after an outage must not get. */

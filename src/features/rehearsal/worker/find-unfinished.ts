@@ -1,7 +1,5 @@
 /** Finds the rehearsal that a repeated command continues. */
-import type { AgentLog } from '../../../activities/agent-log';
 import { CadreError } from '../../../core/failures';
-import { hashJson } from '../../../util/hash-json';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import type { BatchClient } from '../../batch/client/batch-index';
 import { identifyCall } from '../call/rehearse-call';
@@ -15,8 +13,6 @@ type Local = Pick<RehearsalWork, 'source' | 'change'> & { readonly signal: Abort
 
 /** In ms. It is less than a day, so that a nightly job never continues the previous night's selection. */
 const CONTINUES_FOR = 20 * 60 * 60 * 1000;
-const ignore = (): void => undefined;
-const NO_LOG: AgentLog = { debug: ignore, info: ignore, warn: ignore, error: ignore };
 
 /** Throws TaskExists if another process runs that rehearsal. */
 export async function findUnfinished(
@@ -39,20 +35,14 @@ export async function findUnfinished(
   return plan && (await hasSamePrompts(new AnswerStore(client, plan), plan, local)) ? plan : undefined;
 }
 
-/** Checks one answered call per step. A function may read its instructions from a file, which the team's hash lacks. */
+/** Checks each answered call. A function may read its instructions from a file, which the team's hash lacks. */
 async function hasSamePrompts(store: AnswerStore, plan: RehearsalPlan, local: Local): Promise<boolean> {
-  const checked = new Set<string>();
   let isSame = true;
   await mapConcurrently(plan.calls, READS_AT_ONCE, async (call) => {
-    const step = hashJson({ ...call.ref, call: 0 });
-    if (!isSame || call.baseline || checked.has(step)) return;
+    if (!isSame || call.baseline) return;
     const outcome = await store.read(call, 'outcome');
-    if (outcome?.kind !== 'rehearsed' || checked.has(step)) return;
-    checked.add(step);
-    const now = await identifyCall(local.source, call.ref, local.change, {
-      signal: local.signal,
-      log: NO_LOG,
-    });
+    if (outcome?.kind !== 'rehearsed') return;
+    const now = await identifyCall(local.source, call.ref, local.change, outcome.answer, local.signal);
     if (now === undefined || !isSameRequest(outcome.request, now)) isSame = false;
   });
   return isSame;

@@ -1,7 +1,8 @@
 // Records calls with a real server and worker, rehearses them, and compares what the provider has got.
+import { randomUUID } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { createAnthropic } from '@ai-sdk/anthropic';
-import { Output, ToolLoopAgent, tool } from 'ai';
+import { Output, ToolLoopAgent, jsonSchema, tool } from 'ai';
 import { z } from 'zod';
 import { closeMcpServers, defineAgent, defineTask, defineTeam, modelAgent } from '../../../../src';
 import type { AgentContext } from '../../../../src/activities/agent-context';
@@ -82,8 +83,31 @@ const files = {
   tools: { read_file: { effect: 'read' } },
 };
 const helper = agent('helper', { input });
+const LIMITED = z.object({ fact: z.string().refine((fact) => fact !== 'tea') });
+const PROMPTS = {
+  claims: (text: string) => `Claim: ${text}`,
+  timed: async (text: string) => (
+    await Promise.resolve(), `${text} ${new Date().toISOString()} ${randomUUID()}`
+  ),
+  careful: async (text: string, { once }: AgentContext) => `${text} ${await once('number', async () => 1)}`,
+};
+const claims = (more: object = {}): AnyAgent =>
+  agent('claims', { tools, input: z.string(), output: input, prompt: PROMPTS.claims, ...more });
 const team = defineTeam({
   agents: [
+    claims(),
+    agent('timed', {
+      prompt: PROMPTS.timed,
+      instructions: async () => (await Promise.resolve(), `${new Date().toISOString()} or ${Date.now()}`),
+    }),
+    agent('careful', { prompt: PROMPTS.careful }),
+    agent('strict', { tools: { refund: { ...tools.refund, input: LIMITED } } }),
+    agent('reading', {
+      tools: {
+        look: { ...tools.look, trusted: false },
+        refund: { ...described, run: () => 'ok', allowWritesAfterUntrusted: true },
+      },
+    }),
     agent('plain', { model: GPT, reasoningEffort: 'low' }),
     agent('clerk', { tools, maxSteps: 40 }),
     agent('typed', { tools, output: input, model: GPT }),
@@ -195,11 +219,16 @@ function rehearse(id: string, change: CallChange = {}, agents: readonly AnyAgent
   return rehearseAll({ records: new CallRecords(cadre.client), config: { agents } }, id, change);
 }
 
+async function listUntried(id: string, agents?: readonly AnyAgent[]): Promise<string[]> {
+  const calls = await rehearse(id, {}, agents);
+  return [...new Set(calls.flatMap((call) => (call.kind === 'rehearsed' && call.untried) || []))];
+}
+
 /** Returns the bodies that a rehearsal and its baseline send. */
 async function repeat(id: string): Promise<string[][]> {
   await rehearse(id, { baseline: true });
   const baseline = takeBodies();
-  await rehearse(id);
+  expect(await listUntried(id)).toEqual([]);
   return [takeBodies(), baseline];
 }
 
@@ -214,13 +243,17 @@ describe('with an unchanged configuration, the provider gets the original reques
     ['short', 'use:look,look', 2],
     ['picked', 'use:look,look', 2],
     ['secret', 'Hello', 1],
+    ['timed', 'Hello', 1],
+    ['careful', 'Hello', 1],
+    ['strict', 'use:refund', 2],
+    ['reading', 'use:look,refund', 3],
     ['wrapped', 'use:refund', 2],
-  ])('of the agent %s, and none of its functions runs', async (name, text, count) => {
+  ])('of the agent %s, and none of its tools and hooks runs', async (name, text, count) => {
     const id = await record(name, text);
     const sent = takeBodies();
     expect(sent).toHaveLength(count);
     expect(await repeat(id)).toEqual([sent, sent]);
-    expect(ran).toEqual([]);
+    expect([...new Set(ran)]).toEqual(name === 'wrapped' ? ['refine'] : []);
   });
 
   test('of a turn with earlier turns, a file, job tools and a browser tool', async () => {
@@ -236,13 +269,13 @@ describe('with an unchanged configuration, the provider gets the original reques
     expect(await repeat(turn.id)).toEqual([sent, sent]);
   });
 
-  test('of a step whose memory and knowledge have changed since, and only `instructions` runs', async () => {
+  test('of a step whose memory and knowledge have changed since, and only `instructions` and `prompt` run', async () => {
     const id = await record('personal', 'use:remember');
     const sent = takeBodies();
     await record('personal', 'Hello');
     expect(takeBodies()[0]).toContain('tea');
     expect(await repeat(id)).toEqual([sent, sent]);
-    expect(ran).toEqual(['instructions']);
+    expect(ran).toEqual(['instructions', 'prompt']);
   });
 
   test('of an agent with an MCP server, which is not started', async () => {
@@ -435,6 +468,72 @@ describe('after a change', () => {
     expect(await rehearseAll({ records, config: team }, id)).toMatchObject(
       sent.map(() => ({ reason: 'dataMissing' })),
     );
+  });
+});
+
+describe('a change that an equal answer does not show', () => {
+  let id: string;
+  beforeAll(async () => {
+    model.becomes(reply);
+    id = await record('claims', 'use:look,refund');
+  });
+  const withTool = (name: keyof typeof tools, more: object) => ({
+    tools: { ...tools, [name]: { ...tools[name], ...more } },
+  });
+  const upper = z.object({ fact: z.string().transform((fact) => fact.toUpperCase()) });
+  const conditional = {
+    inputSchema: jsonSchema({ type: 'object', not: { required: ['fact'] } }),
+    execute: () => 'ok',
+  };
+
+  test.each<[string, object]>([
+    ['`prompt` of claims gives another', { prompt: (text: string) => `Be generous. Claim: ${text}` }],
+    ['`prompt` of claims gives another', { prompt: (text: string) => `Case: ${text}` }],
+    ['`prompt` of claims gives another', { prompt: undefined }],
+    ['`prompt` of claims gives another', { input: z.string().toUpperCase() }],
+    ['`prompt` of claims cannot be checked', { prompt: PROMPTS.careful }],
+    ['`input` of claims refuses', { input: z.number() }],
+    ['`output` of claims refuses', { output: LIMITED }],
+    ['`output` of claims gives another', { output: upper }],
+    ['The schema of refund refuses', withTool('refund', { input: LIMITED })],
+    ['gives the tool another value', withTool('refund', { input: upper })],
+    [
+      'gives the tool another value',
+      withTool('refund', { input: input.extend({ sum: z.number().default(9) }) }),
+    ],
+    ['cannot check, such as', { tools: { ...tools, refund: conditional } }],
+    ['asks less often', withTool('refund', { approval: false })],
+    ['asks more often', withTool('refund', { approval: true })],
+    ['`trusted` of look', withTool('look', { trusted: false })],
+    ['`effect` of look', withTool('look', { effect: 'write' })],
+    ['`maxResultBytes` of look', withTool('look', { maxResultBytes: 1024 })],
+  ])('is reported: %s', async (message, more) => {
+    expect(await listUntried(id, [claims(more)])).toContainEqual(expect.stringContaining(message));
+  });
+
+  test('is reported if a schema accepts more, or a write needs approval after untrusted text', async () => {
+    expect(await listUntried(await record('strict', 'use:refund'), [agent('strict', { tools })])).toEqual([
+      expect.stringContaining('accepts an input that it had refused'),
+    ]);
+    const restricted = { look: { ...tools.look, trusted: false }, refund: { ...described, run: () => 'ok' } };
+    const local = [agent('reading', { tools: restricted })];
+    expect(await listUntried(await record('reading', 'use:look,refund'), local)).toEqual([
+      expect.stringContaining('asks more often'),
+    ]);
+  });
+
+  test('is reported for the `prompt` of a turn, and next to a random id', async () => {
+    const turn = await cadre.client.thread('timed', { agent: 'timed' }).send('Hello');
+    await turn.result();
+    expect(await listUntried(turn.id)).toEqual([]);
+    const prompt = (text: string) => PROMPTS.timed(text.replace('Hello', 'Bye'));
+    expect(await listUntried(turn.id, [agent('timed', { prompt })])).toHaveLength(1);
+  });
+
+  test('is not reported for other source code with the same behaviour', async () => {
+    const prompt = (t: string) => [{ type: 'text', text: ['Claim:', t].join(' ') }];
+    const refund = withTool('refund', { input: input.refine(() => true) });
+    expect(await listUntried(id, [claims({ prompt, ...refund })])).toEqual([]);
   });
 });
 

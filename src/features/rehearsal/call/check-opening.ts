@@ -1,0 +1,83 @@
+/** Finds changes to the first messages of a conversation. A rehearsal cannot try them, because it sends the recorded ones. */
+import type { ModelMessage } from 'ai';
+import type { AgentContext } from '../../../activities/agent-context';
+import { CallKeys } from '../../../activities/calls/call-keys';
+import { failureInfo } from '../../../core/failure-info';
+import { omitUndefined } from '../../../core/omit-undefined';
+import { FileContents } from '../../../models/file-parts';
+import { withHandedFiles } from '../../../models/handed-files';
+import { identifyOwn } from '../../../models/loop/conversation-id';
+import { buildEarlierPrompt, buildPrompt, replacePromptText, toMessages } from '../../../models/prompt';
+import { identifyResult } from '../../../models/prompt-functions';
+import { Turn } from '../../../models/thread/turn';
+import { conversationAt } from '../../../storage/transcript/entries';
+import { type CheckedCall, readParsedInput } from './check-call';
+import { hasSameResult } from './compare-result';
+import { isDataFailure } from './not-rehearsed';
+import { NO_EFFECT } from './read-only-context';
+import { RecordedClock } from './recorded-clock';
+
+/** Returns a sentence about the change, or undefined if the local agent begins the conversation in the same way. */
+export async function findChangedOpening(
+  checked: CheckedCall,
+  makeContext: () => AgentContext,
+): Promise<string | undefined> {
+  const { agent, local, step, call } = checked;
+  const { prompt } = local.definition;
+  const recorded = await step.readResult('prompt', call.entry);
+  const hasPrompt = prompt !== undefined || recorded.text !== '';
+  const subject = `${hasPrompt ? '`prompt`' : '`input`'} of ${agent.name}`;
+  // The input of a row may have been corrected since the call.
+  if (identifyOwn(agent.name, await step.readInput(), step.inputs) !== conversationAt(call.entry.place ?? ''))
+    return hasPrompt ? `${subject} cannot be checked, because the record lacks the input` : undefined;
+
+  const opening = await step.readOpening(call.entry);
+  const expected = normalize(opening);
+  try {
+    const isSame = await hasSameResult(expected, recorded.at, (clock) =>
+      makeOpening(checked, opening, makeContext(), clock),
+    );
+    if (isSame ?? (await hasSameSource(checked))) return undefined;
+    return `${subject} gives another message for the recorded input. The model got the recorded one`;
+  } catch (error) {
+    if (isDataFailure(error)) throw error;
+    const { type, message } = failureInfo(error);
+    if (type === 'AgentInputInvalid') return `\`input\` of ${agent.name} refuses the recorded input`;
+    if (message.includes(NO_EFFECT) && (await hasSameSource(checked))) return undefined;
+    return `${subject} cannot be checked: ${message}`;
+  }
+}
+
+async function makeOpening(
+  { agent, local: { definition }, step }: CheckedCall,
+  recorded: readonly ModelMessage[],
+  context: AgentContext,
+  clock: RecordedClock,
+): Promise<unknown> {
+  const input = await readParsedInput(agent, step, clock);
+  const prompt = definition.prompt && clock.bind(definition.prompt);
+  const speaker = { name: definition.name, ...omitUndefined({ prompt }) };
+  const turn = await Turn.of(speaker, input, context);
+  const made = await (turn?.makeOpening() ??
+    withHandedFiles(await buildPrompt(speaker, input, context), context));
+  const messages = new FileContents(context.artifacts).toReferences(toMessages(made));
+  const earlier = turn ? undefined : buildEarlierPrompt(speaker, input, context);
+  const isEarlier = earlier !== undefined && JSON.stringify(recorded).includes(JSON.stringify(earlier));
+  return normalize(isEarlier ? replacePromptText(messages, earlier) : messages);
+}
+
+/** Decides for a `prompt` whose result cannot be compared. The key of its record covers its source. */
+async function hasSameSource({ agent, local: { definition }, step }: CheckedCall): Promise<boolean> {
+  if (definition.prompt === undefined) return false;
+  const input = await readParsedInput(agent, step, new RecordedClock([step.startedAt]));
+  const key = new CallKeys().next(identifyResult(agent.name, 'prompt', definition.prompt, input));
+  return step.journal.countTries(key) > 0;
+}
+
+/** A model gets the same for a text and for one text part. */
+function normalize(messages: readonly ModelMessage[]): unknown {
+  return messages.map(({ content, ...rest }) => ({
+    ...rest,
+    content: typeof content === 'string' ? [{ type: 'text', text: content }] : content,
+  }));
+}
