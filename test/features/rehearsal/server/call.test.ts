@@ -11,6 +11,7 @@ import { rowTaskId } from '../../../../src/core/rows';
 import { CallRecords } from '../../../../src/features/rehearsal/call/call-records';
 import { estimateCall } from '../../../../src/features/rehearsal/call/rehearse-call';
 import type { CallChange } from '../../../../src/features/rehearsal/call/types';
+import { rehearse as runRehearsal } from '../../../../src/features/rehearsal/worker/rehearse';
 import type { FileArtifactStore } from '../../../../src/storage/artifact-store';
 import { MemoryArtifacts } from '../../../../src/testing/memory-artifacts';
 import type { ScriptedReply, ScriptedRequest } from '../../../../src/testing/scripted-model';
@@ -219,6 +220,11 @@ function rehearse(id: string, change: CallChange = {}, agents: readonly AnyAgent
   return rehearseAll({ records: new CallRecords(cadre.client), config: { agents } }, id, change);
 }
 
+function runGate(id: string, agents: readonly AnyAgent[]) {
+  const options = { only: { id }, budget: { calls: 99 }, maxChanged: 99, scorer: () => 1 };
+  return runRehearsal(cadre.client, { team: { agents }, ...options });
+}
+
 async function listUntried(id: string, agents?: readonly AnyAgent[]): Promise<string[]> {
   const calls = await rehearse(id, {}, agents);
   return [...new Set(calls.flatMap((call) => (call.kind === 'rehearsed' && call.untried) || []))];
@@ -342,6 +348,10 @@ describe('with an unchanged configuration, the provider gets the original reques
     const sent = takeBodies().filter((body) => !body.includes('Summarise the work'));
     expect(await repeat(id)).toEqual([sent, sent]);
     expect(await rehearse(id)).toContainEqual(expect.objectContaining({ reason: 'summary' }));
+    expect(await runGate(id, team.agents)).toMatchObject({
+      problems: [],
+      notRehearsed: [{ reason: 'summary' }],
+    });
   });
 });
 
@@ -509,6 +519,14 @@ describe('a change that an equal answer does not show', () => {
     ['`maxResultBytes` of look', withTool('look', { maxResultBytes: 1024 })],
   ])('is reported: %s', async (message, more) => {
     expect(await listUntried(id, [claims(more)])).toContainEqual(expect.stringContaining(message));
+  });
+
+  test('fails a gate with any maximum', async () => {
+    expect(await runGate(id, [claims({ prompt: undefined })])).toMatchObject({
+      changed: 0,
+      untried: [{ steps: 1 }],
+      problems: ['The rehearsal cannot try 1 change'],
+    });
   });
 
   test('is reported if a schema accepts more, or a write needs approval after untrusted text', async () => {
