@@ -323,11 +323,13 @@ describe('in a browser', () => {
       const { id, token } = await cadre.client.previewUndo({ tenant: 'acme' });
       const page = await open(server.link(id));
       await page.getByText(`cadre undo --tenant acme --yes --token ${token}`).waitFor();
+      await page.getByRole('row', { name: /acme refund dollars=40 to be undone/ }).waitFor();
       await cadre.client.undo({ tenant: 'acme' }, { token });
       await page.getByRole('progressbar').waitFor();
       await checkAccessible(page);
       gates.open('undo');
       await page.getByText('1 of 1 undone').waitFor();
+      await page.getByRole('row', { name: /dollars=40 undone/ }).waitFor();
       await page.getByRole('navigation').getByRole('link', { name: 'Reports' }).click();
       expect(await page.getByRole('link', { name: /completed.*--tenant acme/ }).innerText()).toContain(id);
       await checkAccessible(page);
