@@ -98,8 +98,8 @@ export function formatCounts({ counts, runs }: SelectionUndoReport): string {
 function formatRemains(preview: SelectionUndoPreview): string[] {
   const { stays, left, laterTurns } = preview;
   const forks = formatForks(preview);
-  const summarise = (wanted: string, text: string): string[] => {
-    const ids = left.filter(({ reason }) => reason === wanted).map(({ id }) => id);
+  const summarise = (wanted: string, text: string, runs = left): string[] => {
+    const ids = runs.filter(({ reason }) => reason === wanted).map(({ id }) => id);
     return ids.length === 0 ? [] : [`${ids.length} ${text}: ${formatIds(ids)}`];
   };
   return [
@@ -107,7 +107,16 @@ function formatRemains(preview: SelectionUndoPreview): string[] {
     ...section('Left alone:', [
       ...limitLines(left.filter(mayHaveEffects).map((run) => `${formatRun(run)}: ${run.message}`)),
       ...summarise('undone', 'already undone'),
-      ...summarise('nothingToUndo', 'with nothing to undo'),
+      ...summarise(
+        'nothingToUndo',
+        'with only effects that stay',
+        left.filter(({ rows }) => rows),
+      ),
+      ...summarise(
+        'nothingToUndo',
+        'with nothing to undo',
+        left.filter(({ rows }) => !rows),
+      ),
     ]),
     ...(laterTurns.length > 0
       ? [`! These later turns stay, and may rely on undone effects: ${formatIds(laterTurns)}`]
