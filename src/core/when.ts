@@ -106,7 +106,8 @@ function readDuration(text: string): number {
 function readTimestamp(given: string, now: number): Reading {
   const text = given.replace(
     /^(\d{8})T(\d\d)(\d\d)(\d\d)?/i,
-    (_all, day, hours, minutes, seconds = '00') => `${day} ${hours}:${minutes}:${seconds}`,
+    (_all, day: string, hours: string, minutes: string, seconds: string | undefined) =>
+      `${day} ${hours}:${minutes}:${seconds ?? '00'}`,
   );
   const clock = CLOCK.exec(text);
   const { offset, names, date } = splitZone(text.replace(CLOCK, ' '));

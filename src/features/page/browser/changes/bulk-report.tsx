@@ -10,6 +10,7 @@ import { Link } from '../parts/link';
 import { Badge, type Tone } from '../parts/tone';
 import { CopyCommand } from './copy-command';
 import { GrowingList } from './growing-list';
+import { RangeNote } from './range-note';
 import { ReportFrame } from './report-frame';
 import { WholeWords } from './whole-words';
 
@@ -46,6 +47,7 @@ function Report({ report }: { readonly report: BulkReport }): JSX.Element {
           <WholeWords text={flags.join(' ')} />
         </code>
       </p>
+      <RangeNote range={selection} />
       <p>{formatBulkCounts(report)}.</p>
       {counts.failed + counts.pending > 0 && (
         <CopyCommand label="Continue" words={[action, ...flags, '--yes', '--token', token]} />

@@ -18,6 +18,7 @@ import { Link } from '../parts/link';
 import { Badge, type Tone } from '../parts/tone';
 import { CopyCommand } from './copy-command';
 import { GrowingList } from './growing-list';
+import { RangeNote } from './range-note';
 import { ReportFrame } from './report-frame';
 import { UndoEffects } from './undo-effects';
 import { WholeWords } from './whole-words';
@@ -61,6 +62,7 @@ function Report({ report }: { readonly report: SelectionUndoReport }): JSX.Eleme
           <WholeWords text={flags.join(' ')} />
         </code>
       </p>
+      <RangeNote range={preview.selection} />
       {status === 'running' && <progress value={counts.undone} max={runs.length} aria-label="Undone tasks" />}
       {message !== undefined && (
         <p class="failure" role="alert">
