@@ -55,20 +55,21 @@ export function compareAnswers(answers: readonly AnswerPair[]): Difference[][] {
   const postponed = new Set<ProposedCall>();
   return pairings.map(({ one, pairs, added, removed }) => {
     // The next call gets the recorded conversation, so a postponed tool call may appear in no new answer.
-    const waiting = pairs.some(({ timing }) => timing === 'early')
-      ? removed.filter(({ name }) => !one.context?.removedTools.includes(name))
-      : [];
+    const offered = removed.filter(({ name }) => !one.context?.removedTools.includes(name));
+    const isEarly = pairs.some(({ timing }) => timing === 'early');
+    const isSplit = !isEarly && pairs.length > 0 && added.length === 0;
+    const waiting = isEarly ? offered : offered.filter((call) => isSplit && missed.has(call));
     for (const call of waiting) postponed.add(call);
     const lost = removed.filter((call) => missed.has(call) && !postponed.has(call));
     return [
       ...pairs.flatMap(({ before, after, fields }) => describeFields(chooseKind([before, after]), fields)),
       ...describeCalls(lost, added),
-      ...describeEarly(pairs, waiting),
+      ...(isEarly ? describeEarly(pairs, waiting) : describeSplit(pairs, waiting)),
       ...describeOrder(
         pairs
           .filter(({ timing, before }) => timing === 'late' && !postponed.has(before))
           .map(({ after }) => after),
-        (names) => `in another order: ${names} in a later answer`,
+        (names) => `the same calls in another order: ${names} in a later answer`,
       ),
       ...(hasSameValues(pairCalls(one, [])) ? compareTexts(one) : []),
     ];
@@ -147,18 +148,25 @@ function describeEarly(pairs: readonly CallPair[], waiting: readonly ProposedCal
   if (waiting.length > 0)
     return describeOrder(
       [...early, ...waiting],
-      () => `in another order: ${listNames(early)} before ${listNames(waiting)}`,
+      () => `the same calls in another order: ${listNames(early)} before ${listNames(waiting)}`,
     );
   return describeOrder(early, (names) =>
     same.length > 0
-      ? `together: ${listNames(same)} with ${names}`
-      : `in another order: ${names} in an earlier answer`,
+      ? `the same calls together: ${listNames(same)} with ${names}`
+      : `the same calls in another order: ${names} in an earlier answer`,
   );
+}
+
+function describeSplit(pairs: readonly CallPair[], waiting: readonly ProposedCall[]): Difference[] {
+  const made = listNames(pairs.map(({ after }) => after));
+  const describe = (names: string): string =>
+    `fewer calls together: ${made} without ${names}, which may follow or be lost`;
+  return describeOrder(waiting, describe).map((one) => ({ ...one, change: { before: waiting, after: [] } }));
 }
 
 function describeOrder(moved: readonly ProposedCall[], describe: (names: string) => string): Difference[] {
   if (moved.length === 0) return [];
-  const summary = `the same calls ${describe(listNames(moved))}`;
+  const summary = describe(listNames(moved));
   return [{ kind: chooseKind(moved), aspect: 'order', shape: summary, summary }];
 }
 

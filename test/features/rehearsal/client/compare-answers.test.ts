@@ -260,6 +260,17 @@ describe('the order of calls in a step', () => {
       'cancel, refund',
       ['writes the same calls in another order: refund in a later answer'],
     ],
+    [
+      'cancel+refund, -',
+      'cancel, -',
+      ['writes fewer calls together: cancel without refund, which may follow or be lost'],
+    ],
+    [
+      'lookA+lookB, -',
+      'lookB, -',
+      ['reads fewer calls together: lookB without lookA, which may follow or be lost'],
+    ],
+    ['cancel+refund, -', 'cancel+mail, -', ['writes refund → mail']],
     ['look, refund', 'refund, refund', ['writes the same calls in another order: refund before look']],
     ['refund, look', 'look, look', ['writes the same calls in another order: look before refund']],
     ['lookA, lookB', 'lookB, lookB', ['reads the same calls in another order: lookB before lookA']],
