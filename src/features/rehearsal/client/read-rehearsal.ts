@@ -36,6 +36,8 @@ export async function buildReport(
   const noise = listDifferences(repeated);
   const excuse = makeExcuse(listDifferences(calls), noise, plan.prose);
   const warnings = listUnusedProse(compared, plan.prose);
+  if (!plan.hasScorer && repeated.length === 0)
+    warnings.push(...suggestExcuses(listDifferences(calls), excuse));
   const withLocalSettings = repeated.filter(
     (call) => call.kind === 'compared' && call.usesLocalSettings,
   ).length;
@@ -65,6 +67,15 @@ export async function buildReport(
 
 function listDifferences(calls: readonly CallState[]): ScoredDifference[] {
   return calls.flatMap((call) => (call.kind === 'compared' ? call.differences : []));
+}
+
+function suggestExcuses(differences: readonly ScoredDifference[], excuse: Excuse): string[] {
+  const counted = differences.filter((one) => one.aspect === 'wording' && excuse(one) === undefined);
+  const fields = [...new Set(counted.flatMap(({ field }) => field ?? []))].sort().join(', ');
+  if (fields === '') return [];
+  return [
+    `The wording of ${fields} counts. If it may vary, pass \`--prose FIELD\`, \`--baseline\` or \`--judge\``,
+  ];
 }
 
 function addVerdict(difference: ScoredDifference): ScoredDifference {

@@ -126,6 +126,6 @@ export interface Rehearsal extends RehearsalComparison {
   readonly passed: boolean;
   /** The reasons why `passed` is false. */
   readonly problems: readonly string[];
-  /** Present if a name in `prose` matches no text field. */
+  /** Advice that fails no gate, such as a name in `prose` that matches no text field. Absent if there is none. */
   readonly warnings?: readonly string[];
 }
