@@ -4,6 +4,7 @@ import type { AgentContext } from '../../../activities/agent-context';
 import { CallKeys } from '../../../activities/calls/call-keys';
 import { failureInfo } from '../../../core/failure-info';
 import { omitUndefined } from '../../../core/omit-undefined';
+import { WORKFLOW_CODE } from '../../../core/task/step-inputs';
 import { FileContents } from '../../../models/file-parts';
 import { withHandedFiles } from '../../../models/handed-files';
 import { identifyOwn } from '../../../models/loop/conversation-id';
@@ -35,7 +36,7 @@ export async function findChangedOpening(
   const expected = normalize(opening);
   try {
     const isSame = await hasSameResult(expected, recorded.at, (clock) =>
-      makeOpening(checked, opening, makeContext(), clock),
+      makeOpening(checked, opening, withOrigin(makeContext(), opening), clock),
     );
     if (isSame ?? (await hasSameSource(checked))) return undefined;
     return `${subject} gives another message for the recorded input. The model got the recorded one`;
@@ -64,6 +65,12 @@ async function makeOpening(
   const earlier = turn ? undefined : buildEarlierPrompt(speaker, input, context);
   const isEarlier = earlier !== undefined && JSON.stringify(recorded).includes(JSON.stringify(earlier));
   return normalize(isEarlier ? replacePromptText(messages, earlier) : messages);
+}
+
+/** The task's state does not say that workflow code has made the input. The mark in the recorded message does. */
+function withOrigin(context: AgentContext, recorded: readonly ModelMessage[]): AgentContext {
+  const isByCode = JSON.stringify(recorded).includes(`from=\\"${WORKFLOW_CODE}\\">`);
+  return isByCode ? { ...context, inputFrom: [...context.inputFrom, WORKFLOW_CODE] } : context;
 }
 
 /** Decides for a `prompt` whose result cannot be compared. The key of its record covers its source. */

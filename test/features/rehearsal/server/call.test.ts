@@ -300,6 +300,13 @@ describe('with an unchanged configuration, the provider gets the original reques
     expect(await repeat(rowTaskId(batch.id, 1))).toEqual([sent, sent]);
   });
 
+  test('of a batch row with the default prompt', async () => {
+    const batch = await cadre.client.batch({ task: 'ask-typed', rows: ['Hello'] });
+    for await (const row of batch.results()) expect(row).toMatchObject({ row: 1 });
+    const sent = takeBodies();
+    expect(await repeat(rowTaskId(batch.id, 1))).toEqual([sent, sent]);
+  });
+
   test('of the ballots of a vote', async () => {
     const steps = [
       {
