@@ -11,6 +11,7 @@ import type {
   UndoneStep,
 } from '../core/task/activity-payloads';
 import { usageField } from '../core/usage';
+import { UNDO_REQUESTED } from '../core/task/take-back';
 import { ballotOf } from '../core/task/vote';
 import type { ArtifactStore } from '../storage/artifact-store';
 import type { Attempt } from './attempt/attempt';
@@ -20,6 +21,7 @@ import { AttemptKnowledge } from './knowledge/attempt-knowledge';
 import { load, loadAll, store, storeResult } from '../storage/stored-values';
 import { INLINE_MAXIMUM_BYTES, isArtifactReference } from '../core/stored';
 import { isParsed } from './attempt/parsed-values';
+import { checkToolInput } from './model-agent-mark';
 import { partWriterOf } from './part-writer';
 import { validate } from './validate';
 import { AgentCalls, SUSPENDED } from './delegation/agent-calls';
@@ -77,7 +79,9 @@ export function runStep(
         undoes === undefined
           ? await loadInput(request, stored)
           : await loadInputToUndo(envelope, request, undoes, stored);
-      const checked = await (undoes === undefined ? checkInput : parseRecordedInput)(agent, input);
+      const checked = await (undoes === undefined
+        ? checkInput(agent, input)
+        : parseRecordedInput(agent, input, undoes));
       readAttemptState(attempt.context).input = { parsed: checked, recorded: input };
       readAttemptState(attempt.context).restarted = answers && request.restarted;
       const acting = actOn(agent, checked, attempt);
@@ -178,7 +182,7 @@ export function runCompensation(
     async act(attempt, onStart) {
       limits.attempt = attempt;
       const { context } = attempt;
-      const input = await parseRecordedInput(agent, await loadInput(request, context.artifacts));
+      const input = await parseRecordedInput(agent, await loadInput(request, context.artifacts), request);
       const undoing = agent.compensate?.(
         await loadUndo(envelope, input, request, context.artifacts),
         context,
@@ -201,16 +205,38 @@ export function checkInput(agent: AnyAgent, input: unknown): Promise<unknown> {
 
 /**
  * Returns the input of an action that is being undone. An older version of the agent may have accepted an
- * input that the current schema rejects. That input is passed on as recorded, because undoing must always be
- * possible.
+ * input that the current schema rejects. A task that undoes itself passes that input on as recorded, because it
+ * must be able to end. The undo of completed work usually runs on another version, and throws AgentInputInvalid.
  */
-async function parseRecordedInput(agent: AnyAgent, input: unknown): Promise<unknown> {
+async function parseRecordedInput(
+  agent: AnyAgent,
+  input: unknown,
+  { reason }: Pick<UndoneStep, 'reason'>,
+): Promise<unknown> {
+  if (reason.type === UNDO_REQUESTED.type) {
+    await checkToolInput(agent, input);
+    return checkInput(agent, input);
+  }
   try {
     return await checkInput(agent, input);
   } catch (error) {
     if (failureInfo(error).type === 'AgentInputInvalid') return input;
     throw error;
   }
+}
+
+/** Throws AgentInputInvalid if `agent` would refuse this request to undo a step. Runs no compensation. */
+export async function checkUndoRequest(
+  agent: AnyAgent,
+  envelope: Envelope,
+  request: ActRequest | CompensateRequest,
+  artifacts: ArtifactStore,
+): Promise<void> {
+  const undoes = 'undoes' in request ? request.undoes : undefined;
+  const input = await (undoes === undefined
+    ? loadInput(request, artifacts)
+    : loadInputToUndo(envelope, request, undoes, artifacts));
+  await parseRecordedInput(agent, input, { reason: UNDO_REQUESTED });
 }
 
 export async function loadInput(request: StepInputs, artifacts: ArtifactStore): Promise<unknown> {

@@ -21,6 +21,21 @@ export function isToolAgent(agent: object): boolean {
   return TOOL_AGENT in agent;
 }
 
+const CHECK_TOOL_INPUT = Symbol.for('cadre.check-tool-input');
+
+/** The agent of a tool accepts any input. `check` applies the tool's schema to it, and throws AgentInputInvalid. */
+export function withToolInputCheck<Agent extends object, Input>(
+  agent: Agent,
+  check: (input: Input) => Promise<void>,
+): Agent {
+  return { ...agent, [CHECK_TOOL_INPUT]: check };
+}
+
+/** Does nothing for other agents than those of {@link withToolInputCheck}. */
+export async function checkToolInput(agent: object, input: unknown): Promise<void> {
+  await (agent as { [CHECK_TOOL_INPUT]?: (input: unknown) => Promise<void> })[CHECK_TOOL_INPUT]?.(input);
+}
+
 const DEFAULT_SANDBOX = Symbol.for('cadre.default-sandbox');
 
 export function markDefaultSandbox<Agent extends object>(agent: Agent): Agent {

@@ -170,7 +170,7 @@ export class CadreWorker {
     const servers: Server[] = serverOptions(
       { ...settled, ...bundled },
       serve,
-      assembleActivities(settled, serve),
+      assembleActivities({ ...settled, ...bundled }, serve),
     );
     const queues = servers.map(({ taskQueue: queue }) => queue);
     // Functions start too often for this check; `cadre deploy lambda` runs it.

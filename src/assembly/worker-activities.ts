@@ -15,6 +15,7 @@ import {
   JOIN_QUEUE_ACTIVITY,
   MAIN,
   PASS_ACTIVITY,
+  PROBE_ACTIVITY,
   RANGE_ACTIVITY,
   RESOLVE_TASK_ACTIVITY,
   SWEEP_WORKFLOW,
@@ -22,7 +23,8 @@ import {
   UNDO_ROUND_ACTIVITY,
   UNDO_SAVES_ACTIVITY,
 } from '../core/names';
-import { PROBE_ACTIVITIES } from '../workers/deployment';
+import { NO_DEPLOYMENT, PROBE_ACTIVITIES, deploymentOf } from '../workers/deployment';
+import { makeReplayCheck } from '../workers/replay-check';
 import { ownActivities } from '../workers/own-activities';
 import { decideLocallyActivity } from '../activities/leadership/decide-locally';
 import { checkHolderActivity } from '../features/queue/worker/check-holder';
@@ -36,7 +38,7 @@ import { showTurnMessages } from '../features/thread/http/show-turn-messages';
 import { turnHookActivities } from '../features/thread/worker/turn-hook-activity';
 import { hookActivities } from '../activities/hook-activities';
 import type { Settled } from '../workers/worker-options';
-import type { WorkerActivities } from '../workers/queue-workers';
+import type { Bundled, WorkerActivities } from '../workers/queue-workers';
 import type { PassRequest } from '../core/delegation/pass';
 import { retryOnlyOutages } from '../activities/retry-only-outages';
 import { RecordCache } from '../storage/record-cache';
@@ -53,7 +55,7 @@ const PASS_ATTEMPTS = 6;
 const PASS_OUTAGE_LIMIT = 120_000;
 
 /** `serve`: the pools that the worker serves. Throws ConfigInvalid if two activities have the same name. */
-export function assembleActivities(options: Settled, serve: readonly string[]): WorkerActivities {
+export function assembleActivities(options: Settled & Bundled, serve: readonly string[]): WorkerActivities {
   const { agents, artifacts, cadre, breakers, throttles, budgets, replicas, streams, ledger } = options;
   const locks = serve.includes(MAIN) ? new TemporalLocks(options.client, cadre) : undefined;
   const cache = new RecordCache();
@@ -78,6 +80,7 @@ export function assembleActivities(options: Settled, serve: readonly string[]): 
     jobs: makeJobAccess({ temporal: options.client, cadre, agents: team.agents }),
   });
   const own = ownActivities(options.activities, activities);
+  const names = Object.keys({ ...own, ...activities });
   const batchTasks = withJudgeTask(team.tasks);
   // A plugin can set a payload converter too.
   const mayConvert = Boolean(options.dataConverter?.payloadConverterPath ?? options.plugins?.length);
@@ -86,13 +89,21 @@ export function assembleActivities(options: Settled, serve: readonly string[]): 
   const turns = { temporal: options.client, cadre, artifacts, agents: team.agents, hasTurnHook };
   const builtIn = {
     ...activities,
-    ...PROBE_ACTIVITIES,
+    [PROBE_ACTIVITY]: () => Promise.resolve(names),
     ...accountActivities(new ClosedAccounts(artifacts, options.namespace, cadre)),
     ...hookActivities(options, artifacts, { namespace: options.namespace, cadre }),
     ...failWhileClosed(turnActivities(turns), options.storeGate),
     ...turnHookActivities(options, turns, showTurnMessages),
     [UNDO_RANGE_ACTIVITY]: undoRangeActivity({ temporal: options.client, artifacts }),
-    [UNDO_ROUND_ACTIVITY]: undoRoundActivity({ temporal: options.client, cadre, artifacts }),
+    [UNDO_ROUND_ACTIVITY]: undoRoundActivity({
+      temporal: options.client,
+      cadre,
+      artifacts,
+      agents: team.agents,
+      activities: new Set(names),
+      deployment: deploymentOf(options.deployment ?? NO_DEPLOYMENT),
+      replays: makeReplayCheck(options),
+    }),
     [UNDO_SAVES_ACTIVITY]: undoSavesActivity({
       temporal: options.client,
       artifacts,

@@ -1,6 +1,11 @@
 /** Warnings for commands whose task or request waits because its team has no worker. */
 import { isServerless } from '../client/deployment/awake';
 import { WORKER_TIME_LIMIT } from '../client/deployment/no-worker';
+import {
+  findStoppedVersions,
+  formatStoppedVersion,
+  workerCommand,
+} from '../client/deployment/pinned-version';
 import { livePollers } from '../client/deployment/queue';
 import { findTeamsWithWorkers } from '../client/deployment/teams-with-workers';
 import type { TaskDescription } from '../client/task/task-description';
@@ -24,11 +29,33 @@ export async function warnWithoutWorker(
   if (others.length > 0) output.line(`  ${formatTeamsWithWorkers(others)}`);
 }
 
+/** Names the versions without workers that the workflows `ids` need. Returns false if there is none. */
+export async function warnOfStoppedVersions(
+  { client }: Connected,
+  ids: readonly string[],
+  output: Output,
+): Promise<boolean> {
+  // The command reports the errors of the server.
+  const stopped = await findStoppedVersions(client.temporal, ids).catch(() => []);
+  if (stopped.length === 0) return false;
+  for (const version of stopped) {
+    output.line(
+      `${output.paint('yellow', '!')} ${formatStoppedVersion(version)}. Start one with the code of that version:`,
+    );
+    output.line(`  → ${workerCommand(version)}`);
+  }
+  output.addToResult({
+    noWorker: { reasons: stopped.map(formatStoppedVersion), fix: stopped.map(workerCommand).join('\n') },
+  });
+  return true;
+}
+
 export async function warnIfTaskHasNoWorker(
   session: Connected,
   { id, state }: TaskDescription,
   output: Output,
 ): Promise<void> {
+  if (isOpen(state.phase) && (await warnOfStoppedVersions(session, [id], output))) return;
   const team = isOpen(state.phase) ? await findTeamWithoutWorker(session, id) : undefined;
   if (team === undefined) return;
   output.line();
@@ -37,6 +64,7 @@ export async function warnIfTaskHasNoWorker(
 
 /** Explains why an answer or a decision for the task `id` will take a while. */
 export async function warnIfAnswerWaits(session: Connected, id: string, output: Output): Promise<void> {
+  if (await warnOfStoppedVersions(session, [id], output)) return;
   const team = await findTeamWithoutWorker(session, id);
   if (team !== undefined)
     await warnWithoutWorker(session, output, team, `waiting up to ${WORKER_TIME_LIMIT / 1000} s for one`);

@@ -70,7 +70,7 @@ export const AGENT_WORKFLOW = 'agent';
 /** Workflow that searches for terminated tasks, and its activity. No agent can have this name. */
 export const SWEEP_WORKFLOW = 'cadreSweep';
 
-/** Activity that does nothing. A deployment sends it to see whether a queue has a worker. */
+/** Activity without effects that shows whether a queue has a worker. On the team's queue, it returns the names of the project's activities. */
 export const PROBE_ACTIVITY = 'cadre.probe';
 
 /** Memos of a turn's task: its place in the thread, and the store's error while a permission is missing. */

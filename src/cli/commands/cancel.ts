@@ -13,7 +13,7 @@ import { warnOfFlag } from '../options/ignored-flags';
 import type { Output } from '../output';
 import { withRepairWorker } from '../repair/with-repair-worker';
 import { hasWorker } from '../with-worker';
-import { warnWithoutWorker } from '../no-worker-warning';
+import { warnOfStoppedVersions, warnWithoutWorker } from '../no-worker-warning';
 import { openSession } from '../session';
 
 interface CancelFlags extends ConfirmFlags {
@@ -50,7 +50,10 @@ async function cancel(id: string, flags: CancelFlags, output: Output): Promise<n
       return code;
     }
     const batch = await session.client.openBatch(id);
-    if (batch !== undefined) return await cancelBatch(session, batch, flags, output);
+    if (batch !== undefined) {
+      await warnOfStoppedVersions(session, [id], output);
+      return await cancelBatch(session, batch, flags, output);
+    }
     const task = session.client.task(id);
     const { state } = await task.describe();
     if (!isOpen(state.phase)) {
@@ -60,9 +63,10 @@ async function cancel(id: string, flags: CancelFlags, output: Output): Promise<n
       return EXIT.done;
     }
     await task.cancel();
-    if (flags.worker) {
+    const isStranded = await warnOfStoppedVersions(session, [id], output);
+    if (flags.worker || isStranded) {
       output.line(`Asked ${id} to stop.`);
-      await runHere();
+      if (flags.worker) await runHere();
     } else if (await hasWorker(session)) {
       output.line(`Asked ${id} to stop: its agents get the request with their next heartbeat.`);
     } else {

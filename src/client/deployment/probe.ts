@@ -17,24 +17,21 @@ export const PROBE_LIFETIME = 30;
 /** Time limit in ms for the client to receive the first task of the probe's workflow. */
 const POLL_TIME_LIMIT = 10_000;
 
+export const PROBE_ACTIVITY_ID = 'probe';
+
 export interface ProbeState {
   /** Time at which the probe started, on the server's clock. */
   readonly startedAt: number;
   /** Identity of the worker that has answered. A failure is an answer too. */
   readonly answeredBy: string | undefined;
+  /** The encoded result of the activity. */
+  readonly result: temporal.api.common.v1.IPayload[] | null | undefined;
 }
 
 /** Returns the id of the probe's workflow. Returns undefined if the server is not ready for it yet. */
 export async function sendProbe(client: Client, version: Version, queue: Queue): Promise<string | undefined> {
-  const workflowId = `cadre-probe-${randomUUID()}`;
-  // Without an input, the workflow of a queue ends at once. Lists of tasks leave out its type.
-  const options = { workflowId, workflowExecutionTimeout: PROBE_LIFETIME * 1000 };
-  if (queue.kind === 'activity') {
-    await client.workflow.start(QUEUE_WORKFLOW, { ...options, taskQueue: workflowId });
-    if (await scheduleActivity(client, version, workflowId, queue.name)) return workflowId;
-    await endProbe(client, workflowId);
-    return undefined;
-  }
+  if (queue.kind === 'activity') return sendActivityProbe(client, version, queue.name);
+  const options = makeOptions();
   const pinnedTo = { deploymentName: version.deployment, buildId: version.buildId };
   try {
     await client.workflow.start(QUEUE_WORKFLOW, {
@@ -42,12 +39,31 @@ export async function sendProbe(client: Client, version: Version, queue: Queue):
       taskQueue: queue.name,
       versioningOverride: { pinnedTo },
     });
-    return workflowId;
+    return options.workflowId;
   } catch (error) {
     // The queue learns of a new version a moment after the version lists the queue.
     if (hasStatus(error, GRPC_STATUS.failedPrecondition)) return undefined;
     throw error;
   }
+}
+
+/** Like {@link sendProbe}. Without a version, the current workers of the queue get the probe. */
+export async function sendActivityProbe(
+  client: Client,
+  version: Version | undefined,
+  queue: string,
+): Promise<string | undefined> {
+  const options = makeOptions();
+  const { workflowId } = options;
+  await client.workflow.start(QUEUE_WORKFLOW, { ...options, taskQueue: workflowId });
+  if (await scheduleActivity(client, version, workflowId, queue)) return workflowId;
+  await endProbe(client, workflowId);
+  return undefined;
+}
+
+/** Without an input, the workflow of a queue ends at once. Lists of tasks leave out its type. */
+function makeOptions(): { workflowId: string; workflowExecutionTimeout: number } {
+  return { workflowId: `cadre-probe-${randomUUID()}`, workflowExecutionTimeout: PROBE_LIFETIME * 1000 };
 }
 
 /**
@@ -56,7 +72,7 @@ export async function sendProbe(client: Client, version: Version, queue: Queue):
  */
 async function scheduleActivity(
   client: Client,
-  { deployment, buildId }: Version,
+  version: Version | undefined,
   workflowId: string,
   queue: string,
 ): Promise<boolean> {
@@ -71,17 +87,19 @@ async function scheduleActivity(
     namespace,
     identity,
     taskToken,
-    versioningBehavior: VersioningBehavior.VERSIONING_BEHAVIOR_PINNED,
-    deploymentOptions: {
-      deploymentName: deployment,
-      buildId,
-      workerVersioningMode: WorkerVersioningMode.WORKER_VERSIONING_MODE_VERSIONED,
-    },
+    ...(version && {
+      versioningBehavior: VersioningBehavior.VERSIONING_BEHAVIOR_PINNED,
+      deploymentOptions: {
+        deploymentName: version.deployment,
+        buildId: version.buildId,
+        workerVersioningMode: WorkerVersioningMode.WORKER_VERSIONING_MODE_VERSIONED,
+      },
+    }),
     commands: [
       {
         commandType: CommandType.COMMAND_TYPE_SCHEDULE_ACTIVITY_TASK,
         scheduleActivityTaskCommandAttributes: ScheduleActivityTaskCommandAttributes.fromObject({
-          activityId: 'probe',
+          activityId: PROBE_ACTIVITY_ID,
           activityType: { name: PROBE_ACTIVITY },
           taskQueue: { name: queue },
           scheduleToCloseTimeout: { seconds: PROBE_LIFETIME },
@@ -113,6 +131,7 @@ export async function readProbe(
   return {
     startedAt: tsToMs(events[0]?.eventTime),
     answeredBy: answers.find(Boolean)?.identity ?? undefined,
+    result: events.flatMap((event) => event.activityTaskCompletedEventAttributes ?? [])[0]?.result?.payloads,
   };
 }
 

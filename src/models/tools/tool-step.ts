@@ -6,12 +6,13 @@ import type { AgentContext } from '../../activities/agent-context';
 import { asNonRetryable } from '../../activities/agent-error';
 import { ANYTHING, invalid } from '../../activities/agent-fields';
 import { type AnyAgent, type Undo, defineAgent } from '../../activities/define-agent';
-import { markToolAgent } from '../../activities/model-agent-mark';
+import { markToolAgent, withToolInputCheck } from '../../activities/model-agent-mark';
 import { partWriterOf } from '../../activities/part-writer';
 import { CadreError, isCadreError } from '../../core/failures';
 import { valueAt } from '../../core/json';
 import { kebabCase } from '../../core/kebab-case';
 import { omitUndefined } from '../../core/omit-undefined';
+import { oneLine } from '../../core/one-line';
 import { digest } from '../../util/digest';
 import { aiSdk } from '../ai-sdk';
 import { lastOf } from './recorded-tool';
@@ -31,6 +32,7 @@ export interface ToolCompensation<Input = unknown> {
 }
 
 const NAME_LENGTH = 63;
+const ISSUES_LENGTH = 300;
 
 /**
  * `open` returns the tool in the form of the AI SDK, which is not loaded yet. `toolContext`: the agent's
@@ -49,6 +51,14 @@ export function makeToolAgent(
   const restore = async ({ input, sent = input }: ToolStepInput): Promise<unknown> => {
     const parsed = await aiSdk().asSchema<unknown>(open().inputSchema).validate?.(sent);
     return parsed?.success ? keepTypes(input, parsed.value) : input;
+  };
+  const check = async ({ input, sent = input }: ToolStepInput): Promise<void> => {
+    const parsed = await aiSdk().asSchema<unknown>(open().inputSchema).validate?.(sent);
+    if (parsed?.success === false)
+      throw new CadreError(
+        'AgentInputInvalid',
+        `The recorded input of the tool ${name} does not match its schema: ${oneLine(parsed.error.message, ISSUES_LENGTH)}`,
+      );
   };
   const agent = defineAgent<ToolStepInput, ToolStepOutput>({
     name: nameAgent(owner.name, name),
@@ -98,7 +108,7 @@ export function makeToolAgent(
         ),
       ),
   });
-  return markToolAgent(markBuiltIn(agent, 'toolStep'));
+  return markToolAgent(withToolInputCheck(markBuiltIn(agent, 'toolStep'), check));
 }
 
 /** Throws ConfigInvalid if a tool with `compensate` is to get something that its step cannot pass on. */

@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { EXIT } from '../../../cli/exit';
 import { onInterrupt } from '../../../cli/interrupt';
-import { warnWithoutWorker } from '../../../cli/no-worker-warning';
+import { warnOfStoppedVersions, warnWithoutWorker } from '../../../cli/no-worker-warning';
 import {
   formatUnknownNames,
   selectionOfFlags,
@@ -109,6 +109,7 @@ async function confirm({ action, selection, session, flags, output }: Run, token
   const list = await readList(session.client, action, selection, token);
   writeRange(list.selection, flags, output);
   const repair = { ids: [...new Set(list.tasks.map(({ id }) => id))], worker: flags.worker };
+  await warnOfStoppedVersions(session, repair.ids, output);
   let sent: Sent;
   if (action === 'retry') {
     sent = await withRepairWorker(session, output, repair, async (hasOwnWorker) => {

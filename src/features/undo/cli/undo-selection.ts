@@ -33,9 +33,15 @@ export async function undoBySelection(flags: UndoFlags, output: Output): Promise
       return EXIT.done;
     }
     let last = '';
+    const causes = new Map<string, string>();
     const onReport = (report: SelectionUndoReport): void => {
       const line = `  ${formatCounts(report)}${report.counts.waiting > 0 ? '. See `cadre inbox`' : ''}`;
       if (line !== last) output.line((last = line));
+      for (const { id, status, message } of report.runs)
+        if (status === 'waiting' && message !== undefined && causes.get(id) !== message) {
+          causes.set(id, message);
+          output.line(`  ${id}: ${message}`);
+        }
     };
     const report = await followUndo(session.client, started.preview, { signal, onReport });
     showSelectionUndo(report, flags, output);

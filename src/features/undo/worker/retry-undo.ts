@@ -1,35 +1,55 @@
-/** Retries the waiting compensations of a run, by the rules of `cadre retry`. */
+/** Retries the waiting compensations of a run by the rules of `cadre retry`, if possible on the current version. */
+import type { WorkflowExecutionDescription } from '@temporalio/client';
+import { hasWorkers, pinnedVersionOf } from '../../../client/deployment/pinned-version';
 import { failureInfo } from '../../../core/failure-info';
 import { readRunningTask } from '../../bulk/client/read-task';
 import { retryTarget } from '../../bulk/client/retry';
-import { listWaitingTasks } from '../client/selection/find-waits';
-import type { UndoClient } from '../client/selection/undo-records';
+import { findWaitingUndos, listWaitingTasks } from '../client/selection/find-waits';
+import { describeWorkflow } from '../client/selection/run-undo';
 import type { RunToUndo } from '../core/selection-undo';
+import { moveUndo } from './move-undo';
+import type { UndoWorker } from './undo-worker';
 
 const NOTE = 'The undo was repeated';
 /** Time in ms within which the worker of a waiting undo must accept the retry. */
 const ANSWER_TIME_LIMIT = 30_000;
 
-/** Returns the reason why a retry was not possible. It has no ids and no content of a task. */
-export async function retryUndo(client: UndoClient, run: RunToUndo): Promise<string | undefined> {
-  let obstacle: string | undefined;
-  for await (const id of listWaitingTasks(client.temporal, run))
-    obstacle = (await retryTask(client, id)) ?? obstacle;
-  return obstacle;
+/** Returns the reasons why the undo was not moved or retried. They have no ids and no content of a task. */
+export async function retryUndo(worker: UndoWorker, run: RunToUndo): Promise<string | undefined> {
+  const { temporal } = worker;
+  const obstacles = new Set<string | undefined>();
+  const attempt = async (id: string, action: typeof moveUndo): Promise<void> => {
+    try {
+      const found = await describeWorkflow(temporal, id);
+      if (found?.status.name === 'RUNNING') obstacles.add(await action(worker, found));
+    } catch (error) {
+      // One run must not stop the others.
+      obstacles.add(`The retry has failed (${failureInfo(error).type}). Repeat the command`);
+    }
+  };
+  for (const { callers } of await findWaitingUndos(temporal, run))
+    for (const id of callers) await attempt(id, moveUndo);
+  for await (const id of listWaitingTasks(temporal, run)) await attempt(id, retryTask);
+  return [...obstacles].filter(Boolean).join('. ') || undefined;
 }
 
-async function retryTask(client: UndoClient, id: string): Promise<string | undefined> {
-  const { firstRunId = '', waits = [] } = (await readRunningTask(client.temporal, id)) ?? {};
+async function retryTask(
+  worker: UndoWorker,
+  found: WorkflowExecutionDescription,
+): Promise<string | undefined> {
+  const { temporal } = worker;
+  const id = found.workflowId;
+  const stays = await moveUndo(worker, found);
+  const version = pinnedVersionOf(found);
+  if (stays !== undefined && version !== undefined && !(await hasWorkers(temporal, found.taskQueue, version)))
+    return `${stays}. A retry needs a worker of ${version.buildId}`;
+  const { firstRunId = '', waits = [] } = (await readRunningTask(temporal, id)) ?? {};
   for (const { step, id: wait } of waits) {
     if (wait === undefined) continue;
-    try {
-      const { status, message } = await client.temporal.withDeadline(Date.now() + ANSWER_TIME_LIMIT, () =>
-        retryTarget(client, { id, firstRunId, wait: { step, id: wait } }, NOTE),
-      );
-      if (status === 'failed') return message;
-    } catch (error) {
-      return `Its worker has not accepted the retry (${failureInfo(error).type})`;
-    }
+    const { status, message } = await temporal.withDeadline(Date.now() + ANSWER_TIME_LIMIT, () =>
+      retryTarget(worker, { id, firstRunId, wait: { step, id: wait } }, NOTE),
+    );
+    if (status === 'failed') return [stays, message].filter(Boolean).join('. ');
   }
-  return undefined;
+  return stays;
 }

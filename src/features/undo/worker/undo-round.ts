@@ -14,12 +14,14 @@ import { failureInfo } from '../../../core/failure-info';
 import { CadreError } from '../../../core/failures';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { findWaitingUndos } from '../client/selection/find-waits';
+import { mayMiss, refuseMissing } from '../client/selection/missing-compensations';
 import { describeChain, isOutage, refreshRuns, startRunUndo } from '../client/selection/run-undo';
-import { type UndoClient, UndoRecords } from '../client/selection/undo-records';
+import { UndoRecords } from '../client/selection/undo-records';
 import { type Recovery, countFreePlaces, hasStopped, recordOutcome } from '../core/recovery';
 import { findReady } from '../core/run-order';
 import type { RoundOutcome, RunProgress, RunUndoStatus, UndoRound } from '../core/selection-undo';
 import { retryUndo } from './retry-undo';
+import type { UndoWorker } from './undo-worker';
 
 const HEARTBEAT_INTERVAL = 1000;
 /** Time in ms after which a round ends. The next one may run on a newer deployment. */
@@ -27,7 +29,7 @@ const ROUND_LENGTH = 10_000;
 /** First and longest time in ms between two checks of the running undos. */
 const CHECK_INTERVALS = [100, 2000] as const;
 
-export function undoRoundActivity(client: UndoClient): UndoRound {
+export function undoRoundActivity(client: UndoWorker): UndoRound {
   return async (request) => {
     const activity = Context.current();
     const timer = setInterval(() => activity.heartbeat(), HEARTBEAT_INTERVAL);
@@ -45,7 +47,7 @@ export function undoRoundActivity(client: UndoClient): UndoRound {
 }
 
 async function runRound(
-  client: UndoClient,
+  client: UndoWorker,
   { token, atOnce, start }: Parameters<UndoRound>[0],
   { info, cancellationSignal: signal }: Context,
 ): Promise<RoundOutcome> {
@@ -111,7 +113,12 @@ async function runRound(
       return end(count('waiting') > 0 && !hasStopped(recovery) ? 'waiting' : 'failed');
     await mapConcurrently(next, atOnce, async ([index, run]) => {
       const { undoing } = await describeChain(client.temporal, run.id);
-      const started = await startRunUndo(client, run);
+      const mayLack = !undoing && mayMiss(preview, client.activities);
+      const started = await startRunUndo(
+        client,
+        run,
+        mayLack ? () => refuseMissing(client, run, client.activities) : undefined,
+      );
       const isStarted = started.status === 'running';
       const obstacle = isStarted && undoing ? await retryUndo(client, run) : undefined;
       runs[index] = obstacle === undefined ? started : { ...started, message: obstacle };

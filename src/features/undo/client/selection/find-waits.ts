@@ -10,31 +10,41 @@ import { describeChain, describeWorkflow } from './run-undo';
 
 const CAUSE_LENGTH = 400;
 
+/** The undo of a task that waits for a person, or that of a batch whose rows may wait. */
+interface WaitingUndo {
+  readonly id: string;
+  readonly isBatch: boolean;
+  /** Ids of the workflows that wait for the task or the rows, the outermost first. */
+  readonly callers: readonly string[];
+}
+
 /** Returns the waiting undos of the run, its jobs and its maps. An undo that only waits in a queue is not among them. */
-export async function findWaitingUndos(
-  temporal: Client,
-  run: RunToUndo,
-): Promise<WorkflowExecutionDescription[]> {
-  const trace = async (found?: WorkflowExecutionDescription): Promise<WorkflowExecutionDescription[]> => {
+export async function findWaitingUndos(temporal: Client, run: RunToUndo): Promise<WaitingUndo[]> {
+  const trace = async (
+    found: WorkflowExecutionDescription | undefined,
+    outer: readonly string[],
+  ): Promise<WaitingUndo[]> => {
     if (found?.status.name !== 'RUNNING') return [];
-    if (found.memo?.[NEEDS_ATTENTION] || found.type === UNDO_BATCH_WORKFLOW) return [found];
+    const id = found.workflowId;
+    const callers = [...outer, id];
+    if (found.type === UNDO_BATCH_WORKFLOW) return [{ id, isBatch: true, callers }];
+    if (found.memo?.[NEEDS_ATTENTION]) return [{ id, isBatch: false, callers: outer }];
     const children = (found.raw.pendingChildren ?? []).flatMap(({ workflowId }) => workflowId ?? []);
-    return (
-      await Promise.all(children.map(async (id) => trace(await describeWorkflow(temporal, id))))
-    ).flat();
+    const traced = children.map(async (child) => trace(await describeWorkflow(temporal, child), callers));
+    return (await Promise.all(traced)).flat();
   };
   const chains = await Promise.all([run, ...(run.jobs ?? [])].map(({ id }) => describeChain(temporal, id)));
-  return (await Promise.all(chains.map(({ undoing }) => trace(undoing)))).flat();
+  return (await Promise.all(chains.map(({ undoing }) => trace(undoing, [])))).flat();
 }
 
 /** Yields the ids of the run's tasks that wait for a person. For a batch or a map, these are the undos of its rows. */
 export async function* listWaitingTasks(temporal: Client, run: RunToUndo): AsyncGenerator<string> {
-  for (const { type, workflowId } of await findWaitingUndos(temporal, run)) {
-    if (type !== UNDO_BATCH_WORKFLOW) {
-      yield workflowId;
+  for (const { id, isBatch } of await findWaitingUndos(temporal, run)) {
+    if (!isBatch) {
+      yield id;
       continue;
     }
-    const batch = originalId(workflowId);
+    const batch = originalId(id);
     const query = `WorkflowId STARTS_WITH ${JSON.stringify(`${batch}.row-`)} AND ExecutionStatus = "Running"`;
     for await (const row of listed(temporal, { query }))
       if (row.memo?.[NEEDS_ATTENTION] && parseRowId(originalId(row.workflowId))?.batch === batch)

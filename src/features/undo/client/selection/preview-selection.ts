@@ -16,6 +16,7 @@ import {
   selectionUndoId,
 } from '../../core/selection-undo';
 import { type RunEffects, listRunEffects, listStaying, toRow } from '../effects/list-rows';
+import { checkWorkers } from './check-workers';
 import { findCallers } from './find-callers';
 import { orderRuns } from './order-runs';
 import { type StoredPreview, makeToken, requireSelection } from './preview-records';
@@ -91,6 +92,7 @@ export async function buildPreview(source: UndoClient, request: PreviewRequest):
   warnings.push(...(await warnOfLosses(client, selection, previews)));
   // A message may depend on the clock.
   const token = makeToken(client, [list, warnings.map(({ kind, run }) => [kind, run])]);
+  warnings.push(...(await checkWorkers(client, list)));
   const preview = { id: selectionUndoId(token), token, ...list, warnings };
   await new UndoRecords(client, token).writePreview({
     preview,

@@ -11,6 +11,7 @@ import {
   type SelectionUndoReport,
   tokenOfId,
 } from '../../core/selection-undo';
+import { dropWorkerWarnings } from './check-workers';
 import { addCauses, formatStop } from './report-causes';
 import { describeWorkflow, refreshRuns } from './run-undo';
 import { type UndoClient, UndoRecords } from './undo-records';
@@ -82,7 +83,7 @@ export async function readReport(
     skipped: sum('skipped'),
     counts,
     runs,
-    preview,
+    preview: statusOf() === 'notStarted' ? preview : dropWorkerWarnings(preview),
   };
 }
 

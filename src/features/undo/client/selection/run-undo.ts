@@ -49,10 +49,15 @@ export function isOutage(error: unknown): boolean {
   );
 }
 
-/** Starts or continues the undo, unless the run differs from its preview. */
-export async function startRunUndo(source: TaskSource, run: RunToUndo): Promise<RunProgress> {
+/** Starts or continues the undo, unless the run differs from its preview or `check` rejects. */
+export async function startRunUndo(
+  source: TaskSource,
+  run: RunToUndo,
+  check?: () => Promise<void>,
+): Promise<RunProgress> {
   try {
     await checkUnchanged(source, run);
+    await check?.();
     await undo(source, run.id, run.runId);
     return { status: 'running' };
   } catch (error) {
