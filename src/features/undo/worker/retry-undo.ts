@@ -18,38 +18,44 @@ const ANSWER_TIME_LIMIT = 30_000;
 export async function retryUndo(worker: UndoWorker, run: RunToUndo): Promise<string | undefined> {
   const { temporal } = worker;
   const obstacles = new Set<string | undefined>();
-  const attempt = async (id: string, action: typeof moveUndo): Promise<void> => {
+  const attempt = async (
+    id: string,
+    action: (found: WorkflowExecutionDescription) => Promise<void>,
+  ): Promise<void> => {
     try {
       const found = await describeWorkflow(temporal, id);
-      if (found?.status.name === 'RUNNING') obstacles.add(await action(worker, found));
+      if (found?.status.name === 'RUNNING') await action(found);
     } catch (error) {
       // One run must not stop the others.
       obstacles.add(`The retry has failed (${failureInfo(error).type}). Repeat the command`);
     }
   };
+  const move = async (found: WorkflowExecutionDescription): Promise<void> =>
+    void obstacles.add(await moveUndo(worker, found));
+  const moveAndRetry = async (found: WorkflowExecutionDescription): Promise<void> => {
+    const stays = await moveUndo(worker, found);
+    obstacles.add(stays);
+    const version = stays === undefined ? undefined : pinnedVersionOf(found);
+    if (version === undefined || (await hasWorkers(temporal, found.taskQueue, version)))
+      obstacles.add(await retryTask(worker, found.workflowId));
+    else obstacles.add(`A retry needs a worker of ${version.buildId}`);
+  };
   for (const { callers } of await findWaitingUndos(temporal, run))
-    for (const id of callers) await attempt(id, moveUndo);
-  for await (const id of listWaitingTasks(temporal, run)) await attempt(id, retryTask);
+    for (const id of callers) await attempt(id, move);
+  for await (const id of listWaitingTasks(temporal, run)) await attempt(id, moveAndRetry);
   return [...obstacles].filter(Boolean).join('. ') || undefined;
 }
 
-async function retryTask(
-  worker: UndoWorker,
-  found: WorkflowExecutionDescription,
-): Promise<string | undefined> {
+/** Returns a message if the worker of the task cannot retry. */
+async function retryTask(worker: UndoWorker, id: string): Promise<string | undefined> {
   const { temporal } = worker;
-  const id = found.workflowId;
-  const stays = await moveUndo(worker, found);
-  const version = pinnedVersionOf(found);
-  if (stays !== undefined && version !== undefined && !(await hasWorkers(temporal, found.taskQueue, version)))
-    return `${stays}. A retry needs a worker of ${version.buildId}`;
   const { firstRunId = '', waits = [] } = (await readRunningTask(temporal, id)) ?? {};
   for (const { step, id: wait } of waits) {
     if (wait === undefined) continue;
     const { status, message } = await temporal.withDeadline(Date.now() + ANSWER_TIME_LIMIT, () =>
       retryTarget(worker, { id, firstRunId, wait: { step, id: wait } }, NOTE),
     );
-    if (status === 'failed') return [stays, message].filter(Boolean).join('. ');
+    if (status === 'failed') return message;
   }
-  return stays;
+  return undefined;
 }
