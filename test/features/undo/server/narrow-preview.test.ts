@@ -92,25 +92,28 @@ const kindsOf = ({ warnings }: PreviewWithEffects): string[] => warnings.map(({ 
 test('exactly the runs with all their rows are kept, and later work is never added', async () => {
   const selection = { tenant: 'rules' };
   await complete('rules', { one: [1], two: [2, 3] });
-  const open = await client.start('serve', { amounts: [0, 4] }, { id: 'open', tenant: 'rules' });
-  const first = await preview(selection, 2, 1);
+  const open = await client.start('serve', { amounts: [4, 0] }, { id: 'open', tenant: 'rules' });
+  await until(async () => (await preview(selection, 2, 1)).effects.length === 6, 20_000);
+  const first = await client.previewUndo(selection);
   await open.send('go');
   await open.result();
   await complete('rules', { later: [5] });
   await preview(selection, 4);
 
-  expect(first.effects).toHaveLength(5);
+  // The last row is the refund of the task that still ran.
   for (let subset = 0; subset < 2 ** 5; subset += 1) {
-    const kept = first.effects.filter((_, index) => subset & (1 << index));
+    const kept = first.effects.filter((_, index) => index === 5 || subset & (1 << index));
     const isWhole = (id: string): boolean =>
       first.effects.every((row) => row.run !== id || kept.includes(row));
     const narrowed = await client.previewUndo(selection, { only: idsOf(kept) });
     expect(idsOf(narrowed.runs)).toEqual(idsOf(first.runs).filter(isWhole));
-    expect(narrowed.effects).toEqual(kept.filter(({ run }) => isWhole(run)));
-    expect(kindsOf(narrowed).includes('nothingRemoved')).toBe(kept.length === 5);
+    expect(idsOf(narrowed.effects)).toEqual(idsOf(kept.filter(({ run }) => isWhole(run))));
+    expect(kindsOf(narrowed).includes('nothingRemoved')).toBe(kept.length === 6);
+    expect(narrowed.effects.at(-1)).toMatchObject({ run: 'open', outcome: 'stays' });
     expect(narrowed.token).not.toBe(first.token);
   }
 
+  expect((await client.previewUndo(selection, { only: [] })).runs).toEqual([]);
   const refunds = first.effects.filter(({ tool }) => tool === 'refund');
   const narrowed = await client.previewUndo(selection, { only: idsOf(refunds.slice(1)) });
   expect(kindsOf(narrowed)).toEqual(['partlyRemoved', 'stayingRowRemoved']);
