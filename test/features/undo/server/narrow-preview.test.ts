@@ -13,6 +13,7 @@ import { FileLedger } from '../../../../src/storage/file-ledger';
 import { installRuntime } from '../../../../src/workers/runtime';
 import { until } from '../../../support/cli';
 import { CliStage } from '../../../support/cli-stage';
+import { LONG } from '../../../support/long';
 
 const undone: number[] = [];
 const refused = new Set<number>();
@@ -40,6 +41,13 @@ const serve = defineTask({
     return amounts.some((dollars) => dollars > 0) ? call(mail, { dollars: 0 }) : 'idle';
   },
 });
+const queued = defineTask({
+  name: 'queued',
+  description: 'Refunds one amount at a time, and only sends a mail for 0',
+  input: common.input,
+  queue: () => 'account',
+  run: (given, { call }) => call(given.dollars === 0 ? mail : refund, given),
+});
 
 let cli: CliStage;
 let client: CadreClient;
@@ -54,7 +62,7 @@ beforeAll(async () => {
   const { artifacts } = client;
   const worker = await CadreWorker.create({
     agents: [refund, mail],
-    tasks: [serve],
+    tasks: [serve, queued],
     ledger,
     connection,
     artifacts,
@@ -101,7 +109,8 @@ test('exactly the runs with all their rows are kept, and later work is never add
   await preview(selection, 4);
 
   // The last row is the refund of the task that still ran.
-  for (let subset = 0; subset < 2 ** 5; subset += 1) {
+  const subsets = LONG ? [...Array(2 ** 5).keys()] : [0, 0b111, 0b11000, 0b11110, 0b11011, 0b01111, 0b11111];
+  for (const subset of subsets) {
     const kept = first.effects.filter((_, index) => index === 5 || subset & (1 << index));
     const isWhole = (id: string): boolean =>
       first.effects.every((row) => row.run !== id || kept.includes(row));
@@ -122,6 +131,18 @@ test('exactly the runs with all their rows are kept, and later work is never add
     { id: 'one', reason: 'removed' },
     { id: 'open', reason: 'running' },
   ]);
+});
+
+test('a run that is left out counts as later work, and a kept mail stays in the totals', async () => {
+  const selection = { tenant: 'later' };
+  for (const [id, dollars] of Object.entries({ mailed: 0, bad: 975, good: 40 }))
+    await (await client.start('queued', { dollars }, { id, ...selection })).result();
+  const first = await preview(selection, 2, 1);
+  const only = idsOf(first.effects.filter(({ run }) => run !== 'good'));
+  const { warnings, stays } = await client.previewUndo(selection, { only });
+  expect(first.warnings).toEqual([]);
+  expect(warnings).toMatchObject([{ message: expect.stringContaining('good') }]);
+  expect(stays).toMatchObject([{ name: 'mail', count: 1 }]);
 });
 
 test('unknown ids, another selection and a misspelled option are refused', async () => {

@@ -6,7 +6,14 @@ import { omitUndefined } from '../../../../core/omit-undefined';
 import { oneLine } from '../../../../core/one-line';
 import type { TaskSelection } from '../../../../core/selection';
 import { firstFew } from '../../../../util/first-few';
-import { type RunRows, effectId, isUndone, parseEffectId } from '../../core/effect-rows';
+import {
+  type EffectRow,
+  type RunRows,
+  effectId,
+  isUndone,
+  outcomeOf,
+  parseEffectId,
+} from '../../core/effect-rows';
 import type {
   LeftRun,
   PreviewWithEffects,
@@ -65,17 +72,18 @@ export async function narrowPreview(
     ...run,
     rows: rows.filter(([key]) => keys.has(key)),
   }));
+  const rows = await readStoredRows(client, { ...first, runs: [], left }, 0, Infinity);
   const preview = await buildUnchanged(client, kept, {
     selection: first.selection,
     given: stored.given,
     narrows,
     left: [...listLeftOut(leftOut, keys), ...left],
+    stays: rows.flatMap((row) => countStaying(row, first)),
     warnings: [
       ...(first.warnings ?? []).filter(({ kind }) => RANGE_WARNINGS.includes(kind)),
       ...(keys.size === 0 ? [NO_ROWS] : warnOfRemovals(first, leftOut, keys)),
     ],
   });
-  const rows = await readStoredRows(client, { ...first, runs: [], left }, 0, Infinity);
   return { ...preview, effects: [...preview.effects, ...rows] };
 }
 
@@ -138,6 +146,16 @@ function unknownIds(ids: readonly string[]): CadreError {
   );
 }
 
+/** Returns the item under which the first preview has counted a row without `compensate`. */
+function countStaying(
+  { tool, reason }: EffectRow,
+  first: SelectionUndoPreview,
+): SelectionUndoPreview['stays'] {
+  if (reason !== outcomeOf('noCompensate').reason) return [];
+  const item = first.stays.find(({ name, subject }) => name === tool && subject === undefined);
+  return item === undefined ? [] : [{ ...item, count: 1 }];
+}
+
 function listRemoved({ rows = [] }: SelectedRun, keys: ReadonlySet<string>): RunRows {
   return rows.filter(([key]) => !keys.has(key));
 }
@@ -148,7 +166,8 @@ function listLeftOut(runs: readonly RunToUndo[], keys: ReadonlySet<string>): Lef
   return runs
     .toSorted((a, b) => Number(isWhole(a)) - Number(isWhole(b)))
     .map((run) => {
-      const share = `${listRemoved(run, keys).length} of ${countOf(run.rows?.length ?? 0, 'row')}`;
+      const all = run.rows?.length ?? 0;
+      const share = all === 1 ? 'its row' : `${listRemoved(run, keys).length} of ${all} rows`;
       return leave(run, 'removed', `it is left out, because you have removed ${share}`);
     });
 }

@@ -36,6 +36,8 @@ export interface PreviewRequest {
   readonly selected: readonly SelectedRun[];
   /** Runs that are left alone without being read. */
   readonly left?: readonly LeftRun[];
+  /** The staying effects of `left`, for the totals. */
+  readonly stays?: RunPreview['stays'];
   readonly warnings?: readonly UndoWarning[];
   /** The token of the first preview, if this one narrows it. */
   readonly narrows?: string;
@@ -79,7 +81,10 @@ export async function buildPreview(source: UndoClient, request: PreviewRequest):
     selection,
     runs: orderRuns(undoable).map(withRows),
     undoes: sumByName(undoable.flatMap(({ undoes }) => undoes)),
-    stays: sumByName(previews.flatMap((one) => listStaying(one, effects.get(one.run.id)?.effects))),
+    stays: sumByName([
+      ...previews.flatMap((one) => listStaying(one, effects.get(one.run.id)?.effects)),
+      ...(request.stays ?? []),
+    ]),
     left: [
       ...previews.flatMap((one) => (one.kind === 'left' ? withRows(one.run) : [])),
       ...(request.left ?? []),
