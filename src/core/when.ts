@@ -72,6 +72,9 @@ function read(pasted: string, now: number): Reading {
     .trim()
     .replace(/^\w*Date: |[.,]$/gi, '')
     .replace(/^["'“[](.*)["'”\]]$/, '$1')
+    // Go repeats an offset that has no name, and adds its monotonic clock.
+    .replace(/ m=[+-][\d.]+$/, '')
+    .replace(/(([+-]\d\d)\d\d) \2(?:\d\d)?$/, '$1')
     // JavaScript, Java, mail programs and Cadre repeat the zone in brackets.
     .replace(/(?<=UTC|GMT|Z|[+-][\d:]{2,5}) ?[([].*[)\]]$/, '');
   if (/^now$/i.test(text)) return { kind: 'time', time: now };
