@@ -66,11 +66,16 @@ function Report({ report }: { readonly report: ShownRehearsal }): JSX.Element {
       )}
       {stopped && <Failure failure={{ ...stopped, message: displayMessage(stopped.message) }} />}
       {state !== 'running' &&
-        [...problems, ...(report.warnings ?? [])].map((problem) => (
+        problems.map((problem) => (
           <p key={problem} class="problem">
             <Commands text={`${problem}.`} />
           </p>
         ))}
+      {report.warnings?.map((warning) => (
+        <p key={warning}>
+          <Commands text={`${warning}.`} />
+        </p>
+      ))}
       {state === 'incomplete' && (
         <p>
           If its command has ended, run it again{stopped?.type === 'BudgetReached' && ' with a larger budget'}{' '}
