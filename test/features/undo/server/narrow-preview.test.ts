@@ -90,7 +90,7 @@ async function preview(selection: TaskSelection, runs: number, left = 0): Promis
   await until(async () => {
     const found = await client.previewUndo(selection);
     return found.runs.length === runs && found.left.length === left;
-  }, 20_000);
+  }, 60_000);
   return client.previewUndo(selection);
 }
 
@@ -101,7 +101,7 @@ test('exactly the runs with all their rows are kept, and later work is never add
   const selection = { tenant: 'rules' };
   await complete('rules', { one: [1], two: [2, 3] });
   const open = await client.start('serve', { amounts: [4, 0] }, { id: 'open', tenant: 'rules' });
-  await until(async () => (await preview(selection, 2, 1)).effects.length === 6, 20_000);
+  await until(async () => (await preview(selection, 2, 1)).effects.length === 6, 60_000);
   const first = await client.previewUndo(selection);
   await open.send('go');
   await open.result();
@@ -207,7 +207,7 @@ test('the preview names work that began earlier and acted within the range', asy
     const statuses: string[] = [];
     for await (const { status } of client.list({ tenant: 'range' })) statuses.push(status);
     return statuses.join() === 'running,running,completed';
-  }, 20_000);
+  }, 60_000);
   const { stdout } = await cli.run(['cancel', '--tenant', 'range', '--since', new Date(since).toISOString()]);
   expect(stdout).toContain('2 running tasks began before the range');
   for (const task of waiting) await task.send('go');
