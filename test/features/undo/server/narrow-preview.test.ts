@@ -66,6 +66,7 @@ beforeAll(async () => {
     ledger,
     connection,
     artifacts,
+    shutdownGrace: 1000,
   });
   const running = worker.run();
   stopWorker = async () => {
