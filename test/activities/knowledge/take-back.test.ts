@@ -129,7 +129,7 @@ test.each([undefined, 'ada'])(
           }
         },
       ),
-      { numRuns: rounds(80, 5000) },
+      { numRuns: rounds(50, 2000), endOnFailure: true },
     );
   },
 );

@@ -142,3 +142,18 @@ test('a concurrent write wins over the value that an undo restores', () => {
   a.merge(b.knowledge, now);
   expect(a.value('lwwRegister', 'x')).toBe(3);
 });
+
+test('an undo removes each copy of its value that undos on different replicas have restored', () => {
+  const a = ReplicaState.create('a');
+  const add = (replica: ReplicaState) =>
+    save(replica, [{ type: 'orSet', key: 'a', value: 1, amount: 1, term: undefined, removes: false }]);
+  const first = add(a);
+  const b = a.copy('b');
+  for (const replica of [a, b]) undo(replica, add(replica));
+  a.merge(b.knowledge, now);
+  undo(
+    a,
+    first.map((one) => ({ ...one, allCopies: true })),
+  );
+  expect(a.value('orSet', 'x')).toEqual([]);
+});
