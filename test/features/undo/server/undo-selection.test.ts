@@ -304,6 +304,17 @@ longTest('a map is undone through its caller, which waits if a row does', async 
   expect([(await undo.result()).runs[0]?.id, undone]).toEqual(['m1', ['m1']]);
 });
 
+longTest('a repetition retries the waiting rows of a map', async () => {
+  await complete('mapper', 'repeats', 'm2');
+  const selection = { tenant: 'repeats', task: 'mapper' };
+  broken.add('m2');
+  const { token, ...undo } = await startUndo(selection, 1);
+  await until(async () => /closed/.test((await undo.report()).runs[0]?.message ?? ''), 60_000);
+  broken.clear();
+  await (await client.undo(selection, { token })).result();
+  expect(undone).toEqual(['m2']);
+});
+
 test('turns are undone in order, and the preview names the later ones that stay', async () => {
   const ids: string[] = [];
   for (const text of ['do refund t1', 'do refund t2', 'Thanks']) {

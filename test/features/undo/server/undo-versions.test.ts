@@ -1,6 +1,7 @@
 // Undoes work across worker versions, with a real server and encrypted histories.
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { ApplicationFailure } from '@temporalio/common';
 import { NativeConnection, Worker } from '@temporalio/worker';
@@ -81,6 +82,8 @@ async function withWorker<Result>(
     leadership: 'server',
     artifacts: new FileArtifactStore(cli.artifacts),
     ...(cadre === 'cadre' && { deployment: { name: 'shop', buildId: version } }),
+    // Temporal lists a stopped worker for a while. Cadre ignores it if its process on this machine is gone.
+    ...(version === 'broken' && { identity: `99999999@${hostname()}/build/team` }),
     shutdownGrace: 1000,
   });
   const running = worker.run();
@@ -175,6 +178,8 @@ test('a waiting undo moves only to a version that has its compensation, accepts 
   });
   await withWorker('cadre', 'good', async () => {
     await makeCurrent(client, 'good');
+    const shown = await cli.run(['show', 'moves.resume'], { CADRE_ENCRYPTION_KEYS: encryptionKeys });
+    expect(shown.stdout).toMatch(/No worker runs the version broken of shop.*\n.*--build-id broken/);
     const describeUndo = () => temporal.workflow.getHandle('moves.resume').describe();
     const tryMove = async (version: string, bundle = PREBUILT_BUNDLE) => {
       const agents = agentsByName(wholeTeam(makeTeam(version).agents));
