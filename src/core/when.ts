@@ -151,7 +151,9 @@ function splitZone(text: string): { offset: number | undefined; names: string[];
   const names = words.filter((word) => /^\(?[a-z][a-z_/]*\)?$/i.test(word) && !MONTH_OR_WEEKDAY.test(word));
   const date = words.filter((word) => !names.includes(word)).join(' ');
   const [name = '', ...others] = names.map((word) => word.replace(/[()]/g, '').toUpperCase());
-  const isOffsetValid = Number(hours) < 24 && Number(minutes) < 60 && /^[A-Z]{0,5}$|\//.test(names.join(' '));
+  // No zone has a larger offset. It may be the end of a range, as in 14:00-15:30.
+  const exists = Number(hours) <= (sign === '-' ? 12 : 14) && Number(minutes) < 60;
+  const isOffsetValid = exists && /^[A-Z]{0,5}$|\//.test(names.join(' '));
   const numbered = isOffsetValid ? Number(`${sign}1`) * (Number(hours) + Number(minutes) / 60) : Number.NaN;
   const named =
     others.length === 0 ? ZONES.find(([, known]) => known.split(' ').includes(name))?.[0] : undefined;
