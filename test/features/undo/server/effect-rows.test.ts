@@ -52,6 +52,14 @@ const many = defineTask({
     return (await map(row, [{ dollars: dollars + 1 }, { dollars: dollars + 2 }])).completed;
   },
 });
+const slow = defineTask({
+  ...money,
+  name: 'slow',
+  async run(given, { call, receive }) {
+    await call(pay, given);
+    return receive('go');
+  },
+});
 const counter = defineAgent({
   ...money,
   name: 'counter',
@@ -67,7 +75,7 @@ const desk = modelAgent({
   description: 'Helps',
   instructions: 'Help.',
   memory: { per: 'user.id' },
-  agents: [pay, counter, { agent: many, background: true }],
+  agents: [pay, counter, { agent: many, background: true }, { agent: slow, background: true }],
   tools: {
     payBack: { ...money, trusted: true, run: () => 'paid', compensate },
     sendMail: { ...letter, trusted: true, run: () => 'sent' },
@@ -110,7 +118,7 @@ beforeAll(async () => {
   const { agents = [], tasks = [] } = defineTeam({
     cadre: 'cadre',
     agents: [desk, post],
-    tasks: [row, many],
+    tasks: [row, many, slow],
   });
   const { artifacts } = client;
   const worker = await CadreWorker.create({
@@ -228,10 +236,26 @@ test('delegates, jobs, called tasks and maps have rows, and the report counts th
     ...[10, 11, 12, 1].map((dollars) => `Bo pay {"dollars":${dollars}} undone`),
     ...[10, 11, 12].map((dollars) => `Bo post {"to":"row ${dollars}"} stays`),
   ]);
+  expect(new Set(shown.effects.map(({ id }) => id)).size).toBe(shown.effects.length);
   expect(shown.runs[0]?.effects).toBe(5);
   const report = await (await client.undo(selection, { token: shown.token })).result();
   expect([report.undone, reversed.length]).toEqual([4, 4]);
   expect(formatSelectionReport(report).at(-1)).toContain('(4 steps, 1 change to knowledge or files)');
+}, 120_000);
+
+test('the rows of a terminated job are undone with its turn', async () => {
+  reversed.length = 0;
+  await (await send('ended', 'Cy', [{ slow: { dollars: 20 } }])).result();
+  const [{ id = '' } = {}] = await client.thread('chat of Cy').jobs();
+  await until(async () => {
+    const { steps } = (await client.task(id).describe()).state;
+    return Object.values(steps).some(({ kind }) => kind === 'completed');
+  }, 30_000);
+  await client.temporal.workflow.getHandle(id).terminate();
+  const selection = { tenant: 'ended', agent: 'pay' };
+  const shown = await preview(selection, 1);
+  await (await client.undo(selection, { token: shown.token })).result();
+  expect([reversed, describeRows(shown)]).toEqual([[20], ['Cy pay {"dollars":20} undone']]);
 }, 120_000);
 
 longTest('a batch has rows for its completed rows, and for what its failed rows have left', async () => {

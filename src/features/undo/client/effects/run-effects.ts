@@ -13,6 +13,7 @@ import { rowTaskId } from '../../../../core/rows';
 import type { TaskEvent } from '../../../../core/task/event';
 import { TaskProjection } from '../../../../core/task/projection';
 import { type TaskState, rootOfStep } from '../../../../core/task/state';
+import { jobOfTask } from '../../../../core/thread/job';
 import { callStoreOfRow } from '../../../../storage/call-places';
 import { isInIndex } from '../../../../storage/task-index';
 import { mapConcurrently } from '../../../../util/map-concurrently';
@@ -69,7 +70,9 @@ async function readChainEffects(client: UndoClient, id: string): Promise<FoundEf
     ...(await readFileEffect(artifacts, id, ended, work.closeTime?.getTime() ?? timing.startedAt)),
   ];
   if (isDone) return withFate(effects, 'gone');
-  if (work.status.name === 'COMPLETED') return effects;
+  // The undo of a turn resumes a terminated job, which then undoes its steps.
+  const isResumed = jobOfTask(id) !== undefined && ['TERMINATED', 'TIMED_OUT'].includes(work.status.name);
+  if (work.status.name === 'COMPLETED' || isResumed) return effects;
   return withFate(effects, work.status.name === 'RUNNING' ? 'running' : 'leftAlone');
 }
 
