@@ -63,8 +63,9 @@ export interface RunToUndo extends SelectedRun {
 }
 
 export interface LeftRun extends SelectedRun {
-  /** `removed`: one of its rows was removed to narrow the preview. */
-  readonly reason: 'running' | 'undone' | 'nothingToUndo' | 'refused' | 'unreadable' | 'removed';
+  readonly reason: 'running' | 'undone' | 'nothingToUndo' | 'refused' | 'unreadable';
+  /** Present if one of its rows was removed to narrow the preview. The reason is then `refused`. */
+  readonly hasRemovedRows?: true;
   readonly message: string;
 }
 

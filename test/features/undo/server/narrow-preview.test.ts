@@ -128,8 +128,8 @@ test('exactly the runs with all their rows are kept, and later work is never add
   const narrowed = await client.previewUndo(selection, { only: idsOf(refunds.slice(1)) });
   expect(kindsOf(narrowed)).toEqual(['partlyRemoved', 'stayingRowRemoved']);
   expect(narrowed.left).toMatchObject([
-    { id: 'two', reason: 'removed' },
-    { id: 'one', reason: 'removed' },
+    { id: 'two', reason: 'refused', hasRemovedRows: true },
+    { id: 'one', reason: 'refused', hasRemovedRows: true },
     { id: 'open', reason: 'running' },
   ]);
 });

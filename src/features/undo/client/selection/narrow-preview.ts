@@ -165,10 +165,10 @@ function listLeftOut(runs: readonly RunToUndo[], keys: ReadonlySet<string>): Lef
   const isWhole = (run: RunToUndo): boolean => listRemoved(run, keys).length === run.rows?.length;
   return runs
     .toSorted((a, b) => Number(isWhole(a)) - Number(isWhole(b)))
-    .map((run) => {
+    .map((run): LeftRun => {
       const all = run.rows?.length ?? 0;
       const share = all === 1 ? 'its row' : `${listRemoved(run, keys).length} of ${all} rows`;
-      return leave(run, 'removed', `it is left out, because you have removed ${share}`);
+      return { ...leave(run, `it is left out, because you have removed ${share}`), hasRemovedRows: true };
     });
 }
 
@@ -224,7 +224,7 @@ async function buildUnchanged(
   return buildUnchanged(
     client,
     selected.filter(({ id }) => !ids.has(id)),
-    { ...request, left: [...changed.map((run) => leave(run, 'refused', message)), ...(request.left ?? [])] },
+    { ...request, left: [...changed.map((run) => leave(run, message)), ...(request.left ?? [])] },
   );
 }
 
@@ -238,10 +238,6 @@ function hasNewWork(run: RunToUndo, before: RunToUndo | undefined): boolean {
   return listWork(run).some((one) => !known.has(one));
 }
 
-function leave(
-  { id, called, onlyAsCaller }: SelectedRun,
-  reason: LeftRun['reason'],
-  message: string,
-): LeftRun {
-  return { id, ...omitUndefined({ called, onlyAsCaller }), reason, message };
+function leave({ id, called, onlyAsCaller }: SelectedRun, message: string): LeftRun {
+  return { id, ...omitUndefined({ called, onlyAsCaller }), reason: 'refused', message };
 }
