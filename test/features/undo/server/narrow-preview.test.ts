@@ -146,7 +146,7 @@ test('a run that is left out counts as later work, and a kept mail stays in the 
   expect(stays).toMatchObject([{ name: 'mail', count: 1 }]);
 });
 
-test('unknown ids, another selection and a misspelled option are refused', async () => {
+test('unknown ids, another selection and a misspelled or misplaced option are refused', async () => {
   const selection = { tenant: 'ids' };
   await complete('ids', { known: [1] });
   const only = idsOf((await preview(selection, 1)).effects);
@@ -163,6 +163,8 @@ test('unknown ids, another selection and a misspelled option are refused', async
   ];
   for (const [given, options] of wrong)
     await expect(client.previewUndo(given, options)).rejects.toMatchObject({ type: 'InputInvalid' });
+  const misplaced = { token: (await client.previewUndo(selection)).token, only: [] };
+  await expect(client.undo(selection, misplaced)).rejects.toMatchObject({ type: 'InputInvalid' });
 });
 
 test('a batch that has run again since the first preview is left out', async () => {

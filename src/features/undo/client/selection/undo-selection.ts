@@ -44,6 +44,12 @@ export async function undoSelection(
   selection: TaskSelection,
   options: Partial<SelectionUndoOptions> = {},
 ): Promise<SelectionUndo> {
+  // A warning would not keep it from undoing the whole list.
+  if ('only' in options && options.only !== undefined)
+    throw new CadreError(
+      'InputInvalid',
+      '`only` is not an option of `undo`. Pass it to `previewUndo`, and confirm the token of that preview',
+    );
   warnOfUnknown('client.undo', options, { token: true, atOnce: true });
   const { atOnce } = options;
   if (atOnce !== undefined && !(Number.isInteger(atOnce) && atOnce >= 1 && atOnce <= UNDOS_AT_ONCE.maximum))
