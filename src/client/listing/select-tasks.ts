@@ -168,12 +168,15 @@ function hasNames(
 }
 
 /** A batch that is continued, retried or updated starts a new workflow, and keeps the work of the earlier ones. */
-export async function listBatchRuns(client: Client, last: ListedExecution): Promise<ListedExecution[]> {
-  const rowsOf = ({ memo }: ListedExecution): unknown =>
+export async function listBatchRuns<Last extends Pick<ListedExecution, 'workflowId' | 'runId' | 'memo'>>(
+  client: Client,
+  last: Last,
+): Promise<(Last | ListedExecution)[]> {
+  const rowsOf = ({ memo }: Last | ListedExecution): unknown =>
     valueAt(memo, [BATCH_MEMO, 'updated', 'origin', 'artifact']) ??
     valueAt(memo, [BATCH_MEMO, 'ranges', 'artifact']);
   const query = `WorkflowId = ${JSON.stringify(last.workflowId)} AND WorkflowType = "${BATCH_WORKFLOW}"`;
-  const runs = [last];
+  const runs: (Last | ListedExecution)[] = [last];
   for await (const run of listExecutions(client, { query }))
     if (run.runId !== last.runId && rowsOf(run) === rowsOf(last)) runs.push(run);
   return runs;

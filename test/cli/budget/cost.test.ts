@@ -142,7 +142,7 @@ describe('after calls of models', () => {
   test('--since leaves out the steps that ended before it, and names the tasks that began earlier', async () => {
     const steps = [
       step('early', 'asks', asks('openai/gpt-4.1', 100)),
-      step('late', 'tells', { needs: ['early'], approval: {}, ...asks('openai/gpt-4.1', 7) }),
+      { ...step('late', 'tells', { needs: ['early'], ...asks('openai/gpt-4.1', 7) }), approval: {} },
     ];
     const plan = cli.folder.write('spans.json', JSON.stringify({ steps }));
     expect((await cli.run(['run', 'a goal', '--id', 'spans', '--plan', plan, '--detach'])).code).toBe(0);

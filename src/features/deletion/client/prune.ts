@@ -57,6 +57,9 @@ export async function prune(client: BatchClient, options: PruneOptions): Promise
 /** Returns the time before which activity counts as old. Throws InputInvalid. */
 function readCutoff({ olderThan }: PruneOptions, now: number): number {
   const option = '--older-than (`olderThan` in code)';
+  // `6M` would be read as six minutes, and delete almost everything.
+  if (/\d ?M$/.test(String(olderThan)))
+    throw inputInvalid(option, 'days such as "180d" for months, or "6m" for minutes', olderThan);
   let cutoff = Number.NaN;
   try {
     // A text without a unit would count as milliseconds.

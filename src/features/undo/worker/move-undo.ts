@@ -47,7 +47,7 @@ async function findRefusingAgent(
   for (const entry of listOpenEntries(state)) {
     const step = stepToUndo(state, entry, UNDO_REQUESTED);
     const { compensate } = step.planned;
-    const agent = agents.get(compensate?.agent ?? entry.agent);
+    const agent = agents.get(compensate ? compensate.agent : entry.agent);
     if (agent === undefined) continue;
     const request = compensate ? undoRequest(state, step, compensate.input) : compensateRequest(state, step);
     try {

@@ -97,7 +97,7 @@ async function complete(
   id: string,
   { key, user }: { key?: string; user?: string } = {},
 ) {
-  const context = user === undefined ? {} : { user: { id: user } };
+  const context = (user === undefined ? {} : { user: { id: user } }) as never;
   return (await client.start(task, { id, ...(key && { key }) }, { id, tenant, context })).result();
 }
 

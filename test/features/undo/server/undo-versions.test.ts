@@ -49,7 +49,7 @@ function makeTeam(version: string) {
     name: 'desk',
     description: 'Helps',
     instructions: 'Help.',
-    tools: version === 'without' ? {} : { voucher },
+    tools: (version === 'without' ? {} : { voucher }) as { voucher: typeof voucher },
     model: ScriptedModel.imitate('openai/gpt-6-luna', ({ messages }) =>
       messages.at(-1)?.role === 'user'
         ? { kind: 'answer', toolCalls: [{ name: 'voucher', input: { order: 'A' } }] }

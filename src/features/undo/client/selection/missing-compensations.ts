@@ -24,7 +24,8 @@ export function listOpenEntries(state: TaskState): StackEntry[] {
 /** Returns the names of the agents and tools that cannot undo their steps of `state`. `activities`: those of the worker. */
 export function listMissing(state: TaskState, activities: ReadonlySet<string>): string[] {
   return listOpenEntries(state).flatMap(({ step, agent }) => {
-    const other = planStep(state, step)?.compensate?.agent;
+    const compensate = planStep(state, step)?.compensate;
+    const other = compensate ? compensate.agent : undefined;
     return activities.has(other ?? compensateActivityName(agent)) ? [] : displayAgent(other ?? agent);
   });
 }
