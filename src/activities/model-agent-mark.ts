@@ -24,9 +24,9 @@ export function isToolAgent(agent: object): boolean {
 const CHECK_TOOL_INPUT = Symbol.for('cadre.check-tool-input');
 
 /** The agent of a tool accepts any input. `check` applies the tool's schema to it, and throws AgentInputInvalid. */
-export function withToolInputCheck<Agent extends object, Input>(
+export function withToolInputCheck<Agent extends object>(
   agent: Agent,
-  check: (input: Input) => Promise<void>,
+  check: (input: never) => Promise<void>,
 ): Agent {
   return { ...agent, [CHECK_TOOL_INPUT]: check };
 }

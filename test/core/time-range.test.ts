@@ -1,5 +1,5 @@
 import { parseWhen } from '../../src/core/when';
-import { formatLocalTime, formatRange } from '../../src/format/time-range';
+import { formatLocalTime, formatRange } from '../../src/core/time-range';
 
 const TIME = Date.parse('2026-01-05T14:00Z');
 

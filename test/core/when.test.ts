@@ -122,7 +122,7 @@ test('every second is read back from the forms that Cadre and JavaScript print',
         utc(time),
         date.toISOString(),
         date.toUTCString(),
-        `${date}`,
+        date.toString(),
         `${seconds}`,
         `${time}`,
       ])

@@ -16,7 +16,7 @@ import { parseWhen } from '../../core/when';
 import { omitUndefined } from '../../core/omit-undefined';
 import { pollUntil } from '../../util/waiting';
 import { listOwnAgents } from '../own-agents';
-import { formatRange } from '../../format/time-range';
+import { formatRange } from '../../core/time-range';
 
 /** Number of decisions shown. `cadre agent NAME decisions` shows all. */
 const DECISIONS_SHOWN = 10;

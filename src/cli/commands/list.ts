@@ -23,7 +23,7 @@ import {
 } from '../options/selection-flags';
 import { flagsOfSelection } from '../../format/selection-flags';
 import { displayAgent, displayMessage, displayStep } from '../../core/display-names';
-import { formatRange } from '../../format/time-range';
+import { formatRange } from '../../core/time-range';
 
 interface ListFlags extends CommonFlags, SelectionFlags {
   readonly limit: number;

@@ -1,4 +1,5 @@
 // Random saves are undone in random orders, also concurrently. The scheduler interleaves all calls of the store and the replicas.
+import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { type SaveDependencies, saveForAgent, saveForUser } from '../../../src/activities/knowledge/save';
 import { takeBackGroup } from '../../../src/activities/knowledge/take-back';
@@ -85,7 +86,7 @@ class Stage {
 
   async undo(...tasks: number[]): Promise<void> {
     const group = tasks.flatMap((task) => this.saves.get(task) ?? []);
-    expect(await takeBackGroup(this.dependencies, group, { task: 'undo', isSent: false })).toBeUndefined();
+    assert.equal(await takeBackGroup(this.dependencies, group, { task: 'undo', isSent: false }), undefined);
   }
 
   async read(type: Type, user?: string): Promise<unknown[]> {

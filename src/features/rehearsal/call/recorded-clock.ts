@@ -72,12 +72,13 @@ export function withRealClock<Methods extends object>(object: Methods): Methods 
 function findScope(): Scope | undefined {
   const scope = scopes.getStore();
   if (!scope?.isOpen) return undefined;
-  const resource = (executionAsyncResource() as Partial<object>).constructor?.name;
+  const resource = executionAsyncResource().constructor?.name;
   return resource !== 'Timeout' && resource !== 'Immediate' && isCalledByTeam() ? scope : undefined;
 }
 
 function isCalledByTeam(): boolean {
-  const { prepareStackTrace, stackTraceLimit } = Error;
+  const prepareStackTrace: unknown = Reflect.get(Error, 'prepareStackTrace');
+  const { stackTraceLimit } = Error;
   try {
     Error.stackTraceLimit = FRAMES_READ;
     Error.prepareStackTrace = (_error, frames) => frames.map((frame) => frame.getFileName());
@@ -102,7 +103,9 @@ function replaceDate(): () => void {
   Object.defineProperty(globalThis, 'Date', {
     configurable: true,
     get: () => (findScope() ? recorded : real),
-    set: (value: DateConstructor) => void (real = value),
+    set(value: DateConstructor) {
+      real = value;
+    },
   });
   return () =>
     void Object.defineProperty(globalThis, 'Date', { configurable: true, writable: true, value: real });

@@ -54,8 +54,8 @@ export function rehearseCommand(program: Command, execute: Execute): void {
       .option(
         '--prose <field>',
         'a text field whose wording does not count, such as note, refund.note or output.reason; repeatable',
-        (text: string, earlier: readonly string[] = []) => [
-          ...earlier,
+        (text: string, earlier: readonly string[] | undefined) => [
+          ...(earlier ?? []),
           ...text.split(',').map((name) => name.trim()),
         ],
       )

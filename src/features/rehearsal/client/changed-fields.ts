@@ -77,7 +77,7 @@ export function isText(value: unknown): boolean {
 
 /** Returns a text, or a list of texts with one per line. */
 export function joinText(value: unknown): string {
-  return [value ?? []].flat().join('\n');
+  return [value ?? []].flat().map(String).join('\n');
 }
 
 /** Returns the numbers and addresses that only `before` has, and those that only `after` has. */

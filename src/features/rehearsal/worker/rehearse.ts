@@ -3,7 +3,7 @@ import type { SelectionSource } from '../../../client/listing/select-tasks';
 import { CadreError } from '../../../core/failures';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { fixSelection } from '../../../core/selection';
-import { toIsoRange } from '../../../format/time-range';
+import { toIsoRange } from '../../../core/time-range';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { teamHash } from '../../../workers/team-hash';
 import type { BatchClient } from '../../batch/client/batch-index';

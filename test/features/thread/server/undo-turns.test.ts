@@ -193,8 +193,8 @@ longTest('a selection undoes several turns that have only changed files', async 
   const selection = { since: Date.now() };
   for (const name of ['a', 'b']) await say(`write_file:${name}.txt`);
   await until(async () => (await cadre.client.previewUndo(selection)).runs.length === 2);
-  const { token, effects } = await cadre.client.previewUndo(selection);
-  expect(effects).toMatchObject(
+  const { token, effects: rows } = await cadre.client.previewUndo(selection);
+  expect(rows).toMatchObject(
     ['b.txt', 'a.txt'].map((path) => ({ tool: 'workspace', input: { files: [path] }, outcome: 'undone' })),
   );
   await (await cadre.client.undo(selection, { token })).result();

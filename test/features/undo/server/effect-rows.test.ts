@@ -115,7 +115,7 @@ beforeAll(async () => {
   client = await cli.client();
   const connection = await NativeConnection.connect({ address: cli.server.address });
   const ledger = new FileLedger(join(cli.folder.path, 'ledger.db'));
-  const { agents = [], tasks = [] } = defineTeam({
+  const { agents, tasks } = defineTeam({
     cadre: 'cadre',
     agents: [desk, post],
     tasks: [row, many, slow],
@@ -246,7 +246,7 @@ test('delegates, jobs, called tasks and maps have rows, and the report counts th
 test('the rows of a terminated job are undone with its turn', async () => {
   reversed.length = 0;
   await (await send('ended', 'Cy', [{ slow: { dollars: 20 } }])).result();
-  const [{ id = '' } = {}] = await client.thread('chat of Cy').jobs();
+  const id = (await client.thread('chat of Cy').jobs())[0]?.id ?? '';
   await until(async () => {
     const { steps } = (await client.task(id).describe()).state;
     return Object.values(steps).some(({ kind }) => kind === 'completed');

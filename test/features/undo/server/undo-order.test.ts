@@ -64,7 +64,7 @@ beforeAll(async () => {
   client = await cli.client();
   const connection = await NativeConnection.connect({ address: cli.server.address });
   const ledger = new FileLedger(join(cli.folder.path, 'ledger.db'));
-  const { agents = [], tasks = [] } = defineTeam({
+  const { agents, tasks } = defineTeam({
     cadre: 'cadre',
     agents: [writer, desk],
     tasks: [plain, queued, caller],

@@ -62,7 +62,7 @@ function makeTeam(version: string) {
     input: z.object({}),
     run: (_input, { call }) => call(desk, 'Pay'),
   });
-  const { agents = [], tasks = [] } = defineTeam({ cadre: 'cadre', agents: [desk], tasks: [help] });
+  const { agents, tasks } = defineTeam({ cadre: 'cadre', agents: [desk], tasks: [help] });
   return { agents, tasks };
 }
 

@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { type TimeRange, formatRange } from '../../../../format/time-range';
+import { type TimeRange, formatRange } from '../../../../core/time-range';
 
 interface RangeNoteProps {
   readonly range: TimeRange;

@@ -1,6 +1,6 @@
 /** Formats times and ranges with their zone, in a form that `parseWhen` reads back. */
-import { utc } from '../core/details-text';
-import { assumesUtc } from '../core/when';
+import { utc } from './details-text';
+import { assumesUtc } from './when';
 
 /** The ends of a range, in ms since 1970 or in ISO 8601. */
 export interface TimeRange {
