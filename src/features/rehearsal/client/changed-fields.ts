@@ -5,7 +5,7 @@ import { formatValue } from '../core/format-change';
 /** The keys and list positions that lead to a value. The first key is the name of a tool, or `output`. */
 export type FieldPath = readonly (string | number)[];
 
-/** `facts`: a number or an address in the text was replaced. `presence`: the text was added or left out. */
+/** `facts`: a number in the text was replaced, or its addresses differ. `presence`: the text was added or left out. */
 export type TextChange = 'wording' | 'facts' | 'presence';
 
 export interface ChangedField {
@@ -17,10 +17,12 @@ export interface ChangedField {
 }
 
 const ID_NAME =
-  /(?:^|[^a-z])(?:id|uuid|guid|key|sku|iban|slug|token|path|file_?name|url|uri|account|recipient)s?$|^(?:to|cc|bcc)$/;
+  /(?:^|[^a-z])(?:id|uuid|guid|key|sku|iban|slug|token|path|file_?name|url|uri|account|recipient)s?$|^(?:(?:reply_|send_|forward_)?to|cc|bcc)$/;
 const WORD = /^\p{P}*\p{L}[\p{L}\p{M}'’]*\p{P}*$/u;
 /** Matches a sentence in a script that has no spaces between words. */
 const UNSPACED = /[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}\p{sc=Thai}ー]{6}|[。、，！？]/u;
+const ADDRESS = /.@.|:\/\//;
+const LAST_MAILBOX = /<[^<>@\s]+@[^<>@\s]+>\s*$/;
 const NUMBER = /(?:(?<![\p{L}\d])-)?\d+(?:[.,]\d+)*/gu;
 
 /** Returns the name of a field without list positions, such as `order.items.price`. */
@@ -66,13 +68,22 @@ export function hasIdName(path: FieldPath): boolean {
   return ID_NAME.test(key.replace(/(?<=[a-z])[A-Z]/g, '_$&').toLowerCase());
 }
 
-/** Returns false for strings such as `approved`, `A-1001` and `40 EUR`. */
+/** Returns false for strings such as `approved`, `A-1001`, `40 EUR` and `Ada King <ada@example.com>`. */
 export function isText(value: unknown): boolean {
-  if (typeof value !== 'string') return false;
+  if (typeof value !== 'string' || isRecipientList(value)) return false;
   const tokens = value.trim().split(/\s+/);
   const words = tokens.filter((token) => WORD.test(token));
   if (words.length > 1 || UNSPACED.test(value)) return true;
   return words.some((word) => word !== word.toUpperCase() && (tokens.length > 1 || /[.!?]$/.test(word)));
+}
+
+/** Returns true for a single word, and for a value that is empty or absent. */
+export function isAtMostWord(value: unknown): boolean {
+  return (value ?? '') === '' || (typeof value === 'string' && WORD.test(value));
+}
+
+function isRecipientList(value: string): boolean {
+  return LAST_MAILBOX.test(value) && !/(?:^|\s)\p{Ll}/u.test(value);
 }
 
 /** Returns a text, or a list of texts with one per line. */
@@ -88,7 +99,7 @@ export function listReplacedFacts(before: unknown, after: unknown): [string[], s
 
 function listFacts(text: string): Set<string> {
   const facts = text.split(/[\s"'<>()]+/).flatMap((token) => {
-    if (/.@.|:\/\//.test(token)) return [token.replace(/[.,;:!?]$/, '')];
+    if (ADDRESS.test(token)) return [token.replace(/[.,;:!?]$/, '')];
     return (token.match(NUMBER) ?? []).map((number) => number.replace(/,(?=\d{3}\b)|\.00?$/g, ''));
   });
   return new Set(facts);
@@ -101,5 +112,7 @@ function classifyText(before: unknown, after: unknown): TextChange | undefined {
   if (!items.some(isText) || !items.every(isWords)) return undefined;
   if (sides.some(({ length }) => length === 0)) return 'presence';
   if (Array.isArray(before) !== Array.isArray(after)) return undefined;
-  return listReplacedFacts(before, after).every(({ length }) => length > 0) ? 'facts' : 'wording';
+  const facts = listReplacedFacts(before, after);
+  const hasOtherAddress = facts.flat().some((fact) => ADDRESS.test(fact));
+  return hasOtherAddress || facts.every(({ length }) => length > 0) ? 'facts' : 'wording';
 }

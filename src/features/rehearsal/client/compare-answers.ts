@@ -113,7 +113,8 @@ function describeFields(
   return fields.map(({ path, before, after, text }) => {
     const field = nameField(path);
     const label = [`${path[0]}:`, nameField(path.slice(1))].join(' ').trim();
-    const facts = text === 'facts' ? listReplacedFacts(before, after).map((side) => side.join(', ')) : [];
+    const facts =
+      text === 'facts' ? listReplacedFacts(before, after).map((side) => side.join(', ') || 'nothing') : [];
     return {
       kind,
       aspect: text ?? 'value',

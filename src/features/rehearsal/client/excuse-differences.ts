@@ -1,6 +1,7 @@
 /** Decides which differences do not count. Only texts and the order of reads can be excused. */
 import type { Score } from '../../evaluation/client/score-of';
 import type { CallRef } from '../call/types';
+import { isAtMostWord } from './changed-fields';
 import { type Difference, type Question, compareAnswers } from './compare-answers';
 import type { AnswerPair } from './pair-calls';
 import type { ExcusedGroup } from './rehearsal';
@@ -39,9 +40,12 @@ export function makeExcuse(
   prose: readonly string[] | undefined,
 ): Excuse {
   const [changed, varied] = [countVariations(differences), countVariations(baseline)];
+  const proseFields = new Set(differences.filter((one) => isProse(one, prose)).map(({ field }) => field));
   return (difference) => {
-    const { kind, aspect, question } = difference;
+    const { kind, aspect, question, field, change } = difference;
     if (aspect === 'order') return kind === 'reads' ? 'order' : undefined;
+    // A single word looks like a choice, unless the same field has a text in another answer.
+    if (proseFields.has(field) && [change?.before, change?.after].every(isAtMostWord)) return 'prose';
     if (question === undefined) return undefined;
     if (isProse(difference, prose)) return 'prose';
     if (isAccepted(difference)) return 'judge';

@@ -120,6 +120,9 @@ describe('excuses', () => {
     ['order', 'A-1001', 'the late order'],
     ['at', '2027-01-01 10:00', '2027-01-02 10:00'],
     ['copy', 'a@x.com, b@x.com', 'a@x.com, c@x.com'],
+    ['email', 'Ada Lovelace <ada@x.com>', 'Ada Lovelace <eve@x.com>'],
+    ['copy', ['Ada King <a@x.com>'], ['Ada King <a@x.com>', '"Moe, Eve" <e@x.com>; Bo Li <b@x.com>']],
+    ['replyTo', 'Ada Lovelace', 'Eve Moneypenny'],
     ['customerId', 'big shop', 'small shop'],
     ['path', 'my notes.txt', 'my plans.txt'],
     ['tags', ['late'], ['late', 'angry']],
@@ -187,6 +190,34 @@ describe('excuses', () => {
     ]);
     expect(found[3]?.summary).toContain('(with 40 → 975)');
     expect(excuseAll(compareRefunds([reworded]), compareRefunds([reworded], 'other'))).toEqual([undefined]);
+  });
+
+  test('a baseline of other wordings excuses no new or lost address', () => {
+    const found = compareRefunds([
+      [{ note: 'Send it to a@x.com' }, { note: 'Send it to a@x.com and b@x.com' }],
+      [{ note: 'Pay at https://x.com/pay' }, { note: 'Pay at the desk' }],
+    ]);
+    expect(excuseAll(found, compareRefunds([reworded]))).toEqual([undefined, undefined]);
+    expect(found[0]?.summary).toContain('(with nothing → b@x.com)');
+  });
+
+  test('prose may be one word or empty in some answers, if the field has a text in others', () => {
+    const found = compareRefunds([
+      reworded,
+      [{ note: 'Late' }, { note: 'Delayed' }],
+      [{ note: null }, {}],
+      [{ note: 'A-1' }, { note: 'A-2' }],
+      [{ note: true }, { note: false }],
+      [{ status: 'approved' }, { status: 'denied' }],
+    ]);
+    expect(found.map(makeExcuse(found, [], ['note', 'status']))).toEqual([
+      'prose',
+      'prose',
+      'prose',
+      undefined,
+      undefined,
+      undefined,
+    ]);
   });
 
   test('a baseline is no excuse if its text has followed a value, has rarely varied, or was accepted', () => {
