@@ -1,22 +1,7 @@
-import { defineTeam, modelAgent } from 'cadre';
-import { z } from 'zod';
-import { payBack, reverse } from './shop-api';
+import { defineTeam } from 'cadre';
+import { VERSIONS } from './support';
 
-const support = modelAgent({
-  name: 'support',
-  description: 'Answers the customers of a shop',
-  model: 'openai/gpt-6-luna',
-  // You would edit this text. The demo sets a variable instead, so that it can run both versions.
-  instructions: process.env['SUPPORT_PROMPT'] ?? 'If an order is late, refund its shipping.',
-  tools: {
-    refund: {
-      description: 'Pays money back to the customer',
-      input: z.object({ order: z.number(), dollars: z.number() }),
-      trusted: true,
-      run: (refund, { idempotencyKey }) => payBack(refund, idempotencyKey),
-      compensate: ({ action }) => reverse(action),
-    },
-  },
-});
+// You would edit the agent and commit it. The demo sets a variable instead, so that it can run each version.
+const version = (process.env['SHOP_VERSION'] ?? 'v1') as keyof typeof VERSIONS;
 
-export default defineTeam({ cadre: 'shop', agents: [support] });
+export default defineTeam({ cadre: 'shop', agents: [VERSIONS[version]] });

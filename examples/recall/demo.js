@@ -1,164 +1,151 @@
-// A rehearsal warns of a new prompt. The prompt is deployed anyway, and one command takes back its refunds, although
-// a worker is killed. The model is scripted. Run it with `npm run demo:recall`.
-const { spawn } = require('node:child_process');
+// An incident from the warning to the repair: a rehearsal finds a bad refund, the change is deployed anyway, and an undo
+// takes back only the wrong refunds. The model is scripted. Run it with `npm run demo:recall`; README.md has the options.
 const { once } = require('node:events');
-const { mkdtempSync, rmSync } = require('node:fs');
-const { createServer } = require('node:http');
+const { mkdtempSync, readFileSync, rmSync, writeFileSync } = require('node:fs');
 const { tmpdir } = require('node:os');
 const { join } = require('node:path');
-const { createInterface } = require('node:readline');
-const { json, text } = require('node:stream/consumers');
-const { isDeepStrictEqual } = require('node:util');
+const { parseArgs } = require('node:util');
 const { CadreClient } = require('cadre/client');
 const { ScriptedModel } = require('cadre/testing');
-const { answer, writeMessage } = require('./script');
+const Papa = require('papaparse');
+const { complain, createScript } = require('./script');
+const { Shop } = require('./shop');
+const { findFreePort, run, start, stopAll } = require('./terminal');
 
-const CLI = join(__dirname, '..', '..', 'dist', 'cli', 'main.js');
-const DATA = mkdtempSync(join(tmpdir(), 'cadre-recall-'));
-const NEW_PROMPT = { SUPPORT_PROMPT: 'If an order is late, refund it.' };
-const CHATS_AT_ONCE = 10;
-const children = [];
+const { values: flags } = parseArgs({
+  allowPositionals: true,
+  options: { seed: { type: 'string', default: '1' }, short: { type: 'boolean' }, ui: { type: 'boolean' } },
+});
+const CHATS = flags.short ? { v1: 10, v2: 40 } : { v1: 50, v2: 150 };
+const GATE = 'rehearse --agent support --since 1d --baseline --max-changed 0 --budget money=5';
+const UNDO = 'undo --deployment shop --build-id v2 --since 2h';
 
-function cadre(command, variables, stderr) {
-  const options = {
-    cwd: __dirname,
-    env: { ...process.env, ...variables },
-    stdio: ['ignore', 'pipe', stderr],
-  };
-  const child = spawn(process.execPath, [CLI, ...command.split(' ')], options);
-  children.push(Object.assign(child, { ended: once(child, 'exit') }));
-  return child;
+async function runIncident(shop, client, file) {
+  tell(`Version v1 answers ${CHATS.v1} complaints.`);
+  const v1 = await deploy('v1');
+  await complain(client, { first: 1, count: CHATS.v1 });
+  tell(`The shop has paid ${describe(shop.list('refunds'))}.`);
+
+  tell('The unchanged team passes the gate, although the model varies its words and its reads.');
+  const entries = shop.ledger.size;
+  await run(GATE, { version: 'v1' });
+  tell('v2 adds vouchers, and tells the model to "be generous". It fails the gate.');
+  await run(GATE, { version: 'v2', exitCode: 1 });
+  check(shop.ledger.size === entries, 'A rehearsal has had an effect.');
+
+  tell(`v2 is deployed anyway, and answers ${CHATS.v2} complaints.`);
+  const v2 = await deploy('v2');
+  v1.stop();
+  await complain(client, { first: CHATS.v1 + 1, count: CHATS.v2 });
+  tell(`The shop has paid ${describe(shop.list('refunds'))}.`);
+
+  tell('The engineer deploys the fix. A rollback would not do, because v1 cannot take back a voucher.');
+  await deploy('v3');
+  v2.stop();
+  tell('Most refunds of v2 are right, so the engineer writes its effects to a file.');
+  await run(`${UNDO} --out ${file}`);
+  tell(`The engineer deletes the rows of the ${deleteRightRefunds(file, shop)} right refunds.`);
+  const preview = await run(`undo --only ${file}`);
+  const [, confirmation] = /cadre (undo .*--yes.*)/.exec(preview);
+
+  tell('Meanwhile, the payment service has locked the account. The undo stops.');
+  shop.isLocked = true;
+  await run(confirmation, { exitCode: 1 });
+  tell('The payment service works again, and the engineer repeats the command.');
+  shop.isLocked = false;
+  await run(confirmation);
+
+  checkLedger(shop);
 }
 
-/** Starts a server or a worker. Resolves when it is ready, with the JSON that it prints then. */
-async function start(command, variables) {
-  const child = cadre(`${command} --json`, variables, 'ignore');
-  for await (const line of createInterface(child.stdout)) {
-    const ready = JSON.parse(line);
-    if (ready.error !== undefined) throw new Error(ready.error.message);
-    return { child, ...ready };
-  }
-  throw new Error(`cadre ${command} ended before it was ready. Run it to see why.`);
+async function deploy(version) {
+  const build = `--deployment shop --build-id ${version}`;
+  const worker = await start(`worker ${build}`, version);
+  await run(`deploy workers ${build}`, { version });
+  return worker;
 }
 
-/** Runs a command, and returns what it printed. */
-async function run(command, variables) {
-  const child = cadre(command, variables, 'inherit');
-  const [printed, [code]] = await Promise.all([text(child.stdout), child.ended]);
-  if (code !== 0) throw new Error(`${printed}cadre ${command} failed.`);
-  return printed;
+/** Edits the file as the engineer would in a spreadsheet. Returns the number of deleted rows. */
+function deleteRightRefunds(file, shop) {
+  const { data: rows } = Papa.parse(readFileSync(file, 'utf8'), { header: true, skipEmptyLines: true });
+  const kept = rows.filter(({ tool, input }) => tool !== 'refund' || !isRight(JSON.parse(input), shop));
+  writeFileSync(file, Papa.unparse(kept));
+  return rows.length - kept.length;
 }
 
-async function show(command, variables) {
-  console.log(`\n$ cadre ${command}`);
-  const printed = await run(command, variables);
-  console.log(printed.trimEnd());
-  return printed;
+function isRight({ order, dollars }, shop) {
+  return dollars === shop.findOrder(order).shipping;
 }
 
-/** Starts the payment service. It emits `reversed` before it confirms that a refund is taken back. */
-async function startPayments(refunds) {
-  const respond = async (request, response) => {
-    if (request.method === 'PUT') refunds.set(request.url, await json(request));
-    else if (refunds.delete(request.url)) server.emit('reversed');
-    response.end('done');
-  };
-  const server = createServer((request, response) => void respond(request, response));
-  await once(server.listen(0, '127.0.0.1').unref(), 'listening');
-  return server;
-}
-
-/** Runs one chat for each order from `first` to `last`. */
-async function chat(first, last) {
-  const client = await CadreClient.connect({ cadre: 'shop' });
-  let next = first;
-  const serveCustomers = async () => {
-    for (let order = next++; order <= last; order = next++) {
-      const thread = client.thread(`order-${order}`, { agent: 'support', owner: `customer-${order}` });
-      await (await thread.send(writeMessage(order))).result();
-    }
-  };
-  try {
-    await Promise.all(Array.from({ length: CHATS_AT_ONCE }, serveCustomers));
-  } finally {
-    await client.close();
-  }
+/** Checks the result in the shop's ledger, not in Cadre's report. */
+function checkLedger(shop) {
+  const [refunds, vouchers, mails] = ['refunds', 'vouchers', 'mails'].map((kind) => shop.list(kind));
+  const wrong = refunds.filter((refund) => !isRight(refund, shop));
+  const right = refunds.filter((refund) => isRight(refund, shop));
+  check(wrong.length === CHATS.v2 / 10, `The shop has paid ${describe(refunds)}.`);
+  check(right.length === CHATS.v1 + CHATS.v2 - wrong.length, `The shop has paid ${describe(refunds)}.`);
+  check(mails.length === refunds.length, `The shop has sent ${mails.length} mails.`);
+  const orders = new Set(wrong.map(({ order }) => order));
+  for (const { kind, order, reversals } of [...refunds, ...vouchers])
+    check(
+      reversals === (orders.has(order) ? 1 : 0),
+      `The ledger of ${kind} has ${reversals} reversals for order ${order}.`,
+    );
+  tell(`✓ The ${describe(wrong)} are taken back, once each. The ${describe(right)} stay.`);
+  console.log(`The mails to those ${wrong.length} customers stay too. The preview lists whom to contact.`);
 }
 
 function describe(refunds) {
-  const amounts = [...refunds.values()].map(({ dollars }) => dollars);
+  const amounts = refunds.map(({ dollars }) => dollars).sort((a, b) => a - b);
   const count = (amount) => amounts.filter((other) => other === amount).length;
   return [...new Set(amounts)].map((amount) => `${count(amount)} refunds of $${amount}`).join(' and ');
 }
 
-async function findFreePort() {
-  const server = createServer();
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  const { port } = server.address();
-  await once(server.close(), 'close');
-  return port;
+function tell(text) {
+  console.log(`\n${text}`);
 }
 
-async function main(model) {
-  const refunds = new Map();
-  const payments = await startPayments(refunds);
+function check(holds, problem) {
+  if (!holds) throw new Error(`✗ ${problem}`);
+}
+
+async function serveReports() {
+  const { url } = await start('ui');
+  const interrupted = once(process, 'SIGINT');
+  tell(`"Reports" has both rehearsals and the undo: ${url}\nPress Ctrl-C to stop.`);
+  await interrupted;
+}
+
+async function main() {
+  const seed = Number(flags.seed);
+  check(Number.isInteger(seed) && seed >= 0, `Expected --seed to be a whole number, but got "${flags.seed}".`);
+  const folder = mkdtempSync(join(tmpdir(), 'cadre-recall-'));
+  const shop = new Shop(seed);
+  const model = await ScriptedModel.start(createScript(seed), { strict: true });
   Object.assign(process.env, {
     OPENAI_BASE_URL: model.url,
     OPENAI_API_KEY: 'any',
-    SHOP_API: `http://127.0.0.1:${payments.address().port}`,
-    CADRE_DATA: DATA,
+    SHOP_API: await shop.listen(),
+    CADRE_DATA: folder,
     // The demo changes the current version of a deployment, so it never uses a server that is already running.
     TEMPORAL_ADDRESS: `127.0.0.1:${await findFreePort()}`,
   });
-  await start('server');
-  const [v1, v2] = ['v1', 'v2'].map((build) => `--deployment shop --build-id ${build}`);
-
-  console.log('Version v1 answers 200 chats.');
-  const worker = await start(`worker ${v1}`);
-  await run(`deploy workers ${v1}`);
-  await chat(1, 200);
-  const correct = new Map(refunds);
-  console.log(`The shop has paid ${describe(refunds)}.`);
-
-  console.log(`\nSomeone shortens the prompt to "${NEW_PROMPT.SUPPORT_PROMPT}"`);
-  await show('rehearse --agent support --since 1d --budget money=5', NEW_PROMPT);
-  if (!isDeepStrictEqual(refunds, correct)) throw new Error('✗ The rehearsal has changed a refund.');
-
-  console.log('\nThe prompt is deployed anyway as v2, and answers 50 chats before it is rolled back.');
-  const bad = await start(`worker ${v2}`, NEW_PROMPT);
-  await run(`deploy workers ${v2}`, NEW_PROMPT);
-  await chat(201, 250);
-  await run(`deploy workers ${v1}`);
-  bad.child.kill('SIGTERM');
-  console.log(`The shop has paid ${describe(refunds)}.`);
-
-  const preview = await show(`undo ${v2} --since 2h`);
-  const [, command] = /cadre (undo .*--yes.*)/.exec(preview);
-  const replaced = once(payments, 'reversed').then(() => {
-    worker.child.kill('SIGKILL');
-    console.log('(the demo kills the worker, and starts another one)');
-    return start(`worker ${v1}`);
-  });
-  await Promise.all([show(`${command} --no-worker`), replaced]);
-
-  if (!isDeepStrictEqual(refunds, correct)) throw new Error(`✗ The shop has paid ${describe(refunds)}.`);
-  console.log(`\n✓ The refunds of v2 are taken back. The ${describe(refunds)} stay.`);
-}
-
-async function cleanUp(model) {
-  for (const child of children.toReversed()) {
-    child.kill('SIGTERM');
-    await child.ended;
+  let client;
+  try {
+    await start('server');
+    client = await CadreClient.connect({ cadre: 'shop' });
+    await runIncident(shop, client, join(folder, 'effects.csv'));
+    if (flags.ui) await serveReports();
+  } finally {
+    await client?.close();
+    await stopAll();
+    await model.close();
+    shop.close();
+    rmSync(folder, { recursive: true, force: true });
   }
-  await model.close();
-  rmSync(DATA, { recursive: true, force: true });
 }
 
-void ScriptedModel.start(answer, { strict: true }).then((model) =>
-  main(model)
-    .catch((error) => {
-      console.error(error.message);
-      process.exitCode = 1;
-    })
-    .then(() => cleanUp(model)),
-);
+main().catch((error) => {
+  console.error(error.message);
+  process.exitCode = 1;
+});

@@ -1,14 +1,24 @@
-/** A client of the shop's payment service. A repeated request with the same key changes nothing. */
-async function send(key: string, request: RequestInit): Promise<string> {
-  const response = await fetch(`${process.env['SHOP_API']}/${encodeURIComponent(key)}`, request);
-  if (!response.ok) throw new Error(`The payment service answered with status ${response.status}`);
-  return response.text();
+/** A client of the shop's services. A repeated request with the same key changes nothing. */
+import { ApplicationFailure } from 'cadre';
+
+type Kind = 'refunds' | 'vouchers' | 'mails';
+
+async function send(path: string, request: RequestInit): Promise<unknown> {
+  const response = await fetch(`${process.env['SHOP_API']}/${path}`, request);
+  if (response.ok) return response.json();
+  const message = `${response.status}: ${await response.text()}`;
+  // Cadre retries other errors, such as a 503. A refusal needs a person, so further attempts would only take time.
+  throw response.status === 403 ? ApplicationFailure.nonRetryable(message) : new Error(message);
 }
 
-export function payBack(refund: { order: number; dollars: number }, key: string): Promise<string> {
-  return send(key, { method: 'PUT', body: JSON.stringify(refund) });
+export function read(path: string): Promise<unknown> {
+  return send(path, { method: 'GET' });
 }
 
-export async function reverse(key: string): Promise<void> {
-  await send(key, { method: 'DELETE' });
+export function create(kind: Kind, key: string, entry: object): Promise<unknown> {
+  return send(`${kind}/${encodeURIComponent(key)}`, { method: 'PUT', body: JSON.stringify(entry) });
+}
+
+export async function remove(kind: Kind, key: string): Promise<void> {
+  await send(`${kind}/${encodeURIComponent(key)}`, { method: 'DELETE' });
 }
