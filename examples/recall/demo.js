@@ -16,14 +16,14 @@ const { values: flags } = parseArgs({
   allowPositionals: true,
   options: { seed: { type: 'string', default: '1' }, short: { type: 'boolean' }, ui: { type: 'boolean' } },
 });
-const CHATS = flags.short ? { v1: 10, v2: 40 } : { v1: 50, v2: 150 };
 const GATE = 'rehearse --agent support --since 1d --baseline --max-changed 0 --budget money=5';
 const UNDO = 'undo --deployment shop --build-id v2 --since 2h';
 
 async function runIncident(shop, client, file) {
-  tell(`Version v1 answers ${CHATS.v1} complaints.`);
+  const orders = chooseOrders(shop);
+  tell(`Version v1 answers ${orders.v1.length} complaints.`);
   const v1 = await deploy('v1');
-  await complain(client, { first: 1, count: CHATS.v1 });
+  await complain(client, orders.v1);
   tell(`The shop has paid ${describe(shop.list('refunds'))}.`);
 
   tell('The unchanged team passes the gate, although the model varies its words and its reads.');
@@ -33,10 +33,10 @@ async function runIncident(shop, client, file) {
   await run(GATE, { version: 'v2', exitCode: 1 });
   check(shop.ledger.size === entries, 'A rehearsal has had an effect.');
 
-  tell(`v2 is deployed anyway, and answers ${CHATS.v2} complaints.`);
+  tell(`v2 is deployed anyway, and answers ${orders.v2.length} complaints.`);
   const v2 = await deploy('v2');
   v1.stop();
-  await complain(client, { first: CHATS.v1 + 1, count: CHATS.v2 });
+  await complain(client, orders.v2);
   tell(`The shop has paid ${describe(shop.list('refunds'))}.`);
 
   tell('The engineer deploys the fix. A rollback would not do, because v1 cannot take back a voucher.');
@@ -55,7 +55,14 @@ async function runIncident(shop, client, file) {
   shop.isLocked = false;
   await run(confirmation);
 
-  checkLedger(shop);
+  checkLedger(shop, orders);
+}
+
+function chooseOrders(shop) {
+  const count = (first, length) => Array.from({ length }, (_, index) => first + index);
+  if (!flags.short) return { v1: count(1, 30), v2: count(101, 120) };
+  // An undo stops after five failures, so the short form keeps five wrong refunds, and omits most of the right ones.
+  return { v1: count(1, 10), v2: count(101, 50).filter((order) => shop.findOrder(order).daysLate >= 9) };
 }
 
 async function deploy(version) {
@@ -78,17 +85,19 @@ function isRight({ order, dollars }, shop) {
 }
 
 /** Checks the result in the shop's ledger, not in Cadre's report. */
-function checkLedger(shop) {
+function checkLedger(shop, { v1, v2 }) {
   const [refunds, vouchers, mails] = ['refunds', 'vouchers', 'mails'].map((kind) => shop.list(kind));
   const wrong = refunds.filter((refund) => !isRight(refund, shop));
   const right = refunds.filter((refund) => isRight(refund, shop));
-  check(wrong.length === CHATS.v2 / 10, `The shop has paid ${describe(refunds)}.`);
-  check(right.length === CHATS.v1 + CHATS.v2 - wrong.length, `The shop has paid ${describe(refunds)}.`);
-  check(mails.length === refunds.length, `The shop has sent ${mails.length} mails.`);
-  const orders = new Set(wrong.map(({ order }) => order));
+  const overpaid = v2.filter((order) => shop.findOrder(order).daysLate === 10);
+  const hasOneEach = (entries, orders) => sort(entries.map(({ order }) => order)).join() === orders.join();
+  check(hasOneEach(refunds, [...v1, ...v2]), 'An order has no refund, or several.');
+  check(hasOneEach(mails, [...v1, ...v2]), 'An order has no mail, or several.');
+  check(hasOneEach(wrong, overpaid), `The shop has paid ${describe(refunds)}.`);
+  // A turn is undone as a whole, so the voucher goes with a wrong refund.
   for (const { kind, order, reversals } of [...refunds, ...vouchers])
     check(
-      reversals === (orders.has(order) ? 1 : 0),
+      reversals === (overpaid.includes(order) ? 1 : 0),
       `The ledger of ${kind} has ${reversals} reversals for order ${order}.`,
     );
   tell(`✓ The ${describe(wrong)} are taken back, once each. The ${describe(right)} stay.`);
@@ -96,9 +105,13 @@ function checkLedger(shop) {
 }
 
 function describe(refunds) {
-  const amounts = refunds.map(({ dollars }) => dollars).sort((a, b) => a - b);
+  const amounts = sort(refunds.map(({ dollars }) => dollars));
   const count = (amount) => amounts.filter((other) => other === amount).length;
   return [...new Set(amounts)].map((amount) => `${count(amount)} refunds of $${amount}`).join(' and ');
+}
+
+function sort(numbers) {
+  return numbers.toSorted((a, b) => a - b);
 }
 
 function tell(text) {

@@ -9,11 +9,11 @@ const CAUSES = ['Carrier at fault', 'Confirmed by tracking', 'Checked the parcel
 const APOLOGIES = ['We are sorry', 'Our apologies', 'Please excuse the wait', 'Thank you for your patience'];
 const PAYMENTS = ['We have refunded', 'You get back', 'We are returning', 'Your card is credited with'];
 
-/** Runs one chat for each of `count` orders, starting with the order `first`. */
-async function complain(client, { first, count }) {
-  let next = first;
+/** Runs one chat for each order. */
+async function complain(client, orders) {
+  const waiting = orders.values();
   const serveCustomers = async () => {
-    for (let order = next++; order < first + count; order = next++) {
+    for (const order of waiting) {
       const thread = client.thread(`order-${order}`, { agent: 'support', owner: `customer-${order}` });
       await (await thread.send(`My order ${order} came late.`)).result();
     }
