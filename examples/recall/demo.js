@@ -123,7 +123,7 @@ function check(holds, problem) {
 }
 
 async function serveReports() {
-  const { url } = await start('ui');
+  const { url } = await start('ui', 'v3');
   const interrupted = once(process, 'SIGINT');
   tell(`"Reports" has both rehearsals and the undo: ${url}\nPress Ctrl-C to stop.`);
   await interrupted;
