@@ -1,6 +1,5 @@
 // An incident from the warning to the repair: a rehearsal finds a bad refund, the change is deployed anyway, and an undo
 // takes back only the wrong refunds. The model is scripted. Run it with `npm run demo:recall`; README.md has the options.
-const { once } = require('node:events');
 const { mkdtempSync, readFileSync, rmSync, writeFileSync } = require('node:fs');
 const { tmpdir } = require('node:os');
 const { join } = require('node:path');
@@ -43,17 +42,17 @@ async function runIncident(shop, client, file) {
   await deploy('v3');
   v2.stop();
   tell('Most refunds of v2 are right, so the engineer writes its effects to a file.');
-  await run(`${UNDO} --out ${file}`);
+  await run(`${UNDO} --out ${file}`, { version: 'v3' });
   tell(`The engineer deletes the rows of the ${deleteRightRefunds(file, shop)} right refunds.`);
-  const preview = await run(`undo --only ${file}`);
+  const preview = await run(`undo --only ${file}`, { version: 'v3' });
   const [, confirmation] = /cadre (undo .*--yes.*)/.exec(preview);
 
   tell('Meanwhile, the payment service has locked the account. The undo stops.');
   shop.isLocked = true;
-  await run(confirmation, { exitCode: 1 });
+  await run(confirmation, { version: 'v3', exitCode: 1 });
   tell('The payment service works again, and the engineer repeats the command.');
   shop.isLocked = false;
-  await run(confirmation);
+  await run(confirmation, { version: 'v3' });
 
   checkLedger(shop, orders);
 }
@@ -123,15 +122,16 @@ function check(holds, problem) {
 }
 
 async function serveReports() {
-  const { url } = await start('ui', 'v3');
-  const interrupted = once(process, 'SIGINT');
+  const { url } = await start(`ui --port ${await findFreePort()}`, 'v3');
   tell(`"Reports" has both rehearsals and the undo: ${url}\nPress Ctrl-C to stop.`);
-  await interrupted;
 }
 
 async function main() {
   const seed = Number(flags.seed);
-  check(Number.isInteger(seed) && seed >= 0, `Expected --seed to be a whole number, but got "${flags.seed}".`);
+  check(
+    Number.isInteger(seed) && seed >= 0,
+    `Expected --seed to be a whole number, but got "${flags.seed}".`,
+  );
   const folder = mkdtempSync(join(tmpdir(), 'cadre-recall-'));
   const shop = new Shop(seed);
   const model = await ScriptedModel.start(createScript(seed), { strict: true });
@@ -143,12 +143,14 @@ async function main() {
     // The demo changes the current version of a deployment, so it never uses a server that is already running.
     TEMPORAL_ADDRESS: `127.0.0.1:${await findFreePort()}`,
   });
+  const interrupted = new Promise((resolve) => process.on('SIGINT', () => resolve('interrupted')));
   let client;
   try {
     await start('server');
     client = await CadreClient.connect({ cadre: 'shop' });
-    await runIncident(shop, client, join(folder, 'effects.csv'));
-    if (flags.ui) await serveReports();
+    const incident = runIncident(shop, client, join(folder, 'effects.csv'));
+    check((await Promise.race([incident, interrupted])) !== 'interrupted', 'The demo was interrupted.');
+    if (flags.ui) await Promise.all([serveReports(), interrupted]);
   } finally {
     await client?.close();
     await stopAll();

@@ -31,7 +31,11 @@ function createScript(seed) {
   return (request) => {
     const point = `${request.messages[0].text} ${request.turn}`;
     counts.set(point, (counts.get(point) ?? 0) + 1);
-    const dice = [...createHash('sha256').update(`${seed} ${point} ${counts.get(point)}`).digest()];
+    const dice = [
+      ...createHash('sha256')
+        .update(`${seed} ${point} ${counts.get(point)}`)
+        .digest(),
+    ];
     return answer(request, (choices) => choices[dice.pop() % choices.length]);
   };
 }

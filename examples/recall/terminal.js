@@ -41,7 +41,8 @@ async function run(command, { version, exitCode = 0 } = {}) {
     process.stdout.write(text);
   });
   const [code] = await child.ended;
-  if (code !== exitCode) throw new Error(`✗ cadre ${command} has exited with ${code} instead of ${exitCode}.`);
+  if (code !== exitCode)
+    throw new Error(`✗ cadre ${command} has exited with ${code} instead of ${exitCode}.`);
   return printed;
 }
 

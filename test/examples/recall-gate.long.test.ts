@@ -45,11 +45,15 @@ test.each(SEEDS)(
       TEMPORAL_ADDRESS: server.address,
     });
     const cadre = `shop-${seed}`;
-    const worker = await CadreWorker.create({ cadre, connection, agents: [VERSIONS.v1] });
-    const running = worker.run();
     const client = await CadreClient.connect({ cadre });
+    const { artifacts } = client;
+    const worker = await CadreWorker.create({ cadre, connection, artifacts, agents: [VERSIONS.v1] });
+    const running = worker.run();
     try {
-      await complain(client, ORDERS.map((order) => 100 * seed + order));
+      await complain(
+        client,
+        ORDERS.map((order) => 100 * seed + order),
+      );
       const unchanged = await client.rehearse({ ...GATE, team: { agents: [VERSIONS.v1] } });
       expect(unchanged).toMatchObject({ problems: [], passed: true, steps: 10, changed: 0 });
       expect(new Set(unchanged.excused.map(({ reason }) => reason))).toEqual(new Set(['baseline', 'order']));

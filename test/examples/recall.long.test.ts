@@ -7,7 +7,8 @@ import { DEMO, SEEDS, TIME_LIMIT, listOutputs } from './recall-demo';
 const folder = TemporaryFolder.ofEachTest();
 
 async function runDemo(...flags: string[]): Promise<string> {
-  const { code, stdout, stderr } = await new Cli(folder, {}).spawn(process.execPath, [DEMO, ...flags], {}).ended;
+  const { code, stdout, stderr } = await new Cli(folder, {}).spawn(process.execPath, [DEMO, ...flags], {})
+    .ended;
   expect({ code, stdout, stderr }).toEqual({ code: 0, stdout, stderr });
   return stdout;
 }
@@ -18,7 +19,8 @@ test(
     const stdout = await runDemo();
     expect(stdout).toContain('The shop has paid 138 refunds of $40 and 12 refunds of $975.');
     expect(listOutputs(stdout, 'undo')[2]).toContain('not started');
-    const shown = codeBlocks('README.md').find((block) => block.code.includes('$ cadre rehearse'))?.code ?? '';
+    const shown =
+      codeBlocks('README.md').find((block) => block.code.includes('$ cadre rehearse'))?.code ?? '';
     expect(shown).toContain('The 138 refunds of $40 stay.');
     // The README shortens ids and lines with an ellipsis.
     for (const piece of shown.split(/[\n…]/)) expect(stdout).toContain(piece.trim());
