@@ -1,75 +1,52 @@
 // The gate of `npm run demo:recall` in code, with a model that varies by a seed.
-import { NativeConnection } from '@temporalio/worker';
-import { CadreClient } from 'cadre/client';
-import { ScriptedModel } from 'cadre/testing';
-import { CadreWorker } from 'cadre/worker';
 import { complain, createScript } from '../../examples/recall/script';
 import { Shop } from '../../examples/recall/shop';
 import { VERSIONS } from '../../examples/recall/support';
-import { type DevServer, startDevServer } from '../support/dev-server';
-import { TemporaryFolder } from '../support/temporary-folder';
+import { rehearse } from '../../src/features/rehearsal/worker/rehearse';
+import { ScriptedModel } from '../../src/testing';
+import { type ServerCadre, startServerCadre } from '../support/server-cadre';
 import { SEEDS, TIME_LIMIT } from './recall-demo';
 
-const ORDERS = Array.from({ length: 10 }, (_, index) => index + 1);
+// The example's agent must come from the same copy of Cadre as the worker.
+jest.mock('cadre', () => jest.requireActual('../../src'));
+
 const GATE = { agent: 'support', since: '1d', baseline: true, maxChanged: 0, budget: { money: 5 } };
-const folder = TemporaryFolder.ofEachTest();
-const environment = { ...process.env };
+const ORDERS = Array.from({ length: 10 }, (_, index) => index + 1);
 
-let server: DevServer;
-let connection: NativeConnection;
-let model: ScriptedModel;
+describe.each(SEEDS)('with seed %i,', (seed) => {
+  const shop = new Shop(seed);
+  let model: ScriptedModel;
+  let cadre: ServerCadre;
 
-beforeAll(async () => {
-  server = await startDevServer();
-  connection = await NativeConnection.connect({ address: server.address });
-  model = await ScriptedModel.start(createScript(0), { strict: true });
-});
+  beforeAll(async () => {
+    model = await ScriptedModel.start(createScript(seed), { strict: true });
+    const SHOP_API = await shop.listen();
+    Object.assign(process.env, { OPENAI_BASE_URL: model.url, OPENAI_API_KEY: 'any', SHOP_API });
+    cadre = await startServerCadre([VERSIONS.v1]);
+    await complain(cadre.client, ORDERS);
+  }, TIME_LIMIT);
 
-afterAll(async () => {
-  process.env = environment;
-  await model.close();
-  await connection.close();
-  await server.stop();
-});
+  afterAll(async () => {
+    await cadre?.close();
+    await model.close();
+    shop.close();
+    for (const name of ['OPENAI_BASE_URL', 'OPENAI_API_KEY', 'SHOP_API']) delete process.env[name];
+  });
 
-test.each(SEEDS)(
-  'the unchanged team passes and v2 fails for seed %i',
-  async (seed) => {
-    const shop = new Shop(seed);
-    model.becomes(createScript(seed));
-    Object.assign(process.env, {
-      OPENAI_BASE_URL: model.url,
-      OPENAI_API_KEY: 'any',
-      SHOP_API: await shop.listen(),
-      CADRE_DATA: folder.path,
-      TEMPORAL_ADDRESS: server.address,
-    });
-    const cadre = `shop-${seed}`;
-    const client = await CadreClient.connect({ cadre });
-    const { artifacts } = client;
-    const worker = await CadreWorker.create({ cadre, connection, artifacts, agents: [VERSIONS.v1] });
-    const running = worker.run();
-    try {
-      await complain(
-        client,
-        ORDERS.map((order) => 100 * seed + order),
-      );
-      const unchanged = await client.rehearse({ ...GATE, team: { agents: [VERSIONS.v1] } });
+  test(
+    'the unchanged team passes, and v2 fails with the amount',
+    async () => {
+      const unchanged = await rehearse(cadre.client, { ...GATE, team: { agents: [VERSIONS.v1] } });
       expect(unchanged).toMatchObject({ problems: [], passed: true, steps: 10, changed: 0 });
       expect(new Set(unchanged.excused.map(({ reason }) => reason))).toEqual(new Set(['baseline', 'order']));
 
-      const changed = await client.rehearse({ ...GATE, team: { agents: [VERSIONS.v2] } });
+      const changed = await rehearse(cadre.client, { ...GATE, team: { agents: [VERSIONS.v2] } });
       expect(changed).toMatchObject({ passed: false, changed: 3 });
       expect(changed.writes.groups.map(({ steps, summary }) => `${steps} ${summary}`).sort()).toEqual([
         '1 refund: dollars 40 → 975',
         '3 no call → voucher',
       ]);
-    } finally {
-      await client.close();
-      worker.shutdown();
-      await running;
-      shop.close();
-    }
-  },
-  TIME_LIMIT,
-);
+    },
+    TIME_LIMIT,
+  );
+});
