@@ -23,7 +23,7 @@ import { INLINE_MAXIMUM_BYTES, isArtifactReference } from '../core/stored';
 import { isParsed } from './attempt/parsed-values';
 import { checkToolInput } from './model-agent-mark';
 import { partWriterOf } from './part-writer';
-import { validate } from './validate';
+import { isRefinementError, validate } from './validate';
 import { AgentCalls, SUSPENDED } from './delegation/agent-calls';
 import {
   type AgentDependencies,
@@ -207,25 +207,25 @@ export function checkInput(agent: AnyAgent, input: unknown): Promise<unknown> {
  * Returns the input of an action that is being undone. An older version of the agent may have accepted an
  * input that the current schema rejects. A task that undoes itself passes that input on as recorded, because it
  * must be able to end. The undo of completed work usually runs on another version, and throws AgentInputInvalid.
+ * Refinements and limits never refuse an undo. They may depend on the time or the effect, or be the fix for it.
  */
 async function parseRecordedInput(
   agent: AnyAgent,
   input: unknown,
   { reason }: Pick<UndoneStep, 'reason'>,
 ): Promise<unknown> {
-  if (reason.type === UNDO_REQUESTED.type) {
-    await checkToolInput(agent, input);
-    return checkInput(agent, input);
-  }
+  const isRequested = reason.type === UNDO_REQUESTED.type;
   try {
+    if (isRequested) await checkToolInput(agent, input);
     return await checkInput(agent, input);
   } catch (error) {
-    if (failureInfo(error).type === 'AgentInputInvalid') return input;
+    if (isRequested ? isRefinementError(error) : failureInfo(error).type === 'AgentInputInvalid')
+      return input;
     throw error;
   }
 }
 
-/** Throws AgentInputInvalid if `agent` would refuse this request to undo a step. Runs no compensation. */
+/** Throws AgentInputInvalid if the schema of `agent` refuses the input of this undo. Runs no compensation. */
 export async function checkUndoRequest(
   agent: AnyAgent,
   envelope: Envelope,
@@ -236,7 +236,8 @@ export async function checkUndoRequest(
   const input = await (undoes === undefined
     ? loadInput(request, artifacts)
     : loadInputToUndo(envelope, request, undoes, artifacts));
-  await parseRecordedInput(agent, input, { reason: UNDO_REQUESTED });
+  await checkToolInput(agent, input);
+  await checkInput(agent, input);
 }
 
 export async function loadInput(request: StepInputs, artifacts: ArtifactStore): Promise<unknown> {

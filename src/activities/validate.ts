@@ -1,8 +1,12 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { CadreError, type FailureType } from '../core/failures';
-import { shownJson } from '../core/json';
+import { shownJson, valueAt } from '../core/json';
 
 const ISSUES_SHOWN = 3;
+/** Zod's codes for `refine`, `max` and `min`. They refuse values that have the right shape. */
+const REFINEMENT_CODES: readonly unknown[] = ['custom', 'too_big', 'too_small'];
+/** A registered symbol, because the command line and the project may use different copies of Cadre. */
+const OF_REFINEMENTS = Symbol.for('cadre.refinement-error');
 
 /**
  * Parses `value` with `schema`. Throws a CadreError of `type`. Its message contains `what` and the first
@@ -26,9 +30,23 @@ export async function validate<Value>(
     .slice(0, ISSUES_SHOWN)
     .map(({ field, message }) => (field === '' ? message : `${field}: ${message}`));
   const more = issues.length > ISSUES_SHOWN ? `; and ${issues.length - ISSUES_SHOWN} more` : '';
-  throw new CadreError(type, `${what} does not match its schema: ${shown.join('; ')}${more}`, {
+  const error = new CadreError(type, `${what} does not match its schema: ${shown.join('; ')}${more}`, {
     details: issues.slice(0, 20),
   });
+  throw isRefinementError(result) ? markRefinementError(error) : error;
+}
+
+/** Returns true if only refinements and limits have refused a value. Also takes an object with `issues`. */
+export function isRefinementError(error: unknown): boolean {
+  if (typeof error === 'object' && error !== null && OF_REFINEMENTS in error) return true;
+  const issues = valueAt(error, ['issues']);
+  return (
+    Array.isArray(issues) && issues.every((issue) => REFINEMENT_CODES.includes(valueAt(issue, ['code'])))
+  );
+}
+
+export function markRefinementError(error: CadreError): CadreError {
+  return Object.defineProperty(error, OF_REFINEMENTS, { value: true });
 }
 
 type PathPart = NonNullable<StandardSchemaV1.Issue['path']>[number];

@@ -3,6 +3,7 @@ import type { AgentContext } from '../../activities/agent-context';
 import { readAttemptState } from '../../activities/attempt/attempt-state';
 import type { AnyAgent } from '../../activities/define-agent';
 import type { JobAccess } from '../../activities/job-access';
+import { withToolInputCheck } from '../../activities/model-agent-mark';
 import { CadreError } from '../../core/failures';
 import { valueAt } from '../../core/json';
 import { omitUndefined } from '../../core/omit-undefined';
@@ -35,11 +36,14 @@ export class JobTools {
   ) {
     this.jobs = [...delegates].filter(([, { background }]) => background);
     const rights = { ...TAKE_BACK, trusted: true };
-    for (const [tool, job] of this.jobs)
+    for (const [tool, job] of this.jobs) {
+      const step = makeToolAgent({ name: owner }, tool, rights, () => toAiTool(makeStartTool(job)));
+      // The compensation does not read the input, which lacks the caller's workspace.
       this.steps.set(
         tool,
-        makeToolAgent({ name: owner }, tool, rights, () => toAiTool(makeStartTool(job))),
+        withToolInputCheck(step, () => Promise.resolve()),
       );
+    }
   }
 
   /** Returns the tools of one conversation. A start that is refused needs no step, and asks no person. */

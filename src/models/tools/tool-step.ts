@@ -8,6 +8,7 @@ import { ANYTHING, invalid } from '../../activities/agent-fields';
 import { type AnyAgent, type Undo, defineAgent } from '../../activities/define-agent';
 import { markToolAgent, withToolInputCheck } from '../../activities/model-agent-mark';
 import { partWriterOf } from '../../activities/part-writer';
+import { isRefinementError, markRefinementError } from '../../activities/validate';
 import { CadreError, isCadreError } from '../../core/failures';
 import { valueAt } from '../../core/json';
 import { kebabCase } from '../../core/kebab-case';
@@ -54,11 +55,12 @@ export function makeToolAgent(
   };
   const check = async ({ input, sent = input }: ToolStepInput): Promise<void> => {
     const parsed = await aiSdk().asSchema<unknown>(open().inputSchema).validate?.(sent);
-    if (parsed?.success === false)
-      throw new CadreError(
-        'AgentInputInvalid',
-        `The recorded input of the tool ${name} does not match its schema: ${oneLine(parsed.error.message, ISSUES_LENGTH)}`,
-      );
+    if (parsed?.success !== false) return;
+    const error = new CadreError(
+      'AgentInputInvalid',
+      `The recorded input of the tool ${name} does not match its schema: ${oneLine(parsed.error.message, ISSUES_LENGTH)}`,
+    );
+    throw isRefinementError(parsed.error) ? markRefinementError(error) : error;
   };
   const agent = defineAgent<ToolStepInput, ToolStepOutput>({
     name: nameAgent(owner.name, name),
