@@ -4,7 +4,7 @@ import { hasWorkers, pinnedVersionOf } from '../../../client/deployment/pinned-v
 import { failureInfo } from '../../../core/failure-info';
 import { readRunningTask } from '../../bulk/client/read-task';
 import { retryTarget } from '../../bulk/client/retry';
-import { findWaitingUndos, listWaitingTasks } from '../client/selection/find-waits';
+import { findWaitingUndos, listStranded, listWaitingTasks } from '../client/selection/find-waits';
 import { describeWorkflow } from '../client/selection/run-undo';
 import type { RunToUndo } from '../core/selection-undo';
 import { moveUndo } from './move-undo';
@@ -40,6 +40,7 @@ export async function retryUndo(worker: UndoWorker, run: RunToUndo): Promise<str
       obstacles.add(await retryTask(worker, found.workflowId));
     else obstacles.add(`A retry needs a worker of ${version.buildId}`);
   };
+  for await (const id of listStranded(temporal, run)) await attempt(id, move);
   for (const { callers } of await findWaitingUndos(temporal, run))
     for (const id of callers) await attempt(id, move);
   for await (const id of listWaitingTasks(temporal, run)) await attempt(id, moveAndRetry);

@@ -15,6 +15,7 @@ import { askCurrentWorkers } from '../../../../src/client/deployment/ask-workers
 import { pinnedVersionOf } from '../../../../src/client/deployment/pinned-version';
 import { currentVersion } from '../../../../src/client/deployment/queue';
 import { compensateActivityName } from '../../../../src/core/names';
+import { findSelectionUndo } from '../../../../src/features/undo/client/selection/read-report';
 import { moveUndo } from '../../../../src/features/undo/worker/move-undo';
 import { FileArtifactStore } from '../../../../src/storage/artifact-store';
 import { FileLedger } from '../../../../src/storage/file-ledger';
@@ -24,6 +25,7 @@ import { makeReplayCheck } from '../../../../src/workers/replay-check';
 import { installRuntime } from '../../../../src/workers/runtime';
 import { until } from '../../../support/cli';
 import { CliStage } from '../../../support/cli-stage';
+import { longTest } from '../../../support/long';
 
 const LIMIT = 120_000;
 const encryptionKeys = `first:${randomBytes(32).toString('base64')}`;
@@ -33,7 +35,7 @@ const clients: CadreClient[] = [];
 let cli: CliStage;
 let connection: NativeConnection;
 
-/** `good` pays vouchers. `without` lacks the tool, `renamed` has another schema, and `broken` cannot compensate. */
+/** `good` pays vouchers. `without` lacks the tool, `renamed` has another schema, `broken` cannot compensate, and `flaky` keeps retrying. */
 function makeTeam(version: string) {
   const voucher = {
     description: 'Pays a voucher',
@@ -41,6 +43,7 @@ function makeTeam(version: string) {
     trusted: true,
     run: () => 'paid',
     compensate({ input }: { input: unknown }) {
+      if (version === 'flaky') throw new Error('not now');
       if (version === 'broken') throw ApplicationFailure.nonRetryable('a bug');
       undone.push(`${JSON.stringify(input)} on ${version}`);
     },
@@ -62,7 +65,18 @@ function makeTeam(version: string) {
     input: z.object({}),
     run: (_input, { call }) => call(desk, 'Pay'),
   });
-  const { agents, tasks } = defineTeam({ cadre: 'cadre', agents: [desk], tasks: [help] });
+  const front = modelAgent({
+    name: 'front',
+    description: 'Starts jobs',
+    instructions: 'Help.',
+    agents: [{ agent: help, background: true }],
+    model: ScriptedModel.imitate('openai/gpt-6-luna', ({ messages }) =>
+      messages.at(-1)?.text === 'Start'
+        ? { kind: 'answer', toolCalls: [{ name: 'help', input: {} }] }
+        : 'Done.',
+    ),
+  });
+  const { agents, tasks } = defineTeam({ cadre: 'cadre', agents: [desk, front], tasks: [help] });
   return { agents, tasks };
 }
 
@@ -83,7 +97,7 @@ async function withWorker<Result>(
     artifacts: new FileArtifactStore(cli.artifacts),
     ...(cadre === 'cadre' && { deployment: { name: 'shop', buildId: version } }),
     // Temporal lists a stopped worker for a while. Cadre ignores it if its process on this machine is gone.
-    ...(version === 'broken' && { identity: `99999999@${hostname()}/build/team` }),
+    ...(['broken', 'flaky'].includes(version) && { identity: `99999999@${hostname()}/build/team` }),
     shutdownGrace: 1000,
   });
   const running = worker.run();
@@ -200,6 +214,53 @@ test('a waiting undo moves only to a version that has its compensation, accepts 
   });
   expect(undone).toEqual(['{"order":"A"} on good']);
 }, 400_000);
+
+longTest(
+  'the undo of a turn moves together with the waiting undo of its job',
+  async () => {
+    const client = await connect('cadre');
+    const token = await withWorker('cadre', 'broken', async () => {
+      await makeCurrent(client, 'broken');
+      await (await client.thread('ada', { agent: 'front' }).send('Start')).result();
+      await until(async () => (await client.previewUndo(selection)).runs[0]?.kind === 'turn', LIMIT);
+      const shown = (await client.previewUndo(selection)).token;
+      expect(await undoUntilWaiting(client, shown)).toContain('a bug');
+      return shown;
+    });
+    await withWorker('cadre', 'good', async () => {
+      await makeCurrent(client, 'good');
+      const undo = await client.undo(selection, { token });
+      await until(async () => (await undo.report()).status === 'undone', 60_000);
+    });
+    expect(undone).toEqual(['{"order":"A"} on good']);
+  },
+  400_000,
+);
+
+longTest(
+  'an undo whose version has stopped between two attempts names it, and moves on a repetition',
+  async () => {
+    const client = await connect('cadre');
+    const token = await withWorker('cadre', 'flaky', async () => {
+      await makeCurrent(client, 'flaky');
+      const shown = await payVoucher(client, 'strands');
+      await client.undo(selection, { token: shown });
+      const describeUndo = () => client.temporal.workflow.getHandle('strands.resume').describe();
+      const readAttempt = async () => (await describeUndo()).raw.pendingActivities?.[0]?.attempt ?? 0;
+      await until(async () => (await readAttempt().catch(() => 0)) > 1, LIMIT);
+      return shown;
+    });
+    await withWorker('cadre', 'good', async () => {
+      await makeCurrent(client, 'good');
+      const report = await findSelectionUndo(client, `undo-${token}`);
+      expect(report?.runs[0]?.message).toContain('No worker runs the version flaky');
+      const undo = await client.undo(selection, { token });
+      await until(async () => (await undo.report()).status === 'undone', LIMIT);
+    });
+    expect(undone).toEqual(['{"order":"A"} on good']);
+  },
+  400_000,
+);
 
 test('the check of the compensations says why it has no answer', async () => {
   const client = await connect('old');

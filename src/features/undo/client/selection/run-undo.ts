@@ -17,6 +17,7 @@ import type { RunProgress, RunToUndo, RunUndoStatus, SelectionUndoPreview } from
 import { countUndoneSteps } from '../count-undone-steps';
 import { undoRefused } from '../refusal';
 import { previewUndo, undo } from '../undo';
+import { type StrandedCheck, makeStrandedCheck } from './find-stranded';
 
 export const READS_AT_ONCE = 8;
 /** Number of workflows through which a wait is traced to a person. */
@@ -91,11 +92,14 @@ export async function refreshRuns(
   statuses: readonly RunUndoStatus[],
 ): Promise<RunProgress[]> {
   const refreshed = [...runs];
+  const findStranded = makeStrandedCheck(temporal);
   const open = [...preview.runs.entries()].filter(([index]) =>
     statuses.includes(runs[index]?.status ?? 'pending'),
   );
   await mapConcurrently(open, READS_AT_ONCE, async ([index, run]) => {
-    const now = await readRunUndo(temporal, run).catch((error: unknown) => toFailed(run, error));
+    const now = await readRunUndo(temporal, run, findStranded).catch((error: unknown) =>
+      toFailed(run, error),
+    );
     // An open run keeps the reason why it was not retried or moved.
     refreshed[index] =
       now.status === 'running' || now.status === 'waiting' ? { ...runs[index], ...now } : now;
@@ -103,7 +107,11 @@ export async function refreshRuns(
   return refreshed;
 }
 
-async function readRunUndo(temporal: Client, { id, kind, jobs = [] }: RunToUndo): Promise<RunProgress> {
+async function readRunUndo(
+  temporal: Client,
+  { id, kind, jobs = [] }: RunToUndo,
+  findStranded: StrandedCheck,
+): Promise<RunProgress> {
   const { undoing } = await describeChain(temporal, id);
   if (undoing === undefined) return { status: 'pending' };
   const { workflowId } = undoing;
@@ -113,7 +121,8 @@ async function readRunUndo(temporal: Client, { id, kind, jobs = [] }: RunToUndo)
       jobs.map(async (job) => (await describeChain(temporal, job.id)).undoing),
     );
     const waits = await Promise.all([undoing, ...ofJobs].map((one) => waitsForPerson(temporal, one)));
-    return { status: waits.includes(true) ? 'waiting' : 'running' };
+    const isWaiting = waits.includes(true) || (await findStranded([undoing, ...ofJobs])) !== undefined;
+    return { status: isWaiting ? 'waiting' : 'running' };
   }
   if (status !== 'completed')
     return { status: 'failed', message: `its undo has ended with the status ${status}` };
