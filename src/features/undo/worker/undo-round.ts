@@ -78,8 +78,13 @@ async function runRound(
     }
   };
   await refresh(['running', 'waiting']);
-  if (first.start !== start)
-    recovery = { ...recovery, toRetry: runs.flatMap(({ status }, at) => (status === 'waiting' ? at : [])) };
+  if (first.start !== start) {
+    // The undo of a batch counts as running whenever it checks its waiting rows.
+    const toRetry = runs.flatMap(({ status }, at) =>
+      status === 'waiting' || status === 'running' ? at : [],
+    );
+    recovery = { ...recovery, toRetry };
+  }
   const count = (wanted: RunUndoStatus): number => runs.filter(({ status }) => status === wanted).length;
   const end = (status: RoundOutcome['status']): RoundOutcome => ({ status, hasChanged: saved !== first });
   const save = async (): Promise<boolean> => {

@@ -1,5 +1,6 @@
 /** Starts and follows an undo by selection. */
 import { setTimeout as delay } from 'node:timers/promises';
+import type { Client } from '@temporalio/client';
 import { unlessNotFound } from '../../../../client/connection/grpc-status';
 import { backoff } from '../../../../core/backoff';
 import { CadreError, inputInvalid } from '../../../../core/failures';
@@ -12,6 +13,7 @@ import {
   UNDOS_AT_ONCE,
   type UndoSelectionInput,
 } from '../../core/selection-undo';
+import { listWaitingTasks } from './find-waits';
 import { validToken } from './preview-records';
 import { readReport } from './read-report';
 import { describeWorkflow } from './run-undo';
@@ -92,16 +94,17 @@ export async function followUndo(
 
 async function start(
   { temporal, cadre }: UndoClient,
-  { id, counts, preview: { token } }: SelectionUndoReport,
+  report: SelectionUndoReport,
   given: number | undefined,
 ): Promise<void> {
+  const { id, token } = report.preview;
   const last = await describeWorkflow(temporal, id);
   const before = last?.memo?.['atOnce'] as number | undefined;
   const atOnce = given ?? before ?? UNDOS_AT_ONCE.default;
   // The workflow has no state, so a new one can replace it. Only a new one retries the waiting and failed runs.
   const isStopping = last?.raw.workflowExtendedInfo?.cancelRequested === true;
   const replaces =
-    last !== undefined && (isStopping || before !== atOnce || counts.waiting + counts.failed > 0);
+    last !== undefined && (isStopping || before !== atOnce || (await needsRetry(temporal, report)));
   await temporal.workflow.start(UNDO_SELECTION_WORKFLOW, {
     workflowId: id,
     taskQueue: taskQueue(cadre),
@@ -109,4 +112,15 @@ async function start(
     memo: { atOnce },
     workflowIdConflictPolicy: replaces ? 'TERMINATE_EXISTING' : 'USE_EXISTING',
   });
+}
+
+/** A batch or a map may count as running although some of its rows wait. */
+async function needsRetry(
+  temporal: Client,
+  { counts, runs, preview }: SelectionUndoReport,
+): Promise<boolean> {
+  if (counts.waiting + counts.failed > 0) return true;
+  for (const run of preview.runs.filter((_run, index) => runs[index]?.status === 'running'))
+    for await (const _id of listWaitingTasks(temporal, run)) return true;
+  return false;
 }
