@@ -50,7 +50,7 @@ export async function tryCall(
     signal,
   };
   const report = await rehearse(client, options, { mayContinue: false });
-  const { id, answers, writes, reads, texts, excused } = report;
+  const { id, answers, writes, reads, texts, excused = [] } = report;
   if (answers === undefined) throw explainMissingAnswer(report);
   const groups = [...writes.groups, ...reads.groups, ...texts.groups, ...excused];
   return { id, ...answers, differences: groups.map(shortenSummary) };

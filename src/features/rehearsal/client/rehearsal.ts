@@ -91,7 +91,8 @@ export interface RehearsalComparison {
   readonly reads: Differences;
   /** The fields of structured outputs, and the plain texts that a scorer has rejected. */
   readonly texts: Differences;
-  readonly excused: readonly ExcusedGroup[];
+  /** Differences that do not count, with their reasons. */
+  readonly excused?: readonly ExcusedGroup[];
   /** Number of calls with the same tool calls and another plain text, if there is no scorer. */
   readonly unscored: number;
   readonly notRehearsed: readonly (CallGroup & { readonly reason: string })[];

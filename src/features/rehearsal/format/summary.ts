@@ -48,7 +48,7 @@ export function listChangedSections(comparison: RehearsalComparison): GroupSecti
   })).filter(({ groups }) => groups.length > 0);
 }
 
-export function listExcusedSections({ excused }: RehearsalComparison): GroupSection[] {
+export function listExcusedSections({ excused = [] }: RehearsalComparison): GroupSection[] {
   return Object.entries(EXCUSES)
     .map(([reason, cause]) => ({
       title: `Excused, because ${cause}`,
@@ -58,7 +58,7 @@ export function listExcusedSections({ excused }: RehearsalComparison): GroupSect
 }
 
 /** Returns undefined if a difference counts, or if nothing was compared. */
-export function formatSame({ compared, changed, excused }: RehearsalComparison): string | undefined {
+export function formatSame({ compared, changed, excused = [] }: RehearsalComparison): string | undefined {
   if (compared === 0 || changed > 0) return undefined;
   return `Same tool calls in ${formatCount(compared, 'compared answer')}${excused.length > 0 ? ', apart from the excused differences' : ''}`;
 }

@@ -123,7 +123,7 @@ test('a judge gets each text within the budget, and excuses no number, boolean o
     'refund: how "by card" → "in cash"',
     'refund: total 40 → 975',
   ]);
-  expect(report.excused.flatMap(({ field }) => field ?? [])).toEqual(['refund.note', 'refund.sql']);
+  expect(report.excused?.flatMap(({ field }) => field ?? [])).toEqual(['refund.note', 'refund.sql']);
   expect(judged.map((prompt) => prompt.includes('DELETE FROM'))).toEqual([false, true, false]);
 });
 
