@@ -1,6 +1,5 @@
 // The undo of completed work checks the recorded input, and must not refuse one that unchanged code has accepted.
 import { MockActivityEnvironment } from '@temporalio/testing';
-import { tool } from 'ai';
 import { z } from 'zod';
 import { defineAgent, folder, modelAgent } from '../../src';
 import { checkUndoRequest, compensateActivity } from '../../src/activities/agent-activity';
@@ -20,6 +19,7 @@ const compensate = ({ input }: { input: unknown }): void => void undone.push(inp
 const seat = z.string().refine((name) => name !== 'A1', 'is taken');
 const input = z.object({ seat, price: z.number().max(500) });
 const common = { description: 'Books', input, trusted: true, compensate };
+const sdkTool = { inputSchema: input, execute: () => 'booked', compensate };
 const booker = defineAgent({ ...common, name: 'booker', output: z.string(), act: () => 'booked' });
 const reviewer = defineAgent({
   name: 'reviewer',
@@ -37,7 +37,7 @@ const team = wholeTeam([
     agents: [{ agent: reviewer, background: true }],
     tools: {
       own: { ...common, run: () => 'booked' },
-      sdk: { ...tool({ inputSchema: input, execute: () => 'booked' }), compensate },
+      sdk: sdkTool,
     },
   }),
 ]);
