@@ -38,7 +38,7 @@ describe.each(SEEDS)('with seed %i,', (seed) => {
     async () => {
       const unchanged = await rehearse(cadre.client, { ...GATE, team: { agents: [VERSIONS.v1] } });
       expect(unchanged).toMatchObject({ problems: [], passed: true, steps: 10, changed: 0 });
-      expect(new Set(unchanged.excused.map(({ reason }) => reason))).toEqual(new Set(['baseline', 'order']));
+      expect(new Set(unchanged.excused?.map(({ reason }) => reason))).toEqual(new Set(['baseline', 'order']));
 
       const changed = await rehearse(cadre.client, { ...GATE, team: { agents: [VERSIONS.v2] } });
       expect(changed).toMatchObject({ passed: false, changed: 3 });
