@@ -1,5 +1,5 @@
 import { readdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { ROOT } from '../support/cli';
 
 /** Matches the files that appear when an example is installed or built. */
@@ -14,5 +14,6 @@ const markdownIn = (folder: string): string[] =>
 export const PAGES: readonly string[] = [
   ...readdirSync(ROOT).filter((name) => name.endsWith('.md')),
   ...markdownIn('docs'),
+  ...[...markdownIn('src'), ...markdownIn('test')].filter((page) => basename(page) === 'README.md'),
   ...markdownIn('examples').filter((page) => !page.startsWith(join('examples', 'handbook'))),
 ].sort();

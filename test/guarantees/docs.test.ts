@@ -5,7 +5,7 @@ import { PATHS, PATH_IDS, type PathId } from './paths';
 import { GUARANTEES } from './rows';
 import type { Guarantee } from './rows/guarantee';
 
-const PAGE = join(ROOT, 'docs', 'guarantees.md');
+const PAGE = join(ROOT, 'test', 'guarantees', 'README.md');
 const TABLE = /(?<=<!-- table -->\n\n)[^]*(?=\n\n<!-- end of table -->)/;
 
 /** Returns the table in Markdown, followed by its numbered notes. */
@@ -28,7 +28,7 @@ function formatTable(): string {
   ].join('\n');
 }
 
-test('docs/guarantees.md shows the table that the tests run (CADRE_TEST_UPDATE=1 rewrites it)', () => {
+test('the README shows the table that the tests run (CADRE_TEST_UPDATE=1 rewrites it)', () => {
   if (process.env['CADRE_TEST_UPDATE'] === '1')
     writeFileSync(PAGE, readFileSync(PAGE, 'utf8').replace(TABLE, formatTable));
   expect(TABLE.exec(readFileSync(PAGE, 'utf8'))?.[0]).toBe(formatTable());
