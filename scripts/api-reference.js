@@ -14,15 +14,27 @@ const KINDS = {
 const PURPOSES = {
   cadre: 'Defines agents, tasks and teams.',
   'cadre/client': 'Starts, follows and manages tasks from your program.',
+  'cadre/http': "Serves a chat to the AI SDK's `useChat`.",
+  'cadre/chat': 'Connects `useChat` in the browser to `cadre/http`.',
+  'cadre/testing': 'Tests agents and tasks without a key.',
   'cadre/worker': 'Runs a team in your own process.',
+  'cadre/lambda': 'Runs a team in AWS Lambda functions.',
   'cadre/workflow': 'Calls agents from your own Temporal workflows.',
   'cadre/knowledge': 'Reads and changes shared knowledge, also offline.',
-  'cadre/chat': 'Connects `useChat` in the browser to `cadre/http`.',
-  'cadre/http': "Serves a chat to the AI SDK's `useChat`.",
-  'cadre/lambda': 'Runs a team in AWS Lambda functions.',
   'cadre/research': 'Answers questions about a folder of documents.',
-  'cadre/testing': 'Tests agents and tasks without a key.',
 };
+/** The exports that most programs use, in the order of their pages. The others follow by kind and name. */
+const MAIN_EXPORTS = `
+  modelAgent defineAgent defineTask defineTeam ModelAgentDefinition ModelTool AgentDefinition AgentContext
+  RunTaskDefinition RunContext CadreConfig Budget person file folder fetchTool CadreError isCadreError
+  CadreClient TaskHandle Thread BatchHandle TaskFailedError
+  chatHandler ChatHandlerOptions ChatAccess chatTransport
+  ScriptedModel callTask callAgent crashTest TestCadre Cassette
+  CadreWorker loadConfig lambdaWorker Replica`
+  .trim()
+  .split(/\s+/);
+/** The position of the overload that the reference shows first. The source orders overloads for the compiler. */
+const MAIN_OVERLOADS = { modelAgent: 1 };
 
 /**
  * @param {string} root The folder of package.json.
@@ -37,6 +49,8 @@ function apiReference(root) {
   const pages = new Map();
   for (const { title, exported } of entries)
     for (const { target } of exported) if (!pages.has(target)) pages.set(target, pageOf(title));
+  const unknown = MAIN_EXPORTS.filter((name) => ![...pages.keys()].some(({ label }) => label === name));
+  if (unknown.length > 0) throw new Error(`MAIN_EXPORTS names ${unknown.join(', ')}, which is not exported.`);
   const supporting = [...api.used].filter((declaration) => !pages.has(declaration));
   for (const declaration of supporting) pages.set(declaration, SUPPORTING);
   const link = (target, name = target.label) =>
@@ -44,10 +58,7 @@ function apiReference(root) {
   const describe = (page) =>
     [...pages.keys()]
       .filter((declaration) => pages.get(declaration) === page && declaration.nodes !== undefined)
-      .sort(
-        (a, b) =>
-          Number(kindOf(a) === 'Types') - Number(kindOf(b) === 'Types') || (a.label < b.label ? -1 : 1),
-      )
+      .sort((a, b) => rankOf(a) - rankOf(b) || (a.label < b.label ? -1 : 1))
       .map((declaration) => formatDeclaration(declaration, link));
   /** @type {[string, string[]][]} */
   const texts = entries.map(({ title, exported }) => [
@@ -56,12 +67,14 @@ function apiReference(root) {
   ]);
   const about = 'The exports of Cadre use these types. You cannot import them by name.';
   texts.push([`api/${SUPPORTING}.md`, ['# Supporting types', about, ...describe(SUPPORTING)]]);
-  const rows = entries.map(({ title }) => `| [\`${title}\`](api/${pageOf(title)}.md) | ${PURPOSES[title]} |`);
+  const rows = Object.entries(PURPOSES).map(
+    ([title, purpose]) => `| [\`${title}\`](api/${pageOf(title)}.md) | ${purpose} |`,
+  );
   texts.push([
     'api.md',
     [
       '# API reference',
-      'Each page lists the exports of one entry point, with their options and defaults.',
+      'Each page lists the exports of one entry point, with their options and defaults. The most used ones come first.',
       ['| import from | purpose |', '|---|---|', ...rows].join('\n'),
       `[Supporting types](api/${SUPPORTING}.md) has the types that these exports use. [Errors](troubleshooting.md) explains each type of \`CadreError\`.`,
     ],
@@ -75,6 +88,13 @@ function pageOf(entryPoint) {
 
 function kindOf({ nodes }) {
   return KINDS[nodes?.[0].type] ?? (nodes === undefined ? 'From other packages' : 'Types');
+}
+
+function rankOf(declaration) {
+  const main = MAIN_EXPORTS.indexOf(declaration.label);
+  return main >= 0
+    ? main
+    : MAIN_EXPORTS.length + [...Object.values(KINDS), 'Types'].indexOf(kindOf(declaration));
 }
 
 /** The kind keeps `step` and `Step` apart, because anchors have no capitals. */
@@ -93,13 +113,16 @@ function formatIndex(exported, link) {
   return [...Object.values(KINDS), 'Types', 'From other packages'].flatMap((kind) => {
     const links = exported
       .filter(({ target }) => kindOf(target) === kind)
+      .sort((a, b) => rankOf(a.target) - rankOf(b.target))
       .map(({ name, target }) => link(target, name));
     return links.length === 0 ? [] : [`**${kind}:** ${links.join(' · ')}`];
   });
 }
 
 function formatDeclaration(declaration, link) {
-  const statements = readStatements(declaration).flatMap(({ comment, code }) => [
+  const overloads = readStatements(declaration);
+  const main = overloads.splice(MAIN_OVERLOADS[declaration.label] ?? 0, 1);
+  const statements = [...main, ...overloads].flatMap(({ comment, code }) => [
     ...formatComment(comment),
     fence(code),
   ]);

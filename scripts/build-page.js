@@ -1,5 +1,5 @@
 /**
- * Bundles the page of `cadre ui` into dist/features/page/assets, with the licenses of the packages in the bundle. Users of the package
+ * Bundles the workbench of `cadre ui` into dist/features/page/assets, with the licenses of the packages in the bundle. Users of the package
  * install none of them.
  */
 const { copyFileSync, existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } = require('node:fs');
@@ -30,7 +30,7 @@ async function buildPage() {
     absWorkingDir: ROOT,
     tsconfig: path.join(PAGE, 'tsconfig.json'),
     bundle: true,
-    // Packages for browsers may decode entities with `innerHTML`, which the page's security policy forbids.
+    // Packages for browsers may decode entities with `innerHTML`, which the workbench's security policy forbids.
     conditions: ['worker'],
     minify: true,
     metafile: true,
@@ -56,7 +56,7 @@ function licenses(files) {
     const text = file === undefined ? '' : readFileSync(path.join(ROOT, folder, file), 'utf8').trim();
     return `${name} ${version} (${license})\n\n${text}`;
   });
-  return `The page contains these packages:\n\n${texts.join(`\n\n${'-'.repeat(80)}\n\n`)}\n`;
+  return `The workbench contains these packages:\n\n${texts.join(`\n\n${'-'.repeat(80)}\n\n`)}\n`;
 }
 
 module.exports = { buildPage };

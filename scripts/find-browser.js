@@ -5,7 +5,7 @@ const NAMES = ['chromium', 'chromium-browser', 'google-chrome'];
 const MACOS_APPS = ['Google Chrome', 'Chromium'];
 
 /**
- * Returns the path of a browser for the tests of the page: `CADRE_TEST_BROWSER`, or the first Chromium or Chrome on PATH
+ * Returns the path of a browser for the tests of the workbench: `CADRE_TEST_BROWSER`, or the first Chromium or Chrome on PATH
  * or in the application folders of macOS. Returns undefined if there is none.
  */
 function findBrowser({ CADRE_TEST_BROWSER, PATH = '', HOME = '/' } = process.env) {

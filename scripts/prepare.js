@@ -51,10 +51,10 @@ function npmCommand() {
   return running !== undefined && running.endsWith('npm-cli.js') ? [process.execPath, running] : ['npm'];
 }
 
-/** Compiles src/ to dist/, and bundles the workflows and the page, unless dist/ is newer than all its inputs. */
+/** Compiles src/ to dist/, and bundles the workflows and the workbench, unless dist/ is newer than all its inputs. */
 async function build({ force = false } = {}) {
   if (!force && isBuilt()) return;
-  say('Compiling and bundling the workflows and the page: about 5 s.');
+  say('Compiling and bundling the workflows and the workbench: about 5 s.');
   const started = new Date();
   rmSync(STAMP, { force: true });
   await run(

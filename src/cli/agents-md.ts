@@ -1,5 +1,6 @@
 /** Pages of the manual, with the subject of each. */
 const INDEX: Readonly<Record<string, string>> = {
+  'README.md': 'the index of all pages',
   'getting-started.md': 'a first agent and task',
   'concepts.md': 'the main terms',
   'guides/agents.md': 'agents, retries, effects that happen once',

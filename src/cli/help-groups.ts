@@ -43,7 +43,7 @@ const EXAMPLE = `
 Example:
   cadre init my-team                  writes a project, and names the next steps
   cadre run article --topic tides     runs the project's task "article"
-  cadre ui                            shows the task on a page
+  cadre ui                            shows the task in the workbench
 
 cadre COMMAND --help shows the options of a command.`;
 

@@ -1,4 +1,4 @@
-/** Describes the events of a task in full sentences, for the page and `cadre log`. `EventFormatter` has a shorter form. */
+/** Describes the events of a task in full sentences, for the workbench and `cadre log`. `EventFormatter` has a shorter form. */
 import { REFUSAL_WORDS, formatWaits, waitsFor, whyWaiting } from '../core/breaker/refusal';
 import { countOf } from '../core/count-of';
 import { someOf, formatWait } from '../core/delegation/call-format';

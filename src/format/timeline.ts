@@ -1,4 +1,4 @@
-/** Describes the spans of a timeline and the messages of a prompt, for the command line and the page. */
+/** Describes the spans of a timeline and the messages of a prompt, for the command line and the workbench. */
 import type { PromptPart } from '../core/prompt-message';
 import type { TimelineSpan } from '../core/timeline/span';
 import { totalOf } from '../core/usage';

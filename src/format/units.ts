@@ -1,4 +1,4 @@
-/** Formats times, durations and sizes, for the command line and the page. */
+/** Formats times, durations and sizes, for the command line and the workbench. */
 
 /** Formats a time in ms since 1970 in UTC: `2026-01-31T12:00:00`. Returns a dash if there is no time. */
 export function stamp(time: number | undefined): string {

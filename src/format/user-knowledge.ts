@@ -1,4 +1,4 @@
-/** Formats the knowledge of one user, for the command line and the page. */
+/** Formats the knowledge of one user, for the command line and the workbench. */
 import type { CrdtStatus, EntryStatus } from '../client/knowledge/knowledge-status';
 import { FACTS, UNTRUSTED_FACTS } from '../core/facts';
 import { shellWord } from './shell-word';

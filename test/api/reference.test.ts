@@ -28,6 +28,11 @@ test('the declarations mark `defineConfig` as deprecated, and list the start by 
   expect(/^ +start\b.*/m.exec(client)?.[0]).toContain('start<Task extends TypedTask');
 });
 
+test('the reference of `cadre` begins with a plain model agent', () => {
+  const [, first] = pages.get('docs/reference/api/cadre.md')?.split('\n## ') ?? [];
+  expect(first).toMatch(/^function modelAgent\n\nDefines an agent that uses a model\. /);
+});
+
 test('a union keeps the members that follow a comment', () => {
   const aliases = [...pages.values()].join('').match(/(?<=^```typescript\n)type [^]*?(?=\n```$)/gm) ?? [];
   expect(aliases.find((code) => code.startsWith('type ScriptedReply '))).toContain("readonly kind: 'error';");

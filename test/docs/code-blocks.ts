@@ -28,6 +28,8 @@ export function codeBlocks(page: string): CodeBlock[] {
   });
 }
 
+const readName = (code: string): string | undefined => /^\/\/ ([\w.-]+)\.m?[jt]s\b/.exec(code)?.[1];
+
 /** Files of examples that code blocks can import. `cadre init` writes those of `first-team`. */
 const PROJECT = [
   'first-team/agents.ts',
@@ -40,17 +42,21 @@ export const CODE_FOLDER = join(ROOT, '.cache', 'docs');
 
 /**
  * Writes the TypeScript and JavaScript blocks of `pages` to {@link CODE_FOLDER}, with a `tsconfig.json`. Each block gets a folder
- * `PAGE/LINE`, with the files of {@link PROJECT} if it imports any. A first line such as `// agents.ts` names the block's file, and later blocks of
- * the page can import it.
+ * `PAGE/LINE`, with the files of {@link PROJECT} if it imports any. A first line such as `// agents.ts` names the block's file, and other blocks of
+ * the page can import it. They get its latest version, or its first one if they come before it.
  */
 export function writeCodeBlocks(pages: readonly string[]): void {
   rmSync(CODE_FOLDER, { recursive: true, force: true });
   const files = pages.flatMap((page) => {
-    const named = new Map<string, string>();
     const blocks = codeBlocks(page).filter(({ language }) => ['ts', 'js'].includes(language));
+    const named = new Map<string, string>();
+    for (const { code } of blocks.toReversed()) {
+      const name = readName(code);
+      if (name !== undefined) named.set(`${name}.ts`, code);
+    }
     return blocks.map(({ line, code }) => {
       const folder = join(page, String(line));
-      const [, name] = /^\/\/ ([\w.-]+)\.m?[jt]s\b/.exec(code) ?? [];
+      const name = readName(code);
       const file = `${name ?? 'block'}.ts`;
       if (name !== undefined) named.set(file, code);
       mkdirSync(join(CODE_FOLDER, folder), { recursive: true });

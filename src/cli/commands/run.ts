@@ -81,7 +81,7 @@ export function runCommand(program: Command, execute: Execute): void {
       )
       .option(BUDGET_FLAG, `limits of the task, ${BUDGET_HELP}`)
       .option('--follow', 'print every event and the text of models as they happen')
-      .option('--ui', 'serve a page that shows the task, and print its link (see cadre ui)')
+      .option('--ui', 'serve the workbench, and print the link to the task (see cadre ui)')
       .option('--detach', 'start the task, print its id, and do not wait')
       .option('--no-worker', 'start no worker here, and use those that run elsewhere')
       .option('--reports <folder>', 'folder for the report', 'reports')

@@ -171,7 +171,7 @@ async function runUntilStopped(
   return interrupt.signal.aborted ? EXIT.done : EXIT.failed;
 }
 
-/** Writes the line "worker ready" when the worker has reached its store. `url` is the link to the page, if this process serves it. */
+/** Writes the line "worker ready" when the worker has reached its store. `url` is the link to the workbench, if this process serves it. */
 export function reportReady(
   worker: CadreWorker,
   config: LoadedConfig,

@@ -70,7 +70,7 @@ export async function withTeam(
     const session = await openSessionWithServer(flags, output, interrupt.signal);
     server = session.server;
     output.line(serverLine(server, output));
-    // Loading the page's server takes a moment, so load it only if it is needed.
+    // Loading the workbench's server takes a moment, so load it only if it is needed.
     const page =
       flags.ui && !flags.detach
         ? await (await import('../../features/page/cli/page.js')).openPage(session)
@@ -122,7 +122,7 @@ function notStarted(output: Output): number {
   return EXIT.interrupted;
 }
 
-/** Writes the id of the task, its link in the Web UI, and its link on the page if that is served. */
+/** Writes the id of the task, its link in the Web UI, and its link in the workbench if that is served. */
 export function writeTask(
   { id }: TaskHandle<unknown>,
   link: string | undefined,
@@ -130,8 +130,8 @@ export function writeTask(
   page?: PageServer,
 ): void {
   output.line(`  task    ${id}`);
-  if (page !== undefined) output.line(`  page    ${page.link(id)}`);
   if (link !== undefined) output.line(`  Web UI  ${link}`);
+  if (page !== undefined) output.line(`  Open it in the workbench: ${page.link(id)}`);
 }
 
 /**
@@ -211,7 +211,7 @@ export function serverLine(server: TemporalServer, output: Output): string {
 }
 
 /**
- * Keeps the page, and a server that was started for this command, until Ctrl-C, so that the links work. If `stays` is false, only
+ * Keeps the workbench, and a server that was started for this command, until Ctrl-C, so that the links work. If `stays` is false, only
  * writes how to open the history again.
  */
 async function keepForLinks(
@@ -229,7 +229,7 @@ async function keepForLinks(
   }
   output.line();
   output.line(
-    'You can still open the links. Press Ctrl-C to stop. `npx --no-install cadre ui` opens the page again.',
+    'You can still open the links. Press Ctrl-C to stop. `npx --no-install cadre ui` opens the workbench again.',
   );
   await untilAborted(signal);
 }

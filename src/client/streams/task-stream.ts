@@ -1,4 +1,4 @@
-/** Reads the text of a task's parts, for `task.stream()`, the page and `--follow`. */
+/** Reads the text of a task's parts, for `task.stream()`, the workbench and `--follow`. */
 import { omitUndefined } from '../../core/omit-undefined';
 import type { LoggedTaskEvent } from '../../core/task/projection';
 import { type OutputOptions, type OutputSource, readOutput } from './output-reader';

@@ -1,4 +1,4 @@
-/** Describes calls and waits for the command line, the page and Temporal's Web UI. */
+/** Describes calls and waits for the command line, the workbench and Temporal's Web UI. */
 import { utc } from '../details-text';
 import type { Step } from '../task/plan';
 import { type TaskState, isOpen, stepState, rootOfStep } from '../task/state';

@@ -130,7 +130,7 @@ export async function applyList(
       onProgress?.(ended);
     }
   });
-  // Only the page reads the statuses, so their loss must not hide the report.
+  // Only the workbench reads the statuses, so their loss must not hide the report.
   await storeStatuses(new TaskListRecords<Target>(client, name, token), items).catch((error: unknown) =>
     warnOnce(`The report of ${name}-${token} was not stored: ${String(error)}`, 'CADRE_REPORT_NOT_STORED'),
   );

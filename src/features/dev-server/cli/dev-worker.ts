@@ -1,5 +1,5 @@
 /**
- * Worker process of `cadre dev`. It runs a worker and serves the page, both with one version of the
+ * Worker process of `cadre dev`. It runs a worker and serves the workbench, both with one version of the
  * configuration. It ends when its parent has disconnected and its agents have finished.
  */
 import { keepCompiled } from '../../../cli/compile-cache';

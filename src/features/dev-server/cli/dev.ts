@@ -25,10 +25,10 @@ export function devCommand(program: Command, execute: Execute): void {
   withCommonOptions(
     program
       .command('dev')
-      .description('run the page, your app, and a worker that restarts when its code changes')
+      .description('run the workbench, your app, and a worker that restarts when its code changes')
       .usage('[options] [-- command...]')
       .argument('[command...]', 'your app, as in: cadre dev -- next dev')
-      .option('--port <port>', 'port of the page (default: 7400, or a free one)', wholeNumber(1, 65_535))
+      .option('--port <port>', 'port of the workbench (default: 7400, or a free one)', wholeNumber(1, 65_535))
       .option(
         '--watch <path>',
         'also restart when this file, or any file of this folder, changes (repeatable)',
@@ -76,7 +76,7 @@ async function dev(flags: DevFlags, output: Output): Promise<number> {
     server = await startServer(resolveConnection(connectionFlags(flags)), output, interrupt.signal);
     output.line(serverLine(server, output));
     workers = startWorkers(flags, page, output, ended.signal);
-    output.line(`${output.paint('green', '✓')} the page: ${page.link}`);
+    output.line(`${output.paint('green', '✓')} the workbench: ${page.link}`);
     return await runApp(flags, server.address, output, interrupt.signal);
   } finally {
     ended.abort();

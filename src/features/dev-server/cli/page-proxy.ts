@@ -7,10 +7,10 @@ import { setTimeout } from 'node:timers/promises';
 import { HOST, listen } from '../../page/server/serve-page';
 import type { PageAccess } from './worker-messages';
 
-/** Time in ms for which a replaced process may finish its responses. The page then reconnects. */
+/** Time in ms for which a replaced process may finish its responses. The workbench then reconnects. */
 const RESPONSE_GRACE = 60_000;
 
-/** Gives the page one address, and forwards its requests to the newest worker process, which checks the token. */
+/** Gives the workbench one address, and forwards its requests to the newest worker process, which checks the token. */
 export class PageProxy {
   private readonly server = createServer((request, response) => {
     this.forward(request, response).catch(() => response.destroy());

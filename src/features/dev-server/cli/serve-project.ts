@@ -18,7 +18,7 @@ const MODULES_INTERVAL = 1000;
 /** The workflow threads of this process. */
 export const threads: WorkflowThreads = new WorkflowThreads();
 
-/** Loads the configuration, serves the page, and calls `run` with a new worker. */
+/** Loads the configuration, serves the workbench, and calls `run` with a new worker. */
 export async function serveProject(
   flags: CommonFlags,
   access: PageAccess,

@@ -3,7 +3,7 @@ import type { CommonFlags } from '../../../cli/options/connection-options';
 import type { OperatorWaitWarning } from '../../../models/tools/operator-waits';
 import type { ThreadSettings } from '../../../workers/workflow-worker-threads';
 
-/** Access to the page through the proxy of `cadre dev`. */
+/** Access to the workbench through the proxy of `cadre dev`. */
 export interface PageAccess {
   readonly proxyPort: number;
   readonly token: string;
@@ -12,7 +12,7 @@ export interface PageAccess {
 export type WorkerCommand =
   | { readonly type: 'preload'; readonly flags: CommonFlags; readonly thread: ThreadSettings | undefined }
   | { readonly type: 'start'; readonly flags: CommonFlags; readonly page: PageAccess }
-  /** Take no new work, but keep serving the page. */
+  /** Take no new work, but keep serving the workbench. */
   | { readonly type: 'drain' };
 
 export type WorkerReport =

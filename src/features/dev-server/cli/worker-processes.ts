@@ -24,7 +24,7 @@ interface Listeners {
 export class WorkerProcesses {
   private readonly running = new Set<ChildProcess>();
   private current: ChildProcess | undefined;
-  /** The last process that became ready. It keeps serving the page if a later one fails to start. */
+  /** The last process that became ready. It keeps serving the workbench if a later one fails to start. */
   private serving: { readonly child: ChildProcess; readonly port: number } | undefined;
   private spare: { readonly child: ChildProcess; readonly fingerprint: string } | undefined;
   private thread: ThreadSettings | undefined;
@@ -42,7 +42,7 @@ export class WorkerProcesses {
     send(this.current, { type: 'start', flags: this.flags, page: this.page.access });
   }
 
-  /** Makes new work and requests of the page wait for the next {@link start}. */
+  /** Makes new work and requests of the workbench wait for the next {@link start}. */
   drain(): void {
     this.page.pause();
     if (this.current === undefined) return;

@@ -1,4 +1,4 @@
-/** The figures of a rehearsal, for the command line and the page. */
+/** The figures of a rehearsal, for the command line and the workbench. */
 import { type ModelUsage, totalOf } from '../../../core/usage';
 import { dollars } from '../../../format/usage';
 

@@ -1,4 +1,4 @@
-/** The words of a report, for the command line and the page. The report itself is never shortened. */
+/** The words of a report, for the command line and the workbench. The report itself is never shortened. */
 import { oneLine } from '../../../core/one-line';
 import type { CallGroup, ExcusedGroup, RehearsalComparison } from '../client/rehearsal';
 import { formatChange, formatValue } from '../core/format-change';

@@ -1,4 +1,4 @@
-/** The texts of a preview's rows, for the command line and the page. */
+/** The texts of a preview's rows, for the command line and the workbench. */
 import { countOf } from '../../../core/count-of';
 import { isRecord } from '../../../core/json';
 import { truncate } from '../../../core/one-line';

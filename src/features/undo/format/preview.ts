@@ -1,4 +1,4 @@
-/** The sentences of an undo's preview, for the command line and the page. */
+/** The sentences of an undo's preview, for the command line and the workbench. */
 import { countOf } from '../../../core/count-of';
 import type { StayReason, UndoItem, UndoPreview } from '../core/preview';
 import { displayAgent, displayStep } from '../../../core/display-names';
