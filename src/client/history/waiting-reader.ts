@@ -2,7 +2,7 @@
  * Waits for the events of a workflow, also if the server has no place for another waiting read.
  *
  * A frontend limits the waiting reads of a namespace (`frontend.namespaceCount`). Reads that do not wait are exempt,
- * so a refused reader polls until a place is free.
+ * so a refused reader polls until a place is free. This works above the connection, because an app can pass its own.
  */
 import type { Client, WorkflowClient } from '@temporalio/client';
 import { temporal } from '@temporalio/proto';

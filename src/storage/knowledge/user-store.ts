@@ -7,9 +7,11 @@
  * | `data/G/0` | the snapshot with which G begins; generation 0 has none |
  * | `data/G/N` | delta number N |
  *
+ * Snapshots and deltas are JSON. `KEY` is the hash that `user-key.ts` computes.
+ *
  * 1. The first write of a number wins. The other writer reads that delta, and tries the next number.
- * 2. A delta can close its generation. Any writer then begins the next one, and removes the old data. So a removed
- *    value leaves the store.
+ * 2. The eighth delta, a removal or a deletion closes its generation. Any writer then begins the next one, and removes
+ *    the old data. So a removed value leaves the store.
  * 3. A slow writer may write into a generation that was removed. So each write is followed by a read, and counts
  *    only if the current knowledge has its id.
  */

@@ -49,6 +49,7 @@ export function addSleeper(
   return [...backlog, sleeper].sort((a, b) => a.since - b.since);
 }
 
+/** Keeps places free for other tenants, because removing a sleeper to make room would cost a signal and a refusal. */
 function hasPlace(backlog: readonly Sleeper[], sleeper: Sleeper, turns: Turns): boolean {
   if (backlog.length < BACKLOG_MAXIMUM) return true;
   const taken = backlog.filter((one) => isSameTenant(turns, one, sleeper)).length;
