@@ -6,9 +6,20 @@ import { taskAccount } from './budget/budget';
 import { MAP_WORKFLOW, originalId } from './names';
 import { isTurn } from './thread/turn-of-task';
 
+/** Only the workbench's browser code fills this map. It stays empty in workflows and on the command line. */
+const toolNames = new Map<string, string>();
+
+/** Makes this module show tools as their agents spell them. `names` has `bookRoom` for the agent `hotel--book-room`. */
+export function registerToolNames(names: Readonly<Record<string, string>>): void {
+  for (const [agent, tool] of Object.entries(names)) toolNames.set(agent, tool);
+}
+
 /** Returns `support.refund-2` for the step `support.support--refund-2` of a tool. Other ids stay as they are. */
 export function displayStep(id: string): string {
-  return id.replaceAll(/\.[a-z][a-z0-9-]*?--(?=[a-z0-9-])/g, '.');
+  return id.replaceAll(/\.([a-z][a-z0-9-]*?--([a-z0-9-]+))/g, (_found, name: string, tool: string) => {
+    const agent = toolNames.has(name) ? name : name.replace(/-\d+$/, '');
+    return `.${toolNames.get(agent)?.concat(name.slice(agent.length)) ?? tool}`;
+  });
 }
 
 /** Returns the id of the step that is shown as `typed`. Returns `typed` if it is an id, or if no single step matches. */
@@ -20,7 +31,10 @@ export function findStepId(typed: string, steps: readonly { readonly id: string 
 /** Returns `support.refund` for the agent of a tool. The agent of a map is `map`, or its task if `step` is given. */
 export function displayAgent(agent: string, step?: { readonly map?: { readonly task: string } }): string {
   if (agent === MAP_WORKFLOW) return step?.map?.task ?? 'map';
-  return agent.replace(/^([a-z][a-z0-9-]*?)--(?=.)/, '$1.');
+  return agent.replace(
+    /^([a-z][a-z0-9-]*?)--(.+)/,
+    (_found, owner: string, tool: string) => `${owner}.${toolNames.get(agent) ?? tool}`,
+  );
 }
 
 /**

@@ -130,6 +130,8 @@ export interface TeamInfo {
   readonly forms: readonly TaskForm[];
   /** The agents of the configuration. */
   readonly agents: readonly { readonly name: string; readonly description: string }[];
+  /** The names of tools, by the names of their steps' agents. */
+  readonly toolNames: Readonly<Record<string, string>>;
   /** True if the team can plan for a goal in words. */
   readonly plans: boolean;
 }
@@ -264,6 +266,8 @@ export interface ThreadName {
 
 export interface ThreadSummary extends ThreadName {
   readonly title?: string;
+  /** Beginning of the first message. */
+  readonly first: string;
   /** State of the first unfinished turn, or of the last turn if all have ended. `waiting`: for a person. */
   readonly state: 'queued' | 'running' | 'waiting' | 'answered' | 'failed';
   /** Number of ended turns. */

@@ -34,6 +34,21 @@ export interface ChatAgent {
   readonly description: string;
   /** Present if the agent cannot chat: the reason, and what to do. */
   readonly obstacle?: string;
+  /** Present for a model agent. */
+  readonly setup?: AgentSetup;
+}
+
+/** The settings of a model agent that the chat shows. They include no keys, addresses or provider options. */
+export interface AgentSetup {
+  /** The name of the model, and those of its fallbacks. */
+  readonly models: readonly string[];
+  /** Null if a function returns them. */
+  readonly instructions: string | null;
+  /** True if a function can change the settings for each turn. */
+  readonly isPrepared: boolean;
+  readonly tools: readonly { readonly name: string; readonly description: string }[];
+  /** Names of the MCP servers, which list their tools only when the agent runs. */
+  readonly servers: readonly string[];
 }
 
 export interface ListedChat extends ChatRequest {

@@ -1,8 +1,10 @@
 /** The page of `cadre ui`. */
 import { type JSX, render } from 'preact';
 import { useContext } from 'preact/hooks';
+import { registerToolNames } from '../../../core/display-names';
 import { formatTeamsWithWorkers } from '../../../core/format-teams';
 import { tokenOfId } from '../../undo/core/selection-undo';
+import type { TeamInfo } from '../api';
 import { ReportsView } from './changes/reports-view';
 import { ChatView } from './chat/chat-view';
 import { call, keepToken } from './data/call';
@@ -24,14 +26,20 @@ const FACTS_INTERVAL = 3000;
 const WORKERS_INTERVAL = 10_000;
 const WAITING_INTERVAL = 5000;
 
+async function readTeam(): Promise<TeamInfo> {
+  const team = await call('team');
+  registerToolNames(team.toolNames);
+  return team;
+}
+
 function Page(): JSX.Element {
   const [view = 'tasks', id] = useRoute();
-  const { value: team, error } = usePolled(() => call('team'), 'team');
+  const { value: team, error } = usePolled(readTeam, 'team');
   const { value: waiting = 0 } = usePolled(() => call('waiting'), 'waiting', WAITING_INTERVAL);
   document.title = [id, waiting > 0 ? `(${waiting}) Cadre` : 'Cadre'].filter(Boolean).join(' · ');
   return (
     <Team.Provider value={team}>
-      <nav aria-label="Page">
+      <nav aria-label="Workbench">
         <Link to="/" class="brand">
           {team?.cadre ?? 'cadre'}
         </Link>
@@ -55,7 +63,8 @@ function Page(): JSX.Element {
         </Link>
       </nav>
       {error === undefined && <WorkerWarning />}
-      {error === undefined ? <View view={view} id={id} /> : <Failure failure={error} />}
+      {/* The views wait for the team, because they keep texts with the names of its tools. */}
+      {error === undefined ? team && <View view={view} id={id} /> : <Failure failure={error} />}
     </Team.Provider>
   );
 }

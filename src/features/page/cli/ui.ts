@@ -21,8 +21,8 @@ export function uiCommand(program: Command, execute: Execute): void {
     program
       .command('ui')
       .description('serve a page on this machine that shows the tasks, and answers their questions')
-      .option('--port <port>', 'port of the page (default: 7400, or a free one)', wholeNumber(1, 65_535))
-      .option('--url <url>', 'address under which a tunnel or proxy serves the page'),
+      .option('--port <port>', 'port of the workbench (default: 7400, or a free one)', wholeNumber(1, 65_535))
+      .option('--url <url>', 'address under which a tunnel or proxy serves the workbench'),
   ).action((flags: UiFlags) => execute(flags, (output) => serve(flags, output)));
 }
 
@@ -38,7 +38,7 @@ async function serve(flags: UiFlags, output: Output): Promise<number> {
     output.line(serverLine(server, output));
     const page = await openPage(session, flags);
     try {
-      output.line(`${output.paint('green', '✓')} the page of ${session.config.cadre}: ${page.link()}`);
+      output.line(`${output.paint('green', '✓')} the workbench of ${session.config.cadre}: ${page.link()}`);
       output.value({ url: page.link() });
       if (!(await hasWorker(session))) {
         output.line(

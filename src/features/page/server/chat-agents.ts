@@ -2,7 +2,9 @@ import type { AnyAgent } from '../../../activities/define-agent';
 import { jsonSchemaOf } from '../../../activities/json-schema';
 import { readBuiltIn } from '../../../activities/built-in-mark';
 import { isRecord, valueAt } from '../../../core/json';
+import { omitUndefined } from '../../../core/omit-undefined';
 import type { ChatAgent } from '../chat-api';
+import { readAgentSetup } from './agent-setup';
 
 const NEEDS_TEXT =
   'This agent cannot chat, because a chat sends text and its `input` schema accepts no string. Let the schema accept a string, or chat with an agent that has this one in its `agents`.';
@@ -11,10 +13,11 @@ const NEEDS_TEXT =
 export function listChatAgents(agents: readonly AnyAgent[]): ChatAgent[] {
   return agents
     .filter((agent) => !['toolStep', 'person'].includes(readBuiltIn(agent)?.kind ?? ''))
-    .map(({ name, description, input }) => ({
-      name,
-      description,
-      ...(!mayAcceptText(jsonSchemaOf(input)) && { obstacle: NEEDS_TEXT }),
+    .map((agent) => ({
+      name: agent.name,
+      description: agent.description,
+      ...omitUndefined({ setup: readAgentSetup(agent) }),
+      ...(!mayAcceptText(jsonSchemaOf(agent.input)) && { obstacle: NEEDS_TEXT }),
     }));
 }
 

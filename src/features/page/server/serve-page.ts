@@ -64,7 +64,7 @@ export async function servePage(
   if (token.length < TOKEN_MINIMUM_LENGTH) {
     throw new CadreError(
       'ConfigInvalid',
-      `The token of the page needs ${TOKEN_MINIMUM_LENGTH} characters or more`,
+      `The token of the workbench needs ${TOKEN_MINIMUM_LENGTH} characters or more`,
     );
   }
   const origin = url === undefined ? undefined : readUrl(url);
@@ -151,7 +151,7 @@ class Requests {
     try {
       if (request.method !== 'POST') throw inputInvalid('the method', 'POST', request.method);
       const method: unknown = CALLS.has(name) ? Reflect.get(this.api, name) : undefined;
-      if (typeof method !== 'function') throw inputInvalid('the function', 'one of the page', name);
+      if (typeof method !== 'function') throw inputInvalid('the function', 'one of the workbench', name);
       const body = await readBody(request, name === 'upload' ? UPLOAD_MAXIMUM_BYTES : BODY_MAXIMUM_BYTES);
       const answer: unknown = Reflect.apply(method, this.api, [body, gone.signal]);
       if (isStream(answer)) await this.stream(answer, response);

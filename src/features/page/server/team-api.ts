@@ -40,6 +40,7 @@ import type {
   UserKnowledgeReport,
   UserRequest,
 } from '../api';
+import { listToolNames } from './agent-setup';
 import { batchRows } from './batch-rows';
 import { Chats } from './chats';
 import { listChatAgents } from './chat-agents';
@@ -106,7 +107,8 @@ export class TeamApi implements PageApi {
       name,
       description,
     }));
-    return { cadre: this.client.cadre, ...this.options.info, forms, agents, plans };
+    const toolNames = listToolNames(this.options.agents?.() ?? []);
+    return { cadre: this.client.cadre, ...this.options.info, forms, agents, toolNames, plans };
   }
 
   inbox: PageApi['inbox'] = ({ limit }) => readInboxPage(this.client, limit);

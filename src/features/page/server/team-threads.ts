@@ -183,12 +183,14 @@ export class TeamThreads {
       used.map((one) => ({ task: '', day: '', usage: new Map(Object.entries(one)) })),
       'model',
     );
+    const oldest = entry && (await transcript.entry(entry.state.first ?? 1).read());
     const summary: ThreadSummary = {
       id: sent.thread,
       ...omitUndefined({ title: await new Titles(artifacts, key).read() }),
       key,
       state: running === undefined ? (hasFailed ? 'failed' : 'answered') : await this.stateOf(running),
       turns: ended,
+      first: cellOf(oldest?.messages[0]?.text ?? sent.text),
       last: cellOf(sent.text),
       microUsd: totalCost(costs).microUsd,
     };

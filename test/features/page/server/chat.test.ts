@@ -1,9 +1,12 @@
 // The developer's chat on the page, with a real server, worker and browser.
 import { readFileSync } from 'node:fs';
+import { createOpenAI } from '@ai-sdk/openai';
 import { ApplicationFailure } from '@temporalio/common';
+import { ToolLoopAgent } from 'ai';
 import type { Page } from 'playwright-core';
 import { z } from 'zod';
 import { makeChatId } from '../../../../src/features/page/chat-api';
+import { readAgentSetup } from '../../../../src/features/page/server/agent-setup';
 import { type PageServer, servePage } from '../../../../src/features/page/server/serve-page';
 import { TeamApi } from '../../../../src/features/page/server/team-api';
 import { defineTeam, modelAgent } from '../../../../src/index';
@@ -40,7 +43,8 @@ const support = modelAgent({
       input,
       approval: true,
       trusted: true,
-      run: ({ item }, { context }) => {
+      run: ({ item }, { context, stream }) => {
+        stream({ type: 'data-receipt', data: { note: '**paid** <b>back</b>' } });
         bank.push(`refund ${item} ${JSON.stringify(context)}`);
         return `refunded ${item}`;
       },
@@ -58,7 +62,11 @@ const support = modelAgent({
       input,
       effect: 'read',
       trusted: true,
-      run: ({ item }) => gates.pass(item).then(() => `found ${item}`),
+      run: async ({ item }, { stream }) => {
+        stream({ type: 'data-progress', data: 'in the cellar', transient: true });
+        await gates.pass(item);
+        return `found ${item}`;
+      },
     },
     paint: {
       description: 'Asks for a colour',
@@ -74,7 +82,13 @@ const support = modelAgent({
 const broken = agent('broken', () => Promise.reject(new Error('the database is gone')), {
   policy: { retry: { maximumAttempts: 1 } },
 });
-const pricer = modelAgent({ name: 'pricer', description: 'Prices', instructions: 'Price.', model, input });
+const pricer = modelAgent({
+  name: 'pricer',
+  description: 'Prices',
+  instructions: () => 'Price.',
+  model,
+  input,
+});
 const { agents } = defineTeam({ agents: [support, broken, pricer] });
 
 let cadre: ServerCadre;
@@ -138,6 +152,40 @@ test("the list of budgets names a thread's account", async () => {
   expect(await api.budgets({ tasks: 20 })).toMatchObject([{ thread: { id: 'limited' } }]);
 });
 
+test('the setup of an agent has no secrets', () => {
+  const secretive = modelAgent({
+    name: 'secretive',
+    description: 'Has secrets',
+    instructions: () => 'secret',
+    model: [createOpenAI({ apiKey: 'secret' })('gpt-6-luna'), 'openai/gpt-6-luna'],
+    providerOptions: { openai: { user: 'secret' } },
+    mcp: {
+      shop: { url: 'http://127.0.0.1/secret', headers: () => ({ authorization: 'secret' }), tools: 'all' },
+    },
+    agents: [broken],
+  });
+  const setup = readAgentSetup(secretive);
+  expect(setup).toMatchObject({ instructions: null, tools: [{ name: 'broken' }], servers: ['shop'] });
+  expect(JSON.stringify(setup)).not.toContain('secret');
+});
+
+test('the setup of a ToolLoopAgent is read from its settings', () => {
+  const loop = new ToolLoopAgent({
+    model: createOpenAI({ apiKey: 'secret' })('gpt-6-luna'),
+    instructions: { role: 'system', content: 'Count.' },
+    headers: { authorization: 'secret' },
+    tools: { countItems: { description: 'Counts', inputSchema: input, execute: () => 1 } },
+  });
+  const rights = { countItems: { effect: 'read' } } as const;
+  expect(readAgentSetup(modelAgent({ name: 'loop', description: 'Counts', agent: loop, rights }))).toEqual({
+    models: ['openai/gpt-6-luna'],
+    instructions: 'Count.',
+    isPrepared: false,
+    tools: [{ name: 'countItems', description: 'Counts' }],
+    servers: [],
+  });
+});
+
 test('an error of the handler itself reaches the developer', async () => {
   expect(await (await post({ id: makeChatId('no name') })).text()).toMatch(/^NameInvalid: .*no name/);
 });
@@ -167,6 +215,10 @@ function press(page: Page, name: string): Promise<void> {
     await press(page, 'Approve');
     await page.getByText('Result: refunded lamp').waitFor();
     expect(bank).toEqual(['refund lamp {"user":"bob"}']);
+    await page.getByText('**paid** <b>back</b>').waitFor();
+    await page.reload();
+    await page.getByText('**paid** <b>back</b>').waitFor();
+    expect(await page.locator('.agent-facts').innerText()).toMatch(/gpt-6-luna[^]*Help\.[^]*bookVan/);
     await page.getByRole('link', { name: 'Open the task' }).click();
     await page.getByRole('heading', { name: 'call refund lamp' }).waitFor();
   });
@@ -204,13 +256,19 @@ function press(page: Page, name: string): Promise<void> {
     await page.getByText('the van has left').waitFor({ state: 'detached' });
     await page.getByText('Result: booked').waitFor();
     await page.getByRole('link', { name: 'Open the task' }).click();
-    await page.getByText('answer.bookVan').waitFor();
+    await page.getByText('answer.bookVan').first().waitFor();
+    for (const name of ['Log', 'Undo']) {
+      await page.getByText(name, { exact: true }).click();
+      await page.getByText('answer.bookVan').first().waitFor();
+      expect(await page.locator('main').innerText()).not.toContain('book-van');
+    }
   });
 
   longTest('an answer continues after a reload and a restart of the server', async () => {
     const page = await visit('/chat', /ERR_/);
     await say(page, 'call find desk');
     await page.getByText('Calling find').waitFor();
+    await page.getByText('in the cellar').waitFor();
     await page.reload();
     await page.getByText('Calling find').waitFor();
     await server.close();
@@ -287,6 +345,12 @@ function press(page: Page, name: string): Promise<void> {
     await page.reload();
     await page.getByText('the database is gone').waitFor();
     expect(await page.getByRole('alert').innerText()).toMatch(/^Error the database is gone/);
+    await page.getByText('The context of this message was empty').waitFor();
+    await page.getByLabel('Context').fill('{"user":"bob"}');
+    await press(page, 'Answer again');
+    await page.getByText('The context of this message was empty').waitFor({ state: 'detached' });
+    await page.getByText('the database is gone').waitFor();
+    expect(await page.getByText('The context of this message was empty').count()).toBe(0);
     expect(await page.getByRole('option').allInnerTexts()).toEqual([
       'support',
       'broken',
@@ -294,12 +358,14 @@ function press(page: Page, name: string): Promise<void> {
     ]);
     await page.getByLabel('Agent', { exact: true }).selectOption('pricer');
     await page.getByText('Let the schema accept a string').waitFor();
+    await page.getByText('A function returns them').waitFor();
   });
 
   longTest("a user's thread shows its question, and takes the answer", async () => {
     const turn = await cadre.client.thread('bob/monday', { agent: 'support' }).send('call refund rug');
     const { threads } = await api.threads({ id: 'bob/monday', limit: 1 });
     const page = await visit(`/threads/${threads[0]?.key}`);
+    await page.getByRole('heading', { name: 'call refund rug' }).waitFor();
     await page.getByRole('list', { name: 'Messages' }).getByRole('button', { name: 'yes' }).click();
     expect(await turn.result()).toBe('Result: refunded rug');
   });

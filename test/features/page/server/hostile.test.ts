@@ -192,7 +192,15 @@ function teamApi(): object {
 
 const api = {
   team: () =>
-    Promise.resolve({ cadre: 'press', version: '1', user: 'ada', forms: [], agents: [], plans: true }),
+    Promise.resolve({
+      cadre: 'press',
+      version: '1',
+      user: 'ada',
+      forms: [],
+      agents: [],
+      toolNames: {},
+      plans: true,
+    }),
   waiting: () => Promise.resolve(0),
   calls: () => Promise.resolve([]),
   timeline: ({ id }) => Promise.resolve(buildTimeline(eventsOf(textOf(id)), [])),

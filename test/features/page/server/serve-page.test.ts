@@ -113,7 +113,7 @@ test('requests that the page does not send are refused with a reason', async () 
     return (JSON.parse(text) as { error: { message: string } }).error.message;
   };
   for (const name of ['nothing', 'constructor', 'toString', '__proto__', 'hasOwnProperty']) {
-    expect(await refused(name)).toContain(`Expected the function to be one of the page, got "${name}"`);
+    expect(await refused(name)).toContain(`Expected the function to be one of the workbench, got "${name}"`);
   }
   expect(await refused('tasks', { method: 'GET' })).toContain('Expected the method to be POST, got "GET"');
   for (const body of ['{', 'limit=1', '[]', 'null', '1']) {

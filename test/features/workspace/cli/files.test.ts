@@ -210,7 +210,7 @@ describe('the page', () => {
   browserTest('says that a folder comes from the command line or the client', async () => {
     const page = await open(server.link());
     await page.getByRole('link', { name: 'New task' }).first().click();
-    await page.getByText('The page cannot upload a folder').waitFor();
+    await page.getByText('The workbench cannot upload a folder').waitFor();
     expect(await page.getByRole('button', { name: 'Start' }).isDisabled()).toBe(true);
   });
 });

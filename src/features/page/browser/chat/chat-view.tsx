@@ -7,6 +7,7 @@ import { chatPath, go, redirect } from '../data/route';
 import { Team } from '../data/team';
 import { usePolled } from '../data/use-polled';
 import { Failure } from '../parts/failure';
+import { AgentFacts } from './agent-facts';
 import { Conversation } from './conversation';
 import { EarlierChats } from './earlier-chats';
 import { type OpenChat, openChat } from './open-chat';
@@ -38,8 +39,8 @@ export function ChatView({ id }: { readonly id: string | undefined }): JSX.Eleme
     <main>
       <h1>Chat</h1>
       <p class="empty">
-        The configuration has no agents. Add one to <code>agents</code>, and start the page in the folder of
-        your project.
+        The configuration has no agents. Add one to <code>agents</code>, and start the workbench in the folder
+        of your project.
       </p>
     </main>
   );
@@ -105,13 +106,19 @@ function Workbench({ id, agent, agents, team }: WorkbenchProps): JSX.Element {
             New chat
           </button>
         </div>
+        {agent.obstacle !== REMOVED && (
+          <details open={isWide}>
+            <summary>Setup</summary>
+            <AgentFacts setup={agent.setup} />
+          </details>
+        )}
         <details open={isWide}>
           <summary>Context and undo</summary>
           <textarea
             class="code"
             aria-label="Context"
             aria-invalid={problem !== undefined}
-            rows={5}
+            rows={3}
             spellcheck={false}
             disabled={open === undefined}
             placeholder={CONTEXT_EXAMPLE}

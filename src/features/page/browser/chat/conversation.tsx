@@ -30,7 +30,7 @@ interface ConversationProps {
 }
 
 export function Conversation({
-  open: { chat, key, more },
+  open: { chat, key, more, transient },
   agent,
   settings,
   problem,
@@ -90,7 +90,13 @@ export function Conversation({
             {messages.map((message, index) => {
               const asked = messages[index - 1];
               return (
-                <LiveMessage key={message.id} chat={chat} message={message} agent={agent.name}>
+                <LiveMessage
+                  key={message.id}
+                  chat={chat}
+                  message={message}
+                  agent={agent.name}
+                  transient={transient.get(message.id)}
+                >
                   {message.role === 'user' && (
                     <button
                       type="button"

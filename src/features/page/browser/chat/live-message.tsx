@@ -17,18 +17,19 @@ import { LongText } from '../parts/long-text';
 import { Markdown } from '../parts/markdown';
 import { ThreadBadge } from '../parts/thread-badge';
 import { Attachment } from './attachment';
-import { type Chat, type Message, type Part, isCall } from './open-chat';
+import { type Chat, type Message, type Part, type TransientData, isCall } from './open-chat';
 import { ToolCall } from './tool-call';
 
 interface LiveMessageProps {
   readonly chat: Chat;
   readonly message: Message;
   readonly agent: string;
+  readonly transient: TransientData | undefined;
   /** The buttons of the message. */
   readonly children: ComponentChildren;
 }
 
-export function LiveMessage({ chat, message, agent, children }: LiveMessageProps): JSX.Element {
+export function LiveMessage({ chat, message, agent, transient, children }: LiveMessageProps): JSX.Element {
   const { id, role, metadata = {} } = message;
   const { status, tokens = 0, cost = 0, undone = [], notice, stopReason, waitsForOperator } = metadata;
   const asks = status === 'waiting' && message === chat.lastMessage && chat.status === 'ready';
@@ -62,8 +63,24 @@ export function LiveMessage({ chat, message, agent, children }: LiveMessageProps
         </p>
       )}
       {content}
+      {Object.entries(
+        transient === undefined ? {} : (parseVisible(JSON.stringify(transient)) as TransientData),
+      ).map(([type, values]) => (
+        <Detail
+          key={type}
+          name={type}
+          value={values.length === 1 ? values[0] : values}
+          note="transient, not stored"
+        />
+      ))}
       {stopReason && <p class="faint">{STOP_REASONS[stopReason]}.</p>}
       {status === 'failed' && <RecordedFailure id={chat.id} turn={id} />}
+      {mayLackContext(chat, message) && (
+        <p class="hint">
+          The context of this message was empty. If the agent's code or tools read it, that is a likely cause
+          of the error. Fill in the context under "Context and undo", and answer again.
+        </p>
+      )}
       {role === 'assistant' && (
         <p class="speaker">
           {status === 'running' && <ThreadBadge state={waitsForOperator ? 'waiting' : 'running'} />}
@@ -79,6 +96,17 @@ export function LiveMessage({ chat, message, agent, children }: LiveMessageProps
       )}
     </li>
   );
+}
+
+/** Returns true if the turn or one of its tools has failed, and the developer's message had no context. */
+function mayLackContext({ messages }: Chat, answer: Message): boolean {
+  const hasError =
+    answer.metadata?.status === 'failed' ||
+    answer.parts.some(
+      (part) => isCall(part) && part.providerExecuted === true && part.state === 'output-error',
+    );
+  const asked = hasError ? messages[messages.indexOf(answer) - 1] : undefined;
+  return asked?.role === 'user' && Object.keys(asked.metadata?.context ?? {}).length === 0;
 }
 
 function Content({ part, role }: { readonly part: Part } & Pick<Message, 'role'>): JSX.Element | null {

@@ -1,5 +1,6 @@
 /** Connects the AI SDK's chat state to the page's chat handler. */
 import type { AbstractChat, ChatState, DynamicToolUIPart, ToolUIPart, UIMessage } from 'ai';
+import { valueAt } from '../../../../core/json';
 import { chatTransport } from '../../../thread/transport/chat-transport';
 import { CHAT_ROUTE, type ChatHistory, type ChatMessage } from '../../chat-api';
 import { call, tokenHeader } from '../data/call';
@@ -21,8 +22,14 @@ export type Chat = AbstractChat<Message>;
 
 export interface OpenChat extends Omit<ChatHistory, 'messages'> {
   readonly chat: Chat;
+  /** The transient data parts that this tab has received, by the id of their answer. */
+  readonly transient: ReadonlyMap<string, TransientData>;
 }
 
+/** The latest values of transient data parts, by their type. */
+export type TransientData = Readonly<Record<string, readonly unknown[]>>;
+
+const TRANSIENT_MAXIMUM = 100;
 const SDK_PATH = '/chat-sdk.js';
 
 export const transport = chatTransport({ api: CHAT_ROUTE, headers: tokenHeader });
@@ -54,7 +61,16 @@ export async function openChat(id: string, onChange: () => void): Promise<OpenCh
     },
   );
   class PageChat extends loaded.AbstractChat<Message> {}
-  return { ...history, chat: new PageChat({ id, state, transport }) };
+  const transient = new Map<string, TransientData>();
+  const onData = (part: { readonly type: string; readonly data: unknown }): void => {
+    const answer = state.messages.findLast(({ role }) => role === 'assistant')?.id;
+    if (answer === undefined || valueAt(part, ['transient']) !== true) return;
+    const known = transient.get(answer) ?? {};
+    const values = [...(known[part.type] ?? []), part.data].slice(-TRANSIENT_MAXIMUM);
+    transient.set(answer, { ...known, [part.type]: values });
+    onChange();
+  };
+  return { ...history, transient, chat: new PageChat({ id, state, transport, onData }) };
 }
 
 export function isCall(part: Part): part is Call {

@@ -87,7 +87,7 @@ async function post(name: string, request: unknown = {}, signal?: AbortSignal): 
     });
   } catch (error) {
     signal?.throwIfAborted();
-    const message = 'The server of this page does not answer';
+    const message = 'The server of the workbench does not answer';
     const fix = 'Start it again with `npx --no-install cadre ui`, and open the link that it prints.';
     throw new PageError({ type: 'PageServerGone', message: `${message}: ${String(error)}`, fix });
   }

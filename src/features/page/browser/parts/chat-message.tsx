@@ -10,6 +10,8 @@ import { LongText } from './long-text';
 import { Markdown } from './markdown';
 import { Value } from './value';
 
+const OPEN_DATA_LENGTH = 500;
+
 /** One message of a thread. An answer links to the task of its turn. */
 export function ChatMessage({ message }: { readonly message: ThreadMessage }): JSX.Element {
   const { role, agent = 'Agent', turn, parts, failure, ui, imported, notice, stopReason } = message;
@@ -58,13 +60,22 @@ export function TurnFailure({
   return <Failure failure={{ ...failure, message: displayMessage(failure.message, turn), fix }} />;
 }
 
-export function Detail({ name, value }: { readonly name: string; readonly value: unknown }): JSX.Element {
+interface DetailProps {
+  readonly name: string;
+  readonly value: unknown;
+  readonly note?: string;
+}
+
+/** Shows a further part of a message. Small data parts are open, and the texts of data parts are not read as Markdown. */
+export function Detail({ name, value = null, note }: DetailProps): JSX.Element {
+  const isData = name.startsWith('data-');
   return (
-    <details class="tool">
+    <details class="tool" open={isData && JSON.stringify(value).length <= OPEN_DATA_LENGTH}>
       <summary>
         With <code>{name}</code>
+        {note !== undefined && <span class="faint"> ({note})</span>}
       </summary>
-      <Value value={value} />
+      <Value exact={isData} value={value} />
     </details>
   );
 }

@@ -21,7 +21,7 @@ const BREAKER_TONES = {
 export function Breakers(): JSX.Element {
   const { value: breakers, error, reload } = usePolled(() => call('breakers'), 'breakers', INTERVAL);
   const operate = async (key: string, how: BreakerCommandKind): Promise<void> => {
-    await call('operate', { key, how, note: 'from the page' });
+    await call('operate', { key, how, note: 'from the workbench' });
     reload();
   };
   return (

@@ -24,7 +24,7 @@ export function Gaps({ unread, coverage }: CostGaps): JSX.Element {
             'Reading more…'
           ) : (
             <>
-              The page keeps no more tasks. <code>cadre cost</code> reads all.
+              The workbench keeps no more tasks. <code>cadre cost</code> reads all.
             </>
           )}
         </p>

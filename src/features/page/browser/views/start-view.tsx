@@ -159,7 +159,7 @@ function Field({ field, text, problem, onChange, onPending }: FieldProps): JSX.E
       {problem !== undefined && <span class="problem">{problem}</span>}
       {field.needsFolder ? (
         <span class="hint">
-          The page cannot upload a folder. Start this task with <code>cadre run</code>, or with{' '}
+          The workbench cannot upload a folder. Start this task with <code>cadre run</code>, or with{' '}
           <code>localFolder</code> and the client.
         </span>
       ) : field.file !== undefined ? (

@@ -29,7 +29,8 @@ export function ThreadView({ threadKey: key }: { readonly threadKey: string }): 
   useEffect(followEnd, []);
   if (chat === undefined)
     return error === undefined ? <p class="faint">Reading…</p> : <Failure failure={error} />;
-  const { id, title, state, turns, microUsd, messages, open, more, owner, jobs, questions } = chat;
+  const { id, title, first, state, turns, microUsd, messages, open, more, owner, jobs, questions } = chat;
+  const heading = title ?? (first || id);
   const chatId = readChatId(id);
   const showQuestions = (task: string | undefined): JSX.Element => (
     <ThreadQuestions questions={questions.filter((one) => one.task === task)} onAnswer={reload} />
@@ -40,11 +41,11 @@ export function ThreadView({ threadKey: key }: { readonly threadKey: string }): 
         <p class="trail">
           <Link to="/threads">Threads</Link>
         </p>
-        <h1 title={id}>{title ?? id}</h1>
+        <h1 title={id}>{heading}</h1>
         <p class="trail">
           <ThreadBadge state={state} /> · {countOf(turns, 'ended turn')}
           {microUsd > 0 && ` · ${dollars(microUsd)}`}
-          {title !== undefined && ` · ${id}`}
+          {heading !== id && ` · ${id}`}
           {owner !== undefined && ` · owner ${owner}`}
           {chatId !== undefined && (
             <>

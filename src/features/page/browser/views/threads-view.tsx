@@ -65,15 +65,15 @@ export function ThreadsView(): JSX.Element {
 }
 
 function ThreadRow({ thread }: { readonly thread: ThreadSummary }): JSX.Element {
-  const { id, title, key, state, turns, last, microUsd, at } = thread;
+  const { id, title, first, key, state, turns, last, microUsd, at } = thread;
+  const heading = title ?? (first || id);
   return (
     <Link to={threadPath(key)} class="task-row">
       <ThreadBadge state={state} />
       <span class="goal">
-        <span class="name">{id}</span>
-        {title !== undefined && ` ${title}`}
+        <span class="name">{heading}</span>
       </span>
-      <span class="faint id">{last}</span>
+      <span class="faint id">{[id, last].filter((text) => text !== heading && text !== '').join(' · ')}</span>
       <span class="faint cost">{microUsd === 0 ? '' : dollars(microUsd)}</span>
       <span class="faint took">{turns > 0 && countOf(turns, 'turn')}</span>
       {at !== undefined && <ShortTime at={at} />}
