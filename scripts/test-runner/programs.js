@@ -10,12 +10,12 @@ const { canStartPostgres } = require('./find-postgres');
 const CONTROLLER_SERVER = '1.31';
 const LOADERS = ['/lib64/ld-linux-x86-64.so.2', '/lib/ld-linux-aarch64.so.1'];
 
-/** Without a browser, the tests of the page are skipped. CI must not skip them, so there it is an error. */
+/** Without a browser, the tests of the workbench are skipped. CI must not skip them, so there it is an error. */
 function checkBrowser() {
   if (findBrowser() !== undefined) return;
   const why = 'there is no Chromium on PATH, nor in CADRE_TEST_BROWSER';
-  if (process.env.CI) throw new Error(`The tests of the page need a browser: ${why}.`);
-  say(`Skipping the tests of the page in a browser: ${why}.`);
+  if (process.env.CI) throw new Error(`The tests of the workbench need a browser: ${why}.`);
+  say(`Skipping the tests of the workbench in a browser: ${why}.`);
 }
 
 /** The same for the tests of the sandbox for real programs, which only Linux has. */

@@ -3,6 +3,7 @@
  * the ids, so only code that shows a text calls these functions.
  */
 import { taskAccount } from './budget/budget';
+import { kebabCase } from './kebab-case';
 import { MAP_WORKFLOW, originalId } from './names';
 import { isTurn } from './thread/turn-of-task';
 
@@ -22,9 +23,15 @@ export function displayStep(id: string): string {
   });
 }
 
-/** Returns the id of the step that is shown as `typed`. Returns `typed` if it is an id, or if no single step matches. */
+/**
+ * Returns the id of the step that is shown as `typed`, on the command line or in the workbench. Returns `typed` if it
+ * is an id, or if no single step matches.
+ */
 export function findStepId(typed: string, steps: readonly { readonly id: string }[] = []): string {
-  const [first, second] = steps.filter(({ id }) => displayStep(id) === typed);
+  const shown = steps.filter(({ id }) => displayStep(id) === typed);
+  const name = typed.replace(/(?<=\.)[^.]+$/, kebabCase);
+  const [first, second] =
+    shown.length > 0 ? shown : steps.filter(({ id }) => id !== name && displayStep(id) === name);
   return first === undefined || second !== undefined ? typed : first.id;
 }
 

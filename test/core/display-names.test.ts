@@ -11,6 +11,16 @@ test.each([
   expect([displayStep(id), findStepId(shown, steps), findStepId(id, steps)]).toEqual([shown, id, id]);
 });
 
+test("a tool's step is also found by the spelling of the workbench", () => {
+  const steps = [{ id: 'desk.desk--book-van' }, { id: 'desk.desk--book-van-2' }, { id: 'desk.car-hire' }];
+  const typed = ['desk.bookVan', 'desk.book_van-2', 'desk.carHire'];
+  expect(typed.map((one) => findStepId(one, steps))).toEqual([
+    'desk.desk--book-van',
+    'desk.desk--book-van-2',
+    'desk.carHire',
+  ]);
+});
+
 test("an id goes before another step's name", () => {
   expect(findStepId('a.b', [{ id: 'a.a--b' }, { id: 'a.b' }])).toBe('a.b');
 });

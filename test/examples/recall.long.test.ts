@@ -19,8 +19,10 @@ test(
     const stdout = await runDemo();
     expect(stdout).toContain('The shop has paid 138 refunds of $40 and 12 refunds of $975.');
     expect(listOutputs(stdout, 'undo')[2]).toContain('not started');
-    const shown =
-      codeBlocks('README.md').find((block) => block.code.includes('$ cadre rehearse'))?.code ?? '';
+    const shown = codeBlocks('README.md')
+      .flatMap(({ code }) => (code.includes('refund') ? code : []))
+      .join('');
+    expect(shown).toContain('$ cadre rehearse');
     expect(shown).toContain('The 138 refunds of $40 stay.');
     // The README shortens ids and lines with an ellipsis.
     for (const piece of shown.split(/[\n…]/)) expect(stdout).toContain(piece.trim());

@@ -212,10 +212,12 @@ describe('test.js', () => {
     const environment = { PATH: '/nowhere', CADRE_TEST_BROWSER: '' };
     beforeEach(() => fakeJest(PASSED, 0));
 
-    test('the tests of the page are skipped with a line that says so', () => {
+    test('the tests of the workbench are skipped with a line that says so', () => {
       const { status, stderr } = run('test.js', [], environment);
       expect(status).toBe(0);
-      expect(stderr).toMatch(/^Skipping the tests of the page in a browser: there is no Chromium on PATH/m);
+      expect(stderr).toMatch(
+        /^Skipping the tests of the workbench in a browser: there is no Chromium on PATH/m,
+      );
     });
 
     test('CI fails', () => {

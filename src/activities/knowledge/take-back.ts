@@ -76,7 +76,7 @@ export async function takeBackGroup(
       if (result !== undefined) return result;
     }
   };
-  // Of two concurrent undos, one sees the note of the other after its own write, or finds the restored value.
+  // If two undos run at once, one sees the note of the other after its own write, or finds the restored value.
   return (await sendChains()) ?? (await send(id, reversals)) ?? sendChains();
 }
 

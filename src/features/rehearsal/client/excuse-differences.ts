@@ -64,7 +64,7 @@ function isAccepted({ verdict }: ScoredDifference): boolean {
 }
 
 /**
- * Counts the calls in which a text has varied by itself. Accepted texts are left out: if a judge accepts all
+ * Counts the calls in which a text has varied. Accepted texts are left out: if a judge accepts all
  * texts of the baseline, its objection to a new one is no noise.
  */
 function countVariations(differences: readonly ScoredDifference[]): Map<string, number> {

@@ -31,7 +31,7 @@ type Uncompared =
 export type CallState = PlannedCall & (Uncompared | ComparedCall);
 
 interface ScoredCall extends RehearsedCall {
-  /** By the name of the record. */
+  /** The keys are the names of the records. */
   readonly verdicts: ReadonlyMap<string, Score>;
 }
 

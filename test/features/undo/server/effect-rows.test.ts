@@ -1,22 +1,19 @@
 // Reads the rows of previews with a real server and a worker. Each test has its own tenant.
-import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { ApplicationFailure } from '@temporalio/common';
-import { NativeConnection } from '@temporalio/worker';
 import { z } from 'zod';
 import { defineAgent, defineTask, defineTeam, modelAgent } from '../../../../src';
 import type { CadreClient } from '../../../../src/assembly/cadre-client';
-import { CadreWorker } from '../../../../src/assembly/cadre-worker';
 import type { TaskSelection } from '../../../../src/core/selection';
 import { readStoredRows } from '../../../../src/features/undo/client/effects/list-rows';
 import { parseEffectId } from '../../../../src/features/undo/core/effect-rows';
 import type { PreviewWithEffects } from '../../../../src/features/undo/core/selection-undo';
 import { formatSelectionReport } from '../../../../src/features/undo/format/selection';
-import { FileLedger } from '../../../../src/storage/file-ledger';
 import { ScriptedModel } from '../../../../src/testing/scripted-model';
 import { installRuntime } from '../../../../src/workers/runtime';
 import { until } from '../../../support/cli';
 import { CliStage } from '../../../support/cli-stage';
+import { startStageWorker } from '../../../support/stage-worker';
 import { Gates } from '../../../support/gates';
 import { longTest } from '../../../support/long';
 
@@ -32,7 +29,7 @@ const post = defineAgent({
   output: z.string(),
   async act({ to }, { once }) {
     await once('letter', () => 'sent');
-    if (to === 'nobody') throw ApplicationFailure.nonRetryable('unknown address');
+    if (to === 'unknown') throw ApplicationFailure.nonRetryable('unknown address');
     return 'sent';
   },
 });
@@ -41,7 +38,7 @@ const row = defineTask({
   name: 'row',
   async run(given, { call }) {
     await call(pay, given);
-    return call(post, { to: given.dollars < 0 ? 'nobody' : `row ${given.dollars}` });
+    return call(post, { to: given.dollars < 0 ? 'unknown' : `row ${given.dollars}` });
   },
 });
 const many = defineTask({
@@ -113,28 +110,12 @@ beforeAll(async () => {
   installRuntime('ERROR');
   cli = await CliStage.start();
   client = await cli.client();
-  const connection = await NativeConnection.connect({ address: cli.server.address });
-  const ledger = new FileLedger(join(cli.folder.path, 'ledger.db'));
   const { agents, tasks } = defineTeam({
     cadre: 'cadre',
     agents: [desk, post],
     tasks: [row, many, slow],
   });
-  const { artifacts } = client;
-  const worker = await CadreWorker.create({
-    agents,
-    tasks,
-    ledger,
-    connection,
-    artifacts,
-    shutdownGrace: 1000,
-  });
-  const running = worker.run();
-  stopWorker = async () => {
-    worker.shutdown();
-    await running;
-    await Promise.all([connection.close(), ledger.close()]);
-  };
+  stopWorker = await startStageWorker(cli, client, { agents, tasks });
 });
 afterAll(async () => {
   await stopWorker();
@@ -264,7 +245,7 @@ longTest('a batch has rows for its completed rows, and for what its failed rows 
   const shown = await preview({ tenant: 'rows' }, 1);
   expect(describeRows(shown)).toEqual([
     'pay {"dollars":7} undone',
-    'post {"to":"nobody"} stays',
+    'post {"to":"unknown"} stays',
     'post {"to":"row 7"} stays',
   ]);
   expect(shown.effects.map(({ reason }) => reason)).toContain('it failed, and may have had an effect');

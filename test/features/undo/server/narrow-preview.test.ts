@@ -2,17 +2,15 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ApplicationFailure } from '@temporalio/common';
-import { NativeConnection } from '@temporalio/worker';
 import { z } from 'zod';
 import { defineAgent, defineTask } from '../../../../src';
 import type { CadreClient } from '../../../../src/assembly/cadre-client';
-import { CadreWorker } from '../../../../src/assembly/cadre-worker';
 import type { TaskSelection } from '../../../../src/core/selection';
 import type { PreviewWithEffects } from '../../../../src/features/undo/core/selection-undo';
-import { FileLedger } from '../../../../src/storage/file-ledger';
 import { installRuntime } from '../../../../src/workers/runtime';
 import { until } from '../../../support/cli';
 import { CliStage } from '../../../support/cli-stage';
+import { startStageWorker } from '../../../support/stage-worker';
 import { LONG } from '../../../support/long';
 
 const undone: number[] = [];
@@ -57,23 +55,7 @@ beforeAll(async () => {
   installRuntime('ERROR');
   cli = await CliStage.start();
   client = await cli.client();
-  const connection = await NativeConnection.connect({ address: cli.server.address });
-  const ledger = new FileLedger(join(cli.folder.path, 'ledger.db'));
-  const { artifacts } = client;
-  const worker = await CadreWorker.create({
-    agents: [refund, mail],
-    tasks: [serve, queued],
-    ledger,
-    connection,
-    artifacts,
-    shutdownGrace: 1000,
-  });
-  const running = worker.run();
-  stopWorker = async () => {
-    worker.shutdown();
-    await running;
-    await Promise.all([connection.close(), ledger.close()]);
-  };
+  stopWorker = await startStageWorker(cli, client, { agents: [refund, mail], tasks: [serve, queued] });
 });
 afterAll(async () => {
   await stopWorker();

@@ -1,18 +1,15 @@
 // The order and the warnings of undos, with a real server and a worker. Each test has its own tenant.
-import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { ApplicationFailure } from '@temporalio/common';
-import { NativeConnection } from '@temporalio/worker';
 import { z } from 'zod';
 import { defineAgent, defineTask, defineTeam, modelAgent } from '../../../../src';
 import type { CadreClient } from '../../../../src/assembly/cadre-client';
-import { CadreWorker } from '../../../../src/assembly/cadre-worker';
 import { warnOfOtherVersions } from '../../../../src/features/undo/client/selection/other-versions';
-import { FileLedger } from '../../../../src/storage/file-ledger';
 import { ScriptedModel } from '../../../../src/testing/scripted-model';
 import { installRuntime } from '../../../../src/workers/runtime';
 import { until } from '../../../support/cli';
 import { CliStage } from '../../../support/cli-stage';
+import { startStageWorker } from '../../../support/stage-worker';
 import { longTest } from '../../../support/long';
 
 const undone: string[] = [];
@@ -62,28 +59,12 @@ beforeAll(async () => {
   installRuntime('ERROR');
   cli = await CliStage.start();
   client = await cli.client();
-  const connection = await NativeConnection.connect({ address: cli.server.address });
-  const ledger = new FileLedger(join(cli.folder.path, 'ledger.db'));
   const { agents, tasks } = defineTeam({
     cadre: 'cadre',
     agents: [writer, desk],
     tasks: [plain, queued, caller],
   });
-  const { artifacts } = client;
-  const worker = await CadreWorker.create({
-    agents,
-    tasks,
-    ledger,
-    connection,
-    artifacts,
-    shutdownGrace: 1000,
-  });
-  const running = worker.run();
-  stopWorker = async () => {
-    worker.shutdown();
-    await running;
-    await Promise.all([connection.close(), ledger.close()]);
-  };
+  stopWorker = await startStageWorker(cli, client, { agents, tasks });
 });
 afterAll(async () => {
   await stopWorker();
