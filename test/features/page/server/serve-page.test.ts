@@ -255,8 +255,7 @@ describe('the commands', () => {
   test('cadre run --ui prints a link that works while the task runs', async () => {
     const plan = team.plan('gated', step('a', 'gate'));
     const run = cli.start(['run', 'a goal', '--ui', '--id', 'shown', '--plan', plan]);
-    const line = await run.says(/ {2}page {4}http\S+/);
-    const link = line.trim().split(/\s+/)[1] ?? '';
+    const link = await run.says(/(?<= {2}Open it in the workbench: )http\S+(?=\n)/);
     expect(link).toMatch(/^http:\/\/127\.0\.0\.1:\d+\/tasks\/shown#token=.{32}$/);
     expect(await callAt(link, 'task', { id: 'shown' })).toMatchObject({ family: { id: 'shown' } });
     team.open('a');
