@@ -5,8 +5,6 @@ import type { Conversation, LoopSettings } from './conversation-options';
 
 export type Instructions = LoopSettings['instructions'];
 
-export const LAST_CALL_RULE = 'You cannot call tools any more, since';
-
 export function completeInstructions(
   instructions: Instructions,
   ...sources: Parameters<typeof listParagraphs>
@@ -37,7 +35,7 @@ export function withMissingParagraphs(
 
 /** `reason`: a result of `lastCallReason`. */
 export function withLastCallRule(instructions: Instructions, reason: string): Instructions {
-  const rule = `${LAST_CALL_RULE} ${reason}. Answer now with what you know, and say what is missing.`;
+  const rule = `You cannot call tools any more, since ${reason}. Answer now with what you know, and say what is missing.`;
   return withParagraphs(instructions, [rule]);
 }
 

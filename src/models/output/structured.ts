@@ -13,7 +13,6 @@ import { removeFence } from '../../core/remove-fence';
 import type { Reading } from '../loop/conversation-options';
 
 export const JSON_RULE = 'Answer with JSON alone: no other text, and no fence around it.';
-export const SCHEMA_RULE = 'It must match this JSON schema:';
 
 /** How to request and read a JSON answer. */
 export interface Structured<Value> {
@@ -38,7 +37,10 @@ export function structured<Value>(
   const json = jsonSchemaOf(schema);
   return {
     output: jsonOutput(json),
-    paragraphs: [JSON_RULE, ...(json === undefined ? [] : [`${SCHEMA_RULE}\n${JSON.stringify(json)}`])],
+    paragraphs: [
+      JSON_RULE,
+      ...(json === undefined ? [] : [`It must match this JSON schema:\n${JSON.stringify(json)}`]),
+    ],
     read: async (text) => {
       const parsed = parse(text);
       const valid = 'problem' in parsed ? parsed : await matching(schema, parsed.value);

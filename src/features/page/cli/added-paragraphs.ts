@@ -1,7 +1,10 @@
-import { LAST_CALL_RULE } from '../../../models/loop/instructions';
 import { MEMORY_RULE } from '../../../models/memory/user-memory';
-import { JSON_RULE, SCHEMA_RULE } from '../../../models/output/structured';
+import { JSON_RULE } from '../../../models/output/structured';
 import { UNTRUSTED_RULE } from '../../../util/untrusted';
+
+// The check of released texts needs these two whole in their own modules, so their starts are repeated here.
+const SCHEMA_RULE = 'It must match this JSON schema:';
+const LAST_CALL_RULE = 'You cannot call tools any more, since';
 
 /** The starts of Cadre's paragraphs, in the order in which they follow an agent's instructions. */
 const ADDED = [JSON_RULE, SCHEMA_RULE, MEMORY_RULE, UNTRUSTED_RULE, LAST_CALL_RULE];
