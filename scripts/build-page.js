@@ -15,6 +15,7 @@ const withoutZodLocales = {
   setup: (build) => build.onLoad({ filter: /zod.v4.locales.index\.js$/ }, () => ({ contents: 'export {}' })),
 };
 
+/** Returns the files in the bundle, relative to the checkout. */
 async function buildPage() {
   const { build } = require('esbuild');
   mkdirSync(ASSETS, { recursive: true });
@@ -40,7 +41,9 @@ async function buildPage() {
     logLevel: 'warning',
   });
   for (const file of ['index.html', 'icon.svg']) copyFileSync(path.join(PAGE, file), path.join(ASSETS, file));
-  writeFileSync(path.join(ASSETS, 'licenses.txt'), licenses(Object.keys(metafile.inputs)));
+  const sources = Object.keys(metafile.inputs);
+  writeFileSync(path.join(ASSETS, 'licenses.txt'), licenses(sources));
+  return sources;
 }
 
 /** Returns the license texts of the packages that the files belong to. */

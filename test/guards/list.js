@@ -1,0 +1,83 @@
+/**
+ * The guards, each with a one-line change that breaks it and the test that must then fail.
+ * `npm run test:guards` applies the changes. test/README.md explains how to add one.
+ *
+ * @typedef {object} Guard
+ * @property {string} title The fact that the guard ensures.
+ * @property {string} file The source file, relative to the checkout.
+ * @property {string} text Part of one line. It occurs exactly once in the file.
+ * @property {string} replacement The text that breaks the guard.
+ * @property {{ file: string, title: string }} test The title is as in the source, with any `%s` and without `describe`.
+ */
+
+/** @type {Guard[]} */
+const MONEY = [
+  {
+    title: 'a request that was cut off is not repeated with the same limit',
+    file: 'src/models/call/middleware-limit.ts',
+    text: 'if (limit === undefined) return answer;',
+    replacement: 'return answer;',
+    test: {
+      file: 'test/models/providers/wrapped-models.test.ts',
+      title: 'does not repeat a request that was cut off at the limit of %s',
+    },
+  },
+];
+
+/** @type {Guard[]} */
+const ACCESS = [
+  {
+    title: "a visitor does not get the owner's approvals and calls",
+    file: 'src/features/thread/http/ask-page.ts',
+    text: 'if (readOnly) return false;',
+    replacement: '',
+    test: {
+      file: 'test/features/thread/http/authorize.test.ts',
+      title:
+        'a visitor follows an answer and loads its files, and leaves the approval and the call to the owner',
+    },
+  },
+];
+
+/** @type {Guard[]} */
+const ENCRYPTION = [];
+
+/** @type {Guard[]} */
+const ERASURE = [
+  {
+    title: 'an unfinished erasure fails',
+    file: 'src/features/deletion/client/erase.ts',
+    text: 'if (options.preview || failed.length === 0) return erasure;',
+    replacement: 'return erasure;',
+    test: {
+      file: 'test/features/deletion/server/erase.test.ts',
+      title: 'a compensation that needs a person leaves only its thread, marked, until a repeat',
+    },
+  },
+];
+
+/** @type {Guard[]} */
+const EFFECTS = [
+  {
+    title: 'a bulk retry does not reach a worker of 0.3.0',
+    file: 'src/features/bulk/client/retry.ts',
+    text: 'if (!(await isSupported(client, id)))',
+    replacement: 'if (false)',
+    test: {
+      file: 'test/features/bulk/server/bulk.test.ts',
+      title: 'a bulk retry is not sent to a worker of 0.3.0, which would take it as a single one',
+    },
+  },
+  {
+    title: 'an attempt stops if records of its calls are lost',
+    file: 'src/activities/attempt/record-check.ts',
+    text: 'if (found < calls)',
+    replacement: 'if (false)',
+    test: {
+      file: 'test/activities/missing-records.test.ts',
+      title: 'an attempt notes the %s of a killed attempt that it has only read',
+    },
+  },
+];
+
+module.exports = { GUARDS: [...MONEY, ...ACCESS, ...ENCRYPTION, ...ERASURE, ...EFFECTS] };
