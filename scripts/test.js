@@ -2,13 +2,13 @@
  * `npm test`: installs and builds what is missing, fetches the servers for the tests, and runs Jest. The last line on
  * standard output is `N passed, N failed`, with `, N skipped` if tests were skipped.
  *
- * Without arguments for Jest, it runs a whole suite: the main one, `--system` or `--long`. With them, they select the
- * tests, and `--long` adds all rounds and the long tests.
+ * Without arguments for Jest, it runs a whole suite: the main one, `--system`, `--shipped` or `--long`. With them, they
+ * select the tests, and `--long` adds all rounds and the long tests.
  */
 const { endWithParent } = require('./end-with-parent');
 const { exitOnFailure, prepare, say } = require('./prepare');
-const { runLongSuite } = require('./test-runner/long-suite');
 const { parseOptions } = require('./test-runner/options');
+const { runSuite } = require('./test-runner/run-suite');
 const { answerWithJest, runTests } = require('./test-runner/run-tests');
 const { listSuite } = require('./test-runner/suites');
 
@@ -25,6 +25,7 @@ const LEFT_OUT = {
     ...LEFT_OUT_OF_LONG,
   ],
   system: [],
+  shipped: [],
   long: ['the tests that CI runs (bash .ci/run)', ...LEFT_OUT_OF_LONG],
 };
 
@@ -39,14 +40,15 @@ async function main(args) {
   const options = parseOptions(args);
   await prepare();
   const { suite, jestArgs } = options;
-  if (suite === 'long') process.env.CADRE_TEST_LONG = '1';
+  if (suite === 'long' || suite === 'shipped') process.env.CADRE_TEST_LONG = '1';
   if (jestArgs.some((arg) => /^--(help|version|listTests|showConfig|clearCache)$/.test(arg)))
     return answerWithJest(jestArgs, selectFiles(options));
   const isWhole = jestArgs.length === 0;
-  const { code, results } =
-    isWhole && suite === 'long'
-      ? await runLongSuite(listSuite(suite), options)
-      : await runTests({ jestArgs, files: selectFiles(options), nodeFlags: NODE_FLAGS[suite] });
+  if (isWhole && suite === 'long') process.env.CADRE_TEST_SKIP_CI = '1';
+  const nodeFlags = NODE_FLAGS[suite];
+  const { code, results } = isWhole
+    ? await runSuite(suite, { ...options, nodeFlags })
+    : await runTests({ jestArgs, files: selectFiles(options), nodeFlags });
   if (isWhole) for (const line of LEFT_OUT[suite]) say(`Left out: ${line}`);
   const [passed, failed, skipped] = ['passed', 'failed', 'skipped'].map((count) =>
     results.reduce((sum, result) => sum + result[count], 0),
@@ -55,9 +57,13 @@ async function main(args) {
   return code === 0 && (failed > 0 || passed === 0) ? 1 : code;
 }
 
-/** Returns the files among which Jest chooses, or undefined for all. Arguments narrow `--system`, and replace other suites. */
+/**
+ * Returns the files among which Jest chooses, or undefined for all. Arguments narrow `--system` and `--shipped`, and replace
+ * the other suites.
+ */
 function selectFiles({ suite, jestArgs }) {
-  return suite === 'system' || jestArgs.every((arg) => arg === '--listTests') ? listSuite(suite) : undefined;
+  const isNarrowed = suite === 'system' || suite === 'shipped';
+  return isNarrowed || jestArgs.every((arg) => arg === '--listTests') ? listSuite(suite) : undefined;
 }
 
 endWithParent();

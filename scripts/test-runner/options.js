@@ -6,7 +6,7 @@ function parseOptions(args) {
   const rest = args.flatMap((arg) => (arg.startsWith('--minutes=') ? arg.split('=') : [arg]));
   const take = (flag, length = 1) =>
     rest.includes(flag) ? rest.splice(rest.indexOf(flag), length) : undefined;
-  const suite = (take('--long') && 'long') ?? (take('--system') && 'system') ?? 'main';
+  const suite = ['long', 'system', 'shipped'].find((name) => take(`--${name}`)) ?? 'main';
   const limit = take('--minutes', 2);
   const keepsPasses = take('--keep-passes') !== undefined;
   const restarts = take('--restart') !== undefined;
@@ -17,9 +17,9 @@ function parseOptions(args) {
     );
   if (keepsPasses && restarts)
     throw new Error('--keep-passes and --restart contradict each other. Pass one of them.');
-  if ((limit !== undefined || keepsPasses || restarts) && (suite !== 'long' || rest.length > 0))
+  if ((limit !== undefined || keepsPasses || restarts) && rest.length > 0)
     throw new Error(
-      '--minutes, --keep-passes and --restart apply only to `npm run test:long` without other arguments.',
+      `--minutes, --keep-passes and --restart apply only to a whole suite, without other arguments. Remove ${rest.join(' ')}.`,
     );
   return { suite, minutes, keepsPasses, restarts, jestArgs: rest };
 }

@@ -4,6 +4,13 @@ const path = require('node:path');
 
 const ROOT = path.join(__dirname, '..', '..');
 
+/** The command of each suite. */
+const COMMANDS = {
+  main: 'npm test',
+  system: 'npm run test:system',
+  shipped: 'npm run test:shipped',
+  long: 'npm run test:long',
+};
 /** Files that have their own commands: `test:shipped`, `test:simulation` and `test:stack`. */
 const NOT_LONG = /^test\/(shipped\/|simulation\/simulation\.|stack\/)/;
 /** Files that `npm test` runs although they start a server or a process. */
@@ -17,12 +24,13 @@ const STARTS_PROGRAM =
 /** The exports of `test/support/long.ts` that make the long suite run a whole file. */
 const NEEDS_WHOLE_FILE = /\b(LONG|rounds|cases|dependentLongTest)\b/;
 
-/** Returns the files of a suite: `main`, `system` or `long`. */
+/** Returns the files of a suite: `main`, `system`, `shipped` or `long`. */
 function listSuite(suite) {
   const files = readdirSync(path.join(ROOT, 'test'), { recursive: true, encoding: 'utf8' })
     .map((name) => `test/${name}`)
     .filter((file) => file.endsWith('.test.ts') && !file.includes('/node_modules/'))
     .sort();
+  if (suite === 'shipped') return files.filter((file) => file.startsWith('test/shipped/'));
   if (suite === 'long')
     return files.filter((file) => !NOT_LONG.test(file) && findLongPart(file) !== 'nothing');
   return files.filter((file) => !isLongFile(file) && needsSystem(file) === (suite === 'system'));
@@ -75,4 +83,4 @@ function read(file) {
   return texts.get(file);
 }
 
-module.exports = { findLongPart, listSuite };
+module.exports = { COMMANDS, findLongPart, listSuite };

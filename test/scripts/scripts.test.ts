@@ -131,7 +131,7 @@ describe('start.js', () => {
 });
 
 describe('test.js', () => {
-  const PASSED = { passed: 4, failed: 0, skipped: 0 };
+  const PASSED = { file: 'test/one.test.ts', passed: 4, failed: 0, skipped: 0, seconds: 1 };
 
   beforeEach(() => {
     checkout.write(
@@ -143,15 +143,16 @@ describe('test.js', () => {
     checkout.write('test/one.test.ts', '');
   });
 
-  /** Replaces Jest with a script that writes the given result and its environment, and exits with `code`. */
-  function fakeJest(result: object | undefined, code: number): void {
+  /** Replaces Jest with a script that writes the given results and its environment, and exits with `code`. */
+  function fakeJest(results: object | object[], code: number): void {
+    const lines = [results].flat().map((result) => `${JSON.stringify(result)}\n`);
     checkout.write(
       'node_modules/jest/bin/jest.js',
       `const file = process.env.CADRE_TEST_RESULTS;
        const { CADRE_TEMPORAL_BINARY, CADRE_TEST_SERVER_BINARY, CADRE_TEST_CONTROLLER } = process.env;
        const servers = { CADRE_TEMPORAL_BINARY, CADRE_TEST_SERVER_BINARY, CADRE_TEST_CONTROLLER };
        console.error(JSON.stringify({ ...servers, args: process.argv.slice(2) }));
-       ${result === undefined ? '' : `require('fs').writeFileSync(file, ${JSON.stringify(JSON.stringify(result))});`}
+       require('fs').appendFileSync(file, ${JSON.stringify(lines.join(''))});
        process.exitCode = ${code};`,
     );
   }
@@ -172,6 +173,28 @@ describe('test.js', () => {
   test('counts failures and skipped tests, and passes the exit code on', () => {
     fakeJest({ ...PASSED, failed: 2, skipped: 2 }, 1);
     expect(run('test.js')).toMatchObject({ status: 1, stdout: '4 passed, 2 failed, 2 skipped\n' });
+  });
+
+  test('lists the 20 slowest files of a suite', () => {
+    const results = Array.from({ length: 22 }, (_, index) => ({
+      ...PASSED,
+      file: `test/${index}.test.ts`,
+      seconds: index,
+    }));
+    checkout.removeFile('test/one.test.ts');
+    for (const { file } of results) checkout.write(file, '');
+    fakeJest(results, 0);
+    const { status, stderr } = run('test.js');
+    expect(status).toBe(0);
+    expect(stderr).toMatch(
+      /slowest.*took 231\.0\):\n +21\.0 {2}test\/21\.test\.ts\n( .*\n){18} +2\.0 {2}test\/2\.test\.ts\n\S/,
+    );
+  });
+
+  test('fails when Jest leaves out a file of the suite', () => {
+    checkout.write('test/two.test.ts', '');
+    fakeJest(PASSED, 0);
+    expect(run('test.js')).toMatchObject({ status: 1, stderr: expect.stringContaining('Left:\n  test/two') });
   });
 
   test('fails when no test ran', () => {
@@ -228,7 +251,7 @@ describe('test.js', () => {
   });
 
   test('fails when Jest leaves no result', () => {
-    fakeJest(undefined, 0);
+    fakeJest([], 0);
     const { status, stderr } = run('test.js');
     expect(status).toBe(1);
     expect(stderr).toContain('Jest ended without a result');

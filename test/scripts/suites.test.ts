@@ -26,17 +26,24 @@ beforeEach(() => {
 });
 
 /** Returns the exit code, the output, and the names of the tests that have run. */
-function run(...args: string[]) {
+function runWith(variables: Record<string, string>, ...args: string[]) {
   const log = join(checkout.path, 'ran.log');
   rmSync(log, { force: true });
   const { status, stdout, stderr } = spawnSync(process.execPath, ['scripts/test.js', ...args], {
     cwd: checkout.path,
     encoding: 'utf8',
-    env: { PATH: process.env['PATH'], CADRE_TEST_BROWSER: '/bin/browser', TMPDIR: temporaryFolder() },
+    env: {
+      PATH: process.env['PATH'],
+      CADRE_TEST_BROWSER: '/bin/browser',
+      TMPDIR: temporaryFolder(),
+      ...variables,
+    },
   });
   const ran = existsSync(log) ? readFileSync(log, 'utf8').trim().split('\n').sort() : [];
   return { status, stdout, stderr, ran };
 }
+
+const run = (...args: string[]) => runWith({}, ...args);
 
 /** Jest's cache goes there. Git ignores it. */
 function temporaryFolder(): string {
@@ -84,6 +91,7 @@ test('the long suite runs only what the other suites have not', () => {
   checkout.write('test/plain.test.ts', logging('plain'));
   checkout.write('test/cli/system.test.ts', logging('system'));
   checkout.write('test/slow.long.test.ts', logging('slow'));
+  checkout.write('test/shipped/app.long.test.ts', logging('shipped'));
   checkout.write(
     'test/mixed.test.ts',
     imports('longTest') + logging('short') + logging('long', '', 'longTest'),
@@ -91,34 +99,55 @@ test('the long suite runs only what the other suites have not', () => {
   checkout.write('test/random.test.ts', imports('rounds') + logging('rounds', 'rounds(1, 9);'));
   expect(run().ran).toEqual(['plain', 'rounds', 'short']);
   expect(run('--system').ran).toEqual(['system']);
+  expect(run('--shipped').ran).toEqual(['shipped']);
   expect(run('--long').ran).toEqual(['long', 'rounds', 'slow']);
   expect(run('--long', 'test/mixed').ran).toEqual(['long', 'short']);
 });
 
-test('the long suite continues, names each file that it repeats, and keeps passes after an edit only on request', () => {
-  checkout.write('test/a.long.test.ts', logging('a'));
-  checkout.write('test/b.long.test.ts', logging('b', failsWhile('broken')));
+test('a suite continues after a failure, says what it has not run again, and runs everything once it has passed', () => {
+  checkout.write('test/a.test.ts', logging('a'));
+  checkout.write('test/b.test.ts', logging('b', failsWhile('broken')));
+  checkout.write('test/c.long.test.ts', logging('c'));
   checkout.write('broken.log', '');
-  expect(run('--long')).toMatchObject({ status: 1, stdout: '1 passed, 1 failed\n', ran: ['a', 'b'] });
+  const first = run();
+  expect(first).toMatchObject({ status: 1, stdout: '1 passed, 1 failed\n', ran: ['a', 'b'] });
+  expect(first.stderr).toContain('To continue, run `npm test` again');
+  // Another suite has its own results.
+  expect(run('--long', '--restart').ran).toEqual(['c']);
 
   checkout.removeFile('broken.log');
-  const second = run('--long');
+  const second = run();
   expect(second).toMatchObject({ status: 0, stdout: '2 passed, 0 failed\n', ran: ['b'] });
   expect(second.stderr).toMatch(
-    /run again:\n {2}test\/b\.long[^]*after an earlier failure:\n {2}test\/b\.long/,
+    /run again:\n {2}test\/b\.test[^]*after an earlier failure:\n {2}test\/b\.test/,
   );
-  expect(run('--long')).toMatchObject({ status: 0, stdout: '2 passed, 0 failed\n', ran: [] });
+  expect(second.stderr).toContain(
+    'Not run again: 1 file that passed earlier. `npm test -- --restart` runs all',
+  );
 
-  checkout.write('test/c.long.test.ts', logging('c'));
-  const kept = run('--long', '--keep-passes');
-  expect(kept).toMatchObject({ status: 0, stdout: '3 passed, 0 failed\n', ran: ['c'] });
-  expect(kept.stderr).toContain('The passes of 2 files are from before an edit');
+  const third = run();
+  expect(third).toMatchObject({ status: 0, stdout: '2 passed, 0 failed\n', ran: ['a', 'b'] });
+  expect(third.stderr).not.toContain('earlier');
+});
+
+test('passes count after an edit only on request, and not with other variables or after `--restart`', () => {
+  checkout.write('test/a.test.ts', logging('a'));
+  checkout.write('test/b.test.ts', logging('b', failsWhile('broken')));
+  checkout.write('broken.log', '');
+  expect(run().status).toBe(1);
+  expect(run('--restart').ran).toEqual(['a', 'b']);
+  expect(runWith({ CADRE_TEST_STORE: 'postgres' }).ran).toEqual(['a', 'b']);
 
   checkout.write('src/index.ts', '// edited');
-  const edited = run('--long');
-  expect(edited.ran).toEqual(['a', 'b', 'c']);
-  expect(edited.stderr).toContain('The sources have changed');
-  expect(run('--long', '--restart').ran).toEqual(['a', 'b', 'c']);
+  const edited = runWith({ CADRE_TEST_STORE: 'postgres' });
+  expect(edited.ran).toEqual(['a', 'b']);
+  expect(edited.stderr).toContain('have changed, so all files run again');
+
+  checkout.write('test/b.test.ts', logging('b'));
+  const kept = run('--keep-passes');
+  expect(kept).toMatchObject({ status: 0, stdout: '2 passed, 0 failed\n', ran: ['b'] });
+  expect(kept.stderr).toContain('The passes of 1 file are from before an edit');
+  expect(run('--keep-passes')).toMatchObject({ status: 0, ran: [] });
 });
 
 test('`--minutes` stops a file that still runs, says that it is left, and does not report success', () => {
@@ -135,7 +164,7 @@ test('`--minutes` stops a file that still runs, says that it is left, and does n
 test.each([
   [['--long', '--minutes', 'soon'], 'after --minutes, got soon'],
   [['--long', '--minutes=0'], 'after --minutes, got 0'],
-  [['--minutes', '5'], 'apply only to `npm run test:long`'],
+  [['--minutes', '5', 'test/core'], 'apply only to a whole suite'],
   [['--long', '--keep-passes', 'test/cli'], 'without other arguments'],
   [['--long', '--keep-passes', '--restart'], 'contradict each other'],
 ])('%j is refused', (args, message) => {

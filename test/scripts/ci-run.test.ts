@@ -1,0 +1,47 @@
+// Runs .ci/run in a separate checkout, with fake programs for Node, npm and bubblewrap.
+import { spawnSync } from 'node:child_process';
+import { chmodSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { TemporaryFolder } from '../support/temporary-folder';
+
+const checkout = TemporaryFolder.ofEachTest();
+
+/** `npm`: the script of the fake npm, after it has printed its arguments. */
+function run(npm: string, ...args: string[]) {
+  const script = checkout.write('.ci/run', readFileSync(join(__dirname, '..', '..', '.ci', 'run'), 'utf8'));
+  const programs = { node: '', bwrap: '', npm: `echo "npm $*" >&2\n${npm}` };
+  for (const [name, body] of Object.entries(programs))
+    chmodSync(checkout.write(`bin/${name}`, `#!/bin/sh\n${body}\n`), 0o755);
+  const { status, stdout, stderr } = spawnSync('bash', [script, ...args], {
+    encoding: 'utf8',
+    env: { PATH: `${join(checkout.path, 'bin')}:${process.env['PATH']}` },
+  });
+  return { status, stdout, stderr };
+}
+
+test('it runs every check after a failure, lists all that failed, and exits with 1', () => {
+  const { status, stdout, stderr } = run('case "$*" in *lint* | *test:system*) exit 2 ;; esac');
+  expect(status).toBe(1);
+  expect(stderr).toContain('test:shipped');
+  expect(stdout).toMatch(/These checks failed:\n.*lint\n.*test:system.*\nAfter a fix/);
+});
+
+test('it passes its option to the three suites, and exits with 0 if all checks pass', () => {
+  const { status, stderr } = run('', '--keep-passes');
+  expect(status).toBe(0);
+  expect(stderr.match(/test.* -- --keep-passes$/gm)).toHaveLength(3);
+});
+
+test('it refuses an argument that would narrow the suites', () => {
+  expect(run('', 'test/core')).toMatchObject({
+    status: 1,
+    stdout: '',
+    stderr: expect.stringContaining('got: test/core'),
+  });
+});
+
+test('Ctrl-C ends it, even if the running suite handles the signal', () => {
+  const { status, stderr } = run('if [ "$1" = test ]; then kill -INT $PPID; exit 2; fi');
+  expect(status).toBe(130);
+  expect(stderr).not.toContain('test:system');
+});
