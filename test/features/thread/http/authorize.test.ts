@@ -239,7 +239,11 @@ describe('with a quota that its request uses up', () => {
         expect([errors, listChanges()[0]]).toEqual([[], action]);
         if (follows) expect(listChanges()).toEqual([action]);
       }
-      expect([paid, chat.shown]).toEqual([[id], ['Done.']]);
+      // The last message may still wait for the turn whose call it has denied. The page then shows the end of that turn first.
+      await until(() => errors.length > 0 || chat.messages.length === 4);
+      await ends('completed');
+      expect([errors, paid, chat.shown]).toEqual([[], [id], ['Done.']]);
+      if (follows) expect(listChanges()).toEqual(['send']);
     },
   );
 
