@@ -267,7 +267,7 @@ describe('in a browser', () => {
     });
   });
 
-  (LONG ? describe : describe.skip)('charts and reports', () => {
+  describe('charts and reports', () => {
     browserTest('the charts add up to the cost of the team, and have a table', async () => {
       const { days } = await api.days();
       expect(days.reduce((sum, { microUsd = 0 }) => sum + microUsd, 0)).toBe(
