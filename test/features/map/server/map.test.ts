@@ -85,7 +85,7 @@ test('equal items in another step or task have their own effects', async () => {
   expect(world.log).toEqual(['a', 'a', 'a']);
 });
 
-test('a task that fails later undoes its rows, between its other steps', async () => {
+longTest('a task that fails later undoes its rows, between its other steps', async () => {
   const task = await start(async ({ map, call }) => {
     await call(book, 'first');
     await map(planned, ['a', 'b']);

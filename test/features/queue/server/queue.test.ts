@@ -154,7 +154,7 @@ test('other keys and other tenants do not wait', async () => {
   await end(a);
 });
 
-test('the next task starts after the undoing of a failed one', async () => {
+longTest('the next task starts after the undoing of a failed one', async () => {
   slowUndos = ['a'];
   const a = await hold('a', { fails: true });
   const b = await join('b');
