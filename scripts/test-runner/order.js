@@ -1,17 +1,17 @@
 const { default: Sequencer } = require('@jest/test-sequencer');
 
-/**
- * Files to start first, in this order. Without timings of an earlier run, Jest starts small files last, and one
- * core is then idle while a slow one ends.
- */
-const SLOW = [
-  /(guarantees\/(cells|crashes|stalls)|simulation\/simulation|smoke\/guarantees)\.test\.ts$/,
+/** Files to start first, in this order. */
+const FIRST = [
+  // Pinned texts and expectations, which are the most likely to be outdated.
+  /\/test\/(api|docs|released)\/.*(?<!\.long)\.test\.ts$/,
+  // Slow files. Without timings of an earlier run, Jest starts small files last, and one core is then idle while a slow one ends.
+  /\/(guarantees\/(cells|crashes|stalls)|simulation\/[\w-]+|smoke\/guarantees|replay\/replay|lives\/lives)\.test\.ts$/,
   /\.long\.test\.ts$/,
 ];
 
 function rank({ path }) {
-  const index = SLOW.findIndex((pattern) => pattern.test(path));
-  return index === -1 ? SLOW.length : index;
+  const index = FIRST.findIndex((pattern) => pattern.test(path));
+  return index === -1 ? FIRST.length : index;
 }
 
 module.exports = class extends Sequencer {

@@ -15,12 +15,14 @@ const COMMANDS = {
 const NOT_LONG = /^test\/(shipped\/|simulation\/simulation\.|stack\/)/;
 /** Files that `npm test` runs although they start a server or a process. */
 const MAIN = /^test\/(smoke\/|replay\/|simulation\/short\.)/;
-/** Folders whose tests need a server, a browser or other programs. */
-const SYSTEM =
-  /^test\/(cli|examples|features\/[^/]+\/(cli|http|server)|guarantees|hooks|released|run|server|steering)\//;
-/** The ways in which tests in other folders start a server or a process. */
-const STARTS_PROGRAM =
-  /\b(startDevServer|startServerCadre|createTimeSkippingEnvironment|fetchServerBinary|TestCadre\.create|PostgresServer\.start|Postgres\.create|\w*Cli(Stage)?\.(at|start))\(|new \w*Cli\(|node:child_process/;
+/** The ways in which tests start a server, a browser or a process. */
+const STARTS_PROGRAM = [
+  /\b(startDevServer|startServerCadre|createTimeSkippingEnvironment|fetchServerBinary|useBrowser)\(/,
+  /\b(TestCadre|Postgres)\.create\(/,
+  /\b(AgentReplicas|BreakerFleet|Candidates|FunctionCadre|HttpAgentProcess|PostgresServer|RealS3|TeamProcesses)\.start\(/,
+  /Cli(Stage)?\.(at|start)\(|new \w*Cli\(/,
+  /node:child_process|support\/programs'/,
+];
 /** The exports of `test/support/long.ts` that make the long suite run a whole file. */
 const NEEDS_WHOLE_FILE = /\b(LONG|rounds|cases|dependentLongTest)\b/;
 
@@ -39,7 +41,7 @@ function listSuite(suite) {
 function needsSystem(file) {
   if (MAIN.test(file)) return false;
   const own = listSources(file).filter((source) => !source.startsWith('test/support/'));
-  return SYSTEM.test(file) || own.some((source) => STARTS_PROGRAM.test(read(source)));
+  return own.some((source) => STARTS_PROGRAM.some((pattern) => pattern.test(read(source))));
 }
 
 /** Returns the part of a file that CI has not run: `everything`, only its `long tests`, or `nothing`. */

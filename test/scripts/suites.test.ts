@@ -89,7 +89,7 @@ test('the files of one Jest worker share packages, but no globals, variables, mo
 test('the long suite runs only what the other suites have not', () => {
   const imports = (names: string): string => `import { ${names} } from './support/long';\n`;
   checkout.write('test/plain.test.ts', logging('plain'));
-  checkout.write('test/cli/system.test.ts', logging('system'));
+  checkout.write('test/system.test.ts', logging('system', `require('node:child_process');`));
   checkout.write('test/slow.long.test.ts', logging('slow'));
   checkout.write('test/shipped/app.long.test.ts', logging('shipped'));
   checkout.write(
@@ -181,5 +181,8 @@ test('each test file of this repository is in a suite, and each long part too', 
   expect(main).toEqual(
     expect.arrayContaining(['test/replay/replay.test.ts', 'test/smoke/guarantees.test.ts']),
   );
+  // The folder does not decide: only the second file starts a program.
+  expect(main).toContain('test/released/cassettes/texts.test.ts');
+  expect(system).toContain('test/features/page/server/hostile.test.ts');
   expect(findLongPart('test/guarantees/cells.test.ts')).toBe('everything');
 });
