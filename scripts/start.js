@@ -19,7 +19,7 @@ function prepareApart() {
 
 /** Returns the arguments for `cadre`. Adds `run --ui` if the first one is not a command. */
 function commandLine([first, ...rest]) {
-  const { COMMAND_NAMES } = require(path.join(ROOT, 'dist', 'cli', 'help-groups.js'));
+  const { COMMAND_NAMES } = require(path.join(ROOT, 'dist', 'cli', 'command-table.js'));
   const own = [...COMMAND_NAMES, 'help', '--help', '-h', '--version', '-V'];
   if (first !== undefined && own.includes(first)) return [first, ...rest];
   return ['run', '--ui', ...(first === undefined ? [] : [first, ...rest])];

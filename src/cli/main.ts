@@ -3,66 +3,14 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { Command } from 'commander';
+import { COMMANDS, COMMAND_NAMES } from './command-table';
 import { keepCompiled } from './compile-cache';
-import type { AddCommand, Execute } from './execute';
+import type { Execute } from './execute';
 import { EXIT } from './exit';
 import { Output } from './output';
 import { warnOfIgnoredFlags } from './options/ignored-flags';
-import { COMMAND_NAMES, groupHelp } from './help-groups';
+import { groupHelp } from './help-groups';
 import { PACKAGE } from '../util/package-folders';
-
-/** Functions that add the commands. Only the modules of the called command are loaded. */
-const COMMANDS: Readonly<Record<string, () => Promise<AddCommand>>> = {
-  init: async () => (await import('./commands/init.js')).initCommand,
-  run: async () => (await import('./commands/run.js')).runCommand,
-  chat: async () => (await import('../features/thread/cli/chat.js')).chatCommand,
-  thread: async () => (await import('../features/thread/cli/thread.js')).threadCommand,
-  batch: async () => (await import('../features/batch/cli/batch.js')).batchCommand,
-  eval: async () => (await import('../features/evaluation/cli/eval.js')).evalCommand,
-  rehearse: async () => (await import('../features/rehearsal/cli/rehearse.js')).rehearseCommand,
-  tasks: async () => (await import('./commands/tasks.js')).tasksCommand,
-  schedules: async () => (await import('./commands/schedules.js')).schedulesCommand,
-  ui: async () => (await import('../features/page/cli/ui.js')).uiCommand,
-  codec: async () => (await import('./commands/codec.js')).codecCommand,
-  status: async () => (await import('./commands/status.js')).statusCommand,
-  list: async () => (await import('./commands/list.js')).listCommand,
-  show: async () => (await import('./commands/show.js')).showCommand,
-  files: async () => (await import('../features/workspace/cli/files.js')).filesCommand,
-  log: async () => (await import('./commands/log.js')).logCommand,
-  state: async () => (await import('./commands/state.js')).stateCommand,
-  diff: async () => (await import('./commands/diff.js')).diffCommand,
-  why: async () => (await import('./commands/why.js')).whyCommand,
-  cancel: async () => (await import('./commands/cancel.js')).cancelCommand,
-  retry: async () => (await import('../features/bulk/cli/retry.js')).retryCommand,
-  undo: async () => (await import('../features/undo/cli/undo.js')).undoCommand,
-  fork: async () => (await import('./commands/fork.js')).forkCommand,
-  inbox: async () => (await import('./commands/inbox.js')).inboxCommand,
-  answer: async () => (await import('./commands/answer.js')).answerCommand,
-  send: async () => (await import('./commands/send.js')).sendCommand,
-  resume: async () => (await import('./commands/resume.js')).resumeCommand,
-  saga: async () => (await import('./commands/saga/index.js')).sagaCommand,
-  export: async () => (await import('./commands/export.js')).exportCommand,
-  verify: async () => (await import('./commands/verify.js')).verifyCommand,
-  delete: async () => (await import('../features/deletion/cli/delete.js')).deleteCommand,
-  erase: async () => (await import('../features/deletion/cli/erase.js')).eraseCommand,
-  prune: async () => (await import('../features/deletion/cli/delete.js')).pruneCommand,
-  'move-storage': async () =>
-    (await import('../features/storage-move/cli/move-storage.js')).moveStorageCommand,
-  worker: async () => (await import('./commands/worker.js')).workerCommand,
-  dev: async () => (await import('../features/dev-server/cli/dev.js')).devCommand,
-  leader: async () => (await import('./commands/leader.js')).leaderCommand,
-  agents: async () => (await import('./commands/agents.js')).agentsCommand,
-  agent: async () => (await import('./commands/agents.js')).agentCommand,
-  knowledge: async () => (await import('./commands/knowledge.js')).knowledgeCommand,
-  breakers: async () => (await import('./commands/breakers.js')).breakersCommand,
-  breaker: async () => (await import('./commands/breakers.js')).breakerCommand,
-  cost: async () => (await import('./commands/cost.js')).costCommand,
-  budget: async () => (await import('./commands/budget.js')).budgetCommand,
-  deploy: async () => (await import('./commands/deploy.js')).deployCommand,
-  server: async () => (await import('../features/dev-server/cli/server.js')).serverCommand,
-  build: async () => (await import('./commands/build.js')).buildCommand,
-  doctor: async () => (await import('./commands/doctor/index.js')).doctorCommand,
-};
 
 /** A file of variables with Windows line ends leaves a carriage return in each value. This removes them. */
 function removeCarriageReturns(environment: NodeJS.ProcessEnv): void {
@@ -83,11 +31,9 @@ const execute: Execute = async (flags, body) => {
   }
 };
 
-/**
- * Creates the program. If `argument`, the first one on the command line, names a command, only that command
- * is loaded.
- */
-async function makeProgram(argument: string | undefined): Promise<Command> {
+/** Creates the program for a command line. */
+async function makeProgram(args: readonly string[]): Promise<Command> {
+  const [first] = args;
   const { version } = JSON.parse(readFileSync(join(PACKAGE, 'package.json'), 'utf8')) as {
     version: string;
   };
@@ -96,24 +42,31 @@ async function makeProgram(argument: string | undefined): Promise<Command> {
     .version(version)
     // In `cadre run NAME --version 1.2.3`, the version is a field of the task. `cadre build lambda` has
     // options with the same names as those of `build`.
-    .enablePositionalOptions(argument === 'run' || argument === 'build')
+    .enablePositionalOptions(first === 'run' || first === 'build')
     .showHelpAfterError('(run cadre <command> --help for its options)')
     .exitOverride();
-  for (const name of commandsFor(argument)) (await COMMANDS[name]?.())?.(program, execute);
-  groupHelp(program, process.argv.slice(2));
+  await addCommands(program, args);
+  groupHelp(program, args);
   warnOfIgnoredFlags(program);
   return program;
 }
 
-function commandsFor(argument: string | undefined): readonly string[] {
-  if (argument === '--version' || argument === '-V') return [];
-  return argument !== undefined && COMMAND_NAMES.includes(argument) ? [argument] : COMMAND_NAMES;
+/** Loads only the commands that the command line names. The others get a placeholder for the help. */
+async function addCommands(program: Command, args: readonly string[]): Promise<void> {
+  const [first = ''] = args;
+  // A later argument can name the command too, as in `cadre help run`.
+  const named = COMMAND_NAMES.includes(first) ? [first] : args;
+  for (const { name, usage, description, heading, load } of COMMANDS) {
+    if (named.includes(name)) (await load())(program, execute);
+    else program.command(`${name} ${usage}`);
+    program.commands.at(-1)?.description(description).helpGroup(heading);
+  }
 }
 
 async function main(): Promise<void> {
   removeCarriageReturns(process.env);
   keepCompiled();
-  const program = await makeProgram(process.argv[2]).catch(failedToLoad);
+  const program = await makeProgram(process.argv.slice(2)).catch(failedToLoad);
   try {
     await program?.parseAsync();
   } catch (error) {

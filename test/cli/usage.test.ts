@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { step } from '../support/agents';
-import { COMMAND_NAMES } from '../../src/cli/help-groups';
+import { COMMAND_NAMES } from '../../src/cli/command-table';
 import { pickPort } from '../../src/features/dev-server/worker';
 import { TRACE, json, sane } from '../support/cli';
 import { CliTeam } from '../support/cli-team';

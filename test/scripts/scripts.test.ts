@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, readFileSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
-import { COMMAND_NAMES } from '../../src/cli/help-groups';
+import { COMMAND_NAMES } from '../../src/cli/command-table';
 import { TemporaryFolder } from '../support/temporary-folder';
 
 const ROOT = join(__dirname, '..', '..');
@@ -93,7 +93,7 @@ describe('prepare.js', () => {
 
 describe('start.js', () => {
   beforeEach(() => {
-    checkout.write('dist/cli/help-groups.js', `exports.COMMAND_NAMES = ${JSON.stringify(COMMAND_NAMES)};`);
+    checkout.write('dist/cli/command-table.js', `exports.COMMAND_NAMES = ${JSON.stringify(COMMAND_NAMES)};`);
     checkout.write(
       'dist/cli/main.js',
       `console.log(JSON.stringify(process.argv.slice(2))); process.exitCode = 3;`,

@@ -33,20 +33,15 @@ interface AgentFlags extends CommonFlags {
 }
 
 export function agentsCommand(program: Command, execute: Execute): void {
-  withCommonOptions(
-    program
-      .command('agents')
-      .description(
-        'list the agents that remember tasks, with their decisions and the size of their knowledge',
-      ),
-  ).action((flags: CommonFlags) => execute(flags, (output) => list(flags, output)));
+  withCommonOptions(program.command('agents')).action((flags: CommonFlags) =>
+    execute(flags, (output) => list(flags, output)),
+  );
 }
 
 export function agentCommand(program: Command, execute: Execute): void {
   withCommonOptions(
     program
       .command('agent')
-      .description('show the decisions and replicas of an agent, or remove it')
       .argument('<name>', 'name of the agent (see cadre agents)')
       .addArgument(new Argument('[what]', 'default: show a summary').choices(VERBS))
       .option(

@@ -21,7 +21,6 @@ export function answerCommand(program: Command, execute: Execute): void {
   withCommonOptions(
     program
       .command('answer')
-      .description('approve or reject the input of a step, or answer its question')
       .argument('<id>', 'id of the task or saga')
       .argument('<step>', 'id of the step that asks')
       .argument(

@@ -35,7 +35,6 @@ export function breakersCommand(program: Command, execute: Execute): void {
   withCommonOptions(
     program
       .command('breakers')
-      .description('list the circuit breakers in use, with the reason for their state')
       .option('--watch', 'keep running and print a line for each change, until Ctrl-C'),
   ).action((flags: BreakersFlags) =>
     execute(flags, (output) => (flags.watch ? watch(flags, output) : list(flags, output))),
@@ -46,7 +45,6 @@ export function breakerCommand(program: Command, execute: Execute): void {
   withCommonOptions(
     program
       .command('breaker')
-      .description('show a circuit breaker, or trip, reset, isolate or release it')
       .argument('<key>', 'key of the breaker (see cadre breakers)')
       .addArgument(new Argument('[how]', 'default: only show it').choices(BREAKER_COMMANDS))
       .option('--note <text>', 'reason in up to 500 characters, shown with the breaker'),

@@ -18,7 +18,6 @@ export function budgetCommand(program: Command, execute: Execute): void {
   withCommonOptions(
     program
       .command('budget')
-      .description('show budget limits and usage')
       .argument(
         '[account]',
         'cadre, agent.NAME, tenant.NAME, task.HASH, or the id of a task, batch or thread (default: all in use, and those that closed last)',

@@ -24,9 +24,6 @@ export function buildCommand(program: Command, execute: Execute): void {
     .command('build')
     // `--json` after `lambda` belongs to that command.
     .enablePositionalOptions()
-    .description(
-      'bundle the workflows in advance, for example in a container image, so that workers start faster',
-    )
     .option('--config <file>', 'configuration file (default: cadre.config.ts or .js in this folder)')
     .option('--prune', 'also remove the native code for other platforms from node_modules')
     .option('--json', 'write JSON to standard output, and everything else to standard error')

@@ -22,12 +22,10 @@ interface CancelFlags extends ConfirmFlags {
 
 export function cancelCommand(program: Command, execute: Execute): void {
   withCommonOptions(
-    withBulkOptions(
-      program
-        .command('cancel')
-        .description('cancel a task or a batch, or a selection of them')
-        .argument('[id]', 'id of the task or batch'),
-    ).option('--undo', 'also undo the half-done rows of a batch (a cancelled task is always undone)'),
+    withBulkOptions(program.command('cancel').argument('[id]', 'id of the task or batch')).option(
+      '--undo',
+      'also undo the half-done rows of a batch (a cancelled task is always undone)',
+    ),
   ).action((id: string | undefined, flags: CancelFlags) =>
     execute(flags, (output) =>
       id === undefined ? runBySelection('cancel', flags, output) : cancel(id, flags, output),

@@ -25,7 +25,6 @@ const LOCAL_ORIGINS = ['http://localhost:8233', 'http://127.0.0.1:8233'];
 export function codecCommand(program: Command, execute: Execute): void {
   program
     .command('codec')
-    .description("serve a codec server, so that Temporal's Web UI can show encrypted payloads")
     .option('--port <port>', 'port of the server, or 0 for a free one', wholeNumber(0, 65_535), 7401)
     .option('--host <address>', 'address to listen on; other addresses need CADRE_CODEC_TOKEN', '127.0.0.1')
     .option('--origin <url...>', 'Web UIs that may call the server (default: port 8233 of this machine)')

@@ -28,7 +28,6 @@ export function costCommand(program: Command, execute: Execute): void {
   withCommonOptions(
     program
       .command('cost')
-      .description('show the cost of model calls, for one task or for all tasks')
       .argument(
         '[id]',
         'id of a task, saga, batch, row or thread (default: all tasks that the server still has)',

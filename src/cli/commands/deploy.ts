@@ -21,7 +21,7 @@ interface WorkersFlags extends CommonFlags {
 }
 
 export function deployCommand(program: Command, execute: Execute): void {
-  const deploy = program.command('deploy').description('send new tasks to a version of your workers');
+  const deploy = program.command('deploy');
   withCommonOptions(
     deploy
       .command('workers')

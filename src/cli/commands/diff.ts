@@ -18,7 +18,6 @@ export function diffCommand(program: Command, execute: Execute): void {
   withCommonOptions(
     program
       .command('diff')
-      .description('compare two points of a log, or two logs')
       .argument('<id>', 'id of the task or saga, or a file of `cadre export`')
       .argument(
         '<other>',

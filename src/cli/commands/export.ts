@@ -9,19 +9,15 @@ import { reportError } from '../report-error';
 import { openSession } from '../session';
 
 export function exportCommand(program: Command, execute: Execute): void {
-  withCommonOptions(
-    program
-      .command('export')
-      .description('write the whole history of a task to standard output, as a file that needs no server')
-      .argument('<id>', 'id of the task'),
-  ).action((id: string, flags: CommonFlags) =>
-    execute(flags, async () => {
-      try {
-        return await exportTask(id, flags);
-      } catch (error) {
-        return reportError(error, new StderrOutput(true));
-      }
-    }),
+  withCommonOptions(program.command('export').argument('<id>', 'id of the task')).action(
+    (id: string, flags: CommonFlags) =>
+      execute(flags, async () => {
+        try {
+          return await exportTask(id, flags);
+        } catch (error) {
+          return reportError(error, new StderrOutput(true));
+        }
+      }),
   );
 }
 

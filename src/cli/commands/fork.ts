@@ -29,7 +29,6 @@ interface ForkFlags extends CommonFlags, WorkerFlags {
 export function forkCommand(program: Command, execute: Execute): void {
   const fork = program
     .command('fork')
-    .description('start a new task from an earlier point of an existing one')
     .argument('<id>', 'id of the task, or a file of `cadre export`')
     .option(
       '--at <point>',

@@ -9,11 +9,9 @@ import { openSession } from '../session';
 import { displayStep } from '../../core/display-names';
 
 export function inboxCommand(program: Command, execute: Execute): void {
-  withCommonOptions(
-    program
-      .command('inbox')
-      .description('list everything that waits for a person: questions, approvals and failures'),
-  ).action((flags: CommonFlags) => execute(flags, (output) => inbox(flags, output)));
+  withCommonOptions(program.command('inbox')).action((flags: CommonFlags) =>
+    execute(flags, (output) => inbox(flags, output)),
+  );
 }
 
 async function inbox(flags: CommonFlags, output: Output): Promise<number> {

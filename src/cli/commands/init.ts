@@ -41,7 +41,6 @@ const CONTAINER_FILES = { Dockerfile: 'Dockerfile', '.dockerignore': '.dockerign
 export function initCommand(program: Command, execute: Execute): void {
   program
     .command('init')
-    .description('create a small project, or add a configuration to an existing app (keeps existing files)')
     .argument('[folder]', 'folder of the project', '.')
     .option('--model', 'let the agents use a model (default in a new project: agents that need none)')
     .option('--json', 'write JSON to standard output, and everything else to standard error')

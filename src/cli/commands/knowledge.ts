@@ -39,7 +39,6 @@ interface KnowledgeFlags extends UserFlags {
 export function knowledgeCommand(program: Command, execute: Execute): void {
   const knowledge = program
     .command('knowledge')
-    .description("show the knowledge of the agents, or show, correct and delete a user's")
     .argument('[name]', 'name of an agent (default: the first one; all get the same knowledge in the end)')
     .option('--agent <name>', 'the same as [name], for an agent that is called `watch`')
     .option('--all', 'show all entries of sets, maps, logs and counters, not only the newest')

@@ -26,7 +26,6 @@ export function leaderCommand(program: Command, execute: Execute): void {
   const leader = withCommonOptions(
     program
       .command('leader')
-      .description('show the current leader, the candidates and past terms')
       .option('--watch', 'keep running and print a line for each change, until Ctrl-C'),
   ).action((flags: LeaderFlags) =>
     execute(flags, (output) => (flags.watch ? watch(flags, output) : show(flags, output))),

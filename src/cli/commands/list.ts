@@ -35,7 +35,6 @@ interface ListFlags extends CommonFlags, SelectionFlags {
 export function listCommand(program: Command, execute: Execute): void {
   withCommonOptions(
     withSelectionOptions(program.command('list'))
-      .description('list the tasks of the cadre: running ones first, then the latest')
       .option('--needs-attention', 'only tasks that wait for a person (see cadre inbox)')
       .addOption(
         new Option('--owner <user>', 'list the threads of this owner instead').conflicts([

@@ -23,7 +23,6 @@ export function logCommand(program: Command, execute: Execute): void {
   withCommonOptions(
     program
       .command('log')
-      .description('show every event of a task, or of an exported file (no server needed)')
       .argument('<id>', 'id of the task or saga, or a file of `cadre export`')
       .option('--follow', 'print new events until the task ends')
       .option('--agent <name>', 'only events of this agent')

@@ -22,7 +22,6 @@ export function resumeCommand(program: Command, execute: Execute): void {
     withWorkerOptions(
       program
         .command('resume')
-        .description('resume a task that has reached its budget, with higher limits')
         .argument('<id>', 'id of the task')
         .option(BUDGET_FLAG, `new limits in total, ${BUDGET_HELP}`)
         .option('--follow', 'print every event and the text of models as they happen')

@@ -61,7 +61,6 @@ export function runCommand(program: Command, execute: Execute): void {
   withCommonOptions(
     program
       .command('run')
-      .description('run a task of the team, and wait for its result')
       .argument(
         '[goal]',
         'name of a task, or a goal for a team with a planner (without a configuration: an example question)',

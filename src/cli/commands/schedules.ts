@@ -14,9 +14,9 @@ const OPERATIONS = [
 ] as const;
 
 export function schedulesCommand(program: Command, execute: Execute): void {
-  const schedules = withCommonOptions(
-    program.command('schedules').description('list the schedules of tasks, or apply, pause or resume them'),
-  ).configureHelp({ showGlobalOptions: true });
+  const schedules = withCommonOptions(program.command('schedules')).configureHelp({
+    showGlobalOptions: true,
+  });
   const run = (body: (session: Session, output: Output) => Promise<void>): Promise<void> => {
     const flags = schedules.opts<CommonFlags>();
     return execute(flags, async (output) => {

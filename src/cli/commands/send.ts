@@ -21,7 +21,6 @@ export function sendCommand(program: Command, execute: Execute): void {
   withCommonOptions(
     program
       .command('send')
-      .description('send a message to `receive` in the function of a task, or a text to its model agent')
       .argument('<id>', 'id of the task')
       .argument('[name]', 'name of the message')
       .argument('[data]', 'data of the message as JSON (default: null)')

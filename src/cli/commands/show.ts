@@ -58,7 +58,6 @@ export function showCommand(program: Command, execute: Execute): void {
   withCommonOptions(
     program
       .command('show')
-      .description('show one task as it is now: its steps, what they wait for, and their outputs')
       .argument('<id>', 'id of the task, batch or row')
       .option('--result', 'print the whole result of a completed task')
       .option('--step <id>', 'print the output of this step')

@@ -33,7 +33,6 @@ export function stateCommand(program: Command, execute: Execute): void {
   withCommonOptions(
     program
       .command('state')
-      .description('show one task as it was at an earlier event, also from an exported file')
       .argument('[id]', 'id of the task or saga, or a file of `cadre export`')
       .option('--at <point>', 'number of an event, a time, or `last`', 'last')
       .option('--fleet', 'show the whole cadre instead of a task: leader, agents, breakers, tasks and sagas'),

@@ -21,7 +21,6 @@ export function statusCommand(program: Command, execute: Execute): void {
   withCommonOptions(
     program
       .command('status')
-      .description('show the whole team: leader, workers, open tasks, and what waits for a person')
       .option('--watch', 'keep running and print a line for each change, until Ctrl-C'),
   ).action((flags: StatusFlags) =>
     execute(flags, (output) => (flags.watch ? watch(flags, output) : show(flags, output))),

@@ -9,11 +9,9 @@ import { choiceLines, fieldsUsage } from '../task/task-fields';
 import { omitUndefined } from '../../core/omit-undefined';
 
 export function tasksCommand(program: Command, execute: Execute): void {
-  withCommonOptions(
-    program
-      .command('tasks')
-      .description('list the tasks of the configuration and their inputs (no server needed)'),
-  ).action((flags: CommonFlags) => execute(flags, (output) => list(flags, output)));
+  withCommonOptions(program.command('tasks')).action((flags: CommonFlags) =>
+    execute(flags, (output) => list(flags, output)),
+  );
 }
 
 async function list(flags: CommonFlags, output: Output): Promise<number> {

@@ -14,7 +14,6 @@ interface VerifyFlags {
 export function verifyCommand(program: Command, execute: Execute): void {
   program
     .command('verify')
-    .description('check whether a file of `cadre export` was changed (no server needed)')
     .argument('<file>', 'the file')
     .option('--head <hash>', 'head that `cadre export` printed')
     .option('--json', 'write JSON to standard output, and everything else to standard error')

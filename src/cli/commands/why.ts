@@ -24,7 +24,6 @@ export function whyCommand(program: Command, execute: Execute): void {
   withCommonOptions(
     program
       .command('why')
-      .description('explain the output of a step by its decisions and inputs, the plan and the goal')
       .argument('<id>', 'id of the task or saga, or a file of `cadre export`')
       .argument('[step]', 'id of the step (default: explain the state of the task)'),
   ).action((id: string, step: string | undefined, flags: CommonFlags) =>

@@ -49,7 +49,6 @@ export function workerCommand(program: Command, execute: Execute): void {
   withCommonOptions(
     program
       .command('worker')
-      .description('run workflows and agents, and be a candidate for leader, until stopped')
       .addOption(
         new Option('--role <role>', 'take only this role (repeatable; default: all three)')
           .choices(ROLES)

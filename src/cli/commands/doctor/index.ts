@@ -22,13 +22,9 @@ import { withConnectionPlugins } from '../../../client/connection/connection';
 import { extendClient, keyringOf } from '../../../client/extensions/extend-client';
 
 export function doctorCommand(program: Command, execute: Execute): void {
-  withCommonOptions(
-    program
-      .command('doctor')
-      .description(
-        'check the setup and show how to fix problems; a model in CADRE_MODEL gets a few short requests, which cost some tokens',
-      ),
-  ).action((flags: CommonFlags) => execute(flags, (output) => doctor(flags, output)));
+  withCommonOptions(program.command('doctor')).action((flags: CommonFlags) =>
+    execute(flags, (output) => doctor(flags, output)),
+  );
 }
 
 async function doctor(flags: CommonFlags, output: Output): Promise<number> {

@@ -8,7 +8,7 @@ import { sagaShowCommand } from './show';
 import { sagaSweepCommand } from './sweep';
 
 export function sagaCommand(program: Command, execute: Execute): void {
-  const saga = program.command('saga').description('run steps that either all complete or are undone');
+  const saga = program.command('saga');
   const verbs = [
     sagaRunCommand,
     sagaCheckCommand,

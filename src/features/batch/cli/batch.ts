@@ -78,7 +78,6 @@ export function batchCommand(program: Command, execute: Execute): void {
   withCommonOptions(
     program
       .command('batch')
-      .description('run a task for each row of a file, or continue an interrupted batch')
       .argument(
         '<file>',
         'the rows: CSV, TSV, XLSX, JSON Lines, JSON, a folder of documents, or - for standard input',

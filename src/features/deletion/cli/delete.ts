@@ -21,7 +21,6 @@ export function deleteCommand(program: Command, execute: Execute): void {
   withCommonOptions(
     program
       .command('delete')
-      .description('delete a thread, or an ended task or batch, with its data')
       .argument('<id>', 'id of the task, batch or thread')
       .addOption(
         new Option('--kind <kind>', 'if a thread and a task have the id').choices(['task', 'thread']),
@@ -34,7 +33,6 @@ export function pruneCommand(program: Command, execute: Execute): void {
   withCommonOptions(
     program
       .command('prune')
-      .description('list or delete old tasks, batches and threads')
       .requiredOption('--older-than <age>', 'time since the last activity, such as 30d, or a date')
       .option('--yes', 'delete them (default: only list them)')
       .option('--keep-threads', 'keep threads, and remove only the recorded calls of expired turns')

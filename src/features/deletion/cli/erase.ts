@@ -23,7 +23,6 @@ export function eraseCommand(program: Command, execute: Execute): void {
   withCommonOptions(
     program
       .command('erase')
-      .description('list or delete all threads of a user')
       .requiredOption('--owner <owner>', 'the owner of the threads')
       .option(
         '--memory <field=id>',

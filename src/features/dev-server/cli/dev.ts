@@ -25,7 +25,6 @@ export function devCommand(program: Command, execute: Execute): void {
   withCommonOptions(
     program
       .command('dev')
-      .description('run the workbench, your app, and a worker that restarts when its code changes')
       .usage('[options] [-- command...]')
       .argument('[command...]', 'your app, as in: cadre dev -- next dev')
       .option('--port <port>', 'port of the workbench (default: 7400, or a free one)', wholeNumber(1, 65_535))

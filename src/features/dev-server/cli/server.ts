@@ -28,7 +28,6 @@ export function serverCommand(program: Command, execute: Execute): void {
   withCommonOptions(
     program
       .command('server')
-      .description('run a Temporal server for development, with its history on disk, until stopped')
       .option('--port <port>', 'gRPC port', wholeNumber(1, 65_535))
       .option('--ui-port <port>', 'port of the Web UI', wholeNumber(1, 65_535))
       .option(

@@ -71,7 +71,6 @@ export function evalCommand(program: Command, execute: Execute): void {
   withCommonOptions(
     program
       .command('eval')
-      .description('run a task for each row of a file, and score the results')
       .argument('<file>', 'the rows, as for cadre batch; the task does not get the column "expected"')
       .requiredOption('--task <name>', 'a task of the configuration: see cadre tasks')
       .option('--min <score>', 'exit with 1 if the score is below this number from 0 to 1', minimum)

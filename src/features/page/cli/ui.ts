@@ -20,7 +20,6 @@ export function uiCommand(program: Command, execute: Execute): void {
   withCommonOptions(
     program
       .command('ui')
-      .description('serve a page on this machine that shows the tasks, and answers their questions')
       .option('--port <port>', 'port of the workbench (default: 7400, or a free one)', wholeNumber(1, 65_535))
       .option('--url <url>', 'address under which a tunnel or proxy serves the workbench'),
   ).action((flags: UiFlags) => execute(flags, (output) => serve(flags, output)));

@@ -40,7 +40,6 @@ interface RehearseFlags
 export function rehearseCommand(program: Command, execute: Execute): void {
   const command = program
     .command('rehearse')
-    .description('try the local agents on recorded model calls, without effects')
     .argument('[id]', 'one task, turn, batch or row instead of a selection');
   withCommonOptions(
     withSelectionOptions(command)

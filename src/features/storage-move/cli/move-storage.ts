@@ -32,7 +32,6 @@ export const moveStorageCommand: AddCommand = (program, execute) => {
   withCommonOptions(
     program
       .command('move-storage')
-      .description('copy the data of a stopped team to PostgreSQL')
       .requiredOption(
         '--to <variable>',
         'name of the environment variable with the address of the database, such as DATABASE_URL',

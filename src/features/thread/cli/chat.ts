@@ -41,7 +41,6 @@ export function chatCommand(program: Command, execute: Execute): void {
   withCommonOptions(
     program
       .command('chat')
-      .description('talk to an agent; each line of the input is a message')
       .usage('[options] <agent>')
       .argument('[agent]', 'name of an agent')
       .option('--thread <id>', 'the conversation to start or continue (default: a new one)')

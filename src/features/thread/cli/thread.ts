@@ -27,7 +27,6 @@ export function threadCommand(program: Command, execute: Execute): void {
   withCommonOptions(
     program
       .command('thread')
-      .description("show a thread's jobs, import messages, or set its title")
       .argument('<id>', 'id of the thread')
       .option('--append <file>', 'a JSON list of UI messages of the AI SDK; - reads the standard input')
       .option('--trusted', 'with --append: trust the results of the imported tool calls')

@@ -22,12 +22,7 @@ import { undoBySelection } from './undo-selection';
 export function undoCommand(program: Command, execute: Execute): void {
   withCommonOptions(
     withWorkerOptions(
-      withSelectionOptions(
-        program
-          .command('undo')
-          .description('undo a completed task, turn or batch, or a selection of them')
-          .argument('[id]', 'id of the task, turn or batch'),
-      )
+      withSelectionOptions(program.command('undo').argument('[id]', 'id of the task, turn or batch'))
         .option(
           '--out <file>',
           'with a selection or --only: write a row per effect to this .csv or .tsv file',

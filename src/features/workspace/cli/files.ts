@@ -20,7 +20,6 @@ export function filesCommand(program: Command, execute: Execute): void {
   withCommonOptions(
     program
       .command('files')
-      .description('list, print or apply the changes that a task has made to a folder')
       .argument('<id>', 'id of the task, turn or row')
       .option('--step <step>', "use this step's output (default: the task's result)")
       .addOption(
