@@ -27,6 +27,26 @@ const MONEY = [
 /** @type {Guard[]} */
 const ACCESS = [
   {
+    title: 'a visitor cannot dismiss the questions of replaced turns',
+    file: 'src/features/thread/http/send-message.ts',
+    text: 'if (readOnly) return;',
+    replacement: '',
+    test: {
+      file: 'test/features/thread/http/hidden-turns.test.ts',
+      title: "a visitor leaves the question of a replaced turn open, and the owner's page dismisses it",
+    },
+  },
+  {
+    title: "a chat cannot check the approval of another chat's job",
+    file: 'src/features/thread/http/check-request.ts',
+    text: '.some((job) => job.task === task)) throw notAccepted();',
+    replacement: '.some((job) => job.task === task)) void 0;',
+    test: {
+      file: 'test/features/job/http/page.test.ts',
+      title: "a chat cannot check whether the approval of another chat's job was answered",
+    },
+  },
+  {
     title: "a visitor does not get the owner's approvals and calls",
     file: 'src/features/thread/http/ask-page.ts',
     text: 'if (readOnly) return false;',
@@ -40,10 +60,41 @@ const ACCESS = [
 ];
 
 /** @type {Guard[]} */
-const ENCRYPTION = [];
+const ENCRYPTION = [
+  {
+    title: 'require_auth refuses a server that omits its SCRAM proof',
+    file: 'src/storage/postgres/login-guard.ts',
+    text: "&& !this.hasServerProof ? 'none'",
+    replacement: "&& false ? 'none'",
+    test: {
+      file: 'test/storage/postgres/login-guard.test.ts',
+      title: 'require_auth refuses a server that begins SCRAM, and accepts the login without its proof',
+    },
+  },
+  {
+    title: 'an empty sslrootcert does not trust public authorities',
+    file: 'src/storage/postgres/client-class.ts',
+    text: "if (verifies === 'authority' && !ca)",
+    replacement: 'if (false)',
+    test: {
+      file: 'test/storage/postgres/login-guard.test.ts',
+      title: 'an empty sslrootcert is refused before the server gets a message',
+    },
+  },
+];
 
 /** @type {Guard[]} */
 const ERASURE = [
+  {
+    title: 'the preview of an erasure deletes no memory',
+    file: 'src/features/deletion/client/erase.ts',
+    text: 'if (this.options.preview) return;',
+    replacement: '',
+    test: {
+      file: 'test/features/deletion/server/erase.test.ts',
+      title: 'a preview lists a named memory, and deletes nothing',
+    },
+  },
   {
     title: 'an unfinished erasure fails',
     file: 'src/features/deletion/client/erase.ts',

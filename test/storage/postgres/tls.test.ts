@@ -12,6 +12,7 @@ import { Database } from '../../../src/storage/postgres/database';
 import { HAS_POSTGRES, runSql } from '../../support/postgres-server';
 import { run } from '../../support/stack/install';
 import { LOGIN, OWNER, Postgres } from '../../support/stack/postgres';
+import { encode, encodeLogin } from './server-messages';
 
 /** Each role has the method of its name. */
 const RULES = `host all ${LOGIN.user} 127.0.0.1/32 scram-sha-256
@@ -23,17 +24,6 @@ hostssl all trust 127.0.0.1/32 trust
 hostssl all localhost 127.0.0.1/32 cert
 host all either 127.0.0.1/32 scram-sha-256
 `;
-
-/** Returns a message of the server with the given type and content. */
-function encode(type: string, ...parts: Buffer[]): Buffer {
-  const message = Buffer.concat([Buffer.from(`${type}    `), ...parts]);
-  message.writeInt32BE(message.length - 1, 1);
-  return message;
-}
-
-function encodeLogin(code: number, text = ''): Buffer {
-  return encode('R', Buffer.from([0, 0, 0, code]), Buffer.from(text));
-}
 
 (HAS_POSTGRES ? describe : describe.skip)('a PostgreSQL server with a private authority:', () => {
   let postgres: Postgres;

@@ -338,6 +338,16 @@ test('the remains of a sender or importer that dies at any write go, and start n
   expect(lines.filter((line) => line.includes('DEAD-'))).toEqual([]);
 });
 
+test('a preview lists a named memory, and deletes nothing', async () => {
+  await client.knowledge.per('user.id', 'pia').change((all) => all.set('facts').add('FACT-pia'));
+  await chat('pia').append(said('PIA-CHAT'));
+  const memory = { field: 'user.id', id: 'pia' };
+  const listed = { threads: [{ id: 'pia/one' }], memories: [{ ...memory, wasEmpty: false }] };
+  expect(await erase('pia', { memories: [memory], preview: true })).toMatchObject(listed);
+  // The erasure still finds all that the preview has listed.
+  expect(await erase('pia', { memories: [memory] })).toMatchObject(listed);
+});
+
 test('an owner in two tenants must be named, and only named memories go', async () => {
   const context = { user: { id: 'kim' }, org: 7 };
   const remember = (field: string, id: string | number, tenant: string) =>

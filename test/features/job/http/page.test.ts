@@ -69,7 +69,7 @@ async function open(id: string, access: Partial<ChatAccess> = { approver: 'ada' 
         chat.messages.some(({ metadata }) => metadata?.notice && metadata.status === 'completed') &&
         chat.status === 'ready',
     );
-  return { chat, transport, seen, texts, reported };
+  return { chat, transport, handler, seen, texts, reported };
 }
 
 test('two tabs show the progress, the approval and one notice, which survives an edit', async () => {
@@ -125,6 +125,22 @@ test('only an approver of the same chat can answer the approval of a job', async
   await expect(transport.respond('another', approval)).rejects.toThrow('no such job');
   await until(() => guest.seen.jobs.length === 1);
   expect(guest.seen.jobs).toMatchObject([{ status: 'waiting', parts: [{ data: 3 }], approvals: [] }]);
+});
+
+test("a chat cannot check whether the approval of another chat's job was answered", async () => {
+  const { chat, transport, handler, seen } = await open('checked');
+  await chat.sendMessage({ text: 'Research' });
+  await until(() => seen.jobs[0]?.approvals.length === 1);
+  const approval = { id: seen.jobs[0]?.approvals[0]?.id ?? '', approved: true };
+  const check = async (id: string): Promise<number> => {
+    const body = JSON.stringify({ id, trigger: 'check', sent: { approval } });
+    const headers = { 'content-type': 'application/json' };
+    return (await handler(new Request('http://app.test/api/chat', { method: 'POST', headers, body }))).status;
+  };
+  expect(await check('checked')).toBe(404);
+  await transport.respond('checked', approval);
+  await until(async () => (await check('checked')) === 204);
+  expect(await check('stranger')).toBe(404);
 });
 
 test('a notice returns to the page when the user regenerates its answer', async () => {
