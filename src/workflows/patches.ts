@@ -5,8 +5,8 @@
 // oxlint-disable-next-line no-restricted-imports -- The rule sends all other workflow code to this table.
 import { patched as temporalPatched } from '@temporalio/workflow';
 
-/** The folder of a release in `test/released`, its version, or `unreleased`. */
-type Release = 'f890a82' | 'abab908d' | '9ef85176' | 'b730a9a5' | '0.4.0' | 'unreleased';
+/** The folder of a release in `test/released`, or `unreleased`. */
+type Release = 'f890a82' | 'abab908d' | '9ef85176' | 'b730a9a5' | 'd0d9f378' | 'unreleased';
 
 /** The first release with each patch. Its comment says how a history without the patch behaves. */
 const PATCHES = {
@@ -61,13 +61,13 @@ const PATCHES = {
   'show-last-write': 'b730a9a5',
 
   /** Calls of tasks with `queue` run in parallel within one task. */
-  'orders-queued-calls': '0.4.0',
+  'orders-queued-calls': 'd0d9f378',
   /** The resume of a terminated turn undoes its steps without notifying the thread. */
-  'reports-resumed-undo': '0.4.0',
+  'reports-resumed-undo': 'd0d9f378',
   /** A throttle serves its oldest steps first. Only runs with steps of several tenants record this patch. */
-  'tenants-take-turns': '0.4.0',
+  'tenants-take-turns': 'd0d9f378',
   /** The default time limit of a vote ends while a voter waits for a store. */
-  'vote-waits-for-store': '0.4.0',
+  'vote-waits-for-store': 'd0d9f378',
 } as const satisfies Record<string, Release>;
 
 /** Calls Temporal's `patched`. It records a marker and returns true, except in the replay of a history without one. */
