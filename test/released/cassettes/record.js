@@ -24,11 +24,13 @@ async function startGoogle() {
   return { url: `http://127.0.0.1:${server.address().port}`, close: () => server.close() };
 }
 
-function startScript([...replies]) {
-  return testing.ScriptedModel.start(() => {
-    const reply = replies.shift() ?? 'Done.';
+function startScript(replies) {
+  let calls = 0;
+  return testing.ScriptedModel.start((request) => {
+    const reply = typeof replies === 'function' ? replies(request) : (replies[calls++] ?? 'Done.');
     if (Array.isArray(reply))
       return { kind: 'answer', toolCalls: reply.map(([name, input]) => ({ name, input })) };
+    if (typeof reply !== 'string') return reply;
     return reply.startsWith('{') ? { kind: 'answer', output: JSON.parse(reply) } : reply;
   });
 }

@@ -5,6 +5,8 @@ import { gunzipSync } from 'node:zlib';
 import * as cadre from 'cadre';
 import * as client from 'cadre/client';
 import * as testing from 'cadre/testing';
+import * as source from '../../../src';
+import * as sourceTesting from '../../../src/testing';
 import { TemporaryFolder } from '../../support/temporary-folder';
 import { RELEASES, connectModels, listScenarios, makeKit } from './scenarios';
 
@@ -15,12 +17,27 @@ const RECORD_AGAIN = /^0\.1\.0: (last call|output with tools, compatible)/;
 
 const folder = TemporaryFolder.ofEachTest();
 
+const usedAddresses = new Set<string>();
+
+/** Cadre remembers which formats an address has refused, and the system may assign the port of an earlier cassette. */
+async function openAtNewAddress(path: string): Promise<testing.Cassette> {
+  const cassette = await testing.Cassette.open(path, { mode: 'replay' });
+  if (usedAddresses.has(cassette.openai)) {
+    await cassette.close();
+    return openAtNewAddress(path);
+  }
+  usedAddresses.add(cassette.openai);
+  return cassette;
+}
+
 /** Returns the messages of the requests that have no recording. */
-async function replay({ model, run }: Scenario, text = ''): Promise<string[]> {
-  const cassette = await testing.Cassette.open(folder.write('cassette.json', text), { mode: 'replay' });
+async function replay({ title, model, run }: Scenario, text = ''): Promise<string[]> {
+  // The build loads the MCP client with `import()`, which Jest cannot run.
+  const entries = title.startsWith('MCP') ? { cadre: source, testing: sourceTesting } : { cadre, testing };
+  const cassette = await openAtNewAddress(folder.write('cassette.json', text));
   connectModels(cassette);
   try {
-    await run(makeKit({ cadre, testing, client, model, folder: folder.path }));
+    await run(makeKit({ ...entries, client, model, folder: folder.path }));
   } catch (error) {
     if (cassette.misses.length === 0) throw error;
   } finally {

@@ -3,8 +3,9 @@ const { mkdirSync, readFileSync, symlinkSync, writeFileSync } = require('node:fs
 const { join } = require('node:path');
 const { z } = require('zod');
 const { googleModel } = require('./google-model');
+const { TEAM_SCENARIOS } = require('./team-scenarios');
 
-const RELEASES = ['0.1.0', 'f890a82', 'abab908d', '9ef85176', 'b730a9a5'];
+const RELEASES = ['0.1.0', 'f890a82', 'abab908d', '9ef85176', 'b730a9a5', 'd0d9f378'];
 const MODELS = ['openai/gpt-5-mini', 'anthropic/claude-sonnet-4-6', 'compatible/local'];
 const WORKBOOK = join(__dirname, '../../features/batch/client/fixtures/orders.xlsx');
 const order = z.object({ order: z.string() });
@@ -13,6 +14,7 @@ const FIND = ['find', { order: 'A' }];
 
 /**
  * `since`: the first release with the feature. `replies`: the model's texts or tool calls, before it answers "Done.".
+ * If models run in parallel, `replies` is a function that returns the reply to a request.
  * `run` gets the result of `makeKit`.
  */
 const SCENARIOS = {
@@ -139,6 +141,7 @@ const SCENARIOS = {
       });
     },
   },
+  ...TEAM_SCENARIOS,
 };
 
 /** Returns the scenarios of a release, once per model. */
