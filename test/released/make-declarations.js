@@ -46,6 +46,8 @@ async function main() {
   const bundle = await rollup({
     input,
     external: (id) => !/^[./]/.test(id),
+    // An unexported class of 0.4.0 refers to a type that `stripInternal` has removed.
+    shimMissingExports: true,
     plugins: [dts({ compilerOptions: { skipLibCheck: true, strict: true } })],
   });
   const { output } = await bundle.generate({ format: 'es' });

@@ -4,6 +4,8 @@ import { PEER_RANGES } from '../../src/util/peer-version';
 interface Manifest {
   readonly peerDependencies: Readonly<Record<string, string>>;
   readonly peerDependenciesMeta: Readonly<Record<string, { readonly optional?: boolean }>>;
+  /** `PEER_RANGES` of the release. Before 0.4.0, these ranges were in `peerDependencies`. */
+  readonly firstUse?: Readonly<Record<string, string>>;
 }
 
 const current = jest.requireActual<Manifest>('../../package.json');
@@ -43,8 +45,9 @@ describe.each(Object.entries(releases))('since the release %s', (commit, release
   });
 
   test('no check at first use has become narrower', () => {
+    const accepted = release.firstUse ?? release.peerDependencies;
     const narrowed = Object.entries(PEER_RANGES)
-      .filter(([name, range]) => !includesRange(range, release.peerDependencies[name] ?? range))
+      .filter(([name, range]) => !includesRange(range, accepted[name] ?? range))
       .map(([name]) => name);
     // docs/upgrading.md describes this exception.
     expect(narrowed).toEqual(commit === '9ef85176' ? ['just-bash'] : []);

@@ -1,16 +1,25 @@
 // Checks that the programs and type comparisons cover all exports of each release.
-import { readFileSync, readdirSync } from 'node:fs';
+import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import first from './0.1.0/exports.json';
 import fourth from './9ef85176/exports.json';
 import third from './abab908d/exports.json';
 import fifth from './b730a9a5/exports.json';
+import sixth from './d0d9f378/exports.json';
 import second from './f890a82/exports.json';
 
-const RELEASES = { '0.1.0': first, f890a82: second, abab908d: third, '9ef85176': fourth, b730a9a5: fifth };
+const RELEASES = {
+  '0.1.0': first,
+  f890a82: second,
+  abab908d: third,
+  '9ef85176': fourth,
+  b730a9a5: fifth,
+  d0d9f378: sixth,
+};
 
 const programs = Object.keys(RELEASES)
   .flatMap((release) => [release, `${release}/team`])
+  .filter((folder) => existsSync(join(__dirname, folder)))
   .flatMap((folder) =>
     readdirSync(join(__dirname, folder))
       .filter((name) => /\.m?[jt]s$/.test(name) && !name.endsWith('.d.ts'))
