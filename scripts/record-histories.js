@@ -93,6 +93,11 @@ async function main() {
       }),
     },
     agent('skilled', () => 7, {}, ['count']),
+    {
+      ...agent('lost', () => Promise.reject(ApplicationFailure.nonRetryable('no reply', 'Broken'))),
+      ...undoing(() => undefined),
+      skills: ['count'],
+    },
     agent('echo', (input) => input),
     agent(
       'flaky',
@@ -341,6 +346,7 @@ async function main() {
     'handed-over': { goal: 'the leader hands over', docs: 'examples/handbook' },
     'planner-retried': { goal: 'the planner fails once', docs: 'examples/handbook' },
     reassigned: { goal: 'reassign', plan: { steps: [step('a', 'unskilled')] } },
+    'replaced-undone': { goal: 'undo a replaced agent', plan: { steps: [step('a', 'lost')] } },
     'vote-quorum': { goal: 'vote', plan: { steps: [vote('a', ['yes', 'slow', 'yes'])] } },
     'vote-default-limit': { goal: 'restart', plan: { steps: [vote('a', ['handed', 'handed'])] } },
     'vote-tie': { goal: 'tie', plan: { steps: [vote('a', ['yes', 'no'])] } },

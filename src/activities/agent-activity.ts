@@ -21,7 +21,7 @@ import { AttemptKnowledge } from './knowledge/attempt-knowledge';
 import { load, loadAll, store, storeResult } from '../storage/stored-values';
 import { INLINE_MAXIMUM_BYTES, isArtifactReference } from '../core/stored';
 import { isParsed } from './attempt/parsed-values';
-import { checkToolInput } from './model-agent-mark';
+import { checkToolInput, hasWorkspace } from './model-agent-mark';
 import { partWriterOf } from './part-writer';
 import { isRefinementError, validate } from './validate';
 import { AgentCalls, SUSPENDED } from './delegation/agent-calls';
@@ -33,6 +33,10 @@ import {
 } from './attempt/run-attempt';
 import { type AttemptScope, toActivity } from './attempt/scope';
 import { readAttemptState } from './attempt/attempt-state';
+import { fitOutput, readReplacedWrites } from './attempt/replaced-work';
+import { openCallStore } from '../storage/call-places';
+import { ANSWER_STEP } from '../core/thread/turn';
+import { isTurn } from '../core/thread/turn-of-task';
 
 /** Temporal activity that runs an agent. It has the agent's name. */
 export type AgentActivity = (envelope: Envelope, request: ActRequest) => Promise<ActOutcome>;
@@ -51,7 +55,7 @@ export function runStep(
   dependencies: AgentDependencies,
 ): Promise<ActOutcome> {
   const { agents, tasks, artifacts } = dependencies;
-  const { ballot, undoes } = request;
+  const { ballot, undoes, replacement } = request;
   const refusal = isStep(envelope, request) ? undefined : READ_ONLY;
   const knowledge = new AttemptKnowledge(scope, agent, envelope, request, dependencies, refusal);
   const { learning, limits } = knowledge;
@@ -84,7 +88,14 @@ export function runStep(
         : parseRecordedInput(agent, input, undoes));
       readAttemptState(attempt.context).input = { parsed: checked, recorded: input };
       readAttemptState(attempt.context).restarted = answers && request.restarted;
-      const acting = actOn(agent, checked, attempt);
+      if (replacement !== undefined) {
+        const writes = await readReplacedWrites(
+          openCallStore(scope.rowCalls ?? stored),
+          replacement.replaced,
+        );
+        readAttemptState(attempt.context).replacement = { writes, sharedAction: replacement.sharedAction };
+      }
+      const acting = actOn(agent, checked, attempt, replacement && agents?.get(replacement.called));
       onStart();
       return delegation?.untilSuspended(acting) ?? acting;
     },
@@ -138,10 +149,12 @@ export async function runAgent(
   return actOn(agent, await checkInput(agent, input), attempt);
 }
 
+/** `called`: the agent whose step `agent` has taken over. */
 async function actOn(
   agent: AnyAgent,
   input: unknown,
   attempt: Pick<Attempt, 'context' | 'endedBy'>,
+  called?: AnyAgent,
 ): Promise<unknown> {
   let output: unknown;
   try {
@@ -152,8 +165,14 @@ async function actOn(
     throw attempt.endedBy ?? asAgentError(error);
   }
   if (attempt.endedBy !== undefined) throw attempt.endedBy;
-  if (isParsed(attempt.context, agent.output, output)) return output;
-  return validate(agent.output, output, 'AgentOutputInvalid', `The output of agent "${agent.name}"`);
+  const parsed = isParsed(attempt.context, agent.output, output)
+    ? output
+    : await validate(agent.output, output, 'AgentOutputInvalid', `The output of agent "${agent.name}"`);
+  if (called === undefined) return parsed;
+  // A thread keeps its workspace itself, so the answer of a turn lacks the one that the schema requires.
+  if (hasWorkspace(called) && isTurn(attempt.context.task) && attempt.context.step === ANSWER_STEP)
+    return parsed;
+  return fitOutput(agent, called, { returned: output, parsed });
 }
 
 /** Temporal activity that undoes the work of an agent. */

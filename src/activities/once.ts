@@ -7,6 +7,7 @@
  *    if a person chose `retry`. An attempt that is older than the intent does not call `reconcile`.
  * 3. If the action was undone, no effect starts and no outcome is returned.
  * 4. If the ledger has lost the last effect of earlier attempts, no effect starts.
+ * 5. An effect that a replaced agent has begun under the same name starts only if a person agrees.
  */
 import { randomUUID } from 'node:crypto';
 import { CadreError } from '../core/failures';
@@ -43,6 +44,9 @@ export type Once = <Result>(
   options?: OnceOptions<Result>,
 ) => Promise<Result>;
 
+/** Runs before a new effect, and throws if it must not start. Returns an outcome if that replaces the effect. */
+export type EffectCheck = (name: string) => Promise<Stored | undefined>;
+
 /** Action to which the effects belong, and the dependencies of its attempt. */
 export interface OnceScope
   extends Pick<Effect, 'action' | 'agent'>,
@@ -56,6 +60,8 @@ export interface OnceScope
   readonly onBegin?: () => Promise<void>;
   /** Absent: a lost record counts as an effect that never began. */
   readonly check?: RecordCheck | undefined;
+  /** Present if the agent has taken the step over from another. */
+  readonly checkRepeat?: EffectCheck | undefined;
   /** Called when an outcome has been recorded. */
   readonly onSettled?: () => void;
 }
@@ -161,8 +167,10 @@ class EffectRun<Result> {
     await onBegin?.();
     signal.throwIfAborted();
     const standing = await ledger.begin(this.effect, this.intent, replaces);
+    let reused: Stored | undefined;
     try {
       await this.last.check(this.effect.name, standing);
+      if (standing.kind === 'fresh') reused = await this.scope.checkRepeat?.(this.effect.name);
     } catch (error) {
       if (standing.kind === 'fresh') await ledger.withdraw(this.effect, this.intent.id);
       throw error;
@@ -170,7 +178,9 @@ class EffectRun<Result> {
     switch (standing.kind) {
       case 'fresh':
         this.scope.check?.effectBegun(this.effect.name);
-        return this.settle(await this.act());
+        return this.settle(
+          await (reused === undefined ? this.act() : load(artifacts, reused as Stored<Result>)),
+        );
       case 'done':
         this.scope.check?.effectFound(this.effect.name);
         return load(artifacts, standing.outcome as Stored<Result>);

@@ -87,9 +87,10 @@ export async function openAgent<Input, Output>(
   const inherited = context.workspace ?? turn?.workspace;
   const workspace = space && (await Workspace.open(name, space, input, transcript.context, inherited));
   const tools = new ToolRun(transcript.context, attempt, name, workspace);
+  if (per !== undefined) tools.memoryTools = MEMORY_TOOLS;
   if (attempt.restarted !== undefined) {
     const used = await listUsedTools(context.artifacts, attempt.restarted);
-    tools.usedBeforeFork = used.filter((tool) => per === undefined || !MEMORY_TOOLS.includes(tool));
+    tools.usedBeforeFork = used.filter((tool) => !tools.memoryTools.includes(tool));
   }
   const ofJobs = await jobs.open(context, workspace);
   const withJobs = ofJobs ? addTools(opened, ofJobs.tools, 'background jobs') : opened;

@@ -10,10 +10,12 @@ import { oneLine } from '../core/one-line';
 import { StepInbox } from '../storage/step-inbox';
 import { parseRowId } from '../core/rows';
 import type { SteeringState } from '../storage/transcript/entries';
+import { readAttemptState } from '../activities/attempt/attempt-state';
 
 const SHOWN_LENGTH = 500;
 
 export class Steering {
+  private readonly action: string;
   private readonly inbox: StepInbox;
   private position = -1;
   /** Number of texts that were taken or skipped. */
@@ -21,7 +23,8 @@ export class Steering {
   private due: string[] = [];
 
   constructor(private readonly context: AgentContext) {
-    this.inbox = new StepInbox(context.artifacts, context.idempotencyKey);
+    this.action = readAttemptState(context).replacement?.sharedAction ?? context.idempotencyKey;
+    this.inbox = new StepInbox(context.artifacts, this.action);
   }
 
   get state(): SteeringState {
@@ -65,7 +68,7 @@ export class Steering {
   /** Returns true if no text was ever sent to the step. */
   async isEmpty(): Promise<boolean> {
     // Another object, because a list is read by one caller at a time.
-    const { texts } = new StepInbox(this.context.artifacts, this.context.idempotencyKey);
+    const { texts } = new StepInbox(this.context.artifacts, this.action);
     return (await texts.read()).length === 0;
   }
 

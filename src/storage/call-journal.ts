@@ -101,6 +101,11 @@ export function callIndex(call: string): number {
   return Number.parseInt(call, 10);
 }
 
+/** Returns true for a tool that may write. Names with a colon are records of Cadre. Earlier releases did not record whether a tool may write. */
+export function isWrite({ kind, name, use }: CallEntry): boolean {
+  return kind === 'tool' && !name.includes(':') && (use?.exclusive ?? !use);
+}
+
 export class CallJournal {
   private readonly entries: CallEntry[] = [];
   /** Indexes of the entries of each call, by the number of their try. */

@@ -68,6 +68,9 @@ const PATCHES = {
   'tenants-take-turns': 'd0d9f378',
   /** The default time limit of a vote ends while a voter waits for a store. */
   'vote-waits-for-store': 'd0d9f378',
+
+  /** A replaced agent shares its keys and is not undone, and an agent that has delegated is not replaced. */
+  'separates-agents': 'unreleased',
 } as const satisfies Record<string, Release>;
 
 /** Calls Temporal's `patched`. It records a marker and returns true, except in the replay of a history without one. */

@@ -129,6 +129,47 @@ const EFFECTS = [
       title: 'an attempt notes the %s of a killed attempt that it has only read',
     },
   },
+  {
+    title: 'the undo of a replaced agent spares its replacement',
+    file: 'src/workflows/saga/unwinding.ts',
+    text: "task.envelope(step.id, 'undo', agent)",
+    replacement: "task.envelope(step.id, 'undo')",
+    test: { file: 'test/run/replacement.test.ts', title: 'is undone in a task with a plan' },
+  },
+  {
+    title: 'a replacement asks before it repeats a write tool',
+    file: 'src/models/tools/plan-call.ts',
+    text: ' || findReplacedCaller(tools, call) !== undefined;',
+    replacement: ';',
+    test: { file: 'test/run/replacement.test.ts', title: 'asks a person before any other call' },
+  },
+  {
+    title: 'a replacement asks before it repeats a delegate',
+    file: 'src/core/delegation/repeated-calls.ts',
+    text: 'if (state.assignments === undefined) return added;',
+    replacement: 'if (state.plan) return added;',
+    test: {
+      file: 'test/run/replacement.test.ts',
+      title: 'asks a person before its replacement calls the same delegate with another input',
+    },
+  },
+  {
+    title: 'a replacement asks before it repeats an effect of once',
+    file: 'src/activities/attempt/replaced-work.ts',
+    text: "if (earlier.kind === 'fresh') continue;",
+    replacement: 'if (earlier.kind) continue;',
+    test: { file: 'test/run/replacement.test.ts', title: 'asks a person, who answers %s' },
+  },
+  {
+    title: 'the output of a replacement matches the called agent',
+    file: 'src/activities/agent-activity.ts',
+    text: 'if (called === undefined) return parsed;',
+    replacement: 'if (agent) return parsed;',
+    test: {
+      file: 'test/run/replacement.test.ts',
+      title: 'fails the step if it does not match the schema of the called agent',
+    },
+  },
 ];
 
 module.exports = { GUARDS: [...MONEY, ...ACCESS, ...ENCRYPTION, ...ERASURE, ...EFFECTS] };

@@ -107,6 +107,7 @@ test('there is a recording for every kind of workflow', () => {
       'queue-left',
       'queue-waited',
       'reassigned',
+      'replaced-undone',
       'refused',
       'retried',
       'retries-missed',

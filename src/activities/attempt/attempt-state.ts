@@ -10,6 +10,7 @@ import type { AgentCalls } from '../delegation/agent-calls';
 import type { CallGuard, CallingAttempt } from '../breaker/call-guard';
 import type { Learning } from '../knowledge/learning';
 import type { JobAccess } from '../job-access';
+import type { ReplacedWrites } from './replaced-work';
 
 export interface AttemptState {
   /** Absent in a context that a test has made by hand. */
@@ -28,6 +29,8 @@ export interface AttemptState {
   input?: { readonly parsed: unknown; readonly recorded: unknown };
   /** Present in a fork: the work of the original task that this step may repeat. */
   restarted?: readonly RestartedAgent[] | undefined;
+  /** Present if the agent has taken the step over. `sharedAction`: the key of the step's texts from `task.say`. */
+  replacement?: { readonly writes: ReplacedWrites; readonly sharedAction: string };
   /** The ids of the conversations so far. */
   conversations?: Set<string>;
   /** The values that each schema has produced. */

@@ -65,6 +65,7 @@ import type { RecordCache } from '../../storage/record-cache';
 import { CALLS_PER_ATTEMPT } from '../../core/policy';
 import type { JobAccess } from '../job-access';
 import { makeGetterAdder } from '../../util/make-getter-adder';
+import { makeRepeatCheck } from './replaced-work';
 
 const withSignal = makeGetterAdder('signal');
 
@@ -90,6 +91,7 @@ export interface AttemptStart extends TaskGoal {
   readonly attemptsAllowed?: ActRequest['attemptsAllowed'];
   readonly perCall?: ActRequest['perCall'];
   readonly ballot?: ActRequest['ballot'];
+  readonly replacement?: ActRequest['replacement'];
   readonly resolutions?: number;
   readonly singleRetry?: number;
   /** Signal that also aborts the agent, in addition to the activity's own signal. */
@@ -519,21 +521,23 @@ export class Attempt {
   }
 
   private makeOnce(): Once {
-    const { artifacts, effects, resolutions = 0 } = this.start;
+    const { artifacts, effects, replacement, resolutions = 0 } = this.start;
     if (effects === undefined) return refuseEffect;
     const action = idempotencyKey(this.envelope);
     // The journal of a range names the actions of its rows.
     let isIndexed = this.scope.rowCalls !== undefined || ownerOfAction(action) === undefined;
+    const time = { resolutions: this.start.singleRetry ?? resolutions, attemptAt: this.scope.scheduledAt };
     return makeOnce({
       ...effects,
+      ...time,
       action,
       onBegin: async () => {
         const task = { ...teamOf(this.scope), id: this.scope.task };
         if (!isIndexed) await addToIndex(artifacts, task, { kind: 'action', action });
         isIndexed = true;
       },
-      resolutions: this.start.singleRetry ?? resolutions,
-      attemptAt: this.scope.scheduledAt,
+      checkRepeat:
+        replacement && makeRepeatCheck(replacement.replaced, effects.ledger, time, this.context.ask),
       artifacts,
       signal: this.signal,
       log: this.scope.log,

@@ -41,6 +41,7 @@ import { sourceOfFailure, withSource } from '../../core/source/error-source';
 import type { RowCallRecords } from '../attempt/scope';
 import { outageOf } from '../../core/store-outage';
 import { telemetry } from '../telemetry/telemetry';
+import { separatesAgents } from '../../core/task/replacement';
 
 export interface LocalRunOptions {
   /** Waits for the key that a called task has added to the state. Absent for a row, which cannot take one. */
@@ -129,7 +130,10 @@ export class LocalActions {
     }
     const resumes = now.kind === 'scheduled';
     if (!resumes && now.kind !== 'suspended' && !this.isApproved(step)) return;
-    if (!resumes) this.record({ type: 'stepScheduled', step: id, agent, term: this.state.term });
+    if (!resumes) {
+      const rules = separatesAgents(this.state, step) && { separatesAgents: true as const };
+      this.record({ type: 'stepScheduled', step: id, agent, term: this.state.term, ...rules });
+    }
     const { act, policy } = this.agent(agent);
     const isSingle = this.options.retries === 'never';
     const [limits, ofCalls] = splitPerCall(
@@ -240,14 +244,15 @@ export class LocalActions {
   /** Runs the compensation of `entry`, or continues it. */
   async undo(entry: StackEntry, stop: Ending, work: Work): Promise<void> {
     const { step } = entry;
-    const reason = stop.kind === 'completed' ? discardReason(this.state, step) : undoReason(this.state, stop);
+    const reason =
+      stop.kind === 'completed' ? discardReason(this.state, entry) : undoReason(this.state, stop);
     const one = stepToUndo(this.state, entry, reason);
     const { compensate: other } = one.planned;
     const agent = this.undoerOf(entry);
     const { act, compensate, policy } = this.agent(agent);
     const resumes = this.state.compensations?.find((begun) => sameEntry(begun, entry))?.kind === 'running';
     if (!resumes) this.record({ type: 'compensationScheduled', ...entry, outcome: one.undoes.outcome });
-    const envelope = this.envelope(step, 'undo');
+    const envelope = this.envelope(step, 'undo', entry.agent);
     await this.retry<unknown>(work, {
       key: undoKey(this.state, entry),
       id: undoStep(step),
@@ -331,8 +336,8 @@ export class LocalActions {
     throw new CadreError('AgentUnknown', `The task has no policy for the agent "${name}"`);
   }
 
-  private envelope(step: string, kind: Envelope['kind']): Envelope {
-    const envelope = makeEnvelope(this.state, step, kind);
+  private envelope(step: string, kind: Envelope['kind'], agent?: string): Envelope {
+    const envelope = makeEnvelope(this.state, step, kind, agent);
     const budget = this.options.batch?.budget;
     return budget === undefined ? envelope : { ...envelope, budget };
   }

@@ -13,12 +13,13 @@ import type { Compensation } from '../../core/task/compensation-stack';
 import { type TaskState, actorOf } from '../../core/task/state';
 import type { Output } from '../output';
 import { displayAgent, displayStep } from '../../core/display-names';
+import { listResultCompensations } from '../../core/task/replacement';
 
 const INSTRUCTION_MAXIMUM_LENGTH = 60;
 
 /** Returns the table of steps, with calls indented below their caller. `stateOf` describes a step that is not suspended. */
 export function stepTable(state: TaskState, stateOf: (step: string) => string): string[][] {
-  const compensations = new Map(state.compensations?.map((one) => [one.step, one]));
+  const compensations = new Map(listResultCompensations(state).map((one) => [one.step, one]));
   const rows = inCallOrder(state).map((step) => [
     `${'  '.repeat(callersOf(state, step.id).length)}${displayStep(step.id)}`,
     displayAgent(actorOf(state, step), step),

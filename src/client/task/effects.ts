@@ -7,9 +7,10 @@ import { isRecord } from '../../core/json';
 import { PERSON } from '../../core/names';
 import type { Step } from '../../core/task/plan';
 import { type TaskState, actorOf, policyOf, rootOfStep, stepState } from '../../core/task/state';
-import { type CallEntry, CallJournal } from '../../storage/call-journal';
+import { CallJournal, isWrite } from '../../storage/call-journal';
 import type { CallStore } from '../../storage/call-places';
 import { mapConcurrently } from '../../util/map-concurrently';
+import { listReplacedAgents } from '../../core/task/replacement';
 
 /** A step, or a call of a write tool in a step. */
 export interface Effect {
@@ -36,29 +37,37 @@ export async function listEffects(state: TaskState, calls: CallStore): Promise<E
       fate: kind === 'undone' ? kind : kind === 'skipped' ? 'stays' : 'undoable',
     };
   });
-  const covered = new Set(stacked.map(({ step }) => step));
-  const others = (state.plan?.steps ?? []).filter(
-    ({ id, agent, run, wait }) =>
-      !covered.has(id) && agent !== undefined && agent !== PERSON && !run && !wait,
+  const covered = new Set(stacked.map(({ step, name }) => `${step} ${name}`));
+  const others = (state.plan?.steps ?? [])
+    .filter(({ agent, run, wait }) => agent !== undefined && agent !== PERSON && !run && !wait)
+    .flatMap((step) => listAgents(state, step).map((agent) => ({ step, agent })))
+    .filter(({ step, agent }) => !covered.has(`${step.id} ${agent}`));
+  const staying = await mapConcurrently(others, READS_AT_ONCE, ({ step, agent }) =>
+    listStaying(state, step, agent, calls),
   );
-  const staying = await mapConcurrently(others, READS_AT_ONCE, (step) => listStaying(state, step, calls));
   return [...stacked, ...staying.flat()];
 }
 
+function listAgents(state: TaskState, step: Step): string[] {
+  return [...listReplacedAgents(state, step.id).map(({ agent }) => agent), actorOf(state, step)];
+}
+
 /** A model agent has effects only through its tools and delegates. */
-async function listStaying(state: TaskState, step: Step, calls: CallStore): Promise<Effect[]> {
+async function listStaying(state: TaskState, step: Step, name: string, calls: CallStore): Promise<Effect[]> {
   const now = stepState(state, step.id);
-  const name = actorOf(state, step);
-  if (now.kind === 'waiting') return [];
-  if (now.kind === 'completed' && policyOf(state, name)?.perCall === undefined)
+  const isCurrent = name === actorOf(state, step);
+  if (isCurrent && now.kind === 'waiting') return [];
+  if (isCurrent && now.kind === 'completed' && policyOf(state, name)?.perCall === undefined)
     return now.skipped === undefined ? [{ step: step.id, kind: 'step', name, fate: 'stays' }] : [];
-  const journal = await openJournalOf(state, step, calls);
+  const journal = await openJournalOf(state, step, calls, name);
   const writes = journal.begun.filter(isWrite);
   const hasMemory = journal.begun.some((entry) => entry.name === memoryRecordName(name));
   const effects: Effect[] = [];
   for (const entry of new Map(writes.map((one) => [one.call, one])).values()) {
     const record = await journal.recall(entry.call);
-    const fate = hasMemory ? fateOfMemoryCall(state, step, entry.name) : 'stays';
+    // The list has this write already, under the agent that has made it.
+    if (isRecord(record?.result) && 'reused' in record.result) continue;
+    const fate = hasMemory ? fateOfMemoryCall(state, { step: step.id, isCurrent }, entry.name) : 'stays';
     const effect = { step: step.id, kind: 'tool', name: entry.name, fate } as const;
     if (isRecord(record?.result) && 'output' in record.result) effects.push(effect);
     else if (record === undefined && fate === 'stays' && !(await journal.isMarkedUnpaid(entry)))
@@ -68,18 +77,17 @@ async function listStaying(state: TaskState, step: Step, calls: CallStore): Prom
 }
 
 /** The tools of a memory change only knowledge, which a task saves if it completes. An undo restores no forgotten fact. */
-function fateOfMemoryCall(state: TaskState, { id }: Step, tool: string): Effect['fate'] {
+function fateOfMemoryCall(
+  state: TaskState,
+  { step, isCurrent }: { readonly step: string; readonly isCurrent: boolean },
+  tool: string,
+): Effect['fate'] {
   if (tool !== 'remember' && tool !== 'forget') return 'stays';
   const hasFailed = ['failed', 'compensated', 'cancelled'].includes(state.phase.kind);
-  if (hasFailed || isDiscarded(state, id)) return 'undone';
+  if (hasFailed || !isCurrent || isDiscarded(state, step)) return 'undone';
   if (tool === 'forget') return 'stays';
   if (state.takenBack && state.savesUndone) return state.savesUndone === 'all' ? 'undone' : 'stays';
   return state.saves?.some(({ target }) => userOfTarget(target) !== undefined) ? 'undoable' : 'stays';
-}
-
-/** Names with a colon are records of Cadre. Earlier releases did not record whether a tool may write. */
-export function isWrite({ kind, name, use }: CallEntry): boolean {
-  return kind === 'tool' && !name.includes(':') && (use?.exclusive ?? !use);
 }
 
 /** Reads the entries of the calls that an agent has begun in the step. Default: its current agent. */
@@ -89,7 +97,7 @@ export async function openJournalOf(
   calls: CallStore,
   agent = actorOf(state, step),
 ): Promise<CallJournal> {
-  const action = idempotencyKey({ root: rootOfStep(state, step.id), step: step.id, kind: 'act' });
+  const action = idempotencyKey({ root: rootOfStep(state, step.id, agent), step: step.id, kind: 'act' });
   const journal = new CallJournal(calls, action, agent);
   await journal.open();
   return journal;

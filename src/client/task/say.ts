@@ -5,10 +5,9 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { MESSAGE_ID } from '../../core/delegation/waits';
-import { idempotencyKey } from '../../core/envelope';
 import { CadreError, inputInvalid } from '../../core/failures';
 import { defaultListeners, stepRefusal, taskRefusal } from '../../core/task/steering-listeners';
-import { type TaskState, rootOfStep, stepState } from '../../core/task/state';
+import { type TaskState, stepState } from '../../core/task/state';
 import { isTurn } from '../../core/thread/turn-of-task';
 import { linkToOwner, ownerOfRoot } from '../../storage/owner-folder';
 import { fromRecord, toRecord } from '../../storage/record-list';
@@ -19,6 +18,7 @@ import { isNotFound } from '../connection/grpc-status';
 import { type TaskDescription, describeTask } from './task-description';
 import type { TaskSource, TaskTarget } from './task-source';
 import { pollFor } from '../../util/waiting';
+import { sharedActionOf } from '../../core/task/replacement';
 
 /** Options of `task.say`. */
 export interface SayOptions {
@@ -63,8 +63,7 @@ export async function say(
   const state = await plannedState(source, task);
   const name = nameSaidIdRecord(state.root, id);
   const earlier = await artifacts.recall(name);
-  const actionOf = (step: string): string =>
-    idempotencyKey({ root: rootOfStep(state, step), step, kind: 'act' });
+  const actionOf = (step: string): string => sharedActionOf(state, step);
   const inboxOf = (step: string): StepInbox => new StepInbox(artifacts, actionOf(step));
   const claimId = async (): Promise<Uint8Array> => {
     const step = chooseStep(task, state, options.step);

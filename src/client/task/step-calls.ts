@@ -72,7 +72,7 @@ export async function readMarkedCalls(
   if (agent === undefined) return [];
   const journal = new CallJournal(
     options.store ?? artifacts,
-    idempotencyKey({ root: rootOfStep(state, step), step, kind: 'act' }),
+    idempotencyKey({ root: rootOfStep(state, step, agent), step, kind: 'act' }),
     agent,
     undefined,
     options.cache,

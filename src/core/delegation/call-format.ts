@@ -25,9 +25,9 @@ export function formatWait({ message, until }: Wait, format: FormatTime = utc): 
   return until === undefined ? what : `${what} until ${format(until)}`;
 }
 
-/** Returns the reason for which a fork asks before a call. Empty without an `earlier` step. */
+/** Returns the reason for which a fork or a replacement asks before a call. Empty without an `earlier` step. */
 export function formatRepeat(earlier: string | undefined): string {
-  return earlier === undefined ? '' : `, because it may repeat ${displayStep(earlier)} of the original task`;
+  return earlier === undefined ? '' : `, because it may repeat the earlier call ${displayStep(earlier)}`;
 }
 
 /** Describes a suspended step, a running map, or a call that a fork has not matched. Returns undefined for any other step. */

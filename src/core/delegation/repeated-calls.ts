@@ -1,10 +1,10 @@
 /**
- * Keeps a fork from repeating a completed call of its original. A model may word the same request differently, and only
+ * Keeps a fork from repeating a call of its original, and a replacement from repeating one of the failed agent. A model may word the same request differently, and only
  * a person can tell that from a new request.
  */
 import { PERSON } from '../names';
 import type { Step } from '../task/plan';
-import { type TaskState, agentOf, planStep, policyOf, stepState } from '../task/state';
+import { type TaskState, agentOf, assignmentOf, planStep, policyOf, stepState } from '../task/state';
 import { callersOf } from './call-tree';
 
 /** Returns the completed calls of agents that a fork has not made again. `added`: the calls that it makes now. */
@@ -20,22 +20,48 @@ export function listUnmatchedCalls(state: TaskState, added: readonly Step[] = []
   );
 }
 
-/** Returns the new calls of the step `by`, with an approval on each one that may repeat an unmatched call. */
+/** Returns the new calls of the step `by`, with an approval on each one that may repeat an earlier call. */
 export function guardRepeatedCalls(state: TaskState, by: string, added: readonly Step[]): readonly Step[] {
+  return guardReplacement(state, by, guardFork(state, by, added));
+}
+
+function guardReplacement(state: TaskState, by: string, added: readonly Step[]): readonly Step[] {
+  if (state.assignments === undefined) return added;
+  const callers = [by, ...callersOf(state, by).map(({ id }) => id)];
+  const staying = new Map(
+    callers.flatMap((id) => Object.entries(assignmentOf(state, id)?.stayingCalls ?? {})),
+  );
+  return added.map((step) => {
+    const earlier = staying.get(step.agent ?? '');
+    return earlier !== undefined && startsAgent(state, step) ? withRepeatApproval(step, earlier) : step;
+  });
+}
+
+function guardFork(state: TaskState, by: string, added: readonly Step[]): readonly Step[] {
   const caller = state.guardsRepeats && planStep(state, by);
   if (caller === undefined) return added;
   const unmatched = listUnmatchedCalls(state, added);
   const callers = [caller, ...callersOf(state, caller.id)];
   return added.map((step) => {
-    if (step.vote !== undefined || step.run || step.wait || step.call === undefined) return step;
-    if (stepState(state, step.id).kind === 'completed') return step;
+    if (!startsAgent(state, step)) return step;
     const earlier = unmatched.find(({ agent, map }) => agent === step.agent && map?.task === step.map?.task);
     const isFromModel = [step, ...callers].some(({ call }) => call?.place !== undefined);
     // The code of an agent may pass on a model's text too. A task's function gets only recorded results.
     const mayVary = isFromModel || (callers.some(({ run }) => !run) && mayHaveEffect(state, earlier));
     if (earlier === undefined || !mayVary) return step;
-    return { ...step, approval: step.approval ?? {}, call: { ...step.call, mayRepeat: earlier.id } };
+    return withRepeatApproval(step, earlier.id);
   });
+}
+
+/** Returns false for votes, called tasks and waits, and for a call that gets the result of a completed step. */
+function startsAgent(state: TaskState, step: Step): boolean {
+  if (step.vote !== undefined || step.run || step.wait) return false;
+  return stepState(state, step.id).kind !== 'completed';
+}
+
+function withRepeatApproval(step: Step, earlier: string): Step {
+  if (step.vote !== undefined || step.call === undefined) return step;
+  return { ...step, approval: step.approval ?? {}, call: { ...step.call, mayRepeat: earlier } };
 }
 
 /** Returns true if the step may have had an effect: it is a pivot, or there is a way to undo it. */

@@ -59,13 +59,13 @@ export interface CallOrigin {
   readonly after: number;
   /** The first step whose untrusted output may be in the input. */
   readonly untrusted?: string;
-  /** Present if the call is left from before a fork or a retry. It counts only if the caller makes it again. */
+  /** Present if the call is left from before a fork, a retry or a replacement. It counts only if the caller makes it again. */
   readonly spare?: true;
   /** Present if a spare call failed before its row was corrected. The call in its place gets its id and keys. */
   readonly correctable?: true;
   /** Present if the called task has `queue`. Such calls run one at a time. */
   readonly queued?: true;
-  /** Present if a fork asks before the call: the id of the original's completed step that it may repeat. */
+  /** Present if a fork or a replacement asks before the call: the id of the earlier step that it may repeat. */
   readonly mayRepeat?: string;
 }
 

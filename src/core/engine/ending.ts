@@ -2,12 +2,22 @@
 import { wallTimeReached } from '../budget/budget';
 import type { Stored } from '../stored';
 import { failureInfo } from '../failure-info';
-import { CadreError, type FailureInfo } from '../failures';
+import { CadreError, type FailureInfo, type FailureType } from '../failures';
 import type { Step } from '../task/plan';
-import { type StepState, type TaskState, actorOf, mustComplete, resultOf, stepState } from '../task/state';
+import {
+  type StepState,
+  type TaskState,
+  actorOf,
+  assignmentOf,
+  mustComplete,
+  resultOf,
+  stepState,
+} from '../task/state';
 import { CANCELLED, finalFailure } from './step-failure';
-import { callersOf, isClosed, subtreeOf } from '../delegation/call-tree';
+import { callStep, callersOf, isClosed, subtreeOf } from '../delegation/call-tree';
 import { uncaughtCall } from '../delegation/call-results';
+import type { StackEntry } from '../task/compensation-stack';
+import { isReplaced } from '../task/replacement';
 
 /** A step whose failure fails its task. */
 export interface FailedStep {
@@ -108,12 +118,24 @@ export function undoReason(state: TaskState, stop: Stop): FailureInfo {
 }
 
 /** Returns the reason for the compensation of a step that a completing task has discarded. */
-export function discardReason(state: TaskState, step: string): FailureInfo {
-  for (const id of [step, ...callersOf(state, step).map((caller) => caller.id)]) {
+export function discardReason(state: TaskState, entry: StackEntry): FailureInfo {
+  const ids = [entry.step, ...callersOf(state, entry.step).map((caller) => caller.id)];
+  for (const id of ids) {
     const now = stepState(state, id);
     if (now.kind === 'failed') return now.failure;
   }
-  return CANCELLED;
+  const takenOver = isReplaced(state, entry)
+    ? entry.step
+    : ids.map((id) => findReplacedCaller(state, id)).find(Boolean);
+  if (takenOver === undefined) return CANCELLED;
+  const message = `Agent "${assignmentOf(state, takenOver)?.agent}" has taken over the step "${takenOver}"`;
+  return { type: 'StepFailed' satisfies FailureType, message };
+}
+
+/** Returns the id of the step whose replaced agent has made the call `id`. */
+function findReplacedCaller(state: TaskState, id: string): string | undefined {
+  const call = callStep(state, id)?.call;
+  return call?.spare && assignmentOf(state, call.by)?.stayingCalls ? call.by : undefined;
 }
 
 /** Returns the output of the step that is the result of a completed task from `defineTask`. */

@@ -6,7 +6,7 @@
  * 2. Each decision reads the whole plan, so a plan may grow while it runs.
  * 3. No step starts after a failure or a cancellation. Running steps end before anything is undone.
  * 4. A task completes only if each of its steps has completed, or if its own code or a caller gave up the step.
- *    Such steps and their calls are undone first.
+ *    Such steps and their calls are undone first, and so is the work of replaced agents.
  */
 import { type StackEntry, UndoOrder } from '../task/compensation-stack';
 import { type Step, stepNeeds } from '../task/plan';
@@ -15,6 +15,7 @@ import { type Ending, type Stop, endingOf, stopOf, type Driver, stepsOf } from '
 import { findBlockedCalls } from './queued-calls';
 import { type StepAction, stepAction } from './step-action';
 import { isClosed, isDiscarded } from '../delegation/call-tree';
+import { isReplaced } from '../task/replacement';
 
 export type Action =
   | StepAction
@@ -41,8 +42,9 @@ export function nextActions(state: TaskState, driver: Driver): readonly Action[]
   if (actions.length > 0 || isBusy) return actions;
   const ending = stop ?? endingOf(state);
   const { stack = [] } = state;
-  const entries =
-    ending.kind === 'completed' ? stack.filter(({ step }) => state.calls && isDiscarded(state, step)) : stack;
+  const isGivenUp = (entry: StackEntry): boolean =>
+    isReplaced(state, entry) || (state.calls !== undefined && isDiscarded(state, entry.step));
+  const entries = ending.kind === 'completed' ? stack.filter(isGivenUp) : stack;
   const undo = undoAction(state, new UndoOrder(entries));
   return [undo === undefined ? { kind: 'end', ending } : { ...undo, stop: ending }];
 }

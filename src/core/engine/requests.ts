@@ -17,6 +17,7 @@ import {
   planStep,
   resolutionsOf,
   rootOfStep,
+  rootOfWork,
   stepState,
   storedAnswersTo,
   undoStep,
@@ -29,11 +30,26 @@ import { callerState } from '../delegation/call-tree';
 import { listLatestLearned } from '../task/learned';
 import type { MapCall } from '../delegation/types';
 import type { MapRequest } from '../delegation/map';
+import { describeReplacement } from '../task/replacement';
 
-export function makeEnvelope(state: TaskState, step: string, kind: Envelope['kind']): Envelope {
+/** `agent`: the agent whose work it is, or whose work is undone. Default: the step's current agent. */
+export function makeEnvelope(
+  state: TaskState,
+  step: string,
+  kind: Envelope['kind'],
+  agent?: string,
+): Envelope {
   const { term, budget } = state;
   const spending = budget === undefined ? {} : { budget: spendingOf(budget) };
-  return { root: rootOfStep(state, step), step, kind, term, version: 1, ...spending, ...scopeOf(state) };
+  return {
+    root: rootOfWork(state, { step, kind }, agent),
+    step,
+    kind,
+    term,
+    version: 1,
+    ...spending,
+    ...scopeOf(state),
+  };
 }
 
 /** Returns the request for the next attempt of `step`. */
@@ -61,7 +77,13 @@ export function actRequest(
     ...(isUndoable(state, { step: id, agent }) ? { undoable: true } : {}),
     ...retryFields(state, id),
     ...(answers.length === 0 ? {} : { answers }),
-    ...omitUndefined({ handedBack, logged, learned, knowledgeOf }),
+    ...omitUndefined({
+      handedBack,
+      logged,
+      learned,
+      knowledgeOf,
+      replacement: describeReplacement(state, step),
+    }),
     ...omitUndefined({ storedAnswers: storedAnswersTo(state, id), room: estimateRoom(state, id) }),
   };
 }

@@ -1,9 +1,10 @@
 /** Decides whether the failure of a step is final. */
-import { callsOf, isClosed } from '../delegation/call-tree';
+import { isClosed } from '../delegation/call-tree';
 import type { FailureInfo, FailureType } from '../failures';
 import { neverBegan } from '../task/compensation-stack';
 import { type AgentStep, type Step, hasAgent } from '../task/plan';
 import { type TaskState, assignmentOf, isUnwinding, stepState } from '../task/state';
+import { keepsAgentForCalls } from '../task/replacement';
 
 export const CANCELLED: FailureInfo = { type: 'Cancelled', message: 'Cancelled' };
 
@@ -36,8 +37,7 @@ export function finalFailure(state: TaskState, step: Step, reassigns: boolean): 
  * if a budget is used up, or if an effect that cannot be undone may have happened.
  */
 function mayBeAssigned(state: TaskState, step: AgentStep, failure: FailureInfo): boolean {
-  // Another agent could not continue the calls of a caller.
-  if (!hasAgent(step) || callsOf(state, step.id).length > 0) return false;
+  if (!hasAgent(step) || keepsAgentForCalls(state, step.id)) return false;
   const assignments = triedAgents(state, step).length - (assignmentOf(state, step.id)?.fellBack ?? 0);
   return (
     !isUnwinding(state) &&

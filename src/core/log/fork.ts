@@ -21,6 +21,7 @@ import { rewindCalls } from '../delegation/rewind';
 import { isClosed } from '../delegation/call-tree';
 import { mapBatchId } from '../delegation/map';
 import { scopeOf } from '../task-scope';
+import { listReplacedAgents } from '../task/replacement';
 
 /**
  * Values that a fork changes, by path: `goal`, or a field of a step that is not completed, such as
@@ -135,12 +136,15 @@ function listRestarted(
   undone: ReadonlySet<string>,
 ): TaskState['restarted'] {
   const own = (original.plan?.steps ?? []).flatMap((planned) => {
-    const [step, agent] = [planned.id, actorOf(original, planned)];
-    const isModel = policyOf(original, agent)?.steerable === true;
+    const step = planned.id;
+    if (stepState(fork, step).kind === 'completed') return [];
+    const action = idempotencyKey({ root: rootOfStep(original, step), step, kind: 'act' });
     const isUndone = undone.has(step) && mayHaveEffect(original, planned);
-    if (!isModel || isUndone || !hasStarted(original, step) || stepState(fork, step).kind === 'completed')
-      return [];
-    return [{ step, agent, action: idempotencyKey({ root: rootOfStep(original, step), step, kind: 'act' }) }];
+    const current =
+      hasStarted(original, step) && !isUndone ? [{ agent: actorOf(original, planned), action }] : [];
+    return [...listReplacedAgents(original, step), ...current]
+      .filter(({ agent }) => policyOf(original, agent)?.steerable === true)
+      .map((one) => ({ step, ...one }));
   });
   const all = [...(original.restarted ?? []), ...own];
   return all.length === 0 ? undefined : all;

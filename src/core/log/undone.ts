@@ -8,27 +8,30 @@ import { isDiscarded } from '../delegation/call-tree';
 import { withCallers, rewindCalls } from '../delegation/rewind';
 import { endingOf } from '../engine/ending';
 import { MAP_WORKFLOW } from '../names';
+import { isReplaced, listResultCompensations } from '../task/replacement';
 
 /**
  * Returns the steps that a task in `state` has undone or will undo. If a person skipped a compensation, the
  * effect stays in place, so its step is not included. A skipped map is included, because its other rows were undone.
  */
 export function undoneSteps(state: TaskState): ReadonlySet<string> {
-  const { stack = [], compensations = [], undoneMaps = [], phase } = state;
+  const { undoneMaps = [], phase } = state;
   // The task that resumes a terminated task undoes its steps.
   const unwinds = isUnwinding(state) || (phase.kind === 'terminated' && !mustComplete(state));
   if (!unwinds) return new Set(undoneMaps);
-  const skipped = compensations
+  const skipped = listResultCompensations(state)
     .filter(({ kind, agent }) => kind === 'skipped' && agent !== MAP_WORKFLOW)
     .map(({ step }) => step);
   // A task that has its result undoes only the steps that it gave up.
   const completes =
     !state.takenBack &&
-    state.calls !== undefined &&
+    (state.calls !== undefined || state.stack?.some((entry) => isReplaced(state, entry)) === true) &&
     state.cancellation === undefined &&
     phase.kind !== 'terminated' &&
     endingOf(state).kind === 'completed' &&
     phase.kind !== 'compensated';
+  // The undo of a replaced agent leaves the step's result in place.
+  const stack = (state.stack ?? []).filter((entry) => !isReplaced(state, entry));
   const entries = completes ? stack.filter(({ step }) => isDiscarded(state, step)) : stack;
   return new Set([
     ...entries.map(({ step }) => step).filter((step) => !skipped.includes(step)),

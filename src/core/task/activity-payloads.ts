@@ -42,6 +42,21 @@ export interface RestartedAgent {
   readonly action: string;
 }
 
+/** @internal An agent that had a step before its current one. `action`: its idempotency key. */
+export interface ReplacedAgent {
+  readonly agent: string;
+  readonly action: string;
+}
+
+/** @internal The facts for an agent that has taken a step over. */
+export interface Replacement {
+  /** The agent in the plan. The output must match its schema. */
+  readonly called: string;
+  readonly replaced: readonly ReplacedAgent[];
+  /** The step's key for all of its agents, under which it gets the texts of `task.say`. */
+  readonly sharedAction: string;
+}
+
 /** Second argument of an agent's activity. */
 export interface ActRequest extends StepInputs {
   /**
@@ -83,6 +98,10 @@ export interface ActRequest extends StepInputs {
   readonly logged?: Logged;
   /** @internal Present in a fork: the work of the original task that this step may repeat. */
   readonly restarted?: readonly RestartedAgent[];
+  /** @internal Present if the agent has taken the step over. */
+  readonly replacement?: Replacement;
+  /** @internal Repeats the field of `stepScheduled` for the log. */
+  readonly separatesAgents?: true;
   /** Present if the calls of a model are at or near a limit. */
   readonly room?: CallRoom;
   /** Present if the task shares knowledge: the latest steps whose changes this one sees. */

@@ -172,7 +172,14 @@ export type TaskEvent =
       readonly usage?: Usage;
     }
   | { readonly type: 'assignFailed'; readonly step: string; readonly failure: FailureInfo }
-  | { readonly type: 'stepScheduled'; readonly step: string; readonly agent: string; readonly term: number }
+  | {
+      readonly type: 'stepScheduled';
+      readonly step: string;
+      readonly agent: string;
+      readonly term: number;
+      /** @internal Present if the rules of `replacement.ts` apply to this attempt. */
+      readonly separatesAgents?: true;
+    }
   | { readonly type: 'stepStarted'; readonly step: string; readonly attempt: number; readonly worker: string }
   /**
    * Earlier attempts failed. `attempts`: their number. `failure`: the last failure, if the server reports it.

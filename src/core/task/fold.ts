@@ -16,7 +16,14 @@ import { QUESTION_CHANGES } from './fold/questions';
 import { SAVE_CHANGES } from './fold/saves';
 import { STEP_CHANGES } from './fold/steps';
 import { VOTE_CHANGES } from './fold/votes';
-import { INITIAL_TASK_STATE, type TaskState, mayBeCancelled, planStep, stepState } from './state';
+import {
+  INITIAL_TASK_STATE,
+  type TaskState,
+  assignmentOf,
+  mayBeCancelled,
+  planStep,
+  stepState,
+} from './state';
 import { usageReport } from './usage';
 import type { FailureType } from '../failures';
 import { assertNever } from '../json';
@@ -137,7 +144,10 @@ export function restoreStep(state: TaskState, step: string, before: TaskState): 
   );
   const restored = withStack(orderOf(before, step) ? state : withoutView(state, step), stack);
   if (planStep(before, step) === undefined) return withoutStep(restored, step);
-  return settleCalls(withStep(restored, step, stepState(before, step), copied), step, copied);
+  const assignment = assignmentOf(before, step);
+  const assignments = assignment && copied(restored.assignments, step, assignment);
+  const withKeys = { ...restored, ...omitUndefined({ assignments }) };
+  return settleCalls(withStep(withKeys, step, stepState(before, step), copied), step, copied);
 }
 
 /** Returns the state without a step that was just added. */

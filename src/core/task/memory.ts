@@ -19,6 +19,7 @@ import type { VoteOutcome } from './vote';
 import { orderOf } from './learned';
 import { type StepOrder, isChangesReference } from './step-changes';
 import { callStep, isDiscarded } from '../delegation/call-tree';
+import { isReplaced } from './replacement';
 
 /** Argument of the local activity `remember`. */
 export interface RememberRequest {
@@ -196,7 +197,7 @@ function addStep(
 ): void {
   const done = stepState(state, step.id);
   if (done.kind !== 'completed') return;
-  const undone = state.compensations?.some((one) => one.step === step.id) ?? false;
+  const undone = state.compensations?.some((one) => one.step === step.id && !isReplaced(state, one)) ?? false;
   if (step.vote !== undefined) {
     const decided =
       undone || done.skipped !== undefined ? undefined : voteOperation(task, step.id, done.output);

@@ -672,9 +672,9 @@ function requestedEvent(
       return { type: 'aggregateRequested', term };
     case 'act': {
       const ballot = readBallotStep(step);
-      return ballot === undefined
-        ? { type: 'stepScheduled', step, agent, term }
-        : { type: 'ballotRequested', ...ballot, agent, term };
+      if (ballot !== undefined) return { type: 'ballotRequested', ...ballot, agent, term };
+      const { separatesAgents } = (request ?? {}) as Partial<ActRequest>;
+      return { type: 'stepScheduled', step, agent, term, ...omitUndefined({ separatesAgents }) };
     }
     case 'undo': {
       const { outcome, undoes } = (request ?? {}) as Partial<CompensateRequest & ActRequest>;

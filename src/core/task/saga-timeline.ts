@@ -274,7 +274,7 @@ class TimelineBuilder {
       state: 'waiting',
       attempts: 0,
       ...((planned?.vote ?? planned?.wait ?? planned?.run) === undefined
-        ? { key: idempotencyKey({ root: rootOfStep(this.state, step), step, kind: act }) }
+        ? { key: idempotencyKey({ root: rootOfStep(this.state, step, agent), step, kind: act }) }
         : {}),
     };
   }

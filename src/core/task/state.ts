@@ -21,6 +21,7 @@ import type { TaskScope } from '../task-scope';
 import type { QueueState } from './queue';
 import type { SaveState } from './save-state';
 import type { LearningState } from './step-changes';
+import type { Envelope } from '../envelope';
 
 /** The phase of a task. */
 export type TaskPhase =
@@ -63,7 +64,12 @@ export type StepState =
   | ({ readonly kind: 'refused' } & Refusal)
   /** The step waits for its calls, a timer or a message. It occupies no worker. */
   | { readonly kind: 'suspended'; readonly handedBack?: HandedBack }
-  | { readonly kind: 'scheduled'; readonly decisions?: Stored<readonly Decision[]> }
+  | {
+      readonly kind: 'scheduled';
+      readonly decisions?: Stored<readonly Decision[]>;
+      /** @internal Present if another agent may take the step over, although it has calls. */
+      readonly replaceable?: true;
+    }
   | {
       readonly kind: 'voting';
       readonly ballots: readonly CastBallot[];
@@ -86,7 +92,12 @@ export type StepState =
       /** Reason that a person gave for continuing without the step. The output is then null. */
       readonly skipped?: string;
     }
-  | { readonly kind: 'failed'; readonly failure: FailureInfo }
+  | {
+      readonly kind: 'failed';
+      readonly failure: FailureInfo;
+      /** @internal As for `scheduled`. */
+      readonly replaceable?: true;
+    }
   /** The step ran out of attempts. A person has to decide. */
   | { readonly kind: 'parked'; readonly failure: FailureInfo }
   | { readonly kind: 'cancelled' };
@@ -210,6 +221,10 @@ export interface Assignment {
   readonly before: readonly string[];
   /** Number of reassignments by breaker fallbacks, not by the leader. Default 0. */
   readonly fellBack?: number;
+  /** @internal The agents with their own idempotency keys. The others share those of the step. */
+  readonly ownKeys?: readonly string[];
+  /** @internal The calls of previous agents that no undo takes back: the id of one step per called agent. */
+  readonly stayingCalls?: Readonly<Record<string, string>>;
 }
 
 /** The state before the first event. */
@@ -258,7 +273,10 @@ export function actorOf(state: TaskState, step: Step): string {
 }
 
 /** Returns the last reassignment of a step, or undefined if the step still has the agent from the plan. */
-export function assignmentOf({ assignments = {} }: TaskState, step: string): Assignment | undefined {
+export function assignmentOf(
+  { assignments = {} }: Pick<TaskState, 'assignments'>,
+  step: string,
+): Assignment | undefined {
   return Object.hasOwn(assignments, step) ? assignments[step] : undefined;
 }
 
@@ -285,12 +303,33 @@ export function lastSingleRetry(state: TaskState, step: string): number {
   return state.resolutions?.[singleRetryKey(step)] ?? resolutionsOf(state, step);
 }
 
-/** Returns the root of the idempotency keys of `step`, which may also be a ballot. */
-export function rootOfStep({ root, reruns }: Pick<TaskState, 'root' | 'reruns'>, step: string): string {
+/** Returns the root of the idempotency keys of `agent` in `step`, which may also be a ballot. Default: its current agent. */
+export function rootOfStep(state: KeyState, step: string, agent?: string): string {
+  const shared = sharedRootOfStep(state, step);
+  const assignment = assignmentOf(state, step);
+  if (assignment?.ownKeys === undefined) return shared;
+  const actor = agent ?? assignment.agent;
+  return assignment.ownKeys.includes(actor) ? `${shared}~${actor}` : shared;
+}
+
+/** Returns the root of an action or of its undo as {@link rootOfStep} does, or that of the leader's work on a step. */
+export function rootOfWork(
+  state: KeyState,
+  { step, kind }: Pick<Envelope, 'step' | 'kind'>,
+  agent?: string,
+): string {
+  return kind === 'act' || kind === 'undo' ? rootOfStep(state, step, agent) : sharedRootOfStep(state, step);
+}
+
+/** Returns the root of the agents of `step` that do not have their own keys. */
+export function sharedRootOfStep({ root, reruns }: KeyState, step: string): string {
   if (reruns === undefined) return root;
   const [id = ''] = step.split('/');
   return Object.hasOwn(reruns, id) ? `${root}~${reruns[id]}` : root;
 }
+
+/** The fields that decide the idempotency keys. */
+export type KeyState = Pick<TaskState, 'root' | 'reruns' | 'assignments'>;
 
 /** Returns people's answers to `step`. */
 export function answersTo({ answers = {} }: TaskState, step: string): readonly GivenAnswer[] {

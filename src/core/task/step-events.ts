@@ -11,12 +11,13 @@ import { type TaskState, mustComplete, pivotPassed, planStep, policyOf } from '.
 import { usageField } from '../usage';
 import { omitUndefined } from '../omit-undefined';
 import { PERSON } from '../names';
-import { callStep, callersOf, callsOf } from '../delegation/call-tree';
+import { callStep, callersOf } from '../delegation/call-tree';
 import { callsProblem, selectFittingCalls } from '../delegation/call-limits';
 import type { MapOutcome } from '../delegation/map';
 import { guardRepeatedCalls } from '../delegation/repeated-calls';
 import type { RecordedField } from '../recorded';
 import { countOf } from '../count-of';
+import { keepsAgentForCalls } from './replacement';
 
 /** Returns the events of an attempt that returned: its step completes, or waits for its calls. */
 export function outcomeEvents(state: TaskState, step: string, outcome: ActOutcome): TaskEvent[] {
@@ -138,7 +139,7 @@ function isPlainQuestion(state: TaskState, id: string): boolean {
 
 /**
  * Returns the events of a step that the breaker of `agent` refused: the step waits, goes to the fallback
- * agent, or fails. A pivot that may have had an effect, and a caller, keep their agent. After a short refusal, such as a
+ * agent, or fails. A pivot that may have had an effect, and code that has called others, keep their agent. After a short refusal, such as a
  * provider's requested pause, the step always waits.
  */
 export function refusalEvents(
@@ -156,7 +157,7 @@ export function refusalEvents(
   if (onOpen === 'fail') {
     return [failureEvent(state, step, refusal.began ? { ...failure, began: true } : failure, refusal)];
   }
-  const stays = (planStep(state, step)?.kind === 'pivot' && begun) || callsOf(state, step).length > 0;
+  const stays = (planStep(state, step)?.kind === 'pivot' && begun) || keepsAgentForCalls(state, step);
   if (stays || policyOf(state, onOpen.fallback) === undefined) return [wait];
   return [{ type: 'stepFellBack', step, agent: onOpen.fallback, from: agent, ...refusal }];
 }

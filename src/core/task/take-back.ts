@@ -1,8 +1,8 @@
 /** The undo of a completed task. It is the next task in the chain `ID.resume`, and starts with the last state. */
-import { isDiscarded } from '../delegation/call-tree';
 import type { FailureInfo } from '../failures';
 import type { TaskEvent } from './event';
 import type { TaskState } from './state';
+import { isDiscardedEntry } from './replacement';
 
 /** `running` includes an undo that waits for a lock or a person, and one that was terminated. */
 export type UndoStatus = 'running' | 'done';
@@ -31,7 +31,7 @@ export function takenBackState({
 
 /** Leaves out the steps that the task had undone itself before it completed. */
 export function countUndone(state: TaskState): UndoResult {
-  const kinds = (state.compensations ?? []).filter(({ step }) => !isDiscarded(state, step));
+  const kinds = (state.compensations ?? []).filter((one) => !isDiscardedEntry(state, one));
   const count = (wanted: string): number => kinds.filter(({ kind }) => kind === wanted).length;
   return { undone: count('undone'), skipped: count('skipped') + (state.savesUndone === 'skipped' ? 1 : 0) };
 }

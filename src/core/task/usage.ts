@@ -12,7 +12,8 @@ import {
   assignmentOf,
   isOpen,
   planStep,
-  rootOfStep,
+  type KeyState,
+  rootOfWork,
   stepState,
 } from './state';
 import { type ModelUsage, addUsage } from '../usage';
@@ -165,11 +166,13 @@ export interface UsageRecords {
 }
 
 /** Returns where the calls of a key in {@link TaskState.usage} are recorded. */
-export function recordsOf(state: Pick<TaskState, 'root' | 'reruns'>, key: string): UsageRecords {
+export function recordsOf(state: KeyState, key: string): UsageRecords {
   const { kind, actor, step } = readKey(key);
   const of = LEADER_WORK.some((work) => work === kind) ? 'leader' : 'step';
+  // The actor of an undo by another agent is `UNDOER/AGENT`.
+  const root = rootOfWork(state, { step, kind }, actor.split('/').at(-1));
   return {
-    action: idempotencyKey({ root: rootOfStep(state, step), step, kind }),
+    action: idempotencyKey({ root, step, kind }),
     agent: of === 'leader' ? 'leader' : actor,
     of,
     step,

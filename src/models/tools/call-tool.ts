@@ -48,6 +48,8 @@ import type {
   ToolStepOutput,
   WorkspaceResult,
 } from './tool-types';
+import type { Ask } from '../../activities/ask';
+import { findReplacedCaller, warnOfReplaced } from './replaced-writes';
 
 interface RunningCall extends PlannedCall {
   /** Resolves to true if a person must approve the call. */
@@ -122,11 +124,17 @@ async function approve(
   running.stopWorking();
   await tools.waitForOthers();
   await tools.browser?.waitForBrowser();
-  const asking = use.mayRepeat ? { ...context, ask: warnOfRepeat(context.ask) } : context;
+  const asking = use.mayRepeat ? { ...context, ask: addRepeatWarning(tools, call, context.ask) } : context;
   if (use.cause !== undefined) return approveAfterUntrusted(asking, request, use.cause);
   if (use.hasApproval || use.mayRepeat) return approveCall(asking, request, running.isAfterUntrusted);
   await approveWrite(context, call.name, running.sent);
   return undefined;
+}
+
+function addRepeatWarning(tools: ToolRun, call: ToolCall, ask: Ask): Ask {
+  const replaced = findReplacedCaller(tools, call);
+  const isOfFork = replaced === undefined || tools.usedBeforeFork.includes(call.name);
+  return isOfFork ? warnOfRepeat(ask) : warnOfReplaced(ask, replaced);
 }
 
 /** Returns the record of an earlier attempt, or runs the call and records it. */
@@ -170,7 +178,8 @@ async function approveAndRun(
   running: RunningCall,
   own: Pick<ToolContext, 'ask' | 'stream'>,
 ): Promise<Ran> {
-  const { call, request, use, workspace, learning, limit } = running;
+  const { call, request, use, workspace, learning, limit, reused } = running;
+  if (reused !== undefined) return reused;
   // No person is asked about a call that cannot run.
   if (limit !== undefined && (await running.isApprovalNeeded)) return { limit };
   const decisions: Decision[] = [];

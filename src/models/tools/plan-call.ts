@@ -5,10 +5,11 @@ import type { StoredFolder } from '../../core/stored-folder';
 import type { BegunTool, ToolNames } from '../../storage/transcript/entries';
 import type { ToolSlot } from '../loop/open-step';
 import type { ToolApproval, ToolApprovalRequest } from './tool-approval';
-import { keepTypes } from './tool-names';
+import { keepTypes, splitName } from './tool-names';
 import type { ToolRun } from './tool-run';
-import type { ToolCall, ToolRights } from './tool-types';
+import type { Ran, ToolCall, ToolRights } from './tool-types';
 import { isRestrictedWrite } from './trust';
+import { findReplacedCaller, findReplacedResult } from './replaced-writes';
 
 export interface PlannedCall {
   readonly call: ToolCall;
@@ -24,6 +25,8 @@ export interface PlannedCall {
   readonly use: BegunTool;
   /** A person must approve the call if one of them applies. */
   readonly rules: readonly ToolApproval[];
+  /** The record of the same call by a replaced agent. The tool then does not run. */
+  readonly reused: Ran | undefined;
   readonly isAfterUntrusted: boolean;
   /** The version of the workspace before the call. */
   readonly workspace: StoredFolder | undefined;
@@ -46,6 +49,8 @@ export function planCall(tools: ToolRun, call: ToolCall): PlannedCall | { readon
   const sent = tools.sentInputs.get(toolCallId) ?? input;
   const { id, asker, first } = begun ?? tools.namer.next(tools.agent, name, input, sent, position);
   if (slot !== undefined) slot.names = { id, asker, first };
+  const [, number] = splitName(id);
+  const reused = findReplacedResult(tools, call, input, number - 1);
   return {
     call,
     request: { tool: name, toolCallId, input },
@@ -53,7 +58,9 @@ export function planCall(tools: ToolRun, call: ToolCall): PlannedCall | { readon
     slot,
     position,
     use: { ...terms, id, asker, first },
-    rules,
+    // A reused call does not run, so it needs no approval.
+    rules: reused === undefined ? rules : [],
+    reused,
     isAfterUntrusted: trust.hasRead,
     workspace: tools.workspace?.version,
   };
@@ -72,15 +79,18 @@ interface PlannedApproval {
 }
 
 function planApproval(
-  { name, rights, approval }: ToolCall,
+  call: ToolCall,
   input: unknown,
   slot: ToolSlot | undefined,
-  { trust, usedBeforeFork }: ToolRun,
+  tools: ToolRun,
 ): PlannedApproval {
+  const { name, rights, approval } = call;
+  const { trust, usedBeforeFork } = tools;
   const { effect = 'write', trusted = false } = rights;
   const own = listOwnRules(rights, approval);
   const isRestricted = isRestrictedWrite(rights) && trust.hasRead;
-  const mayRepeat = effect === 'write' && usedBeforeFork.includes(name);
+  const wasUsed = usedBeforeFork.includes(name) || findReplacedCaller(tools, call) !== undefined;
+  const mayRepeat = effect === 'write' && wasUsed;
   const today = isRestricted || mayRepeat ? [true] : own;
   if (slot?.begun?.asks !== undefined) {
     // The function's first result is recorded. Without a record, a person decides.

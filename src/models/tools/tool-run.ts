@@ -43,6 +43,8 @@ export class ToolRun {
   sentInputs = new Map<string, string>();
   /** In a fork, the tools that the agent has run in the original task. */
   usedBeforeFork: readonly string[] = [];
+  /** The tools of a user's memory, if the agent has one. */
+  memoryTools: readonly string[] = [];
   /** Called when the function of a tool has ended, before its result is recorded. */
   onReturn: (() => void) | undefined;
   /** True once a call was refused because the task has no room for more steps. */
@@ -117,6 +119,11 @@ export class ToolRun {
   /** Returns true if the result of a call of the latest answer contains no untrusted text. */
   isTrusted(toolCallId: string, { trusted = false }: ToolRights): boolean {
     return trusted && !this.distrusted.has(toolCallId);
+  }
+
+  /** Returns true for a tool of the workspace or the memory. A failed agent leaves none of their changes behind. */
+  isDroppedWithAgent(tool: string): boolean {
+    return this.memoryTools.includes(tool) || this.workspace?.has(tool) === true;
   }
 
   get hasEnded(): boolean {

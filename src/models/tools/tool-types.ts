@@ -115,6 +115,8 @@ export interface Ran extends SourceField, RecordedOutput {
   readonly refusal?: string;
   /** Present if the call may run, and does so as a step. */
   readonly step?: true;
+  /** Present if the tool did not run, because a replaced agent had made the same call. */
+  readonly reused?: true;
   /** Present if the call does not run, because its step would exceed a limit of the task. */
   readonly limit?: CallLimit;
   readonly decisions?: readonly Decision[];

@@ -133,7 +133,7 @@ export interface BegunTool extends ToolNames {
   readonly hasApproval?: true;
   /** Present if the call asks only because of untrusted text: the origin of that text. */
   readonly cause?: string;
-  /** Present if the call asks because it may repeat a write of a fork's original. */
+  /** Present if the call asks because it may repeat a write of a fork's original, or of a replaced agent. */
   readonly mayRepeat?: true;
   /** Present if equal calls must not share an answer. */
   readonly exclusive?: true;

@@ -42,9 +42,9 @@ import type { HumanInput } from '../task/human-input';
 import { handingBackMissed } from '../task/missed-retries';
 import { retryPolicy } from '../task/retry-policy';
 import type { TaskRecord } from '../task/task-record';
-import { isDiscarded } from '../../core/delegation/call-tree';
 import { storedActivityId } from '../opaque-ids';
 import { runMap } from '../run/map-step';
+import { isDiscardedEntry } from '../../core/task/replacement';
 
 type CompensateActivities = Record<
   string,
@@ -60,7 +60,7 @@ export type InputOfUndoing = (step: Step, undoes: UndoneStep) => Promise<unknown
 /** The steps to undo, and why. */
 interface Unwinding {
   readonly includes: (entry: StackEntry) => boolean;
-  readonly reasonOf: (step: string) => FailureInfo;
+  readonly reasonOf: (entry: StackEntry) => FailureInfo;
   readonly inputOf: InputOfUndoing | undefined;
   /** Progress of the compensations that were handed back, by step. */
   readonly handedBack: Map<string, HandedBack>;
@@ -87,8 +87,8 @@ export async function unwind(
 }
 
 /**
- * Undoes failed and cancelled steps that the workflow continued without, and their calls. Called before the workflow
- * completes.
+ * Undoes failed and cancelled steps that the workflow continued without, their calls, and the work of replaced agents.
+ * Called before the workflow completes.
  */
 export async function undoGivenUp(
   task: TaskRecord,
@@ -96,8 +96,8 @@ export async function undoGivenUp(
   inputOf?: InputOfUndoing,
 ): Promise<void> {
   // No step is running any more, so this includes steps that were cancelled while they waited.
-  const includes = ({ step }: StackEntry) => isDiscarded(task.state, step);
-  const reasonOf = (step: string): FailureInfo => discardReason(task.state, step);
+  const includes = (entry: StackEntry): boolean => isDiscardedEntry(task.state, entry);
+  const reasonOf = (entry: StackEntry): FailureInfo => discardReason(task.state, entry);
   if (task.state.stack?.some(includes))
     await runCompensations(task, humanInput, { includes, reasonOf, inputOf });
 }
@@ -148,7 +148,7 @@ async function prepared(
   const batch: Prepared[] = [];
   let bytes = 0;
   for (const entry of entries) {
-    const { planned, undoes } = stepToUndo(task.state, entry, unwinding.reasonOf(entry.step));
+    const { planned, undoes } = stepToUndo(task.state, entry, unwinding.reasonOf(entry));
     const { compensate } = planned;
     // An error in this code is a bug in the workflow. History has no event of this compensation yet, so the
     // task can be retried.
@@ -208,7 +208,7 @@ function undoByOwnAgent(task: TaskRecord, one: Prepared): Promise<unknown> | und
   };
   return handingBackMissed(
     request,
-    (activities[name] as CompensateActivities[string])(task.envelope(step.id, 'undo'), request),
+    (activities[name] as CompensateActivities[string])(task.envelope(step.id, 'undo', agent), request),
   );
 }
 
@@ -217,7 +217,7 @@ function undoByOtherAgent(task: TaskRecord, agent: string, one: Prepared): Promi
   const { planned: step, input, madeByCode, handedBack } = one;
   return callAgent(task.state, step, {
     agent,
-    envelope: task.envelope(step.id, 'undo'),
+    envelope: task.envelope(step.id, 'undo', one.undoes.agent),
     activityId: undoStep(step.id),
     instruction: undoInstruction(step),
     request: {

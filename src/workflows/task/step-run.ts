@@ -33,6 +33,8 @@ import { withRecheck } from '../run/timers';
 import { carriesWaits, isDraining } from './draining';
 import { callsOf } from '../../core/delegation/call-tree';
 import { jsonBytes } from '../../core/json';
+import { separatesAgents } from '../../core/task/replacement';
+import { patched } from '../patches';
 
 /** A step whose question and checkpoint are larger keeps its slot. This limits the size of the state. */
 const SLOTLESS_MAXIMUM_BYTES = 2048;
@@ -52,6 +54,9 @@ export interface StepSlots {
   /** Lets the scheduler decide again. */
   notify(): void;
 }
+
+/** The fields of an attempt that both its event and its request have. */
+type AttemptRules = Pick<ActRequest, 'separatesAgents'>;
 
 interface Approval {
   /** Hash of the approved input. */
@@ -139,9 +144,9 @@ export class StepRun {
         // The attempt of a pivot ignores cancellations. So check here for one that arrived while another
         // agent was being assigned.
         if (this.isCancelled()) await CancellationScope.current().cancelRequested;
-        const { before, historyLength } = this.begin();
+        const { before, historyLength, rules } = this.begin();
         try {
-          this.succeeded(await this.shieldPastPivot(() => this.call()));
+          this.succeeded(await this.shieldPastPivot(() => this.call(rules)));
           if (this.now().kind === 'suspended') return undefined;
         } catch (error) {
           this.ended(error, before, historyLength);
@@ -341,20 +346,23 @@ export class StepRun {
     }
   }
 
-  /** Records the start of an attempt. Returns the previous state and the length of the history. */
-  private begin(): { before: TaskState; historyLength: number } {
+  /** Records the start of an attempt. Returns the previous state, the length of the history, and the attempt's rules. */
+  private begin(): { before: TaskState; historyLength: number; rules: AttemptRules } {
     const before = this.task.before(this.step.id);
     this.addToPlan();
+    const separates = separatesAgents(this.task.state, this.step) && patched('separates-agents');
+    const rules: AttemptRules = separates ? { separatesAgents: true } : {};
     this.task.record({
       type: 'stepScheduled',
       step: this.step.id,
       agent: this.agent(),
       term: this.task.state.term,
+      ...rules,
     });
-    return { before, historyLength: workflowInfo().historyLength };
+    return { before, historyLength: workflowInfo().historyLength, rules };
   }
 
-  private call(): Promise<ActOutcome> {
+  private call(rules: AttemptRules): Promise<ActOutcome> {
     const { id, instruction } = this.step;
     const agent = this.agent();
     const limit = this.task.clocks.remainingLimit(this.task.state, id, Date.now());
@@ -367,7 +375,7 @@ export class StepRun {
       envelope: this.task.envelope(id, 'act'),
       activityId: id,
       instruction,
-      request: this.request(),
+      request: { ...this.request(), ...rules },
     });
   }
 

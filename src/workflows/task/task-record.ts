@@ -65,8 +65,8 @@ export class TaskRecord {
     this.fold = new TaskFold(restoreStep(this.state, step, before));
   }
 
-  envelope(step: string, kind: Envelope['kind']): Envelope {
-    return makeEnvelope(this.state, step, kind);
+  envelope(step: string, kind: Envelope['kind'], agent?: string): Envelope {
+    return makeEnvelope(this.state, step, kind, agent);
   }
 
   /**

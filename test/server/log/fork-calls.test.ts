@@ -71,7 +71,7 @@ async function playFork(before: Answers, after: Answers, answer?: string) {
   return play(after, () => cadre.client.fork(id, { at: { number } }), answer);
 }
 
-const QUESTION: unknown = expect.stringMatching(/because it may repeat .+ of the original task/);
+const QUESTION: unknown = expect.stringMatching(/because it may repeat the earlier call /);
 
 test('a fork reuses each completed call once, in any order, and then runs new calls', async () => {
   const [small, large, delegate] = [use('refund', 'a'), use('refund', 'b'.repeat(2000)), use('payer', 'c')];

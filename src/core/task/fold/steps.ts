@@ -29,9 +29,11 @@ import {
 } from './changes';
 import { withFailure, withoutFailure } from './failures';
 import { uncaughtCall } from '../../delegation/call-results';
-import { callersOf, isDiscarded, openCalls } from '../../delegation/call-tree';
+import { callersOf, openCalls } from '../../delegation/call-tree';
 import { firstCharacters } from '../../one-line';
 import { withLearned, withViewFixed } from '../learned';
+import { isDiscardedEntry, isReplaceableCaller } from '../replacement';
+import { assignedTo, withOwnKeys } from './replacements';
 
 export const STEP_CHANGES: Changes<
   | 'stepAdded'
@@ -57,13 +59,7 @@ export const STEP_CHANGES: Changes<
     const known = { ...withTerm(state, term), policies: { [agent]: policy, ...state.policies } };
     return assignedTo(known, step, agent, assignmentOf(state, step)?.fellBack ?? 0, put);
   },
-  stepScheduled: (state, event, put) =>
-    withStep(
-      withViewFixed(onStack(withTerm(state, event.term), event), event.step),
-      event.step,
-      { kind: 'scheduled' },
-      put,
-    ),
+  stepScheduled: scheduled,
   decisionsRecorded: (state, { step, decisions }, put) => {
     const before = stepState(state, step);
     return before.kind === 'scheduled' ? withStep(state, step, { ...before, decisions }, put) : state;
@@ -97,6 +93,15 @@ export const STEP_CHANGES: Changes<
   stepCancelled: (state, { step }, put) => withStep(state, step, { kind: 'cancelled' }, put),
 };
 
+function scheduled(state: TaskState, event: TaskEvent & { type: 'stepScheduled' }, put: Put): TaskState {
+  const { step, term } = event;
+  const separated = event.separatesAgents && planStep(state, step);
+  const withKeys = separated ? withOwnKeys(state, separated) : state;
+  const next = withViewFixed(onStack(withTerm(withKeys, term), event), step);
+  const isReplaceable = separated !== undefined && isReplaceableCaller(state, separated);
+  return withStep(next, step, { kind: 'scheduled', ...(isReplaceable && { replaceable: true }) }, put);
+}
+
 function onStack(state: TaskState, { step, agent }: StackEntry): TaskState {
   if (!isUndoable(state, { step, agent })) return state;
   // A caller may run while its call starts, but is undone after it.
@@ -112,23 +117,6 @@ function withRefusal(state: TaskState, { step, began }: { step: string; began?: 
   return next.attempted?.[step] === true ? next : offStack(next, step);
 }
 
-/** Returns the state in which the step waits for `agent` to start it. */
-function assignedTo(state: TaskState, step: string, agent: string, count: number, put: Put): TaskState {
-  const planned = planStep(state, step)?.agent;
-  const last = assignmentOf(state, step);
-  const before = last === undefined ? [planned ?? ''] : [...last.before, last.agent];
-  const assignment = { agent, before, ...(count === 0 ? {} : { fellBack: count }) };
-  const given: TaskState = {
-    ...withoutFailure(state, step),
-    assignments: put(state.assignments, step, assignment),
-  };
-  const { [step]: _begun, ...attempted } = given.attempted ?? {};
-  const { attempted: _before, ...rest } = given;
-  // `attempted` is about the current agent only, so clear it for the new one.
-  const anew: TaskState = Object.keys(attempted).length === 0 ? rest : { ...rest, attempted };
-  return withStep(anew, step, { kind: 'waiting' }, put);
-}
-
 /**
  * Completes a step. A completed pivot removes all completed steps from the stack. It also discards a
  * cancellation that arrived while the pivot ran.
@@ -142,7 +130,7 @@ function completed(
   const next = withoutAnswers(withStep(withLearned(state, step, end.knowledge), step, end, put), step);
   if (planStep(state, step)?.kind !== 'pivot') return next;
   const phase: TaskPhase = next.phase.kind === 'cancelling' ? { kind: 'running' } : next.phase;
-  const givenUp = (next.stack ?? []).filter((entry) => isDiscarded(next, entry.step));
+  const givenUp = (next.stack ?? []).filter((entry) => isDiscardedEntry(next, entry));
   const { cancellation: _discarded, ...rest } = next;
   return withStack({ ...rest, phase }, givenUp);
 }
@@ -171,7 +159,11 @@ function failed(
       }
     : failure;
   const undone = next.attempted?.[step] === true ? next : offStack(next, step);
-  const after = withStep(withFailure(undone, { step }), step, { kind: 'failed', failure: kept }, put);
+  // The failure of a delegate is no fault of its caller, so another caller would not help.
+  const isReplaceable =
+    'replaceable' in stepState(state, step) && uncaughtCall(state, { id: step }, failure) === undefined;
+  const end: StepState = { kind: 'failed', failure: kept, ...(isReplaceable && { replaceable: true }) };
+  const after = withStep(withFailure(undone, { step }), step, end, put);
   // An expired approval can no longer be answered, so leave its phase.
   return after.phase.kind === 'awaitingApproval' ? withPhaseOfQuestions(after) : after;
 }

@@ -25,6 +25,7 @@ import { mapConcurrently } from '../../../util/map-concurrently';
 import { type BatchTotals, NO_ROWS, rowTaskId } from '../../../core/rows';
 import { lastState } from '../../../client/task/last-state';
 import { JournalStates, omitCalls } from './journal-states';
+import { listResultCompensations } from '../../../core/task/replacement';
 
 /** A row that has run some of its steps and has not ended. */
 export interface HalfDoneRow {
@@ -236,7 +237,9 @@ export function halfDoneRow(
   { facts, state, hasOpenEffects }: RowState,
 ): HalfDoneRow | undefined {
   const undone = new Set(
-    state.compensations?.filter(({ kind }) => kind === 'undone').map(({ step }) => step),
+    listResultCompensations(state)
+      .filter(({ kind }) => kind === 'undone')
+      .map(({ step }) => step),
   );
   const stands = (step: string): boolean => !undone.has(step);
   const completed = Object.keys(state.steps).filter(

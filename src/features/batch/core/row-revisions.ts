@@ -5,6 +5,7 @@ import { CANCELLED } from '../../../core/engine/step-failure';
 import { canonicalJson } from '../../../core/json';
 import { type Plan, stepNeeds } from '../../../core/task/plan';
 import { type TaskState, isUnsettled } from '../../../core/task/state';
+import { listResultCompensations } from '../../../core/task/replacement';
 
 /** Returns true if a result of an earlier generation still counts. Otherwise the row runs again. */
 export function keepsResult(result: RowRecord, range: RowRange, { keepsFailed }: BatchInput): boolean {
@@ -31,7 +32,9 @@ export function removedRecord(row: number): RowRecord {
 /** Returns the steps that have completed or were interrupted, and were not undone. Waits and an unfinished `run` have no effects. */
 export function standingSteps(state: TaskState): string[] {
   const undone = new Set(
-    state.compensations?.filter(({ kind }) => kind === 'undone').map(({ step }) => step),
+    listResultCompensations(state)
+      .filter(({ kind }) => kind === 'undone')
+      .map(({ step }) => step),
   );
   return (state.plan?.steps ?? [])
     .filter(({ id, wait }) => !undone.has(id) && wait === undefined)

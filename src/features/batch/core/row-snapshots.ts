@@ -17,6 +17,8 @@ import { CANCELLED } from '../../../core/engine/step-failure';
 import { canonicalJson } from '../../../core/json';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { withoutSaved } from '../../../core/task/learned';
+import type { Compensation } from '../../../core/task/compensation-stack';
+import { isReplaced } from '../../../core/task/replacement';
 
 /** Returns the event that replaces the state of a row. */
 export function resumedEvent(snapshot: TaskState): TaskEvent & { type: 'taskResumed' } {
@@ -111,7 +113,7 @@ export function restart(
   const reruns = new Map(Object.entries(before.reruns ?? {}));
   for (const id of renewed) reruns.set(id, (reruns.get(id) ?? 0) + 1);
   // Effects that still stand are undone if the row fails again.
-  const stack = before.stack?.filter(({ step }) => !renewed.has(step)) ?? [];
+  const stack = before.stack?.filter((entry) => !renewed.has(entry.step) && !isReplaced(before, entry)) ?? [];
   const snapshot: TaskState = {
     ...planned,
     policies: { ...before.policies, ...planned.policies },
@@ -162,12 +164,15 @@ function keptCalls(
   };
 }
 
-/** Returns the undone steps and their dependants. A completed step whose compensation was skipped still stands. */
+/**
+ * Returns the undone steps and their dependants. A completed step still stands if its compensation was skipped, or
+ * concerned a replaced agent.
+ */
 function renewedSteps(before: TaskState, { plan }: TaskState, outdated: readonly string[]): Set<string> {
   const { compensations = [], steps } = before;
-  const undone = compensations.filter(
-    ({ kind, step }) => kind !== 'skipped' || steps[step]?.kind !== 'completed',
-  );
+  const stands = (one: Compensation): boolean =>
+    steps[one.step]?.kind === 'completed' && (one.kind === 'skipped' || isReplaced(before, one));
+  const undone = compensations.filter((one) => !stands(one));
   const renewed = withCallers(before, new Set([...undone.map(({ step }) => step), ...outdated]));
   // The loop also visits the steps that it adds.
   for (const id of renewed) {

@@ -42,7 +42,7 @@ export function makeReadOnlyContext(source: ContextSource): AgentContext {
   const { step, signal, log } = source;
   const { inputs, work, task } = step;
   const { instruction, caller, conversation, workspace } = inputs;
-  const envelope = makeEnvelope(task.state, work.step, 'act');
+  const envelope = makeEnvelope(task.state, work.step, 'act', work.actor);
   return {
     ...goalFields(inputs),
     ...scopeFields(envelope),

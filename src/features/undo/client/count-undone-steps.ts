@@ -10,12 +10,13 @@ import { resumeId } from '../../../core/names';
 import { type TaskState, rootOfStep } from '../../../core/task/state';
 import { type UndoResult, countUndone } from '../../../core/task/take-back';
 import { jobOfStep } from '../core/job-of-step';
+import { listResultCompensations } from '../../../core/task/replacement';
 
 /** `undo`: the id of the workflow that has undone a task. */
 export async function countUndoneSteps(temporal: Client, undo: string): Promise<UndoResult> {
   const state = await lastState(temporal, undo);
   let { undone, skipped } = countUndone(state);
-  for (const { step, kind } of state.compensations ?? []) {
+  for (const { step, kind } of listResultCompensations(state)) {
     const inner =
       kind === 'undone' && !isDiscarded(state, step) ? await countInner(temporal, state, step) : undefined;
     if (inner === undefined) continue;

@@ -51,7 +51,7 @@ async function findRefusingAgent(
     if (agent === undefined) continue;
     const request = compensate ? undoRequest(state, step, compensate.input) : compensateRequest(state, step);
     try {
-      await checkUndoRequest(agent, makeEnvelope(state, entry.step, 'undo'), request, artifacts);
+      await checkUndoRequest(agent, makeEnvelope(state, entry.step, 'undo', entry.agent), request, artifacts);
     } catch (error) {
       if (failureInfo(error).type === 'AgentInputInvalid') return displayAgent(agent.name);
       throw error;

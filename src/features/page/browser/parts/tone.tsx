@@ -8,6 +8,7 @@ import { callStep } from '../../../../core/delegation/call-tree';
 import { localTime } from '../data/local-time';
 import { formatUndo } from '../../../../format/undo';
 import { isTakenBack } from '../../../../core/task/take-back';
+import { isReplaced } from '../../../../core/task/replacement';
 
 export type Tone = 'idle' | 'busy' | 'asks' | 'done' | 'bad' | 'undone' | 'stopped';
 
@@ -108,7 +109,9 @@ const STEPS = {
 
 /** Returns the look of a step. A compensation is more recent than what the step did. */
 export function stepLook(state: TaskState, step: string): { tone: Tone; text: string } {
-  const undoing = state.compensations?.find((one) => one.step === step);
+  const undoing = state.compensations?.find(
+    (one) => one.step === step && (one.kind === 'failed' || !isReplaced(state, one)),
+  );
   if (undoing?.kind === 'undone') return { tone: 'undone', text: 'undone' };
   if (undoing?.kind === 'running' || undoing?.kind === 'retry')
     return { tone: 'undone', text: 'being undone' };

@@ -1,8 +1,13 @@
 /** Reads the calls of write tools without `compensate`, with their inputs, from the journal of a step. */
 import { memoryRecordName } from '../../../../core/facts';
 import { isRecord, parseJson, valueAt } from '../../../../core/json';
-import { type CallEntry, type CallJournal, callIndex, callKey } from '../../../../storage/call-journal';
-import { isWrite } from '../../../../client/task/effects';
+import {
+  type CallEntry,
+  type CallJournal,
+  callIndex,
+  callKey,
+  isWrite,
+} from '../../../../storage/call-journal';
 import type { Fate } from '../../core/effect-rows';
 
 export interface ToolEffect {
@@ -30,11 +35,12 @@ export async function readToolEffects(journal: CallJournal, agent: string): Prom
   return effects;
 }
 
-/** Returns undefined if the call was refused, waits for a person, or runs as a step. */
+/** Returns undefined if the call was refused, waits for a person, runs as a step, or has a replaced agent's result. */
 async function readFate(journal: CallJournal, entry: CallEntry): Promise<Fate | undefined> {
   const record = await journal.recall(entry.call);
   if (record === undefined) return (await journal.isMarkedUnpaid(entry)) ? undefined : 'interrupted';
   const { result } = record;
+  if (isRecord(result) && 'reused' in result) return undefined;
   if (!isRecord(result) || 'output' in result) return 'noCompensate';
   if ('error' in result) return 'threw';
   return ['refusal', 'step', 'limit'].some((field) => field in result) ? undefined : 'noCompensate';

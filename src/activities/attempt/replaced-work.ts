@@ -1,0 +1,106 @@
+/** Keeps a replacement from repeating the writes of the agents that had its step before, and checks its output. */
+import type { StandardSchemaV1 } from '@standard-schema/spec';
+import { CadreError } from '../../core/failures';
+import { isRecord } from '../../core/json';
+import type { ReplacedAgent } from '../../core/task/activity-payloads';
+import { CallJournal, isWrite } from '../../storage/call-journal';
+import type { CallStore } from '../../storage/call-places';
+import type { EffectLedger, Intent } from '../../storage/effect-ledger';
+import { readEffect } from '../../storage/read-effect';
+import { digest } from '../../util/digest';
+import { mapConcurrently } from '../../util/map-concurrently';
+import type { Ask } from '../ask';
+import type { AnyAgent } from '../define-agent';
+import type { EffectCheck } from '../once';
+import { validate } from '../validate';
+
+/** The calls of write tools without `compensate` that replaced agents have begun. */
+export interface ReplacedWrites {
+  /** The agent that has called each tool, by the tool's name. */
+  readonly callers: ReadonlyMap<string, string>;
+  /** The calls that have returned, by their keys. */
+  readonly completed: ReadonlyMap<string, CompletedWrite>;
+}
+
+export interface CompletedWrite {
+  readonly agent: string;
+  /** The record of the call. */
+  readonly result: unknown;
+  readonly isTrusted: boolean;
+}
+
+const READS_AT_ONCE = 8;
+
+export async function readReplacedWrites(
+  store: CallStore,
+  replaced: readonly ReplacedAgent[],
+): Promise<ReplacedWrites> {
+  const callers = new Map<string, string>();
+  const completed = new Map<string, CompletedWrite>();
+  for (const { action, agent } of replaced) {
+    const journal = new CallJournal(store, action, agent);
+    await journal.open();
+    const writes = journal.begun.filter(isWrite);
+    const records = await mapConcurrently(writes, READS_AT_ONCE, ({ call }) => journal.recall(call));
+    for (const [index, { call, name, use }] of writes.entries()) {
+      const result = records[index]?.result;
+      // A tool with `compensate` is a step, which the task undoes. A workspace is dropped with its agent.
+      if (isRecord(result) && ('step' in result || 'workspace' in result)) continue;
+      // A call that threw or was interrupted may have had its effect too, and a refused one must not run unasked.
+      callers.set(name, agent);
+      if (isRecord(result) && 'output' in result && !completed.has(call))
+        completed.set(call, { agent, result, isTrusted: use?.trusted === true });
+    }
+  }
+  return { callers, completed };
+}
+
+/** Returns the check that asks a person before `once` begins an effect that a replaced agent has begun. */
+export function makeRepeatCheck(
+  replaced: readonly ReplacedAgent[],
+  ledger: EffectLedger,
+  time: Pick<Intent, 'resolutions' | 'attemptAt'>,
+  ask: Ask,
+): EffectCheck {
+  return async (name) => {
+    for (const { action, agent } of replaced.toReversed()) {
+      const earlier = await readEffect(ledger, { action, agent, name }, time);
+      if (earlier.kind === 'fresh') continue;
+      const outcome = earlier.kind === 'done' ? earlier.outcome : undefined;
+      const { answer } = await ask({
+        name: `repeat-${digest(name, 16)}`,
+        question: describeRepeat(name, agent, outcome !== undefined),
+        options: outcome === undefined ? ['yes', 'no'] : ['yes', 'no', 'reuse'],
+      });
+      if (answer === 'yes') return undefined;
+      if (answer === 'reuse') return outcome;
+      throw new CadreError('ApprovalRefused', `A person refused to repeat the effect "${name}" of ${agent}`);
+    }
+    return undefined;
+  };
+}
+
+function describeRepeat(effect: string, agent: string, hasResult: boolean): string {
+  const question = `May the effect "${effect}" run again?`;
+  if (!hasResult) return `${question} The replaced agent ${agent} has begun it. "no" fails the step.`;
+  return `${question} The replaced agent ${agent} has completed it. "reuse" continues with that result, and "no" fails the step.`;
+}
+
+/**
+ * Returns the output of a replacement as the agent that was `called` would return it. `returned`: the value of `act`.
+ * `parsed`: the same after the replacement's own schema. Throws AgentOutputInvalid.
+ */
+export async function fitOutput(
+  replacement: AnyAgent,
+  called: AnyAgent,
+  { returned, parsed }: { readonly returned: unknown; readonly parsed: unknown },
+): Promise<unknown> {
+  const schema: StandardSchemaV1 = called.output;
+  if (schema === replacement.output) return parsed;
+  // Both schemas may have the same transform, which must run only once. So the value of `act` goes first.
+  const first = await schema['~standard'].validate(returned);
+  const what = `Agent "${called.name}" was replaced by "${replacement.name}", whose output`;
+  const fitted = first.issues ? await validate(schema, parsed, 'AgentOutputInvalid', what) : first.value;
+  // Callers may read the fields that only the replacement has.
+  return isRecord(parsed) && isRecord(fitted) ? { ...parsed, ...fitted } : fitted;
+}
