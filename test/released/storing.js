@@ -1,8 +1,11 @@
 // Shared parts of the scripts `make-stored.js`.
+const assert = require('node:assert/strict');
 const { execFileSync } = require('node:child_process');
 const { mkdirSync, readFileSync, rmSync, writeFileSync } = require('node:fs');
+const { join } = require('node:path');
 const { setTimeout: delay } = require('node:timers/promises');
 const { gzipSync } = require('node:zlib');
+const { buildSync } = require('esbuild');
 const Database = require('libsql');
 
 const CENTURY_SECONDS = 100 * 365 * 86_400;
@@ -23,6 +26,40 @@ function prepare(site) {
 async function keepClosedWorkflows(client) {
   const config = { workflowExecutionRetentionTtl: { seconds: CENTURY_SECONDS } };
   await client.temporal.workflowService.updateNamespace({ namespace: 'default', config });
+}
+
+/** Writes the built `cadre/chat` to `built-chat.js` in `folder`. */
+function bundleChat(folder) {
+  buildSync({
+    entryPoints: [require.resolve('cadre/chat')],
+    outfile: join(folder, 'built-chat.js'),
+    bundle: true,
+    format: 'cjs',
+    banner: { js: '// `cadre/chat` of the release, bundled by make-stored.js. Do not edit.' },
+  });
+}
+
+/** The tests open the data at any later date. */
+async function assertNoDeadlines({ workflow }) {
+  for await (const { workflowId } of workflow.list({ query: 'ExecutionStatus = "Running"' })) {
+    const { executionConfig, pendingActivities } = (await workflow.getHandle(workflowId).describe()).raw;
+    const limits = [
+      executionConfig.workflowRunTimeout,
+      ...pendingActivities.map((one) => one.expirationTime),
+    ];
+    assert.ok(!limits.some((limit) => Number(limit?.seconds) > 0), `${workflowId} has a time limit`);
+  }
+}
+
+/** Writes plain SQL without comments, psql's commands and the settings of one version. Returns the name of the file. */
+function dumpDatabase(site) {
+  const args = ['--inserts', '--no-owner', '--no-privileges', site.variables.CADRE_ARTIFACTS];
+  const dump = execFileSync(join(process.env.PG_BIN, 'pg_dump'), args, {
+    encoding: 'utf8',
+    maxBuffer: 2 ** 28,
+  });
+  writeFileSync(site.file('postgres.sql'), dump.replaceAll(/^(?:--|\\|SET |SELECT pg_catalog).*\n+/gm, ''));
+  return 'postgres.sql';
 }
 
 /** Writes the data of a closed site, and its files `more`, to `archive`. */
@@ -62,4 +99,13 @@ async function until(check) {
   throw new Error(`Not within 300 s: ${check}`, { cause });
 }
 
-module.exports = { hangs, keepClosedWorkflows, pack, prepare, until };
+module.exports = {
+  assertNoDeadlines,
+  bundleChat,
+  dumpDatabase,
+  hangs,
+  keepClosedWorkflows,
+  pack,
+  prepare,
+  until,
+};

@@ -1,113 +1,17 @@
-import { existsSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { CadreClient, openArtifacts } from 'cadre/client';
-import { type ChatMessage, chatHandler } from 'cadre/http';
-import { PostgresServer, runSql } from '../../support/postgres-server';
+import { ChatSite } from '../chat-site';
 import type { Serving } from '../serving';
-import { Site } from '../site';
+import * as builtChat from './built-chat';
 import { STORES, type StoreName, chooseOptions } from './inputs';
 import { reply } from './script';
-import { Tab } from './tab';
 
-const ROOT = join(__dirname, '..', '..', '..');
-const KEYS = `released:${Buffer.alloc(32, 'a key for tests').toString('base64')}`;
-const PRICE = { input: 1, cachedInput: 0.1, output: 2 };
-const PRICES = {
-  date: '2026-12-30',
-  models: { 'anthropic/claude-haiku-5-5': PRICE, 'openai/gpt-6-luna': PRICE },
-};
-
-/**
- * The servers, the worker and the chat handler for one entry of {@link STORES}. Workers load the archive's copy of
- * `team`, because a rehearsal continues only with an unchanged team.
- */
-export class Installation extends Site {
-  client!: CadreClient;
-  readonly handler = chatHandler({
-    client: () => this.client,
-    authorize: (_request, { chatId }) => ({
-      ...chooseOptions(chatId),
-      thread: chatId,
-      approver: 'ada',
-      undo: true,
-    }),
-  });
-
-  constructor(
-    folder: string,
-    private readonly store: StoreName,
-  ) {
-    super(folder);
-  }
-
-  async startServers(variables: Record<string, string> = {}): Promise<void> {
-    const { encrypted, postgres } = STORES[this.store];
-    this.linkPackages();
-    await this.startMocks(reply);
-    await this.startTemporal(PRICES, {
-      ANTHROPIC_API_KEY: 'any',
-      ANTHROPIC_BASE_URL: this.model.url,
-      ...(encrypted ? { CADRE_ENCRYPTION_KEYS: KEYS } : {}),
-      ...(postgres ? { CADRE_ARTIFACTS: await this.startPostgres() } : {}),
-      ...variables,
-    });
-    this.client = await this.connect();
-  }
-
-  async connect(artifacts = openArtifacts(this.variables)): Promise<CadreClient> {
-    const client = await CadreClient.connect({
-      address: this.variables['TEMPORAL_ADDRESS'] ?? '',
-      cadre: 'hotel',
-      artifacts,
-      ...(STORES[this.store].encrypted ? { encryptionKeys: () => KEYS } : {}),
-    });
-    this.cleanups.push(() => client.close());
-    return client;
-  }
-
-  async startWorker(): Promise<Serving> {
-    const worker = this.serveWorker('team/cadre.config.ts');
-    await worker.ready();
-    return worker;
+/** The site for one entry of {@link STORES}. A rehearsal continues only with the archive's unchanged copy of `team`. */
+export class Installation extends ChatSite {
+  constructor(folder: string, store: StoreName) {
+    super(folder, { ...STORES[store], script: reply, builtChat, chooseOptions });
   }
 
   startRehearsal(time: number): Serving {
     return this.serve([join(__dirname, 'rehearse.js'), String(time)], 'SIGKILL');
-  }
-
-  thread(id: string): ReturnType<CadreClient['thread']> {
-    return this.client.thread(id, chooseOptions(id));
-  }
-
-  openTab(
-    id: string,
-    messages?: ChatMessage[],
-    handler: (request: Request) => Promise<Response> = this.handler,
-  ): Tab {
-    const tab = new Tab(handler, id, messages);
-    this.cleanups.push(() => {
-      tab.unfollow();
-      return tab.stop();
-    });
-    return tab;
-  }
-
-  /** Returns the address of a new database. Loads the dump if the folder has one. */
-  private async startPostgres(): Promise<string> {
-    const server = await PostgresServer.start();
-    this.cleanups.push(() => server.close());
-    const address = await server.createDatabase();
-    if (existsSync(this.file('postgres.sql'))) {
-      await runSql(address, readFileSync(this.file('postgres.sql'), 'utf8'));
-      await runSql(address, "UPDATE cadre_store.streams SET expires_at = now() + interval '1 day'");
-    }
-    return address;
-  }
-
-  private linkPackages(): void {
-    mkdirSync(this.file('node_modules'), { recursive: true });
-    symlinkSync(ROOT, this.file('node_modules/cadre'));
-    for (const name of ['ai', 'zod'])
-      symlinkSync(join(ROOT, 'node_modules', name), this.file(`node_modules/${name}`));
   }
 }

@@ -1,23 +1,24 @@
 // Makes `built-chat.js` and the archives of `STORES`, or only those named as arguments. Run it in a built checkout of the
 // release, as ../README.md describes. `PG_BIN` is the folder of PostgreSQL 15's programs.
 const assert = require('node:assert/strict');
-const { execFileSync } = require('node:child_process');
 const { cpSync, mkdtempSync, writeFileSync } = require('node:fs');
 const { tmpdir } = require('node:os');
 const { join } = require('node:path');
 const { openArtifacts } = require('cadre/client');
-const { buildSync } = require('esbuild');
 const { createJiti } = require('jiti');
-const { hangs, keepClosedWorkflows, pack, prepare, until } = require('../storing');
+const {
+  assertNoDeadlines,
+  bundleChat,
+  dumpDatabase,
+  hangs,
+  keepClosedWorkflows,
+  pack,
+  prepare,
+  until,
+} = require('../storing');
 
 // The installation imports this file.
-buildSync({
-  entryPoints: [require.resolve('cadre/chat')],
-  outfile: join(__dirname, 'built-chat.js'),
-  bundle: true,
-  format: 'cjs',
-  banner: { js: '// `cadre/chat` of the release, bundled by make-stored.js. Do not edit.' },
-});
+bundleChat(__dirname);
 
 const requireTypeScript = createJiti(__filename);
 const { collect } = requireTypeScript('../client-steps.ts');
@@ -158,29 +159,6 @@ async function storeUndo(site) {
   await client.undo(SELECTION, { token: preview.token, atOnce: 1 });
   await hangs(site, RECALLED[1]);
   return preview.token;
-}
-
-/** The tests open the data at any later date. */
-async function assertNoDeadlines({ workflow }) {
-  for await (const { workflowId } of workflow.list({ query: 'ExecutionStatus = "Running"' })) {
-    const { executionConfig, pendingActivities } = (await workflow.getHandle(workflowId).describe()).raw;
-    const limits = [
-      executionConfig.workflowRunTimeout,
-      ...pendingActivities.map((one) => one.expirationTime),
-    ];
-    assert.ok(!limits.some((limit) => Number(limit?.seconds) > 0), `${workflowId} has a time limit`);
-  }
-}
-
-/** Writes plain SQL without comments, psql's commands and the settings of one version. Returns the name of the file. */
-function dumpDatabase(site) {
-  const args = ['--inserts', '--no-owner', '--no-privileges', site.variables.CADRE_ARTIFACTS];
-  const dump = execFileSync(join(process.env.PG_BIN, 'pg_dump'), args, {
-    encoding: 'utf8',
-    maxBuffer: 2 ** 28,
-  });
-  writeFileSync(site.file('postgres.sql'), dump.replaceAll(/^(?:--|\\|SET |SELECT pg_catalog).*\n+/gm, ''));
-  return 'postgres.sql';
 }
 
 function send(site, thread, guest) {

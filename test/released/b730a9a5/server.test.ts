@@ -13,6 +13,7 @@ import { approve, collect } from '../client-steps';
 import { Commands } from '../commands';
 import { Results } from '../results';
 import { cleanEnvironment } from '../serving';
+import { cutResponse } from '../tab';
 import { DELETED, IMPORTED, RECALLED, SELECTION, STORES, type StoreName, chooseOptions } from './inputs';
 import { Installation } from './installation';
 import { findPosition } from './script';
@@ -36,20 +37,6 @@ const BILL = ['bill output-available', 'data-bill'];
 const results = new Results(join(__dirname, 'server-results.json'));
 
 afterAll(() => results.close());
-
-/** Ends a response after its first `count` events, like a host with a time limit. */
-function cutResponse(response: Response, count: number): Response {
-  let left = count;
-  const limit = new TransformStream<Uint8Array, Uint8Array>({
-    transform(bytes, controller) {
-      const events = String(Buffer.from(bytes)).split(/(?<=\n\n)/);
-      controller.enqueue(Buffer.from(events.slice(0, left).join('')));
-      left -= events.length;
-      if (left <= 0) controller.terminate();
-    },
-  });
-  return new Response(response.body?.pipeThrough(limit), response);
-}
 
 describe.each(SELECTED)('%s', (store) => {
   const folder = new TemporaryFolder();

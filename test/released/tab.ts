@@ -7,18 +7,20 @@ import {
   lastAssistantMessageIsCompleteWithToolCalls as hasOutputs,
 } from 'ai';
 import type { ChatMessage } from 'cadre/http';
-import * as built from './built-chat';
-import type { chat as released } from './declarations';
+import type { chat as released } from './b730a9a5/declarations';
 
-const { chatTransport } = built as unknown as typeof released;
+export type Handler = (request: Request) => Promise<Response>;
 
-/** A browser tab with the release's build of `cadre/chat`. It calls `handler` instead of the network. */
+/** A browser tab with `built`, a release's build of `cadre/chat`. It calls `handler` instead of the network. */
 export class Tab extends AbstractChat<ChatMessage> {
   jobs: released.ChatJob[] = [];
+  /** The messages that wait for their turn. The build of b730a9a5 does not report them. */
+  waiting: ChatMessage[] = [];
   readonly connection: ReturnType<typeof released.chatTransport>;
   readonly unfollow: () => void;
 
-  constructor(handler: (request: Request) => Promise<Response>, id: string, messages: ChatMessage[] = []) {
+  constructor(built: object, handler: Handler, id: string, messages: ChatMessage[] = []) {
+    const { chatTransport } = built as typeof released;
     const state: ChatState<ChatMessage> = {
       status: 'ready',
       error: undefined,
@@ -35,7 +37,11 @@ export class Tab extends AbstractChat<ChatMessage> {
     });
     super({ id, state, transport, sendAutomaticallyWhen: (chat) => hasResponses(chat) || hasOutputs(chat) });
     this.connection = transport;
-    this.unfollow = transport.follow(this, { onJobs: (jobs) => void (this.jobs = jobs) });
+    const listeners = {
+      onJobs: (jobs: released.ChatJob[]) => void (this.jobs = jobs),
+      onWaiting: (waiting: ChatMessage[]) => void (this.waiting = waiting),
+    };
+    this.unfollow = transport.follow(this, listeners);
   }
 
   /** The texts, tool calls and data parts of the last message. */
@@ -56,4 +62,18 @@ export class Tab extends AbstractChat<ChatMessage> {
     if (this.error) throw this.error;
     return this.status === 'ready' && this.lastMessage?.metadata?.status === status;
   }
+}
+
+/** Ends a response after its first `count` events, like a host with a time limit. */
+export function cutResponse(response: Response, count: number): Response {
+  let left = count;
+  const limit = new TransformStream<Uint8Array, Uint8Array>({
+    transform(bytes, controller) {
+      const events = String(Buffer.from(bytes)).split(/(?<=\n\n)/);
+      controller.enqueue(Buffer.from(events.slice(0, left).join('')));
+      left -= events.length;
+      if (left <= 0) controller.terminate();
+    },
+  });
+  return new Response(response.body?.pipeThrough(limit), response);
 }
