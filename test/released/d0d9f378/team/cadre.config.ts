@@ -1,0 +1,10 @@
+import { defineTeam } from 'cadre';
+import * as agents from './agents';
+import * as tasks from './tasks';
+
+export default defineTeam({
+  cadre: 'hotel',
+  agents: Object.values(agents).flat(),
+  tasks: Object.values(tasks),
+  tenantBudget: { money: 100 },
+});
