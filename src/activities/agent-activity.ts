@@ -87,6 +87,7 @@ export function runStep(
         ? checkInput(agent, input)
         : parseRecordedInput(agent, input, undoes));
       readAttemptState(attempt.context).input = { parsed: checked, recorded: input };
+      readAttemptState(attempt.context).team = agents;
       readAttemptState(attempt.context).restarted = answers && request.restarted;
       if (replacement !== undefined) {
         const writes = await readReplacedWrites(

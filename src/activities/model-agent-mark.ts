@@ -57,3 +57,14 @@ export function markWorkspace<Agent extends object>(agent: Agent): Agent {
 export function hasWorkspace(agent: object): boolean {
   return WORKSPACE in agent;
 }
+
+const NAMED_HANDOFFS = Symbol.for('cadre.named-handoffs');
+
+export function markNamedHandoffs<Agent extends object>(agent: Agent, names: readonly string[]): Agent {
+  return names.length === 0 ? agent : { ...agent, [NAMED_HANDOFFS]: names };
+}
+
+/** Returns the entries of a model agent's `handoffs` that are names. */
+export function listNamedHandoffs(agent: object): readonly string[] {
+  return (agent as { [NAMED_HANDOFFS]?: readonly string[] })[NAMED_HANDOFFS] ?? [];
+}

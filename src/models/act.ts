@@ -10,7 +10,7 @@ import { isWithWorkspace } from '../core/stored-folder';
 import { ANSWER_STEP } from '../core/thread/turn';
 import { holdsUntrusted } from '../util/untrusted';
 import { converse } from './conversation';
-import type { Delegates } from './delegation/delegates';
+import { type Delegates, resolveHandoffs } from './delegation/delegates';
 import { Delegation } from './delegation/delegation';
 import { withHandedFiles } from './handed-files';
 import type { Answer, LoopSettings, Reading } from './loop/conversation-options';
@@ -33,7 +33,9 @@ import type { JobTools } from './delegation/job-tools';
 
 /** A model agent after the checks of its options. */
 export interface CheckedAgent<Input, Output> {
-  readonly definition: ModelAgentDefinition<Input, Output, unknown> | WrappedAgentDefinition<Input, Output>;
+  readonly definition:
+    | ModelAgentDefinition<Input, Output, unknown, unknown>
+    | WrappedAgentDefinition<Input, Output, unknown>;
   readonly factory: LoopFactory;
   readonly delegates: Delegates;
   readonly jobs: JobTools;
@@ -145,7 +147,14 @@ export async function act<Input, Output>(
   context: AgentContext,
 ): Promise<Output> {
   const { definition, returned } = agent;
-  const { conversation, delegation, turn, workspace } = await openAgent(agent, input, context);
+  // `callAgent` runs an agent without its team.
+  const { team } = readAttemptState(context);
+  const delegates = team ? resolveHandoffs(definition.name, agent.delegates, team) : agent.delegates;
+  const { conversation, delegation, turn, workspace } = await openAgent(
+    { ...agent, delegates },
+    input,
+    context,
+  );
   const mayWrite = (tool: string): boolean => {
     const delegate = agent.delegates.get(tool);
     if (delegate === undefined) return conversation.rights(tool).effect !== 'read';

@@ -15,7 +15,12 @@ import { allowSystemMessages } from './prompt-functions';
 import { withModel } from './agent-model';
 import { isAgent, readDelegates } from './delegation/delegates';
 import type { OutputOf } from '../activities/tasks/step';
-import { markDefaultSandbox, markModelAgent, markWorkspace } from '../activities/model-agent-mark';
+import {
+  markDefaultSandbox,
+  markModelAgent,
+  markNamedHandoffs,
+  markWorkspace,
+} from '../activities/model-agent-mark';
 import { checkNumber, makeAgentLoop, makeModelLoop } from './loop/loop-factory';
 import { DEFAULT_STEPS, STEPS_RANGE } from './loop/step-count';
 import type { Model } from './loop/conversation-options';
@@ -36,6 +41,12 @@ import { JobTools } from './delegation/job-tools';
 /** The result of an agent to which the conversation is handed. Its workspace becomes that of the step. */
 type HandedResult<Output> = Output extends WithWorkspace<infer Result> ? Result : Output;
 
+/** An agent, or the name of one in the team. */
+type Handoff = AnyAgent | string;
+
+/** A name does not tell the type of its agent's output. */
+type HandedOutput<Target> = Target extends AnyAgent ? OutputOf<Target> : unknown;
+
 /**
  * Defines an agent that uses a model and works on files. It returns `{ result, workspace }`: the answer, and the new
  * version of the folder.
@@ -54,16 +65,19 @@ export function modelAgent<
   Output = string,
   const Name extends string = string,
   Tools = Record<string, never>,
-  const Handoffs extends readonly AnyAgent[] = [],
+  const Handoffs extends readonly Handoff[] = [],
   Given = unknown,
 >(
-  definition: (ModelAgentDefinition<Input, Output, Tools> | WrappedAgentDefinition<Input, Output>) &
+  definition: (
+    | ModelAgentDefinition<Input, Output, Tools, Handoff>
+    | WrappedAgentDefinition<Input, Output, Handoff>
+  ) &
     WorkspaceField<Input> & {
       readonly name: Name;
       readonly input?: StandardSchemaV1<Given, Input>;
       readonly handoffs?: Handoffs;
     },
-): Agent<Input, WithWorkspace<Output | NoInfer<HandedResult<OutputOf<Handoffs[number]>>>>> & {
+): Agent<Input, WithWorkspace<Output | NoInfer<HandedResult<HandedOutput<Handoffs[number]>>>>> & {
   readonly name: Name;
   readonly input: StandardSchemaV1<Given, Input>;
 };
@@ -87,15 +101,15 @@ export function modelAgent<
   Output = string,
   const Name extends string = string,
   Tools = Record<string, never>,
-  const Handoffs extends readonly AnyAgent[] = [],
+  const Handoffs extends readonly Handoff[] = [],
   Given = unknown,
 >(
-  definition: ModelAgentDefinition<Input, Output, Tools> & {
+  definition: ModelAgentDefinition<Input, Output, Tools, Handoff> & {
     readonly name: Name;
     readonly input?: StandardSchemaV1<Given, Input>;
     readonly handoffs?: Handoffs;
   },
-): Agent<Input, Output | NoInfer<OutputOf<Handoffs[number]>>> & {
+): Agent<Input, Output | NoInfer<HandedOutput<Handoffs[number]>>> & {
   readonly name: Name;
   readonly input: StandardSchemaV1<Given, Input>;
 };
@@ -107,15 +121,15 @@ export function modelAgent<
   Input = unknown,
   Output = unknown,
   const Name extends string = string,
-  const Handoffs extends readonly AnyAgent[] = [],
+  const Handoffs extends readonly Handoff[] = [],
   Given = unknown,
 >(
-  definition: WrappedAgentDefinition<Input, Output> & {
+  definition: WrappedAgentDefinition<Input, Output, Handoff> & {
     readonly name: Name;
     readonly input?: StandardSchemaV1<Given, Input>;
     readonly handoffs?: Handoffs;
   },
-): Agent<Input, Output | NoInfer<OutputOf<Handoffs[number]>>> & {
+): Agent<Input, Output | NoInfer<HandedOutput<Handoffs[number]>>> & {
   readonly name: Name;
   readonly input: StandardSchemaV1<Given, Input>;
 };
@@ -127,13 +141,19 @@ export function modelAgent<
   Tools = Record<string, never>,
 >(
   definition: (
-    | (ModelAgentDefinition<Input, Output, Tools> & { readonly agent?: undefined })
-    | (WrappedAgentDefinition<Input, Output> & { readonly model?: undefined; readonly tools?: undefined })
+    | (ModelAgentDefinition<Input, Output, Tools, Handoff> & { readonly agent?: undefined })
+    | (WrappedAgentDefinition<Input, Output, Handoff> & {
+        readonly model?: undefined;
+        readonly tools?: undefined;
+      })
   ) &
     Partial<WorkspaceField<Input>> & { readonly name: Name },
 ): Agent<Input, Output> & { readonly name: Name };
 export function modelAgent<Input, Output, Name extends string>(
-  definition: (ModelAgentDefinition<Input, Output, unknown> | WrappedAgentDefinition<Input, Output>) &
+  definition: (
+    | ModelAgentDefinition<Input, Output, unknown, Handoff>
+    | WrappedAgentDefinition<Input, Output, Handoff>
+  ) &
     Partial<WorkspaceField<Input>> & {
       readonly name: Name;
     },
@@ -205,7 +225,8 @@ export function modelAgent<Input, Output, Name extends string>(
   // The model can come from CADRE_MODEL.
   const options = { ...definition, model: factory.option ?? factory.model };
   const builtIn = markBuiltIn({ ...agent, resolvedPolicy }, 'modelAgent', options);
-  const modelled = markModelAgent(markChecked(builtIn, checked));
+  const named = [...delegates.values()].filter(({ isNamed }) => isNamed).map((one) => one.agent.name);
+  const modelled = markNamedHandoffs(markModelAgent(markChecked(builtIn, checked)), named);
   const isChosenLater = definition.prepare !== undefined && factory.option === undefined;
   const marked = isChosenLater ? modelled : withModel(modelled, factory.option);
   if (space === undefined) return marked;
@@ -231,7 +252,7 @@ function readSettings<Input, Output>({
   reasoningEffort,
   providerOptions,
   tools,
-}: ModelAgentDefinition<Input, Output, unknown>): (string | number | undefined)[] {
+}: ModelAgentDefinition<Input, Output, unknown, Handoff>): (string | number | undefined)[] {
   const effort = reasoningEffort === undefined ? [] : [reasoningEffort];
   const options = providerOptions === undefined ? [] : [canonicalJson(providerOptions)];
   const text = typeof instructions === 'string' ? instructions : undefined;
@@ -240,7 +261,9 @@ function readSettings<Input, Output>({
 
 /** Returns the source code of the prompt functions and the approval rules, each with its name. */
 function readPromptFunctions<Input, Output>(
-  definition: ModelAgentDefinition<Input, Output, unknown> | WrappedAgentDefinition<Input, Output>,
+  definition:
+    | ModelAgentDefinition<Input, Output, unknown, Handoff>
+    | WrappedAgentDefinition<Input, Output, Handoff>,
 ): string[] {
   const { instructions, prompt } = definition;
   const rights: [string, ToolRights][] =

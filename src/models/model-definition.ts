@@ -15,7 +15,7 @@ import type { WorkspaceOption } from './workspace/options';
 import type { Task } from '../activities/tasks/define-task';
 
 /** Fields that both kinds of model agents have in addition to those of `defineAgent`. */
-interface Common<Input, Output>
+interface Common<Input, Output, Handoff>
   extends Omit<AgentDefinition<Input, Output>, 'input' | 'output' | 'act' | 'agents' | 'memory'> {
   readonly memory?: AgentMemory & {
     /**
@@ -30,8 +30,11 @@ interface Common<Input, Output>
    * team, and tasks must be in `tasks` of the configuration. Default: none.
    */
   readonly agents?: readonly (AnyAgent | Task | Delegate)[];
-  /** Agents to which the model can hand the conversation. The chosen agent's output is the step's output. Default: none. */
-  readonly handoffs?: readonly AnyAgent[];
+  /**
+   * Agents to which the model can hand the conversation. The chosen agent's output is the step's output. A name refers
+   * to an agent of the team, so that two agents can hand over to each other. Default: none.
+   */
+  readonly handoffs?: readonly Handoff[];
   /** Any Standard Schema. Default: accepts any input from the plan. */
   readonly input?: StandardSchemaV1<unknown, Input>;
   /**
@@ -73,7 +76,8 @@ interface Common<Input, Output>
  * Options of {@link modelAgent}. The default policy is 5 minutes and 5 attempts for each call of a model or a tool, and
  * the circuit breaker of the model. A limit in `policy` applies to the whole step.
  */
-export interface ModelAgentDefinition<Input, Output, Tools> extends Common<Input, Output> {
+export interface ModelAgentDefinition<Input, Output, Tools, Handoff = AnyAgent>
+  extends Common<Input, Output, Handoff> {
   /**
    * `provider/model`, or a model object of the AI SDK. In a list, the next model continues the conversation if one is
    * down, out of credit, or refused by its breaker. Default: the model from `prepare`, or CADRE_MODEL.
@@ -103,7 +107,8 @@ export interface ModelAgentDefinition<Input, Output, Tools> extends Common<Input
 }
 
 /** Options of {@link modelAgent} for an existing agent of the AI SDK. */
-export interface WrappedAgentDefinition<Input, Output> extends Common<Input, Output> {
+export interface WrappedAgentDefinition<Input, Output, Handoff = AnyAgent>
+  extends Common<Input, Output, Handoff> {
   /**
    * `ToolLoopAgent` of AI SDK 6 or 7. It keeps its model, instructions, tools, output and hooks. Its calls are recorded,
    * and its `maxRetries` becomes 0. The answer must be text, or match the agent's output. If its model is a

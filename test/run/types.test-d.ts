@@ -145,8 +145,9 @@ export const delegation = defineAgent({
     typeOf(await call(triage, '')).is<string | { count: number } | { ok: boolean }>(true);
     const lead = modelAgent({ ...prompted, agents: [counter, { agent: critic, onFailure: 'return' }] });
     typeOf(await call(lead, '')).is<string>(true);
-    // @ts-expect-error -- A name is no agent.
-    modelAgent({ ...prompted, handoffs: ['critic'] });
+    typeOf(await call(modelAgent({ ...prompted, handoffs: ['critic'] }), '')).is<unknown>(true);
+    // @ts-expect-error -- Only a handoff can be a name.
+    modelAgent({ ...prompted, agents: ['critic'] });
     // @ts-expect-error -- There is no such value.
     modelAgent({ ...prompted, agents: [{ agent: critic, onFailure: 'ignore' }] });
     return null;

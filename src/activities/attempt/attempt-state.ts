@@ -11,6 +11,7 @@ import type { CallGuard, CallingAttempt } from '../breaker/call-guard';
 import type { Learning } from '../knowledge/learning';
 import type { JobAccess } from '../job-access';
 import type { ReplacedWrites } from './replaced-work';
+import type { AnyAgent } from '../define-agent';
 
 export interface AttemptState {
   /** Absent in a context that a test has made by hand. */
@@ -27,6 +28,8 @@ export interface AttemptState {
   readonly asksBeforeWrites?: true;
   /** The input of `act`, and the same as the task has recorded it. A deployment may parse it differently. */
   input?: { readonly parsed: unknown; readonly recorded: unknown };
+  /** The agents of the team, by name. Absent if the agent runs alone. */
+  team?: ReadonlyMap<string, AnyAgent> | undefined;
   /** Present in a fork: the work of the original task that this step may repeat. */
   restarted?: readonly RestartedAgent[] | undefined;
   /** Present if the agent has taken the step over. `sharedAction`: the key of the step's texts from `task.say`. */

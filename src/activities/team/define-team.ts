@@ -7,6 +7,7 @@ import { type Task, readTaskNotes } from '../tasks/define-task';
 import { isTask } from '../tasks/tasks-by-name';
 import { addDefaultLeadership } from './default-leadership';
 import { markTeam } from './team-mark';
+import { checkNames } from './check-names';
 
 /** Marks a delegate that the configuration does not list. The value is the original, or true in earlier releases. */
 const ADDED = Symbol.for('cadre.added-delegate');
@@ -35,7 +36,7 @@ const TEAM_FIELDS = {
  * - Each step sees the knowledge of the steps of its task that completed before it.
  * - Workers elect a leader only if the team has a leader agent, a `lease` or `leadership: 'elected'`.
  *
- * Throws ConfigInvalid for an unknown option of the team, an agent or a task.
+ * Throws ConfigInvalid for an unknown option of the team, an agent or a task, and for a handoff to an unknown name.
  *
  * @example
  * export default defineTeam({ cadre: 'travel', agents: [flight, hotel], tasks: [trip] });
@@ -47,6 +48,7 @@ export function defineTeam(
   refuseFields('the team', unknown, `The options are ${Object.keys(TEAM_FIELDS).join(', ')}`);
   const { embedded = false } = config;
   const agents = withAgentDefaults(readList('agents', config.agents, 'defineAgent or modelAgent', isAgent));
+  checkNames(agents);
   const tasks = withTaskDefaults(readList('tasks', config.tasks, 'defineTask', isTask));
   return addDefaultLeadership(markTeam({ ...config, agents, tasks, embedded }));
 }

@@ -1,5 +1,5 @@
 /** The agents that a model can call or hand over to, and their checks. */
-import { invalid } from '../../activities/agent-fields';
+import { ANYTHING, invalid } from '../../activities/agent-fields';
 import type { AnyAgent } from '../../activities/define-agent';
 import type { AgentCallOptions } from '../../activities/delegation/call';
 import { refuseUnknown } from '../../activities/policy-fields';
@@ -8,6 +8,7 @@ import type { Task } from '../../activities/tasks/define-task';
 import { isTask } from '../../activities/tasks/tasks-by-name';
 import { stepPolicyProblems } from '../../core/policy';
 import { approvalProblems } from '../../core/task/approval';
+import { findHandoff } from '../../activities/team/check-names';
 
 /** An agent or a task that a model can call, with options for these calls. A task takes no `approval` or `policy`. */
 export interface Delegate extends Pick<AgentCallOptions, 'approval' | 'policy' | 'trusted'> {
@@ -27,7 +28,13 @@ export interface Delegate extends Pick<AgentCallOptions, 'approval' | 'policy' |
 }
 
 /** Delegates by the names of their tools. */
-export type Delegates = ReadonlyMap<string, Delegate & { readonly isHandoff: boolean }>;
+export type Delegates = ReadonlyMap<string, ListedDelegate>;
+
+interface ListedDelegate extends Delegate {
+  readonly isHandoff: boolean;
+  /** Present for a handoff by name. Its `agent` is a stand-in until {@link resolveHandoffs} has found it in the team. */
+  readonly isNamed?: true;
+}
 
 export const LIST_JOBS = 'list_jobs';
 export const CANCEL_JOB = 'cancel_job';
@@ -49,21 +56,21 @@ export function readDelegates(
   name: string,
   lists: {
     readonly agents?: readonly (AnyAgent | Task | Delegate)[];
-    readonly handoffs?: readonly AnyAgent[];
+    readonly handoffs?: readonly (AnyAgent | string)[];
   },
   tools: readonly string[],
 ): Delegates {
-  const delegates = new Map<string, Delegate & { readonly isHandoff: boolean }>();
+  const delegates = new Map<string, ListedDelegate>();
   for (const field of ['agents', 'handoffs'] as const) {
     const list: unknown = lists[field] ?? [];
     if (!Array.isArray(list)) throw invalid(name, field, 'a list of agents', typeof list);
     const isHandoff = field === 'handoffs';
     for (const [index, given] of list.entries()) {
-      const delegate = readDelegate(
-        name,
-        `${field}[${index}]`,
-        isHandoff || isAgent(given) || isTask(given) ? { agent: given } : given,
-      );
+      const entry: unknown = isHandoff || isAgent(given) || isTask(given) ? { agent: given } : given;
+      const isNamed = isHandoff && typeof given === 'string';
+      const delegate = isNamed
+        ? readNamedHandoff(name, `${field}[${index}]`, given)
+        : readDelegate(name, `${field}[${index}]`, entry);
       if (isHandoff && isTask(given))
         throw invalid(name, `${field}[${index}]`, 'an agent: put a task into `agents`', given.name);
       const tool = `${isHandoff ? 'transfer_to_' : ''}${delegate.agent.name}`.slice(0, TOOL_NAME_LENGTH);
@@ -76,6 +83,28 @@ export function readDelegates(
   if (taken !== undefined && [...delegates.values()].some(({ background }) => background))
     throw invalid(name, 'tools', 'without the names of the tools that `background` adds', taken);
   return delegates;
+}
+
+function readNamedHandoff(name: string, field: string, given: string): Omit<ListedDelegate, 'isHandoff'> {
+  if (given === name) throw invalid(name, field, 'the name of another agent', given);
+  const standIn: Pick<AnyAgent, 'name' | 'description' | 'input'> = {
+    name: given,
+    description: given,
+    input: ANYTHING,
+  };
+  return { agent: standIn as AnyAgent, isNamed: true };
+}
+
+/** Returns the delegates of the agent `owner`, with the members of `team` for its handoffs by name. Throws ConfigInvalid. */
+export function resolveHandoffs(
+  owner: string,
+  delegates: Delegates,
+  team: ReadonlyMap<string, AnyAgent>,
+): Delegates {
+  const resolved = new Map(delegates);
+  for (const [tool, { agent, isNamed }] of delegates)
+    if (isNamed) resolved.set(tool, { agent: findHandoff(owner, agent.name, team), isHandoff: true });
+  return resolved;
 }
 
 function readDelegate(name: string, field: string, given: unknown): Delegate {

@@ -49,7 +49,7 @@ export interface LoopFactory {
 }
 
 export function makeModelLoop<Input, Output>(
-  definition: ModelAgentDefinition<Input, Output, unknown>,
+  definition: ModelAgentDefinition<Input, Output, unknown, unknown>,
 ): LoopFactory {
   const { name, model, instructions, temperature, maxOutputTokens, reasoningEffort } = definition;
   const tools = (definition.tools ?? {}) as AnyTools;
@@ -109,7 +109,9 @@ export function makeModelLoop<Input, Output>(
 }
 
 /** Creates the loop from the settings of `agent`, so that its calls can be recorded. */
-export function makeAgentLoop<Input, Output>(definition: WrappedAgentDefinition<Input, Output>): LoopFactory {
+export function makeAgentLoop<Input, Output>(
+  definition: WrappedAgentDefinition<Input, Output, unknown>,
+): LoopFactory {
   const { name, agent, rights = {} } = definition;
   const settings = (agent as unknown as { readonly settings?: LoopSettings }).settings;
   if (!isRecord(settings) || settings.model === undefined) {

@@ -51,9 +51,9 @@ function findSources(agents: readonly AnyAgent[]): Map<string, Source[]> {
   for (let hasGrown = true; hasGrown; ) {
     hasGrown = false;
     for (const caller of agents) {
-      for (const { agent, trusted, isHandoff } of readChecked(caller)?.delegates.values() ?? []) {
+      for (const { agent, trusted, isHandoff, isNamed } of readChecked(caller)?.delegates.values() ?? []) {
         const name = `its caller ${caller.name}`;
-        const known = isAgent(agent) ? sources.get(agent.name) : undefined;
+        const known = isNamed || isAgent(agent) ? sources.get(agent.name) : undefined;
         const isInputTrusted = trusted ?? sources.get(caller.name)?.length === 0;
         if (isInputTrusted || known === undefined || known.some((source) => source.name === name)) continue;
         known.push({ name, option: isHandoff ? undefined : `its entry in \`agents\` of ${caller.name}` });

@@ -50,7 +50,12 @@ function readModelName(model: unknown): string {
 
 /** Returns the names of agents and tasks. An entry with options has them in `agent`. */
 function listNames(delegates: unknown): string[] {
-  return [delegates ?? []].flat().map((one) => readText(toFields(toFields(one)['agent'] ?? one)['name']));
+  return [delegates ?? []].flat().map(readName);
+}
+
+function readName(delegate: unknown): string {
+  if (typeof delegate === 'string') return delegate;
+  return readText(toFields(toFields(delegate)['agent'] ?? delegate)['name']);
 }
 
 function toFields(value: unknown): Fields {

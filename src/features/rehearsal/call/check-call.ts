@@ -22,6 +22,7 @@ import { Unrehearsable, failSetup } from './not-rehearsed';
 import { RecordedClock } from './recorded-clock';
 import type { StepRecord } from './step-record';
 import type { CallChange } from './types';
+import { resolveHandoffs } from '../../../models/delegation/delegates';
 
 type LocalAgent = CheckedAgent<unknown, unknown>;
 
@@ -64,11 +65,13 @@ export async function checkCall(
   if (format === undefined) throw new Unrehearsable('promptNotRecorded');
   if (place === undefined || step.work.kind !== 'act') throw new Unrehearsable('calledByCode');
   if (place.includes('/summary-')) throw new Unrehearsable('summary');
-  const agent = wholeTeam(agents).find(({ name }) => name === step.work.actor);
+  const team = new Map(wholeTeam(agents).map((one) => [one.name, one]));
+  const agent = team.get(step.work.actor);
   if (agent === undefined) throw new Unrehearsable('agentMissing');
-  const local = readChecked(agent);
+  const checked = readChecked(agent);
   // A replaced `act` may change the input or the context, or run other agents.
-  if (local === undefined || 'act' in readUserFields(agent)) throw new Unrehearsable('calledByCode');
+  if (checked === undefined || 'act' in readUserFields(agent)) throw new Unrehearsable('calledByCode');
+  const local = { ...checked, delegates: resolveHandoffs(agent.name, checked.delegates, team) };
   checkDefinition(local);
   if (readContent(call.record.result).some((part) => part.type === 'tool-call' && part.providerExecuted))
     throw new Unrehearsable('providerTool');

@@ -1,0 +1,34 @@
+/** Checks the names by which the agents of a team refer to each other. */
+import { CadreError } from '../../core/failures';
+import { warnOnce } from '../../util/warn-of-options';
+import type { AnyAgent } from '../define-agent';
+import { isToolAgent, listNamedHandoffs } from '../model-agent-mark';
+
+/** `team` includes the delegates. Throws ConfigInvalid if a handoff names an agent that the team lacks. */
+export function checkNames(team: readonly AnyAgent[]): void {
+  const byName = new Map(team.map((agent) => [agent.name, agent]));
+  for (const agent of team) {
+    for (const name of listNamedHandoffs(agent)) findHandoff(agent.name, name, byName);
+    for (const delegate of agent.agents ?? []) warnIfShadowed(agent, delegate, byName.get(delegate.name));
+  }
+}
+
+/** Returns the agent that `owner` names in its `handoffs`. Throws ConfigInvalid. */
+export function findHandoff(owner: string, name: string, team: ReadonlyMap<string, AnyAgent>): AnyAgent {
+  const found = team.get(name);
+  if (found !== undefined && !isToolAgent(found)) return found;
+  const names = [...team.values()].filter((agent) => !isToolAgent(agent)).map((agent) => agent.name);
+  throw new CadreError(
+    'ConfigInvalid',
+    `Expected \`handoffs\` of agent "${owner}" to name an agent of the team (${names.join(', ')}), got "${name}". Correct the name, or add that agent to \`agents\` of the team`,
+  );
+}
+
+function warnIfShadowed(caller: AnyAgent, delegate: AnyAgent, member: AnyAgent | undefined): void {
+  // A copy with other settings, such as a pool, is still the same agent. A tool's step follows its agent.
+  if (member === undefined || member.act === delegate.act || isToolAgent(delegate)) return;
+  warnOnce(
+    `Two different agents are named "${delegate.name}", so "${caller.name}" calls the one in \`agents\` of the team instead of its own. Rename one of them. To hand a conversation back, write the name in \`handoffs\``,
+    'CADRE_SAME_NAME',
+  );
+}
