@@ -11,7 +11,9 @@ const { ROOT, dependenciesAreInstalled, isBuilt } = require('./prepare');
  * output goes to standard error, because standard output belongs to the command.
  */
 function prepareApart() {
-  const { status } = spawnSync(process.execPath, [path.join(__dirname, 'prepare.js')], {
+  // With arguments, the command may need no server, or name another one.
+  const mode = process.argv.length === 2 ? ['with-server'] : [];
+  const { status } = spawnSync(process.execPath, [path.join(__dirname, 'prepare.js'), ...mode], {
     stdio: ['ignore', 2, 2],
   });
   if (status !== 0) process.exit(status ?? 1);

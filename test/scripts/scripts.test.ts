@@ -54,7 +54,7 @@ describe('prepare.js', () => {
     const { status, stdout, stderr } = run('prepare.js', [], fakeNpm(`console.log('added 1 package');`));
     expect(status).toBe(0);
     expect(stdout).toBe('');
-    expect(stderr).toMatch(/^Installing dependencies \(npm ci\): about .*\n$/);
+    expect(stderr).toMatch(/^Installing dependencies \(npm ci\): this can take .*\n$/);
     const asked = readFileSync(join(checkout.path, 'asked'), 'utf8');
     expect(asked).toMatch(/^ci --ignore-scripts --no-audit --no-fund/);
   });
@@ -127,6 +127,50 @@ describe('start.js', () => {
     expect(status).toBe(1);
     expect(stdout).toBe('');
     expect(stderr).toMatch(/compiling failed/);
+  });
+
+  describe('at the first start', () => {
+    const FETCH = `async ({ say }) => say('fetching')`;
+
+    /** Writes fake modules to dist/, and replaces the compiler and the bundlers with empty scripts. */
+    function fakeBuild({ fetch = FETCH, configured = false, running = 'undefined' }): void {
+      const modules = {
+        'cli/command-table': `exports.COMMAND_NAMES = ['doctor'];`,
+        'cli/main': `console.log('ran');`,
+        'cli/interrupt': `exports.onInterrupt = () => new AbortController();`,
+        'client/connection/connection': `exports.resolveConnection = () => ({ configured: ${configured} });`,
+        'features/dev-server/worker/index': `exports.fetchServerBinary = ${fetch};
+          exports.findRunningServer = async () => (${running});`,
+        'storage/env-file': `exports.loadEnvFile = () => {};`,
+        'storage/folders': `exports.cacheFolder = exports.dataFolder = () => '/folder';`,
+        'workers/workflow-bundle': `exports.buildPrebuilt = async () => {};`,
+      };
+      for (const [name, code] of Object.entries(modules)) {
+        checkout.write(`src/${name}.ts`, '');
+        checkout.write(`dist/${name}.js`, code);
+      }
+      checkout.write('node_modules/typescript/bin/tsc', '');
+      checkout.write('scripts/build-page.js', `exports.buildPage = async () => {};`);
+      checkout.removeFile('dist/.built');
+    }
+
+    test.each([
+      ['fetches the server during the build', [], {}, ['fetching']],
+      ['fetches no server for another command', ['doctor'], {}, []],
+      ['fetches no server if one is configured', [], { configured: true }, []],
+      ['fetches no server if one is running', [], { running: '{}' }, []],
+    ])('%s', (_title, args, state, fetches) => {
+      fakeBuild(state);
+      const { stdout, stderr } = run('start.js', args);
+      expect([stdout, stderr.trim().split('\n').slice(1)]).toEqual(['ran\n', fetches]);
+    });
+
+    test('leaves a failed fetch to the command, and keeps the build', () => {
+      fakeBuild({ fetch: `async () => { throw new Error('offline'); }` });
+      const { stdout, stderr } = run('start.js');
+      expect([stdout, stderr]).toEqual(['ran\n', expect.stringContaining('The command tries again')]);
+      expect(existsSync(join(checkout.path, 'dist', '.built'))).toBe(true);
+    });
   });
 });
 
