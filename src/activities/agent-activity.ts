@@ -37,6 +37,7 @@ import { fitOutput, readReplacedWrites } from './attempt/replaced-work';
 import { openCallStore } from '../storage/call-places';
 import { ANSWER_STEP } from '../core/thread/turn';
 import { isTurn } from '../core/thread/turn-of-task';
+import { omitUndefined } from '../core/omit-undefined';
 
 /** Temporal activity that runs an agent. It has the agent's name. */
 export type AgentActivity = (envelope: Envelope, request: ActRequest) => Promise<ActOutcome>;
@@ -89,6 +90,7 @@ export function runStep(
       readAttemptState(attempt.context).input = { parsed: checked, recorded: input };
       readAttemptState(attempt.context).team = agents;
       readAttemptState(attempt.context).restarted = answers && request.restarted;
+      readAttemptState(attempt.context).isReadByModel = request.isReadByModel === true;
       if (replacement !== undefined) {
         const writes = await readReplacedWrites(
           openCallStore(scope.rowCalls ?? stored),
@@ -329,6 +331,7 @@ async function storeOutcome(
   return {
     output: stored,
     ...(returns ? { returned: output } : {}),
+    ...omitUndefined({ report: readAttemptState(attempt.context).report }),
     ...(decisions.length === 0 ? {} : { decisions: await store(artifacts, decisions, inlineMaximum) }),
     ...usageField({ usage }),
   };

@@ -30,6 +30,7 @@ import { ToolRun } from './tools/tool-run';
 import type { WorkspaceSettings } from './workspace/options';
 import { Workspace } from './workspace/workspace';
 import type { JobTools } from './delegation/job-tools';
+import { DelegateEnding, reportWork } from './delegation/report-work';
 
 /** A model agent after the checks of its options. */
 export interface CheckedAgent<Input, Output> {
@@ -160,17 +161,28 @@ export async function act<Input, Output>(
     if (delegate === undefined) return conversation.rights(tool).effect !== 'read';
     return !delegate.isHandoff && (delegate.background === true || !isReadOnly(delegate.agent));
   };
+  const { attempt, transcript } = conversation;
+  // Other code that calls this function must not get an empty text.
+  const answersModel = attempt.isReadByModel === true && attempt.step?.agent === definition.name;
+  const ending =
+    answersModel && definition.output === undefined ? new DelegateEnding(transcript, mayWrite) : undefined;
   let answer: Output;
   try {
-    answer = await (turn?.converse(conversation, mayWrite) ??
-      converse({
-        ...conversation,
-        prompt: await withHandedFiles(await buildPrompt(definition, input, context), context),
-        earlierPrompt: buildEarlierPrompt(definition, input, context),
-      }));
+    answer = await (turn?.converse(conversation, mayWrite, ending) ??
+      converse(
+        {
+          ...conversation,
+          prompt: await withHandedFiles(await buildPrompt(definition, input, context), context),
+          earlierPrompt: buildEarlierPrompt(definition, input, context),
+        },
+        undefined,
+        ending,
+      ));
   } finally {
     await workspace?.close();
   }
+  const isSilent = ending?.reason !== undefined;
+  reportWork(attempt, transcript.state, isSilent, (tool) => agent.delegates.has(tool) || mayWrite(tool));
 
   const { handsOver } = delegation;
   const whole = workspace?.addTo(answer, handsOver) ?? answer;

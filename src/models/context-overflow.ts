@@ -11,6 +11,7 @@ import { CadreError, isCadreError } from '../core/failures';
 import { isRecord } from '../core/json';
 import { splitFiles } from './file-tokens/split-files';
 import { firstCharacters, lastCharacters } from '../core/one-line';
+import { splitReportLine } from '../core/delegation/report-line';
 
 /**
  * Maximum length of a tool result in characters, for results that the model has not seen yet (`latest`) and
@@ -122,12 +123,13 @@ function shorterOutput(
   return output;
 }
 
-/** Shortens `text` in the middle. The end must stay, since it closes the mark around untrusted text. */
-function shorter(text: string, room: number): string {
-  if (text.length <= room) return text;
+/** Shortens a result in the middle. The end must stay, since it closes the mark around untrusted text. So must a delegate's report. */
+function shorter(result: string, room: number): string {
+  const [text, report] = splitReportLine(result);
+  if (text.length <= room) return result;
   const end = Math.min(200, Math.floor(room / 4));
   const left = text.length - room;
-  return `${firstCharacters(text, room - end)}\n[${left} characters left out]\n${lastCharacters(text, end)}`;
+  return `${firstCharacters(text, room - end)}\n[${left} characters left out]\n${lastCharacters(text, end)}${report}`;
 }
 
 /** Length of the prompt as JSON, without files. */

@@ -25,7 +25,7 @@ import {
   readAnswer,
   repairText,
 } from './loop/read-answer';
-import { type LoopEnd, SdkLoop } from './loop/sdk-loop';
+import { type AnswerEnding, type LoopEnd, SdkLoop } from './loop/sdk-loop';
 import type { SummaryRequest } from './loop/summary';
 import type { Conversing, StepTranscript } from './loop/transcript';
 import { toMessages } from './prompt';
@@ -33,7 +33,7 @@ import { Steering } from './steering';
 import { wholeText, withoutOpenCalls } from './tools/provider-tools';
 import { ToolRun } from './tools/tool-run';
 import { RefusedContent } from './thread/refused-content';
-import { type TurnEnding, closeMessages } from './thread/turn-ending';
+import { closeMessages } from './thread/turn-ending';
 
 const CONTINUE =
   'Your last answer was cut off by the limit of its length. Continue it exactly where it ended, and repeat nothing of it.';
@@ -41,12 +41,12 @@ const CONTINUE =
 /**
  * Returns the value of the first usable answer. Throws ModelOutputInvalid after two repairs, or if the model
  * still calls tools when its steps are used up. Also throws the errors of models, and errors of
- * tools that end the attempt. `ending`: present if the answer is a text for the user of a chat.
+ * tools that end the attempt. `ending`: present if the answer may have no text.
  */
 export async function converse<Value>(
   conversation: Conversing<Value>,
   order = new ModelOrder(),
-  ending?: TurnEnding,
+  ending?: AnswerEnding,
 ): Promise<Value> {
   const { context, transcript, delegation, settings, read, turn } = conversation;
   const steering = new Steering(context);
@@ -99,7 +99,7 @@ export async function converse<Value>(
     else if (!(await steering.check({ isEnd: true }))) {
       if (ending && reason) {
         ending.reason = reason;
-        context.decide({ type: 'turnEnded', rationale: STOP_REASONS[reason] });
+        if (turn) context.decide({ type: 'turnEnded', rationale: STOP_REASONS[reason] });
       }
       await saveTurn(conversation, reason && closeMessages);
       return reading.value;

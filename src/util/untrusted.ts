@@ -5,6 +5,7 @@
  * its own end mark.
  */
 import { createHash } from 'node:crypto';
+import { splitReportLine } from '../core/delegation/report-line';
 
 /** Instruction for the system prompt of a model that gets marked text. */
 export const UNTRUSTED_RULE = [
@@ -29,11 +30,12 @@ export function holdsUntrusted(prompt: string): boolean {
   return /<untrusted id=\\*"[0-9a-f]{16}\\*" from=\\*"/.test(prompt);
 }
 
-/** Returns the text between the marks if `value` is one marked text, and otherwise `value`. */
+/** Returns the text between the marks if `value` is one marked text, and otherwise `value`. Drops a delegate's report. */
 export function withoutMarks<Value>(value: Value): Value {
   if (typeof value !== 'string') return value;
-  return (/^<untrusted id="(\w+)" from="[^"]*">\n(.*)\n<\/untrusted id="\1">$/s.exec(value)?.[2] ??
-    value) as Value;
+  const [text] = splitReportLine(value);
+  return (/^<untrusted id="(\w+)" from="[^"]*">\n(.*)\n<\/untrusted id="\1">$/s.exec(text)?.[2] ??
+    text) as Value;
 }
 
 /** Returns the same id for the same text, so that a retry sends the same prompt. */

@@ -13,6 +13,13 @@
 /** @type {Guard[]} */
 const MONEY = [
   {
+    title: 'a model catches no budget but that of its delegate',
+    file: 'src/core/task/step-events.ts',
+    text: 'return short?.account === agentAccount(actorOf(state, step));',
+    replacement: 'return true;',
+    test: { file: 'test/run/delegate-reports.test.ts', title: 'the budget of the task still stops it' },
+  },
+  {
     title: 'a request that was cut off is not repeated with the same limit',
     file: 'src/models/call/middleware-limit.ts',
     text: 'if (limit === undefined) return answer;',
@@ -26,6 +33,26 @@ const MONEY = [
 
 /** @type {Guard[]} */
 const ACCESS = [
+  {
+    title: 'a report names no undeclared tool',
+    file: 'src/models/loop/count-calls.ts',
+    text: 'declared.includes(name) && ',
+    replacement: '',
+    test: {
+      file: 'test/run/delegate-reports.test.ts',
+      title: 'counts failed and refused writes across attempts, and names no undeclared tool',
+    },
+  },
+  {
+    title: 'a trusted delegate cannot forge a report',
+    file: 'src/models/delegation/delegation.ts',
+    text: 'if (isTrusted) return markImitation(agent, short);',
+    replacement: 'if (isTrusted) return short;',
+    test: {
+      file: 'test/run/delegate-reports.test.ts',
+      title: 'has marks around a trusted text that imitates a report',
+    },
+  },
   {
     title: 'a visitor cannot dismiss the questions of replaced turns',
     file: 'src/features/thread/http/send-message.ts',
@@ -109,6 +136,13 @@ const ERASURE = [
 
 /** @type {Guard[]} */
 const EFFECTS = [
+  {
+    title: 'code never gets the silence of a model as a success',
+    file: 'src/models/act.ts',
+    text: 'attempt.isReadByModel === true && ',
+    replacement: '',
+    test: { file: 'test/run/delegate-reports.test.ts', title: 'fails if it %s' },
+  },
   {
     title: 'a bulk retry does not reach a worker of 0.3.0',
     file: 'src/features/bulk/client/retry.ts',

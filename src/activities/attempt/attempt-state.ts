@@ -12,6 +12,7 @@ import type { Learning } from '../knowledge/learning';
 import type { JobAccess } from '../job-access';
 import type { ReplacedWrites } from './replaced-work';
 import type { AnyAgent } from '../define-agent';
+import type { WorkReport } from '../../core/delegation/work-report';
 
 export interface AttemptState {
   /** Absent in a context that a test has made by hand. */
@@ -34,6 +35,10 @@ export interface AttemptState {
   restarted?: readonly RestartedAgent[] | undefined;
   /** Present if the agent has taken the step over. `sharedAction`: the key of the step's texts from `task.say`. */
   replacement?: { readonly writes: ReplacedWrites; readonly sharedAction: string };
+  /** True if a model gets the step's output, together with its report. */
+  isReadByModel?: boolean;
+  /** Present if a conversation did not end cleanly. */
+  report?: WorkReport;
   /** The ids of the conversations so far. */
   conversations?: Set<string>;
   /** The values that each schema has produced. */

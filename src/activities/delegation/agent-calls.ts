@@ -26,6 +26,7 @@ import { omitUndefined } from '../../core/omit-undefined';
 import { usesEarlierLayout } from '../../storage/owner-folder';
 import type { FinishedDelegate } from '../../storage/transcript/entries';
 import { digest } from '../../util/digest';
+import type { StepReports } from '../../core/delegation/work-report';
 
 /** Many agents may delegate at once, so their inputs get little room in the state. */
 const INLINE_BYTES = 384;
@@ -111,6 +112,12 @@ export class AgentCalls {
   /** Returns the name of the agent that was called at a place of a transcript. */
   agentAt(place: string): string | undefined {
     return this.recorded.length === 0 ? undefined : this.matcher.findAt(place)?.agent;
+  }
+
+  /** Returns the reports of the completed call at a place. Undefined if it ended cleanly. */
+  reportsAt(place: string): StepReports | undefined {
+    // Workers of earlier versions find a model's call by its request, so that must not change.
+    return usesEarlierLayout() ? undefined : this.matcher.findAt(place)?.reports;
   }
 
   /** Returns the step at a place and its result, as a transcript names them. Undefined while the call is open. */

@@ -29,6 +29,7 @@ export type HandoffOptions = AgentCallOptions & {
   readonly workspace?: StoredFolder;
   readonly place?: string;
   readonly toolCallId?: string;
+  readonly returnsFailure?: true;
 };
 
 /** Options of a call of several agents, which vote. */

@@ -28,7 +28,13 @@ import { assignEvents } from '../../core/task/leader-requests';
 import type { AgentStep, Step } from '../../core/task/plan';
 import { isQuestionFailure, readQuestionFailure } from '../../core/task/questions';
 import { type TaskState, agentOf, planStep, policyOf, stepState, undoStep } from '../../core/task/state';
-import { outcomeEvents, undoEvents, failureEvent, refusalEvents } from '../../core/task/step-events';
+import {
+  outcomeEvents,
+  undoEvents,
+  failureEvent,
+  isReturnedShortfall,
+  refusalEvents,
+} from '../../core/task/step-events';
 import { approvalSubject } from '../../core/task/step-inputs';
 import { recordsOf, undoKey, usageKey } from '../../core/task/usage';
 import { usageField } from '../../core/usage';
@@ -157,7 +163,7 @@ export class LocalActions {
           ...actRequest(this.state, step, this.options.inlineMaximum, handedBack, this.reassigns),
           ...(isSingle ? {} : ofCalls),
         }),
-      interrupts: (error) => this.pausesAtBudget(error) && !neverBegan(failureInfo(error)),
+      interrupts: (error) => this.pausesAtBudget(error, id) && !neverBegan(failureInfo(error)),
       ended: (end) => this.record(...this.stepEvents(id, agent, end, work)),
     });
   }
@@ -291,7 +297,7 @@ export class LocalActions {
       const until = asked.answerWithin === undefined ? undefined : Date.now() + asked.answerWithin;
       return [questionAskedEvent(step, { agent, asked, ...usageField(failure) }, until)];
     }
-    if (this.pausesAtBudget(end.error)) {
+    if (this.pausesAtBudget(end.error, step)) {
       // The budget did not let the step begin, so there is nothing to undo.
       const refusal = readRefusal({ breaker: failure.short?.account, why: 'setAside', retryAfter: 0 });
       return [{ type: 'stepRefused', step, agent, ...refusal }];
@@ -306,9 +312,11 @@ export class LocalActions {
     return refusalEvents(this.state, step, agent, failure, details);
   }
 
-  /** Pauses the run if `error` stops the row's batch. Returns true if so. */
-  private pausesAtBudget(error: unknown): boolean {
-    const stops = this.options.batch !== undefined && failureInfo(error).type === 'BudgetReached';
+  /** Pauses the run if `error` stops the row's batch. Returns true if so. `step`: present if its attempt threw. */
+  private pausesAtBudget(error: unknown, step?: string): boolean {
+    const failure = failureInfo(error);
+    if (step !== undefined && isReturnedShortfall(this.state, step, failure)) return false;
+    const stops = this.options.batch !== undefined && failure.type === 'BudgetReached';
     if (stops) this.pause(error);
     return stops;
   }

@@ -9,6 +9,7 @@ import type { Step } from '../task/plan';
 import { type TaskState, actorOf, policyOf, stepState } from '../task/state';
 import { callStep, callerState, callsOf, openCalls } from './call-tree';
 import type { CallRecord, TaskMessage } from './types';
+import { collectReports } from './collect-reports';
 
 /** Returns the result of a call, or undefined while it is open. A reached budget is no result: it stops the task. */
 export function callResult(state: TaskState, step: Step, reassigns: boolean): CallRecord['result'] {
@@ -68,7 +69,10 @@ export function agentCallRecords(
     .slice(skipped)
     .map((step) => ({
       ...callRecord(state, step, reassigns),
-      ...omitUndefined({ position: positions.get(step.id) }),
+      ...omitUndefined({
+        position: positions.get(step.id),
+        reports: step.call?.place === undefined ? undefined : collectReports(state, step),
+      }),
     }));
 }
 

@@ -5,6 +5,7 @@
 import type { FailureInfo } from '../failures';
 import type { ArtifactReference, Stored } from '../stored';
 import type { StoredFolder } from '../stored-folder';
+import type { StepReports } from './work-report';
 
 /** Id of the step for the function `run` of a task. A task that it calls has the id of that call. */
 export const RUN_STEP = 'run';
@@ -67,6 +68,8 @@ export interface CallOrigin {
   readonly queued?: true;
   /** Present if a fork or a replacement asks before the call: the id of the earlier step that it may repeat. */
   readonly mayRepeat?: string;
+  /** @internal Present if the caller's model gets the failure of the call. The agent's own budget then does not stop the task. */
+  readonly returnsFailure?: true;
 }
 
 export interface Wait {
@@ -139,6 +142,8 @@ export interface CallRecord {
   readonly trusted?: true;
   /** Position among the results that an agent received in earlier attempts. */
   readonly position?: number;
+  /** @internal Present for a model's call if it, or a call below it, completed but not cleanly. */
+  readonly reports?: StepReports;
 }
 
 /** A message from `task.send`. */

@@ -31,6 +31,7 @@ import { listLatestLearned } from '../task/learned';
 import type { MapCall } from '../delegation/types';
 import type { MapRequest } from '../delegation/map';
 import { describeReplacement } from '../task/replacement';
+import { isReadByModel } from '../delegation/collect-reports';
 
 /** `agent`: the agent whose work it is, or whose work is undone. Default: the step's current agent. */
 export function makeEnvelope(
@@ -74,6 +75,7 @@ export function actRequest(
     inlineMaximum: chooseInlineMaximum(state, step, inlineMaximum),
     ...(restarted.length === 0 ? {} : { restarted }),
     ...(called.length === 0 ? {} : { called }),
+    ...(isReadByModel(state, step) && { isReadByModel: true }),
     ...(isUndoable(state, { step: id, agent }) ? { undoable: true } : {}),
     ...retryFields(state, id),
     ...(answers.length === 0 ? {} : { answers }),

@@ -15,6 +15,7 @@ import type { ModelUsage } from '../usage';
 import type { CallRecord, CallRoom, Delivery, Logged } from '../delegation/types';
 import type { StoredFolder } from '../stored-folder';
 import type { LearnedStep } from './step-changes';
+import type { WorkReport } from '../delegation/work-report';
 
 /** The data that an agent receives to run or undo a step. */
 export interface StepInputs extends TaskGoal {
@@ -102,6 +103,8 @@ export interface ActRequest extends StepInputs {
   readonly replacement?: Replacement;
   /** @internal Repeats the field of `stepScheduled` for the log. */
   readonly separatesAgents?: true;
+  /** @internal Present if a model gets the step's output, together with its report. */
+  readonly isReadByModel?: true;
   /** Present if the calls of a model are at or near a limit. */
   readonly room?: CallRoom;
   /** Present if the task shares knowledge: the latest steps whose changes this one sees. */
@@ -182,6 +185,8 @@ export interface ActOutcome {
   readonly decisions?: Stored<readonly Decision[]>;
   /** Changes to the agent's knowledge, in order, or a `ChangesReference`. Absent if there are none. */
   readonly knowledge?: Stored<readonly Operation[]>;
+  /** @internal Present if the step's model did not end cleanly. */
+  readonly report?: WorkReport;
   /** Model usage of all attempts. Absent if there were no calls. */
   readonly usage?: readonly ModelUsage[];
 }

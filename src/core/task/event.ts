@@ -31,6 +31,7 @@ import type { TaskMessage, Mapped } from '../delegation/types';
 import type { TaskContext } from '../task-scope';
 import type { SourceField } from '../source/source-field';
 import type { RowCounts } from '../delegation/map';
+import type { WorkReport } from '../delegation/work-report';
 
 /** Model usage of all attempts. For failed work, the failure contains it. Absent if there were no calls. */
 type Usage = readonly ModelUsage[];
@@ -204,6 +205,8 @@ export type TaskEvent =
        * undone.
        */
       readonly knowledge?: Stored<readonly Operation[]>;
+      /** @internal Present if the step's model did not end cleanly. */
+      readonly report?: WorkReport;
       readonly usage?: Usage;
     }
   | ({

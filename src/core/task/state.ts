@@ -22,6 +22,7 @@ import type { QueueState } from './queue';
 import type { SaveState } from './save-state';
 import type { LearningState } from './step-changes';
 import type { Envelope } from '../envelope';
+import type { WorkReport } from '../delegation/work-report';
 
 /** The phase of a task. */
 export type TaskPhase =
@@ -91,6 +92,8 @@ export type StepState =
       readonly knowledge?: Stored<readonly Operation[]>;
       /** Reason that a person gave for continuing without the step. The output is then null. */
       readonly skipped?: string;
+      /** @internal Present if the step's model did not end cleanly. */
+      readonly report?: WorkReport;
     }
   | {
       readonly kind: 'failed';

@@ -7,7 +7,7 @@ import type { OnOpen } from '../policy';
 import type { ActOutcome, Suspension } from './activity-payloads';
 import { type StackEntry, neverBegan } from './compensation-stack';
 import type { TaskEvent } from './event';
-import { type TaskState, mustComplete, pivotPassed, planStep, policyOf } from './state';
+import { type TaskState, actorOf, mustComplete, pivotPassed, planStep, policyOf } from './state';
 import { usageField } from '../usage';
 import { omitUndefined } from '../omit-undefined';
 import { PERSON } from '../names';
@@ -18,6 +18,7 @@ import { guardRepeatedCalls } from '../delegation/repeated-calls';
 import type { RecordedField } from '../recorded';
 import { countOf } from '../count-of';
 import { keepsAgentForCalls } from './replacement';
+import { agentAccount } from '../budget/budget';
 
 /** Returns the events of an attempt that returned: its step completes, or waits for its calls. */
 export function outcomeEvents(state: TaskState, step: string, outcome: ActOutcome): TaskEvent[] {
@@ -45,9 +46,14 @@ export function suspensionEvent(
 
 /** Returns the events of a successful step, in order. */
 export function actEvents(step: string, outcome: ActOutcome): TaskEvent[] {
-  const { output, decisions, knowledge } = outcome;
-  const learnt = knowledge === undefined ? {} : { knowledge };
-  const completed: TaskEvent = { type: 'stepCompleted', step, output, ...learnt, ...usageField(outcome) };
+  const { output, decisions, knowledge, report } = outcome;
+  const completed: TaskEvent = {
+    type: 'stepCompleted',
+    step,
+    output,
+    ...omitUndefined({ knowledge, report }),
+    ...usageField(outcome),
+  };
   return decisions === undefined ? [completed] : [{ type: 'decisionsRecorded', step, decisions }, completed];
 }
 
@@ -98,11 +104,21 @@ export function compensatedEvent({ step, agent }: StackEntry, outcome: unknown):
 export function failureEvent(
   state: TaskState,
   step: string,
-  failure: FailureInfo,
+  thrown: FailureInfo,
   { recorded }: RecordedField = {},
 ): TaskEvent {
+  const { short: _short, ...ordinary } = thrown;
+  // A failure with a shortfall stops the whole task.
+  const failure = isReturnedShortfall(state, step, thrown) ? ordinary : thrown;
   const type = mustPark(state, step, failure) ? 'stepParked' : 'stepFailed';
   return { type, step, failure, ...omitUndefined({ recorded }) };
+}
+
+/** Returns true if a delegate has reached its own daily budget, and its caller's model gets that failure. */
+export function isReturnedShortfall(state: TaskState, id: string, { short }: FailureInfo): boolean {
+  const step = short && callStep(state, id);
+  if (step?.call?.returnsFailure === undefined) return false;
+  return short?.account === agentAccount(actorOf(state, step));
 }
 
 /**

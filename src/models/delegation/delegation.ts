@@ -20,6 +20,9 @@ import { aiSdk } from '../ai-sdk';
 import type { ToolSlot } from '../loop/open-step';
 import type { AiTool } from '../tools/tool-types';
 import { isWithWorkspace } from '../../core/stored-folder';
+import { addReportLine, imitatesReport } from '../../core/delegation/report-line';
+import type { CallLimit } from '../../core/delegation/types';
+import { valueAt } from '../../core/json';
 
 const DROPPED = '\n[It has changed nothing in the workspace.]';
 
@@ -108,7 +111,7 @@ export class Delegation {
     if (this.handoff === undefined) {
       const place = slot && handoffPlace(slot.place);
       const limit = place && this.run.attempt.step?.delegation?.reserve(place);
-      if (limit) throw new Error(this.run.refuseAtLimit(agent.name, limit));
+      if (limit) throw this.refuse(agent, slot, limit);
       this.handoff = { agent, readInput, place };
     }
     return `${this.handoff.agent.name} continues the conversation.`;
@@ -121,15 +124,16 @@ export class Delegation {
   ): Promise<string> {
     const { delegation } = this.run.attempt.step ?? {};
     const limit = slot && delegation?.limitAt(slot.place);
-    if (limit !== undefined) throw new Error(this.run.refuseAtLimit(agent.name, limit));
+    if (slot && limit !== undefined) throw this.refuse(agent, slot, limit);
     if (options.approval && slot && delegation?.agentAt(slot.place) === undefined)
       void logWait(this.context, 'delegate', `May the agent ${agent.name} run?`);
     if (slot !== undefined) delegation?.reserve(slot.place);
+    const returnsFailure = onFailure === 'return' || undefined;
     let isTrusted = false;
     let output: unknown;
     let merging: Promise<string | undefined> | undefined;
     try {
-      const step = this.run.callStep(agent, input, omitUndefined(options), slot);
+      const step = this.run.callStep(agent, input, omitUndefined({ ...options, returnsFailure }), slot);
       ({ isTrusted } = step);
       const returned = step.output.then(
         (value) => (isWithWorkspace(value) ? value.workspace : undefined),
@@ -138,12 +142,15 @@ export class Delegation {
       merging = this.run.workspace?.merge(agent.name, returned);
       output = await step.output;
     } catch (error) {
-      if (onFailure === 'return' && isCadreError(error) && error.type !== 'CallInvalid')
-        throw new Error(this.shown(agent, isTrusted, error.message) + (merging ? DROPPED : ''), {
-          cause: error,
-        });
-      this.run.failSteps(error);
-      throw error;
+      if (!returnsFailure || !isCadreError(error) || error.type === 'CallInvalid') {
+        this.run.failSteps(error);
+        throw error;
+      }
+      const isRefused = valueAt(error.details, ['failed', 'failure', 'type']) === 'ApprovalRefused';
+      if (slot && isRefused) this.run.noteRefusal(slot.call.toolName);
+      throw new Error(this.shown(agent, isTrusted, error.message) + (merging ? DROPPED : ''), {
+        cause: error,
+      });
     }
     const note = await merging?.catch((error: unknown) => {
       this.run.failSteps(error);
@@ -152,7 +159,15 @@ export class Delegation {
     const result = isWithWorkspace(output) ? output.result : output;
     const end = note ?? this.describeLostFiles(agent, output);
     const shown = this.shown(agent, isTrusted, typeof result === 'string' ? result : JSON.stringify(result));
-    return end === undefined ? shown : `${shown}\n${end}`;
+    // A note can quote the names of files, which the delegate has chosen.
+    const noted = end === undefined ? shown : `${shown}\n${markImitation(agent, end)}`;
+    return addReportLine(noted, slot && delegation?.reportsAt(slot.place));
+  }
+
+  /** Returns the error for the model if a limit of the task does not allow its call. */
+  private refuse({ name }: Delegate['agent'], slot: ToolSlot, limit: CallLimit): Error {
+    this.run.noteRefusal(slot.call.toolName);
+    return new Error(this.run.refuseAtLimit(name, limit));
   }
 
   /** An agent without a workspace passes that of its caller on, but cannot return the changes. */
@@ -165,12 +180,18 @@ export class Delegation {
     return `[${rationale}.]`;
   }
 
-  private shown({ name }: Delegate['agent'], isTrusted: boolean, text: string): string {
+  private shown(agent: Delegate['agent'], isTrusted: boolean, text: string): string {
+    const { name } = agent;
     const short = truncateBytes(text, RESULT_BYTES);
-    if (isTrusted) return short;
+    if (isTrusted) return markImitation(agent, short);
     this.run.trust.readsAgent(`the output of the agent ${name}`);
     return untrusted(`agent ${name}`, short);
   }
+}
+
+/** Only Cadre's report may be outside the marks, so a trusted text that looks like one gets them too. */
+function markImitation({ name }: Delegate['agent'], text: string): string {
+  return imitatesReport(text) ? untrusted(`agent ${name}`, text) : text;
 }
 
 function handoffPlace(place: string): string {

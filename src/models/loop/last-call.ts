@@ -4,6 +4,7 @@ import { canonicalJson } from '../../core/json';
 import type { LoopState } from '../../storage/transcript/entries';
 import { digest } from '../../util/digest';
 import { REPAIRS_MAXIMUM } from './read-answer';
+import type { CutOff } from '../../core/delegation/work-report';
 
 /**
  * Number of steps in a row with the same tool calls and the same results, after which the model must answer.
@@ -12,19 +13,39 @@ const SAME_CALLS_MAXIMUM = 5;
 /** Number of model calls for one more round of tools and the answer. */
 export const CALLS_TO_FINISH = 2;
 
+const REASONS: Readonly<Record<CutOff, string>> = {
+  taskFull: LIMIT_REASONS.size,
+  maxSteps: 'all calls but one are used up (`maxSteps`)',
+  sameCalls: `the last ${SAME_CALLS_MAXIMUM} calls asked the same and got the same`,
+  repairs: 'earlier answers could not be used',
+};
+
+/** Returns the result of {@link findCutOff} as a text for the model and the log. */
+export function lastCallReason(state: LoopState, hasTools: boolean): string | undefined {
+  const cutOff = findCutOff(state, hasTools);
+  return cutOff && REASONS[cutOff];
+}
+
 /**
  * Returns the reason why the next model call must give the answer, so that the work so far is not lost. Returns
  * undefined if the model may still call tools.
  */
-export function lastCallReason(
+function findCutOff(
   { answers, left, same, repairs, isTaskFull }: LoopState,
   hasTools: boolean,
-): string | undefined {
-  if (isTaskFull) return LIMIT_REASONS.size;
-  if (answers > 0 && left <= 1) return 'all calls but one are used up (`maxSteps`)';
-  if ((same?.[1] ?? 0) >= SAME_CALLS_MAXIMUM)
-    return `the last ${SAME_CALLS_MAXIMUM} calls asked the same and got the same`;
-  return hasTools && repairs === REPAIRS_MAXIMUM ? 'earlier answers could not be used' : undefined;
+): CutOff | undefined {
+  if (isTaskFull) return 'taskFull';
+  if (answers > 0 && left <= 1) return 'maxSteps';
+  if ((same?.[1] ?? 0) >= SAME_CALLS_MAXIMUM) return 'sameCalls';
+  return hasTools && repairs === REPAIRS_MAXIMUM ? 'repairs' : undefined;
+}
+
+/** Returns `LoopState.cutOff` after `step`. `state`: the one before its call. */
+export function trackCutOff(state: LoopState, { toolCalls }: StepResult<ToolSet>): CutOff | undefined {
+  // The repair of a forced answer offers the tools again, but asks only for the answer.
+  if (!state.toolsEnded) return toolCalls.length === 0 ? state.cutOff : undefined;
+  // A deployment may have raised `maxSteps` since the recorded call.
+  return state.cutOff ?? findCutOff(state, true) ?? 'maxSteps';
 }
 
 /** Returns `LoopState.same` after `step`. */

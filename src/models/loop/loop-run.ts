@@ -32,7 +32,7 @@ import {
   withParagraphs,
 } from './instructions';
 import { Interruption } from './interruption';
-import { countSame, lastCallReason } from './last-call';
+import { countSame, lastCallReason, trackCutOff } from './last-call';
 import type { OpenStep } from './open-step';
 import { type CallOptions, type PreparedCall, prepareCall } from './prepare-call';
 import { answerApprovals } from './provider-approvals';
@@ -44,6 +44,7 @@ import { limitByStepCount, readStepCount } from './step-count';
 import { type Prepared, StepHistory, type StepOptions } from './step-history';
 import { ToolSearch } from './tool-search';
 import type { Conversing, StepTranscript } from './transcript';
+import { countCalls } from './count-calls';
 
 /** AI SDK 6 copies all messages of a run after each step. So Cadre's own loop starts again after this many. */
 const STEPS_PER_RUN = 25;
@@ -375,6 +376,9 @@ export class LoopRun {
     const messages = step.response.messages.slice(this.isVersion7 ? 0 : taken.messages);
     taken.steps += 1;
     taken.messages += messages.length;
+    const declared = Object.keys({ ...this.call.offered, ...this.call.resumed?.tools });
+    countCalls(transcript, messages, declared, this.conversation.tools.takeRefused());
+    state.cutOff = trackCutOff(state, step);
     state.left -= 1;
     state.answers += 1;
     state.same = countSame(state.same, step);

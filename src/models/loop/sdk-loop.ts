@@ -15,6 +15,7 @@ import type { Answer } from './conversation-options';
 import { HookEvents } from './hook-events';
 import { LoopRun } from './loop-run';
 import type { Conversing } from './transcript';
+import type { StopReason } from '../../core/thread/stop-reason';
 
 export interface LoopEnd {
   readonly answer: Answer;
@@ -22,6 +23,14 @@ export interface LoopEnd {
   readonly isStopped: boolean;
   /** The setting `output`, as `prepareCall` has left it. */
   readonly output: Output | undefined;
+}
+
+/** Decides whether a conversation may end without a final text. */
+export interface AnswerEnding {
+  /** The reason why the accepted answer has no final text. */
+  reason: StopReason | undefined;
+  /** Returns undefined if the answer must have a usable text. */
+  findReason(end: LoopEnd, text: string): StopReason | undefined;
 }
 
 export class SdkLoop {

@@ -2,7 +2,7 @@
 import type { ModelMessage } from 'ai';
 import type { StopReason } from '../../core/thread/stop-reason';
 import type { Answer } from '../loop/conversation-options';
-import type { LoopEnd } from '../loop/sdk-loop';
+import type { AnswerEnding, LoopEnd } from '../loop/sdk-loop';
 import type { Conversing } from '../loop/transcript';
 import { ownCalls, withoutOpenCalls } from '../tools/provider-tools';
 
@@ -11,8 +11,7 @@ type Part = Exclude<ModelMessage['content'], string>[number];
 /** Only the models of later turns read this text. */
 const CLOSING = { type: 'text', text: '(no further text)' } as const;
 
-export class TurnEnding {
-  /** The reason why the accepted answer has no final text. */
+export class TurnEnding implements AnswerEnding {
   reason: StopReason | undefined;
 
   /** `hadResponded`: true if an agent has responded before it handed the conversation over. */
@@ -35,7 +34,6 @@ export class TurnEnding {
     );
   }
 
-  /** Returns undefined if the answer must have a usable text. */
   findReason({ answer, isStopped, output }: LoopEnd, text: string): StopReason | undefined {
     if ((output !== undefined && output.name !== 'text') || answer.finishReason === 'error') return undefined;
     if (ownCalls(answer).length > 0) return isStopped ? 'stopWhen' : undefined;

@@ -28,6 +28,7 @@ import type { ConversationTrust } from '../tools/trust';
 import { partsOf } from '../../storage/thread/earlier-turns';
 import { omitUndefined } from '../../core/omit-undefined';
 import type { TurnHooks } from '../loop/conversation-options';
+import type { AnswerEnding } from '../loop/sdk-loop';
 import type { ToolRights } from '../tools/tool-types';
 import type { StoredFolder } from '../../core/stored-folder';
 import { adoptFiles } from '../../storage/store-file';
@@ -86,8 +87,15 @@ export class Turn<Input> {
     );
   }
 
-  /** `mayWrite`: returns true for a tool or a delegate that may change the outside world. */
-  async converse<Value>(given: Unprompted<Value>, mayWrite: (tool: string) => boolean): Promise<Value> {
+  /**
+   * `mayWrite`: returns true for a tool or a delegate that may change the outside world. `ofDelegate`: the ending if a
+   * delegate has handed the conversation over, so that its caller reads the answer.
+   */
+  async converse<Value>(
+    given: Unprompted<Value>,
+    mayWrite: (tool: string) => boolean,
+    ofDelegate?: AnswerEnding,
+  ): Promise<Value> {
     const { context, start, records } = this;
     const { tools } = given;
     const { history, overflowed = false, refused = 0, refusedReplaced = 0, untrusted } = start.state;
@@ -147,7 +155,7 @@ export class Turn<Input> {
       prompt,
       turn,
     };
-    return converse(conversation, undefined, ending);
+    return converse(conversation, undefined, ending ?? ofDelegate);
   }
 
   /** Returns the messages with which the agent's part of the turn begins. */

@@ -66,7 +66,7 @@ interface RunningCall extends PlannedCall {
 export function callTool(tools: ToolRun, call: ToolCall): Promise<unknown> {
   return tools.inOrder(call.name, async () => {
     const planned = planCall(tools, call);
-    if ('refusedAfter' in planned) throw refuse(tools.context, call.name, planned.refusedAfter);
+    if ('refusedAfter' in planned) throw refuse(tools, call.name, planned.refusedAfter);
     const running = begin(tools, planned);
     let ran: Ran;
     try {
@@ -86,8 +86,9 @@ export function callTool(tools: ToolRun, call: ToolCall): Promise<unknown> {
 }
 
 /** Logs the refusal of a write after untrusted text from `origin`. Returns the error for the model. */
-function refuse(context: AgentContext, name: string, origin: string): Error {
-  context.decide({
+function refuse(tools: ToolRun, name: string, origin: string): Error {
+  tools.noteRefusal(name);
+  tools.context.decide({
     type: 'toolRefused',
     rationale: `The tool ${name} was not run: it may write, and the model had read ${origin}`,
   });
@@ -261,7 +262,10 @@ function deliver(tools: ToolRun, { call, slot, position, learning }: RunningCall
     ran.streamed?.data,
   );
   if (slot?.begun !== undefined && !slot.begun.trusted) tools.distrusted.add(toolCallId);
-  if (refusal !== undefined) throw new Error(refusal);
+  if (refusal !== undefined) {
+    tools.noteRefusal(name);
+    throw new Error(refusal);
+  }
   const isTrusted = tools.isTrusted(toolCallId, rights);
   if (!isTrusted) tools.trust.reads(`the result of the tool ${name}`, position);
   call.onRecord?.(ran);

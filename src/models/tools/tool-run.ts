@@ -52,6 +52,8 @@ export class ToolRun {
   /** The order of the latest answer's calls. Present if the conversation has browser tools. */
   browser: BrowserOrder | undefined;
   private step: OpenStep | undefined;
+  /** The tool of each call that was not allowed to run, until the transcript has counted it. */
+  private readonly refused: string[] = [];
   /** One promise per call. It resolves when the call has ended or is about to ask a person. */
   private working: Promise<void>[] = [];
   private ended: { readonly by: unknown } | undefined;
@@ -169,6 +171,15 @@ export class ToolRun {
     });
     this.browser?.noteStep(output);
     return { output, isTrusted };
+  }
+
+  /** Notes that a rule, a limit or a person has not let a call of `tool` run. */
+  noteRefusal(tool: string): void {
+    this.refused.push(tool);
+  }
+
+  takeRefused(): string[] {
+    return this.refused.splice(0);
   }
 
   /** Logs that a call does not run because of a limit of the task. Returns the message for the model. */

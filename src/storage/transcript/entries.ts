@@ -13,6 +13,7 @@ import type { FailedSummary, History } from '../../core/thread/records';
 import type { Packed } from './packed';
 import type { StoredFolder } from '../../core/stored-folder';
 import type { Change } from '../../core/task/step-changes';
+import type { CallCount, CutOff } from '../../core/delegation/work-report';
 
 /** The fields that a conversation adds to the entry of a call. */
 export interface TranscriptFields {
@@ -170,6 +171,12 @@ export interface LoopState {
   isTaskFull?: true | undefined;
   /** Present if the call offers no tools. */
   toolsEnded?: true | undefined;
+  /** Present if a call has offered no tools, and the model has called none since. */
+  cutOff?: CutOff | undefined;
+  /** The results of the tool calls so far. */
+  calls?: readonly CallCount[] | undefined;
+  /** Present if `calls` lacks those of an earlier release. */
+  hasUncountedCalls?: true | undefined;
   /** Present if the agent's `prepareStep` has had nothing to pass on to later steps. */
   isHookStateless?: true | undefined;
   /** Present if the last summary has failed. It counts the finished steps in `at`. */

@@ -3,6 +3,7 @@
  * If you change such a text, add a rule here. Keep it narrow, so that a change of a user's text still fails.
  */
 import { EMPTY_PROMPT } from '../../models/prompt';
+import { REPORT_LINES } from '../../core/delegation/report-line';
 
 type Rule = readonly [earlier: RegExp, today: string];
 
@@ -60,6 +61,9 @@ const RULES: readonly Rule[] = [
   [/Your part of it: \n\n(?=Input:\n|Output of step )/g, ''],
   [/\n\nYour part of it: (?=$|\n)/g, ''],
   [/Your part of it: (?=$|\n)/g, EMPTY_PROMPT],
+
+  // Texts of 0.4.0. A recording does not show how a delegate ended, so this rule removes today's report.
+  [REPORT_LINES, ''],
 
   // The id of a mark is a hash of its text, which the rules above may have changed.
   [/(?<=<\/?untrusted id=\\*")[0-9a-f]{16}/g, ''],

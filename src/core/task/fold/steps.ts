@@ -64,10 +64,10 @@ export const STEP_CHANGES: Changes<
     const before = stepState(state, step);
     return before.kind === 'scheduled' ? withStep(state, step, { ...before, decisions }, put) : state;
   },
-  stepCompleted: (state, { step, output, knowledge }, put) => {
+  stepCompleted: (state, { step, output, knowledge, report }, put) => {
     const before = stepState(state, step);
     const decisions = before.kind === 'scheduled' ? before.decisions : undefined;
-    const end = { kind: 'completed' as const, output, ...omitUndefined({ decisions, knowledge }) };
+    const end = { kind: 'completed' as const, output, ...omitUndefined({ decisions, knowledge, report }) };
     return completed(state, step, end, put);
   },
   stepFailed: failed,

@@ -9,6 +9,8 @@ import { truncateBytes } from '../../../models/cut-bytes';
 import { unlessMissing } from '../../../storage/copies/find-copy';
 import { load } from '../../../storage/stored-values';
 import { untrusted } from '../../../util/untrusted';
+import { addReportLine, imitatesReport } from '../../../core/delegation/report-line';
+import { collectReports } from '../../../core/delegation/collect-reports';
 
 const RESULT_MAXIMUM_BYTES = 64 * 1024;
 const ENDS: Record<Notice['status'], string> = {
@@ -34,7 +36,8 @@ export async function readNotice(
   const notice = await toNotice(artifacts, job, state);
   const step = planStep(state, state.plan?.result ?? '');
   const trusted = step !== undefined && isTrusted(state, step, notice.status === 'failed');
-  return { notice, text: formatNotice(notice, trusted) };
+  const reports = step && notice.status === 'completed' ? collectReports(state, step) : undefined;
+  return { notice, text: addReportLine(formatNotice(notice, trusted), reports) };
 }
 
 async function toNotice(
@@ -63,7 +66,7 @@ function formatNotice({ job, name, status, result, failure }: Notice, trusted: b
   const heading = `[Notice, not from the user: the background job ${name} (${job}) ${ENDS[status]}. Tell the user.]`;
   if (failure === undefined && result === undefined) return heading;
   const text = failure ? `${failure.type}: ${failure.message}` : toText(result);
-  return `${heading}\n${trusted ? text : untrusted(`job ${name}`, text)}`;
+  return `${heading}\n${trusted && !imitatesReport(text) ? text : untrusted(`job ${name}`, text)}`;
 }
 
 function toText(value: unknown): string {

@@ -1,0 +1,75 @@
+/** The line with which a model learns how its delegate ended. It is the last line of the result, outside the untrusted marks. */
+import { countOf } from '../count-of';
+import { CALL_OUTCOMES, type CallCount, type CutOff, type StepReport, type StepReports } from './work-report';
+
+const CUT_OFFS: Readonly<Record<CutOff, string>> = {
+  maxSteps: 'stopped at its step limit',
+  sameCalls: 'stopped because it repeated the same calls',
+  repairs: 'stopped after unusable answers',
+  taskFull: 'stopped because the task had no room for more steps',
+};
+const SILENT = 'gave no answer';
+const SKIPPED = 'was skipped by a person';
+const TOOK_OVER = 'took over from';
+const UNFINISHED = 'had calls that did not succeed';
+
+const NAME = '[\\w./-]{1,80}';
+const PHRASES = [...Object.values(CUT_OFFS), SILENT, SKIPPED, TOOK_OVER, UNFINISHED].join('|');
+const START = `\\[${NAME}(?:, working for ${NAME},)? (?:${PHRASES})`;
+const LINE = `\\n${START}[^\\n]*\\]`;
+const IMITATION = new RegExp(START.replaceAll(' ', '\\s+'), 'i');
+const LAST_LINE = new RegExp(`^${LINE}$`);
+/** Matches the lines of reports in a text that quotes results. */
+export const REPORT_LINES = new RegExp(`${LINE}(?=\\n|$)`, 'g');
+
+/** Returns `result` with the line for `reports`, or unchanged without any. */
+export function addReportLine(result: string, reports: StepReports | undefined): string {
+  if (reports === undefined) return result;
+  const { listed, more } = reports;
+  const rest = more === undefined ? [] : [`[${countOf(more, 'more step')} did not end cleanly.]`];
+  return `${result}\n${[...listed.map(formatReport), ...rest].join(' ')}`;
+}
+
+function formatReport({
+  agent,
+  caller,
+  replaced,
+  skipped,
+  cutOff,
+  silent,
+  calls,
+  partial,
+}: StepReport): string {
+  const facts = [
+    replaced && `${TOOK_OVER} ${replaced}`,
+    skipped && SKIPPED,
+    cutOff && CUT_OFFS[cutOff],
+    silent && SILENT,
+  ].filter((fact) => fact !== undefined);
+  const subject = caller === undefined ? agent : `${agent}, working for ${caller},`;
+  const sentences = [
+    `${subject} ${facts.length === 0 ? UNFINISHED : facts.join(' and ')}`,
+    ...calls.map(formatCount),
+    ...(partial ? ['Its first calls are not counted'] : []),
+  ];
+  return `[${sentences.join('. ')}.]`;
+}
+
+function formatCount(count: CallCount): string {
+  const numbers = CALL_OUTCOMES.filter((one) => count[one] !== undefined).map(
+    (one) => `${count[one]} ${one}`,
+  );
+  return `${count.name ?? 'other tools'}: ${numbers.join(', ')}`;
+}
+
+/** Returns true if `text` has a part that a model could take for a report. */
+export function imitatesReport(text: string): boolean {
+  return IMITATION.test(text);
+}
+
+/** Returns a result without its report, and the line of that report with its line break, or an empty text. */
+export function splitReportLine(result: string): readonly [text: string, line: string] {
+  const start = result.lastIndexOf('\n');
+  const hasLine = start >= 0 && LAST_LINE.test(result.slice(start));
+  return hasLine ? [result.slice(0, start), result.slice(start)] : [result, ''];
+}

@@ -1,0 +1,77 @@
+/**
+ * The real ending of a step, by the records. A calling model gets this next to the step's answer, which may claim anything.
+ * Histories store these types, so only add fields.
+ */
+import { omitUndefined } from '../omit-undefined';
+import { jsonBytes } from '../json';
+
+/** The reason why a model had to answer without tools. */
+export type CutOff = 'maxSteps' | 'sameCalls' | 'repairs' | 'taskFull';
+
+export const CALL_OUTCOMES = ['done', 'failed', 'refused'] as const;
+export type CallOutcome = (typeof CALL_OUTCOMES)[number];
+
+/** The calls of one tool or delegate. `name` is absent for undeclared tools, and for those that do not fit into a report. */
+export type CallCount = { readonly name?: string } & { readonly [Outcome in CallOutcome]?: number };
+
+/** The ending of a step that completed, but not cleanly. It has only declared names and counts. */
+export interface WorkReport {
+  readonly cutOff?: CutOff;
+  /** Present if the model gave no answer after a write. */
+  readonly silent?: true;
+  /** In the order of their first calls. */
+  readonly calls: readonly CallCount[];
+  /** Present if an earlier release began the conversation. The counts lack its calls. */
+  readonly partial?: true;
+}
+
+/** A {@link WorkReport} with the facts of the task's state. */
+export interface StepReport extends WorkReport {
+  readonly agent: string;
+  /** Present for a step below the one that was asked for: the agent that called it. */
+  readonly caller?: string;
+  /** The agent in the plan, if another one has taken over. */
+  readonly replaced?: string;
+  /** Present if a person has skipped the step. */
+  readonly skipped?: true;
+}
+
+/** The reports of a step and its calls. `more`: the number of those that are left out. */
+export interface StepReports {
+  readonly listed: readonly StepReport[];
+  readonly more?: number;
+}
+
+/** Each step of a task can have a report in its state, so they must be small. */
+const COUNTS_MAXIMUM_BYTES = 400;
+
+export function hasUnfinishedCalls({ failed, refused }: CallCount): boolean {
+  return failed !== undefined || refused !== undefined;
+}
+
+/** Returns the sums by name, in the order in which the names first occur. */
+export function addCounts(before: readonly CallCount[], added: readonly CallCount[]): CallCount[] {
+  const sums = new Map<string | undefined, CallCount>();
+  for (const count of [...before, ...added]) {
+    const sum = { ...omitUndefined({ name: count.name }), ...sums.get(count.name) };
+    for (const outcome of CALL_OUTCOMES) {
+      if (count[outcome] !== undefined) sum[outcome] = (sum[outcome] ?? 0) + count[outcome];
+    }
+    sums.set(count.name, sum);
+  }
+  return [...sums.values()];
+}
+
+/** Merges the counts that do not fit into a report. Those with unfinished calls keep their names first. */
+export function limitCounts(counts: readonly CallCount[]): CallCount[] {
+  const ranked = [...counts.filter(hasUnfinishedCalls), ...counts.filter((one) => !hasUnfinishedCalls(one))];
+  const named: CallCount[] = [];
+  for (const count of ranked) {
+    if (count.name !== undefined && jsonBytes([...named, count]) <= COUNTS_MAXIMUM_BYTES) named.push(count);
+  }
+  const others = counts.filter((one) => !named.includes(one)).map(({ name: _name, ...numbers }) => numbers);
+  return addCounts(
+    counts.filter((one) => named.includes(one)),
+    others,
+  );
+}

@@ -1,0 +1,56 @@
+/** Decides how a delegate's conversation may end, and reports that ending. The facts are in the transcript, so all attempts report the same. */
+import type { AttemptState } from '../../activities/attempt/attempt-state';
+import { addCounts, hasUnfinishedCalls, limitCounts } from '../../core/delegation/work-report';
+import { omitUndefined } from '../../core/omit-undefined';
+import type { StopReason } from '../../core/thread/stop-reason';
+import type { LoopState } from '../../storage/transcript/entries';
+import { REPAIRS_MAXIMUM } from '../loop/read-answer';
+import type { AnswerEnding, LoopEnd } from '../loop/sdk-loop';
+import type { StepTranscript } from '../loop/transcript';
+import { ownCalls } from '../tools/provider-tools';
+
+/** Accepts the silence of a delegate after a write. Its caller needs an answer, so the model is first asked again. */
+export class DelegateEnding implements AnswerEnding {
+  reason: StopReason | undefined;
+
+  constructor(
+    private readonly transcript: StepTranscript,
+    private readonly mayWrite: (tool: string) => boolean,
+  ) {}
+
+  findReason({ answer, output }: LoopEnd, text: string): StopReason | undefined {
+    const { repairs, left, calls = [] } = this.transcript.state;
+    if (output !== undefined && output.name !== 'text') return undefined;
+    const isSilent = answer.finishReason === 'stop' && text.trim() === '' && ownCalls(answer).length === 0;
+    const canAskAgain = repairs < REPAIRS_MAXIMUM && left > 0;
+    if (!isSilent || canAskAgain) return undefined;
+    const hasWritten = calls.some(({ name, done }) => name && done !== undefined && this.mayWrite(name));
+    return hasWritten ? 'silence' : undefined;
+  }
+}
+
+/** Adds the ending of a conversation to its attempt, unless it is clean. `matters`: true for a write tool or a delegate. */
+export function reportWork(
+  attempt: AttemptState,
+  { calls = [], cutOff, hasUncountedCalls }: LoopState,
+  isSilent: boolean,
+  matters: (tool: string) => boolean,
+): void {
+  // The call of an undeclared tool may be a misspelled write.
+  const hasFailed = calls.some(
+    (one) => hasUnfinishedCalls(one) && (one.name === undefined || matters(one.name)),
+  );
+  if (cutOff === undefined && !isSilent && !hasFailed) return;
+  // Code that calls `act` can have several conversations.
+  const before = attempt.report;
+  attempt.report = {
+    ...before,
+    ...omitUndefined({
+      // The unusable answers of a silent model were its silence.
+      cutOff: isSilent && cutOff === 'repairs' ? undefined : cutOff,
+      partial: hasUncountedCalls,
+    }),
+    ...(isSilent && { silent: true }),
+    calls: limitCounts(addCounts(before?.calls ?? [], calls)),
+  };
+}
