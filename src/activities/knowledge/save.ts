@@ -86,9 +86,14 @@ export async function saveForAgent(
     const authors = parts[0]?.row === undefined ? [message] : parts;
     const sent = await sendChanges(dependencies, { name, member }, message, authors, options);
     if (sent.failure !== undefined || sent.waits) return { ...sent, saves };
-    saves.push(...sent.saves);
+    saves.push(...sent.saves.map((save) => withCoauthors(save, parts)));
   }
   return { target: name, saves };
+}
+
+function withCoauthors(save: Save, parts: readonly OfRow<Learned>[]): Save {
+  const { coauthors = [] } = parts.find(({ row }) => row === save.row) ?? {};
+  return coauthors.length === 0 ? save : { ...save, coauthors };
 }
 
 /** Returns the parts as the content of one message. The changes of rows are merged. */

@@ -106,7 +106,8 @@ export class StepKnowledge implements KnowledgeSource {
       if (!this.versions.has(key)) await this.open(key);
       users[key] = this.versions.get(key) ?? { lastWrite: 0 };
     }
-    const all: StepChanges = { changes, users, ...(learned && (await this.steps.link(learned))) };
+    const links = learned && (await this.steps.link(learned));
+    const all: StepChanges = { changes, users, ...(links && { ...links, savesInOrder: true }) };
     const stored = (await store(artifacts, all, 0)) as ArtifactReference;
     const reference: ChangesReference = {
       ...stored,

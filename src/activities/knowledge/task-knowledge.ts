@@ -1,8 +1,10 @@
 /** Collects what the steps of an ended task have learned. */
 import type { Remember, RememberedDecision } from '../../core/agent/agent-messages';
-import type { Operation } from '../../core/crdt/replica';
-import { type StepOperations, selectRemaining } from '../../core/crdt/step-operations';
+import { type Operation, keepsConcurrent } from '../../core/crdt/replica';
+import { addressOf } from '../../core/crdt/reversal';
+import { type StepOperations, resolveSteps } from '../../core/crdt/step-operations';
 import type { Completion, RememberRequest, RememberedStep } from '../../core/task/memory';
+import type { Save } from '../../core/task/save-state';
 import {
   type Change,
   type StepChanges,
@@ -15,8 +17,8 @@ import { mapConcurrently } from '../../util/map-concurrently';
 import { READS_AT_ONCE } from './learned-steps';
 import { toTeamDecision } from '../../core/decision';
 
-/** Decisions and new knowledge of one agent. */
-export type Learned = Pick<Remember, 'decisions' | 'operations'>;
+/** The decisions of one agent, and the new knowledge that its replica saves. */
+export type Learned = Pick<Remember, 'decisions' | 'operations'> & Pick<Save, 'coauthors'>;
 
 /** The changes of one step for one user. */
 export type UserStep = StepOperations & UserVersion & Completion & { readonly user: string };
@@ -33,6 +35,7 @@ interface LoadedStep extends StepOperations {
   /** Position in the plan, which orders the steps of a task without `sharesKnowledge`. */
   readonly index: number;
   readonly decisions: readonly RememberedDecision[];
+  readonly savesInOrder?: boolean;
   readonly users: readonly Omit<UserStep, keyof Completion>[];
 }
 
@@ -46,8 +49,11 @@ export async function loadTaskKnowledge(
   onUnreadable?: (error: unknown) => void,
 ): Promise<TaskKnowledge> {
   const all = agents.flatMap(({ agent, steps }) => steps.map((step) => ({ agent, step })));
+  // A task that does not complete keeps all completed steps for the team, because it may continue with them.
+  const select = ({ knowledge, ...step }: RememberedStep): RememberedStep =>
+    knowledge === undefined || (completion && step.isDiscarded) ? step : { ...step, knowledge };
   const read = await mapConcurrently(all, READS_AT_ONCE, ({ agent, step }) =>
-    loadStep(agent, step, { task, undone }, artifacts).catch((error: unknown) => {
+    loadStep(agent, select(step), { task, undone }, artifacts).catch((error: unknown) => {
       if (onUnreadable === undefined) throw error;
       onUnreadable(error);
       return undefined;
@@ -59,15 +65,16 @@ export async function loadTaskKnowledge(
   // The steps that share knowledge change places, so that they are in the order of their completion.
   const next = sharing.values();
   const steps = byPlan.map((step) => (step.at === UNSEEN ? step : (next.next().value as LoadedStep)));
-  // A step may have replaced or removed the value of one whose agent has another replica.
-  const remaining = selectRemaining(sharing);
+  const operations = assignOperations(
+    resolveSteps(steps),
+    sharing.length > 0 && sharing.every(({ savesInOrder }) => savesInOrder),
+  );
   const learnedBy = (name: string): Learned => {
-    const own = steps.filter(({ agent }) => agent === name);
+    const assigned = operations.filter(({ target }) => target === name);
     return {
-      decisions: own.flatMap(({ decisions }) => decisions),
-      operations: own.flatMap(({ at, operations }) =>
-        operations.filter((one) => at === UNSEEN || remaining.has(one)),
-      ),
+      decisions: steps.filter(({ agent }) => agent === name).flatMap(({ decisions }) => decisions),
+      operations: assigned.map(({ operation }) => operation),
+      coauthors: [...new Set(assigned.map(({ agent }) => agent))].filter((agent) => agent !== name),
     };
   };
   return {
@@ -78,9 +85,34 @@ export async function loadTaskKnowledge(
   };
 }
 
+/**
+ * Returns each operation with its `target`, the agent whose replica saves it. Replicas save in any order, and a later
+ * save replaces an earlier one. So operations that depend on each other go to the last agent that has made one of them.
+ */
+function assignOperations(
+  steps: readonly LoadedStep[],
+  keepsOrder: boolean,
+): { agent: string; target: string; operation: Operation }[] {
+  const groupOf = (operation: Operation): string | undefined => {
+    if ('by' in operation) return undefined;
+    if (keepsOrder) return JSON.stringify([operation.type, operation.name]);
+    return keepsConcurrent(operation) ? addressOf(operation) : undefined;
+  };
+  const all = steps.flatMap(({ agent, operations }) =>
+    operations.map((operation) => ({ agent, operation, group: groupOf(operation) })),
+  );
+  const lastAgents = new Map<string | undefined, string>();
+  for (const { agent, group } of all) if (group !== undefined) lastAgents.set(group, agent);
+  return all.map(({ agent, operation, group }) => ({
+    agent,
+    target: lastAgents.get(group) ?? agent,
+    operation,
+  }));
+}
+
 async function loadStep(
   agent: string,
-  { step, index = 0, decisions: stored, knowledge, order, isDiscarded }: RememberedStep,
+  { step, index = 0, decisions: stored, knowledge, order }: RememberedStep,
   { task, undone }: { readonly task: string; readonly undone: readonly string[] },
   artifacts: ArtifactStore,
 ): Promise<LoadedStep> {
@@ -97,7 +129,7 @@ async function loadStep(
     const operations = selectOf(knowledge ? await load(artifacts, knowledge) : [], undefined);
     return { agent, index, decisions, operations, at: UNSEEN, saw: 0, users: [] };
   }
-  const { changes, users = {} } = await load<StepChanges>(artifacts, knowledge);
+  const { changes, users = {}, savesInOrder = false } = await load<StepChanges>(artifacts, knowledge);
   const { isTeamSaved } = knowledge;
   // A step of an earlier execution comes before all others.
   const place = { at: isTeamSaved ? -1 : (order?.at ?? UNSEEN), saw: order?.saw ?? 0 };
@@ -106,8 +138,9 @@ async function loadStep(
     index,
     decisions,
     ...place,
+    savesInOrder,
     operations: isTeamSaved ? [] : selectOf(changes, undefined),
-    users: Object.entries(isDiscarded ? {} : users).map(([user, version]) => ({
+    users: Object.entries(users).map(([user, version]) => ({
       user,
       ...version,
       ...place,

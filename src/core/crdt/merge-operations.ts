@@ -21,7 +21,7 @@ export function mergeOperations(operations: readonly Operation[]): Operation[] {
 
 /** Returns the part of a CRDT that `operation` writes, or undefined if it cannot be merged. */
 function targetOf(operation: Operation): string | undefined {
-  if ('term' in operation) return undefined;
+  if ('term' in operation || operation.concurrent) return undefined;
   if ('by' in operation) return operation.by < 0 ? '-' : '+';
   if ('add' in operation) return elementKey(operation.add);
   if ('set' in operation) return operation.set;

@@ -31,7 +31,14 @@ import type { Entries, Sibling } from './sibling';
 import { CRDT_NAMES, CRDT_TYPES, type CrdtName, type OperationOf, type ValueOf, isCrdtName } from './types';
 
 /** An operation and the CRDT that it changes. */
-export type Operation = Place & OperationOf<CrdtName>;
+export type Operation = Place &
+  OperationOf<CrdtName> & {
+    /**
+     * Present if the written value joins those under its key, because another step wrote them concurrently.
+     * @internal
+     */
+    readonly concurrent?: true;
+  };
 
 /** A replica as JSON. */
 export interface ReplicaJson {
@@ -102,20 +109,24 @@ export class ReplicaState {
    * Applies an operation at `now` (ms since 1970). Check the operation with {@link checkOperation} first.
    * Returns the operation's delta, or undefined if it changes nothing, such as removing a missing entry.
    * Throws InputInvalid if a counter would exceed its maximum. `isConcurrent` selects the values under the
-   * written key that stay next to the new one.
+   * written key that stay next to the new one, in the types that keep several.
    */
   apply(
     operation: Operation,
     now: number,
     maxEntries: number = MAX_ENTRIES,
-    isConcurrent?: (sibling: Sibling) => boolean,
+    isConcurrent: (sibling: Sibling) => boolean = () => operation.concurrent === true,
   ): Knowledge | undefined {
     const { type, name } = operation;
     const dot = [this.id, nextCounter(this.context, this.id)] as const;
     const entries = entriesAt(this.knowledge, { type, name }) ?? NO_ENTRIES;
     const effect = typeOf(type).effect(entries, operation, { dot, maxEntries });
     if (effect === undefined) return undefined;
-    return this.write({ type, name }, isConcurrent ? keeping(effect, isConcurrent) : effect, now);
+    return this.write(
+      { type, name },
+      keepsConcurrent(operation) ? keeping(effect, isConcurrent) : effect,
+      now,
+    );
   }
 
   /**
@@ -166,6 +177,11 @@ export class ReplicaState {
 }
 
 const NO_ENTRIES: Entries = new Map();
+
+/** Returns true for the types whose readers get all concurrent values of a key. */
+export function keepsConcurrent({ type }: Place): boolean {
+  return type === 'orMap' || type === 'mvRegister';
+}
 
 function keeping(effect: Effect, stays: (sibling: Sibling) => boolean): Effect {
   const replaces = [...effect.replaces].map(

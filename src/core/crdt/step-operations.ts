@@ -5,6 +5,7 @@
 import { isRemoval } from './collection';
 import { type Knowledge, eachKey, join, noKnowledge } from './knowledge';
 import { type Operation, ReplicaState } from './replica';
+import { addressOf } from './reversal';
 import { type Sibling, dotOf } from './sibling';
 
 export interface StepOperations {
@@ -42,9 +43,8 @@ export function applySteps(
         ? write <= (step.lastWrite ?? 0)
         : writer === step || (writer.task === step.task && writer.at < step.saw);
     };
+    const isConcurrent = (sibling: Sibling): boolean => !hasSeen(sibling);
     for (const operation of step.operations) {
-      const keepsAll = operation.type === 'orMap' || operation.type === 'mvRegister';
-      const isConcurrent = keepsAll ? (sibling: Sibling) => !hasSeen(sibling) : undefined;
       const applied = replica.apply(withSeenDots(replica, operation, hasSeen), now, Infinity, isConcurrent);
       if (applied === undefined) continue;
       join(delta, applied);
@@ -68,12 +68,34 @@ function withSeenDots(
 }
 
 /**
- * Returns the operations whose effect remains after all steps. These can go to different replicas in any order,
- * because none of them replaces or removes another.
+ * Returns `steps` with only the operations whose effect remains after {@link applySteps}. A replica that applies
+ * these in order gets the same result, without knowing the steps.
  */
-export function selectRemaining(steps: readonly StepOperations[]): Set<Operation> {
+export function resolveSteps<Step extends StepOperations>(steps: readonly Step[]): Step[] {
+  const remaining = selectRemaining(steps);
+  const written = new Set<string>();
+  const markConcurrent = (operation: Operation): Operation => {
+    const address = addressOf(operation);
+    if (address === undefined || isRemoval(operation)) return operation;
+    // The first value of a key replaces the saved ones, and the others join it.
+    if (written.has(address)) return { ...operation, concurrent: true };
+    written.add(address);
+    return operation;
+  };
+  return steps.map((step) => ({
+    ...step,
+    operations: step.operations.filter((one) => remaining.has(one)).map(markConcurrent),
+  }));
+}
+
+function selectRemaining(steps: readonly StepOperations[]): Set<Operation> {
   const replica = ReplicaState.create('');
-  const { writes } = applySteps(replica, steps, 0);
+  // Changes of counters always remain. If they overflow, the replica that gets them refuses them.
+  const withoutCounters = steps.map((step) => ({
+    ...step,
+    operations: step.operations.filter((one) => !('by' in one)),
+  }));
+  const { writes } = applySteps(replica, withoutCounters, 0);
   const present = new Set(
     [...eachKey(replica.knowledge)].flatMap(({ siblings }) => siblings.map((one) => one[1])),
   );

@@ -1,6 +1,6 @@
 /**
  * Selects what agents remember after a task ends. They always keep their decisions, but not the knowledge
- * from steps that were undone.
+ * from steps that were undone. A task that completes also drops the knowledge of its discarded steps.
  */
 import type { Operation } from '../crdt/replica';
 import type { Decision } from '../decision';
@@ -77,7 +77,7 @@ export interface RememberedStep {
   readonly order?: StepOrder;
   /** Position in the plan. Present if the task has changes for users. */
   readonly index?: number;
-  /** Present if the step has changes for users, but its caller has failed or no longer needed it. */
+  /** Present if the step has changes, but its caller has failed, was replaced or no longer needed it. */
   readonly isDiscarded?: true;
 }
 
@@ -198,10 +198,12 @@ function addStep(
   const done = stepState(state, step.id);
   if (done.kind !== 'completed') return;
   const undone = state.compensations?.some((one) => one.step === step.id && !isReplaced(state, one)) ?? false;
+  const discarded = isDiscarded(state, step.id) && ({ isDiscarded: true } as const);
   if (step.vote !== undefined) {
     const decided =
       undone || done.skipped !== undefined ? undefined : voteOperation(task, step.id, done.output);
-    if (decided !== undefined) add(step.vote.agents[0], { step: step.id, knowledge: { value: [decided] } });
+    if (decided !== undefined)
+      add(step.vote.agents[0], { step: step.id, knowledge: { value: [decided] }, ...discarded });
     return;
   }
   add(agentOf(state, step), {
@@ -210,7 +212,7 @@ function addStep(
     ...(undone ? {} : ifGiven('knowledge', done.knowledge)),
     ...ifGiven('order', orderOf(state, step.id)),
     ...ifGiven('index', index),
-    ...(hasUsers(done) && isDiscarded(state, step.id) ? { isDiscarded: true } : {}),
+    ...(done.knowledge && discarded),
   });
 }
 

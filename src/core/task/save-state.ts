@@ -10,6 +10,8 @@ export interface Save {
   readonly receipt: string;
   /** Present if several rows of a batch share the receipt. */
   readonly row?: number;
+  /** The agents other than the target whose changes the save includes. */
+  readonly coauthors?: readonly string[];
 }
 
 /** A save that has failed for at least one target. */

@@ -56,9 +56,9 @@ export function selectAfterFailure(state: TaskState, reason: FailureInfo): SaveS
   const { saves, maps } = selectAll(state);
   const { saving, compensations = [] } = state;
   const mayContinue = reason.type === ('BudgetReached' satisfies FailureType) && !isUnwinding(state);
-  const isVoid = ({ target }: Save): boolean =>
+  const isVoid = ({ target, coauthors = [] }: Save): boolean =>
     userOfTarget(target) !== undefined ||
     !saving?.done.includes(target) ||
-    compensations.some(({ agent }) => agent === target);
+    compensations.some(({ agent }) => agent === target || coauthors.includes(agent));
   return mayContinue ? { saves: [], maps: [] } : { saves: saving ? saves.filter(isVoid) : [], maps };
 }

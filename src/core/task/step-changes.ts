@@ -26,6 +26,11 @@ export interface StepChanges {
   readonly changes: readonly Change[];
   /** The version that the step has read, by the key of each user in `changes`. */
   readonly users?: Readonly<Record<string, UserVersion>>;
+  /**
+   * Present if one replica may save all changes of the task to a collection. An earlier release may have begun to
+   * save other steps, each to its agent's replica.
+   */
+  readonly savesInOrder?: true;
   /** All steps that this one saw, as earlier releases list them. */
   readonly earlier?: readonly LearnedStep[];
   /** The steps that this one saw, from the position `from` on. One of them lists steps before that. */

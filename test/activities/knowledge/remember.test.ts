@@ -6,7 +6,12 @@ import { ensureAgentActivity, rememberActivity } from '../../../src/activities/k
 import { readRemember } from '../../../src/core/agent/agent-messages';
 import { evolveAgent, newAgent, rememberedEvent } from '../../../src/core/agent/agent-state';
 import { jsonBytes } from '../../../src/core/json';
-import type { RememberRequest, RememberedStep } from '../../../src/core/task/memory';
+import { foldTask } from '../../../src/core/task/fold';
+import type { RememberOutcome, RememberRequest, RememberedStep } from '../../../src/core/task/memory';
+import { selectAfterFailure } from '../../../src/core/task/saves';
+import type { TaskState } from '../../../src/core/task/state';
+import type { ChangesReference } from '../../../src/core/task/step-changes';
+import { store } from '../../../src/storage/stored-values';
 import { defineAgent } from '../../../src/activities/define-agent';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { z } from 'zod';
@@ -145,7 +150,59 @@ describe('remember', () => {
     expect(replicas.told).toHaveLength(2);
   });
 
+  test('sends the log entries of a step from an earlier release to its own agent', async () => {
+    const { replicas, artifacts, remember } = stage();
+    const told = ['north', 'south'].map(async (agent, at) => {
+      const stored = await store(
+        artifacts,
+        { changes: [{ type: 'appendLog', name: 'log', append: agent }] },
+        0,
+      );
+      const knowledge = { ...stored, holds: 'changes' } as ChangesReference;
+      return { agent, steps: [{ step: agent, knowledge, order: { at, saw: at } }] };
+    });
+    await remember({ ...request([]), agents: await Promise.all(told) });
+    expect(replicas.told.map(({ member }) => member).sort()).toEqual(['north', 'south']);
+  });
+
+  test("takes back an undone agent's value that another replica has saved before the task failed", async () => {
+    const { replicas, remember } = stage();
+    const told = ['north', 'south'].map((agent) => {
+      const value = [
+        { type: 'mvRegister', name: 'price', assign: agent },
+        { ...counted(1), type: 'pnCounter' },
+      ] as const;
+      return { agent, steps: [{ step: agent, knowledge: { value } }] };
+    });
+    const { saves } = (await remember({ ...request([]), agents: told })) as RememberOutcome;
+    expect(replicas.told.find(({ member }) => member === 'south')?.message.operations).toHaveLength(3);
+    const state = {
+      ...foldTask([]),
+      saves,
+      saving: { done: ['north', 'south'] },
+      compensations: [{ step: 'north', agent: 'north' }],
+    } as unknown as TaskState;
+    const selected = selectAfterFailure(state, { type: 'KnowledgeFull', message: 'A third replica is full' });
+    expect(selected.saves.map(({ target }) => target)).toEqual(['north', 'south']);
+  });
+
   describe('with more than 256 KiB', () => {
+    test('keeps concurrent values that are in different parts', async () => {
+      const { replicas, remember } = stage();
+      const values = facts.slice(0, 50);
+      const steps = values.map(
+        (assign, index): RememberedStep => ({
+          step: `step-${index}`,
+          knowledge: { value: [{ type: 'mvRegister', name: 'drafts', assign }] },
+        }),
+      );
+      await remember(request(steps));
+      let state = newAgent('cadre', 'research', 'research:1');
+      for (const { message } of replicas.told) ({ state } = evolveAgent(state, rememberedEvent(message, 1)));
+      expect(replicas.told).toHaveLength(2);
+      expect(state.replica.value('mvRegister', 'drafts')).toEqual(values);
+    });
+
     const facts = Array.from({ length: 90 }, (_none, index) => `${index}${'x'.repeat(7000)}`);
     const large: RememberedStep[] = [
       {
