@@ -56,8 +56,9 @@ export interface AgentContext extends ScopeFields {
    */
   readonly idempotencyKey: string;
   /**
-   * Fencing token: the term of the leader that decided on this step. Pass it to resources that check fencing
-   * tokens.
+   * The term of the leader that decided on this step. It is a fencing token only if the workers hold an election: in a
+   * team with a leader agent, a `lease` or `leadership: 'elected'`. With worker versions, only the last one counts.
+   * Functions hold none. Without an election, the term does not rise.
    */
   readonly term: number;
   /** Number of the attempt, starting at 1. */

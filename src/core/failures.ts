@@ -212,7 +212,7 @@ export const FAILURES = {
   },
   VoteUndecided: {
     retryable: false,
-    fix: 'Run `cadre show ID --events` to see why no voter gave a valid answer.',
+    fix: 'Run `cadre show ID --events` to see the ballots, and why some are missing.',
   },
   NeedsAttention: {
     retryable: false,

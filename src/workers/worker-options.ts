@@ -22,6 +22,7 @@ import { electionPrice } from '../client/connection/cloud';
 import { warnOfIgnored, warnOfUnknown } from '../util/warn-of-options';
 import type { TenantBudget } from '../activities/budget/tenant-budget';
 import type { Hooks } from '../activities/hooks';
+import { warnOfNoElection } from './leadership/warn-of-no-election';
 
 export interface CadreWorkerOptions extends Hooks, TemporalExtensions {
   readonly connection: NativeConnection;
@@ -193,6 +194,8 @@ export function warnOfOptions(
     ...EXTENSION_FIELDS,
   });
   if (!roles.includes('agents')) warnOfIgnored('the worker', options, ['serve'], 'add the role `agents`');
+  if (leadership === 'server' && options.leadership === undefined)
+    warnOfNoElection(options.agents, 'versions');
   if (leadership === 'server')
     warnOfIgnored('the worker', options, ['lease', 'term'], "the leadership 'server' has no election");
   else if (options.term !== undefined)

@@ -410,6 +410,24 @@ describe('deciding a vote', () => {
     });
   });
 
+  test.each([
+    ['the default time limit has cut off four of five', ['a'], { voters: 5 }, false],
+    ['the program has set that time limit', ['a'], { voters: 5, timeLimit: 1000 }, true],
+    ['that vote requires its quorum', ['a'], { voters: 5, timeLimit: 1000, requireQuorum: true }, false],
+    ['the missing ballot could only tie with an earlier voter', ['a', 'a', 'b'], { voters: 4 }, true],
+    ['the missing ballot could win such a tie', ['b', 'a', 'a'], { voters: 4 }, false],
+    ['the missing ballots could elect a new choice', ['a', 'a'], { voters: 5 }, false],
+  ])('after its time, if %s', async (_situation, given, rule, decides) => {
+    const ended = await end('arbitrate', { ...request(undefined, ...given), why: 'timeLimit', rule });
+    expect(ended).toMatchObject(decides ? { choice: 'a' } : { type: 'VoteUndecided', nonRetryable: true });
+  });
+
+  test('that requires its quorum fails without asking the arbiter', async () => {
+    const agents = [agent('arbiter', () => ({ choice: 'a' }))];
+    const required = { ...request(undefined, 'a'), rule: { voters: 3, requireQuorum: true } };
+    expect(await end('arbitrate', required, { agents })).toMatchObject({ type: 'VoteUndecided' });
+  });
+
   test('with no ballots fails for good, unless an arbiter decides', async () => {
     expect(await end('arbitrate', request(undefined))).toMatchObject({
       type: 'VoteUndecided',

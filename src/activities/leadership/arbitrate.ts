@@ -1,24 +1,24 @@
 import { budgetReached } from '../../core/budget/budget';
 import { CadreError } from '../../core/failures';
-import { isRecord } from '../../core/json';
+import { isRecord, shownJson } from '../../core/json';
 import type { ArbitrateOutcome, ArbitrateRequest } from '../../core/task/leader-requests';
-import { ballotOf, tallyOf } from '../../core/task/vote';
+import { type CastBallot, ballotOf, ballotsNeeded, dependsOnAbsent, tallyOf } from '../../core/task/vote';
 import { type LeaderActivity, type LeaderDependencies, leaderActivity } from './leader-activity';
+import { countOf } from '../../core/count-of';
+import { omitUndefined } from '../../core/omit-undefined';
 
 type Choice = Omit<ArbitrateOutcome, 'term' | 'decisions'>;
 
-/**
- * Makes the activity that decides a vote without a quorum. If the team has an `arbiter`, it decides.
- * Otherwise the answer with the most ballots wins. If there is a tie, the earliest voter's answer wins.
- */
+/** Makes the activity that decides a vote without a quorum: by the team's `arbiter`, or as {@link plurality} does. */
 export function arbitrateActivity(
   dependencies: LeaderDependencies,
 ): LeaderActivity<ArbitrateRequest, ArbitrateOutcome> {
   return leaderActivity(dependencies, 'decide the vote', async (request: ArbitrateRequest, leaderAgents) => {
     if (request.short !== undefined) throw budgetReached(request.short);
-    return leaderAgents.has('arbiter')
-      ? arbitersChoice((await leaderAgents.ask('arbiter', request)).output, request)
-      : plurality(request);
+    if (!leaderAgents.has('arbiter')) return plurality(request);
+    checkRequiredQuorum(request);
+    const { rule: _rule, ...question } = request;
+    return arbitersChoice((await leaderAgents.ask('arbiter', question)).output, request);
   });
 }
 
@@ -32,17 +32,45 @@ function arbitersChoice(output: unknown, { choices }: ArbitrateRequest): Choice 
   return { choice, by: 'arbiter', reason };
 }
 
-/** Returns the answer with the most ballots. Throws VoteUndecided if there is none. */
-export function plurality({ ballots, why }: ArbitrateRequest): Choice {
+/**
+ * Returns the answer with the most ballots. In a tie, the earliest voter's answer wins. Throws VoteUndecided if the vote
+ * requires its quorum, has no ballots, or might have ended differently with the missing ones.
+ */
+export function plurality(request: ArbitrateRequest): Choice {
+  const { ballots, why, rule } = request;
   const [first, second] = tallyOf(ballots);
-  if (first === undefined) {
-    throw new CadreError('VoteUndecided', `No voter returned a valid answer (${why})`);
+  if (first === undefined) throw undecided(`No voter returned a valid answer (${why})`, request);
+  checkRequiredQuorum(request);
+  // A program that sets a time limit has chosen to decide without the slow voters.
+  const isCutOffOnPurpose = why === 'timeLimit' && rule?.timeLimit !== undefined;
+  if (rule !== undefined && !isCutOffOnPurpose && dependsOnAbsent(rule.voters, ballots)) {
+    const tally = formatTally(ballots, rule.voters);
+    throw undecided(`The missing ballots could have changed the result of the vote: ${tally}`, request);
   }
   const tied = second?.ballots === first.ballots;
-  const votes = first.ballots === 1 ? '1 ballot' : `${first.ballots} ballots`;
+  const votes = countOf(first.ballots, 'ballot');
   return {
     choice: first.choice,
     by: 'leader',
     reason: tied ? `tie with ${votes} each: the earliest voter's answer wins` : `most ballots: ${votes}`,
   };
+}
+
+function checkRequiredQuorum(request: ArbitrateRequest): void {
+  const { ballots, rule } = request;
+  if (rule?.requireQuorum !== true) return;
+  const { voters, quorum = 'majority' } = rule;
+  const needed = `${ballotsNeeded(quorum, voters)} equal ballots of ${voters} (${quorum})`;
+  throw undecided(`The vote needs ${needed}, and got: ${formatTally(ballots, voters)}`, request);
+}
+
+function formatTally(ballots: readonly CastBallot[], voters: number): string {
+  const counts = tallyOf(ballots).map(({ choice, ballots: count }) => `${count} for ${shownJson(choice)}`);
+  const missing = voters - ballots.length;
+  return [...counts, ...(missing === 0 ? [] : [`${missing} missing`])].join(', ');
+}
+
+function undecided(message: string, { ballots, rule }: ArbitrateRequest): CadreError {
+  const details = { tally: tallyOf(ballots), ...omitUndefined({ voters: rule?.voters }) };
+  return new CadreError('VoteUndecided', message, { details });
 }

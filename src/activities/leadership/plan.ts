@@ -15,6 +15,7 @@ import { makeRoster, rosterAgents } from './roster';
 import { candidatesOf, planWithoutPlanner } from './without-planner';
 import { omitUndefined } from '../../core/omit-undefined';
 import { planFunction } from '../run/function-plan';
+import { warnOfLooseQuorum } from './warn-of-quorum';
 
 /**
  * Makes the activity that plans a task. The plan comes from the caller, from a task of the configuration, or
@@ -50,6 +51,7 @@ function checkPlan(output: unknown, { agents }: LeaderDependencies): Pick<PlanOu
   const policies = policiesOf(plan.steps.flatMap(agentsOf), agents);
   const problem = kindProblem(plan, policies);
   if (problem !== undefined) throw new CadreError('PlanInvalid', problem.message, { details: [problem] });
+  warnOfLooseQuorum(plan.steps, agents);
   return { plan, policies };
 }
 

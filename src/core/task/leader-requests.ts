@@ -14,7 +14,7 @@ import type { ActOutcome } from './activity-payloads';
 import type { ReturnReason, TaskEvent } from './event';
 import { type TaskState, planStep, stepState } from './state';
 import { type ModelUsage, usageField } from '../usage';
-import { type Ballot, type CastBallot, type Undecided, tallyOf, verdictOf } from './vote';
+import { type Ballot, type CastBallot, type Undecided, type Vote, tallyOf, verdictOf } from './vote';
 
 /** Fields that all requests to the leader share. */
 export interface LeaderRequest {
@@ -92,6 +92,13 @@ export interface ArbitrateRequest extends LeaderRequest {
   readonly why: Undecided;
   /** Present if a budget kept a voter from answering. The vote then fails. */
   readonly short?: FailureInfo['short'];
+  /** @internal The vote's options. The arbiter does not get them. Absent in the requests of earlier releases. */
+  readonly rule?: VoteRule;
+}
+
+/** @internal The options that decide a vote without a quorum. */
+export interface VoteRule extends Pick<Vote, 'quorum' | 'requireQuorum' | 'timeLimit'> {
+  readonly voters: number;
 }
 
 /** Result of the activity `arbitrate`. */

@@ -1,6 +1,6 @@
 /**
  * Votes: several agents answer the same question, and a quorum of equal answers decides. The quorum counts
- * all voters, so a minority never wins because others are absent.
+ * all voters. `activities/leadership/arbitrate.ts` decides a vote that misses it.
  */
 import { canonicalJson, isRecord, jsonBytes } from '../json';
 import { CadreError } from '../failures';
@@ -14,19 +14,25 @@ export type Quorum = (typeof QUORUMS)[number];
 export interface Vote {
   /** Names of the agents that vote, 2 to 25. An agent that is listed twice votes twice. */
   readonly agents: readonly string[];
-  /** Default `majority`. */
+  /** The share of all voters whose agreement ends the vote. Default `majority`. */
   readonly quorum?: Quorum;
+  /**
+   * Fails the vote with VoteUndecided if it misses its quorum. Default false: the team's arbiter decides. Without one,
+   * the choice with the most ballots wins, unless the missing ballots could have changed that.
+   */
+  readonly requireQuorum?: boolean;
   /** The valid answers, 2 to 25. Default: any answer is valid. */
   readonly choices?: readonly unknown[];
   /**
-   * Time limit in ms. After it, the leader decides from the ballots cast so far. Default 60,000. From 1 ms to
-   * 30 days.
+   * Time limit in ms, from 1 ms to 30 days. At a limit that you set, the ballots cast so far decide, however few they
+   * are. Default: the longest `startToClose` of the voters, and at least a minute.
    */
   readonly timeLimit?: number;
 }
 
 const VOTERS_MINIMUM = 2;
 const VOTERS_MAXIMUM = 25;
+/** The shortest default time limit, in ms. */
 export const VOTE_TIME_LIMIT = 60_000;
 const CHOICE_MAXIMUM_BYTES = 1024;
 const REASON_MAXIMUM_LENGTH = 500;
@@ -113,6 +119,20 @@ export function tallyOf(ballots: readonly CastBallot[]): Tally[] {
   return [...counts.values()].sort((a, b) => b.ballots - a.ballots);
 }
 
+/** Returns true if the voters without a ballot could have made another choice win. Ties go as in {@link tallyOf}. */
+export function dependsOnAbsent(voters: number, ballots: readonly CastBallot[]): boolean {
+  const [winner, ...others] = tallyOf(ballots);
+  if (winner === undefined) return true;
+  const everyone = Array.from({ length: voters }, (_, index) => index + 1);
+  const absent = everyone.filter((voter) => !ballots.some((ballot) => ballot.voter === voter));
+  // A list that contains the winner stands for a choice that has no ballot yet.
+  const rivals = [...others.map(({ choice }) => choice), [winner.choice]];
+  return rivals.some((choice) => {
+    const [best] = tallyOf([...ballots, ...absent.map((voter) => ({ voter, agent: '', choice }))]);
+    return !sameChoice(best?.choice, winner.choice);
+  });
+}
+
 export type Verdict =
   | { readonly kind: 'open' }
   | { readonly kind: 'decided'; readonly choice: unknown }
@@ -157,14 +177,18 @@ function sameChoice(a: unknown, b: unknown): boolean {
 
 /** Returns all problems of `vote` as a list of `[field, expected]`. */
 export function voteProblems(vote: unknown): [field: string, expected: string][] {
-  if (!isRecord(vote)) return [['vote', 'an object { agents, quorum?, choices?, timeLimit? }']];
-  const { agents, quorum, choices, timeLimit, ...rest } = vote;
+  if (!isRecord(vote))
+    return [['vote', 'an object { agents, quorum?, requireQuorum?, choices?, timeLimit? }']];
+  const { agents, quorum, requireQuorum, choices, timeLimit, ...rest } = vote;
   const problems: [string, string][] = [];
   if (!isListOf(agents, VOTERS_MINIMUM, VOTERS_MAXIMUM) || agents.some((name) => typeof name !== 'string')) {
     problems.push(['vote.agents', `a list of ${VOTERS_MINIMUM} to ${VOTERS_MAXIMUM} agents' names`]);
   }
   if (quorum !== undefined && !QUORUMS.some((one) => one === quorum)) {
     problems.push(['vote.quorum', `one of ${QUORUMS.join(', ')}`]);
+  }
+  if (requireQuorum !== undefined && typeof requireQuorum !== 'boolean') {
+    problems.push(['vote.requireQuorum', 'true or false']);
   }
   if (
     choices !== undefined &&
@@ -181,7 +205,7 @@ export function voteProblems(vote: unknown): [field: string, expected: string][]
   for (const field of Object.keys(rest)) {
     problems.push([
       `vote.${field}`,
-      'left out (the fields of a vote are agents, quorum, choices, timeLimit)',
+      'left out (the fields of a vote are agents, quorum, requireQuorum, choices, timeLimit)',
     ]);
   }
   return problems;

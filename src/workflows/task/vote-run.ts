@@ -155,10 +155,18 @@ export class VoteRun {
     };
   }
 
+  /** Gives each voter the time for one attempt. */
+  private defaultLimit(): number {
+    const attempts = this.step.vote.agents.map(
+      (agent) => policyOf(this.task.state, agent)?.startToClose ?? 0,
+    );
+    return Math.max(VOTE_TIME_LIMIT, ...attempts);
+  }
+
   private async limit(): Promise<void> {
     const step = this.step.id;
     try {
-      await sleep(this.step.vote.timeLimit ?? VOTE_TIME_LIMIT, { summary: voteTimer(step) });
+      await sleep(this.step.vote.timeLimit ?? this.defaultLimit(), { summary: voteTimer(step) });
     } catch {
       return;
     }
@@ -180,12 +188,14 @@ export class VoteRun {
     const verdict = verdictOf(vote, ballots, vote.agents.length - ballots.length);
     const why =
       before.kind === 'arbitrating' ? before.why : verdict.kind === 'undecided' ? verdict.why : 'noQuorum';
+    const { quorum, requireQuorum, timeLimit } = vote;
     const request: ArbitrateRequest = {
       goal: this.task.state.goal,
       instruction,
       ballots,
       ...omitUndefined({ choices: vote.choices, short: this.short }),
       why,
+      rule: { voters: vote.agents.length, ...omitUndefined({ quorum, requireQuorum, timeLimit }) },
     };
     await onLeader<ArbitrateRequest, ArbitrateOutcome>(this.task, {
       work: 'arbitrate',

@@ -31,6 +31,7 @@ import { omitUndefined } from '../../../core/omit-undefined';
 import { warnOfIgnored, warnOfUnknown } from '../../../util/warn-of-options';
 import { flushTraces } from '../../../workers/telemetry/tracing';
 import { FLUSH_TIME_LIMIT } from '../../../workers/telemetry/worker-telemetry';
+import { warnOfNoElection } from '../../../workers/leadership/warn-of-no-election';
 
 export interface LambdaWorkerOptions {
   /** Time without work after which an invocation ends. Default: 3 s. */
@@ -97,6 +98,7 @@ export function lambdaWorker(config: CadreConfig = {}, options: LambdaWorkerOpti
     serve: true,
     concurrency: true,
   });
+  if (loaded.leadership !== 'server') warnOfNoElection(loaded.agents, 'function');
   if (loaded.leadership === 'elected')
     warnOfIgnored('the configuration', loaded, ['leadership'], "functions always use 'server'");
   const idle = milliseconds('idle', options.idle ?? 3000);

@@ -1,0 +1,72 @@
+// Votes with absent voters, in a team with the default settings of `defineTeam`.
+import { ApplicationFailure } from '@temporalio/common';
+import { z } from 'zod';
+import { defineAgent, defineTask, defineTeam } from '../../src';
+import type { VoteCallOptions } from '../../src/activities/delegation/call';
+import { type ServerCadre, startServerCadre } from '../support/server-cadre';
+
+/** The input has one letter per voter: `s` ships, `w` waits, and `x` fails. */
+const voters = [0, 1, 2, 3, 4].map((seat) =>
+  defineAgent({
+    name: `voter-${seat}`,
+    description: 'Votes',
+    input: z.string(),
+    output: z.string(),
+    policy: { startToClose: `${seat + 1} minutes` },
+    act(seats) {
+      if (seats[seat] === 'x') throw ApplicationFailure.nonRetryable('No credit', 'NoCredit');
+      return seats[seat] === 's' ? 'ship' : 'wait';
+    },
+  }),
+);
+const release = defineTask({
+  name: 'release',
+  description: 'Votes',
+  input: z.object({ seats: z.string(), options: z.custom<VoteCallOptions>() }),
+  run: ({ seats, options }, { call }) => call(voters, seats, options),
+});
+
+const warn = jest.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
+let cadre: ServerCadre;
+beforeAll(async () => {
+  const team = defineTeam({ agents: voters, tasks: [release] });
+  cadre = await startServerCadre(team.agents, { tasks: team.tasks });
+});
+afterAll(() => cadre.close());
+
+const start = (seats: string, options: VoteCallOptions = {}) =>
+  cadre.client.start<typeof release>('release', { seats, options });
+const vote = async (seats: string, options?: VoteCallOptions) =>
+  (await start(seats, options)).result().catch((error: unknown) => error);
+const undecided = (text: string) => ({
+  details: { failed: { failure: { type: 'VoteUndecided', message: expect.stringContaining(text) } } },
+});
+
+test('a vote fails with its tally if the missing ballots could have changed the winner', async () => {
+  expect(await vote('xxsxx')).toMatchObject(undecided('1 for "ship", 4 missing'));
+});
+
+test('a majority decides although two voters fail', async () => {
+  expect(await vote('ssxxs')).toMatchObject({ choice: 'ship', by: 'quorum' });
+});
+
+test('a vote fails if it misses a required quorum', async () => {
+  expect(await vote('sssww', { quorum: 'twoThirds', requireQuorum: true })).toMatchObject(
+    undecided('needs 4 equal ballots of 5 (twoThirds), and got: 3 for "ship", 2 for "wait"'),
+  );
+  expect(warn).not.toHaveBeenCalledWith(expect.anything(), { code: 'CADRE_QUORUM_NOT_REQUIRED' });
+});
+
+test('a quorum that is not required leaves the decision to the most ballots, and warns once', async () => {
+  for (const seats of ['sssww', 'sssxx'])
+    expect(await vote(seats, { quorum: 'unanimous' })).toMatchObject({ choice: 'ship', by: 'leader' });
+  expect(warn.mock.calls.filter(([text]) => String(text).includes('`requireQuorum: true`'))).toHaveLength(1);
+});
+
+test('the default time limit is the longest attempt of a voter', async () => {
+  const task = await start('sssss');
+  await task.result();
+  const { events } = await cadre.client.temporal.workflow.getHandle(task.id).fetchHistory();
+  const timers = events?.flatMap(({ timerStartedEventAttributes: timer }) => timer ?? []) ?? [];
+  expect(timers.map((timer) => Number(timer.startToFireTimeout?.seconds))).toEqual([300]);
+});

@@ -1,0 +1,41 @@
+import type { NativeConnection } from '@temporalio/worker';
+import { researchTeam } from '../../src/research';
+import { lambdaWorker } from '../../src/lambda';
+import { defineTeam } from '../../src';
+import { warnOfOptions } from '../../src/workers/worker-options';
+import { agent } from '../support/agents';
+
+const warn = jest.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
+const warnings = () =>
+  warn.mock.calls.filter(([, options]) => JSON.stringify(options).includes('NO_ELECTION'));
+const connection = {} as NativeConnection;
+const withoutElection = { roles: ['leader', 'agents'], leadership: 'server' } as const;
+const arbiter = agent('arbiter', () => undefined);
+
+// Lets a function use folders instead of a bucket.
+process.env['CADRE_LOCAL_FUNCTIONS'] = '1';
+beforeEach(() => void warn.mockClear());
+
+test('no warning appears if the team has chosen its leadership, or has no leader agent of its own', () => {
+  warnOfOptions({ connection, agents: [arbiter], leadership: 'server' }, withoutElection);
+  warnOfOptions(
+    { connection, agents: [agent('clerk', () => undefined), ...researchTeam()] },
+    withoutElection,
+  );
+  warnOfOptions({ connection, agents: [arbiter] }, { ...withoutElection, leadership: 'elected' });
+  expect(warnings()).toEqual([]);
+});
+
+test('a worker with a version warns that its leader agent has no fencing token', () => {
+  warnOfOptions({ connection, agents: [arbiter] }, withoutElection);
+  expect(warnings()).toEqual([
+    [expect.stringMatching(/"arbiter".*no fencing token.*versions/), expect.anything()],
+  ]);
+});
+
+test('a function warns that its leader agent has no fencing token', () => {
+  lambdaWorker(defineTeam({ agents: [arbiter] }));
+  expect(warnings()).toEqual([
+    [expect.stringMatching(/"arbiter".*A function holds no election/), expect.anything()],
+  ]);
+});
