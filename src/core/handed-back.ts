@@ -3,7 +3,7 @@ import { omitUndefined } from './omit-undefined';
 import { type Recorded, recordedField } from './recorded';
 import type { Stored } from './stored';
 
-/** @internal The outcome of an effect, or the record of a call's result. */
+/** The outcome of an effect, or the record of a call's result. */
 export type UnwrittenResult =
   | {
       readonly effect: { readonly action: string; readonly agent: string; readonly name: string };

@@ -43,13 +43,13 @@ export interface RestartedAgent {
   readonly action: string;
 }
 
-/** @internal An agent that had a step before its current one. `action`: its idempotency key. */
+/** An agent that had a step before its current one. `action`: its idempotency key. */
 export interface ReplacedAgent {
   readonly agent: string;
   readonly action: string;
 }
 
-/** @internal The facts for an agent that has taken a step over. */
+/** The facts for an agent that has taken a step over. */
 export interface Replacement {
   /** The agent in the plan. The output must match its schema. */
   readonly called: string;

@@ -96,7 +96,7 @@ export interface ArbitrateRequest extends LeaderRequest {
   readonly rule?: VoteRule;
 }
 
-/** @internal The options that decide a vote without a quorum. */
+/** The options that decide a vote without a quorum. */
 export interface VoteRule extends Pick<Vote, 'quorum' | 'requireQuorum' | 'timeLimit'> {
   readonly voters: number;
 }
