@@ -91,6 +91,7 @@ export function runStep(
       readAttemptState(attempt.context).team = agents;
       readAttemptState(attempt.context).restarted = answers && request.restarted;
       readAttemptState(attempt.context).isReadByModel = request.isReadByModel === true;
+      readAttemptState(attempt.context).remembering = request.remembering;
       if (replacement !== undefined) {
         const writes = await readReplacedWrites(
           openCallStore(scope.rowCalls ?? stored),
@@ -328,10 +329,11 @@ async function storeOutcome(
   const returns = isArtifactReference(stored) && stored.bytes <= returnMaximum;
   const { usage, decisions: repeated } = await attempt.report();
   const decisions = [...repeated, ...attempt.decisions];
+  const { report, history } = readAttemptState(attempt.context);
   return {
     output: stored,
     ...(returns ? { returned: output } : {}),
-    ...omitUndefined({ report: readAttemptState(attempt.context).report }),
+    ...omitUndefined({ report, history }),
     ...(decisions.length === 0 ? {} : { decisions: await store(artifacts, decisions, inlineMaximum) }),
     ...usageField({ usage }),
   };

@@ -31,6 +31,7 @@ import type { WorkspaceSettings } from './workspace/options';
 import { Workspace } from './workspace/workspace';
 import type { JobTools } from './delegation/job-tools';
 import { DelegateEnding, reportWork } from './delegation/report-work';
+import { readEarlierCalls, withEarlierCalls } from './delegation/earlier-calls';
 
 /** A model agent after the checks of its options. */
 export interface CheckedAgent<Input, Output> {
@@ -162,22 +163,28 @@ export async function act<Input, Output>(
     return !delegate.isHandoff && (delegate.background === true || !isReadOnly(delegate.agent));
   };
   const { attempt, transcript } = conversation;
-  // Other code that calls this function must not get an empty text.
-  const answersModel = attempt.isReadByModel === true && attempt.step?.agent === definition.name;
-  const ending =
-    answersModel && definition.output === undefined ? new DelegateEnding(transcript, mayWrite) : undefined;
+  // Other code may call this function in its own step. It must not get an empty text, or leave a history.
+  const isOwnStep = attempt.step?.agent === definition.name;
+  const mayBeSilent = isOwnStep && attempt.isReadByModel === true && definition.output === undefined;
+  const ending = mayBeSilent ? new DelegateEnding(transcript, mayWrite) : undefined;
+  const remembering = isOwnStep ? attempt.remembering : undefined;
+  const converseInStep = async (): Promise<Output> => {
+    const earlier = await readEarlierCalls(remembering, context);
+    if (earlier?.untrusted) conversation.tools.trust.readsAgent('text of an earlier call');
+    const prompt = await withHandedFiles(await buildPrompt(definition, input, context), context);
+    const opening = {
+      prompt: await withEarlierCalls(prompt, earlier, context),
+      earlierPrompt: earlier ? undefined : buildEarlierPrompt(definition, input, context),
+    };
+    return converse(
+      { ...conversation, ...opening, isRemembered: remembering !== undefined },
+      undefined,
+      ending,
+    );
+  };
   let answer: Output;
   try {
-    answer = await (turn?.converse(conversation, mayWrite, ending) ??
-      converse(
-        {
-          ...conversation,
-          prompt: await withHandedFiles(await buildPrompt(definition, input, context), context),
-          earlierPrompt: buildEarlierPrompt(definition, input, context),
-        },
-        undefined,
-        ending,
-      ));
+    answer = await (turn?.converse(conversation, mayWrite, ending) ?? converseInStep());
   } finally {
     await workspace?.close();
   }

@@ -34,6 +34,7 @@ import { wholeText, withoutOpenCalls } from './tools/provider-tools';
 import { ToolRun } from './tools/tool-run';
 import { RefusedContent } from './thread/refused-content';
 import { closeMessages } from './thread/turn-ending';
+import { rememberCall } from './delegation/earlier-calls';
 
 const CONTINUE =
   'Your last answer was cut off by the limit of its length. Continue it exactly where it ended, and repeat nothing of it.';
@@ -74,7 +75,9 @@ export async function converse<Value>(
     const { state, messages } = transcript;
     if (delegation?.handsOver) {
       await saveTurn(conversation, withoutOpenCalls);
-      return delegation.handOver(await transcript.readView(), turn !== undefined) as Promise<Value>;
+      const handed = await delegation.handOver(await transcript.readView(), turn !== undefined);
+      if (conversation.isRemembered) await rememberCall(conversation, compaction, { output: handed });
+      return handed as Value;
     }
     if (steering.isDue) continue;
     // JSON is never split by a pause.
@@ -102,6 +105,7 @@ export async function converse<Value>(
         if (turn) context.decide({ type: 'turnEnded', rationale: STOP_REASONS[reason] });
       }
       await saveTurn(conversation, reason && closeMessages);
+      if (conversation.isRemembered) await rememberCall(conversation, compaction);
       return reading.value;
     }
   }

@@ -15,13 +15,22 @@ export function withFilesOf(
 }
 
 /** Adds the handed files to the first message of `prompt`, unless the prompt has them. Throws ArtifactMissing. */
-export async function withHandedFiles(
+export function withHandedFiles(
   prompt: string | ModelMessage[],
   { conversation, artifacts }: Pick<AgentContext, 'conversation' | 'artifacts'>,
 ): Promise<string | ModelMessage[]> {
+  return withFiles(prompt, filesIn(conversation), artifacts);
+}
+
+/** Like {@link withHandedFiles}, for any `given` files. */
+export async function withFiles(
+  prompt: string | ModelMessage[],
+  given: readonly StoredFile[],
+  artifacts: AgentContext['artifacts'],
+): Promise<string | ModelMessage[]> {
   const messages: ModelMessage[] = typeof prompt === 'string' ? [{ role: 'user', content: prompt }] : prompt;
   const present = new Set(storedFilesOf(messages).map(({ artifact }) => artifact));
-  const files = filesIn(conversation).filter(({ artifact }) => !present.has(artifact));
+  const files = given.filter(({ artifact }) => !present.has(artifact));
   // After a handoff, the first message is a user message with the text of the conversation.
   const [first, ...rest] = messages;
   if (files.length === 0 || first?.role !== 'user') return prompt;

@@ -34,6 +34,16 @@ const MONEY = [
 /** @type {Guard[]} */
 const ACCESS = [
   {
+    title: 'a delegate that remembers untrusted text asks before a write',
+    file: 'src/models/act.ts',
+    text: 'if (earlier?.untrusted) ',
+    replacement: 'if (earlier === null) ',
+    test: {
+      file: 'test/run/remembering.test.ts',
+      title: 'its write asks a person after an earlier call has read untrusted text',
+    },
+  },
+  {
     title: 'a report names no undeclared tool',
     file: 'src/models/loop/count-calls.ts',
     text: 'declared.includes(name) && ',
@@ -113,6 +123,16 @@ const ENCRYPTION = [
 /** @type {Guard[]} */
 const ERASURE = [
   {
+    title: 'a delegate that remembers keeps its conversation out of the history',
+    file: 'src/models/delegation/earlier-calls.ts',
+    text: 'calls, 0, ',
+    replacement: 'calls, 9000, ',
+    test: {
+      file: 'test/run/remembering.test.ts',
+      title: 'its conversation stays out of the history, and a deletion removes it',
+    },
+  },
+  {
     title: 'the preview of an erasure deletes no memory',
     file: 'src/features/deletion/client/erase.ts',
     text: 'if (this.options.preview) return;',
@@ -136,6 +156,13 @@ const ERASURE = [
 
 /** @type {Guard[]} */
 const EFFECTS = [
+  {
+    title: 'a delegate that remembers forgets an undone turn',
+    file: 'src/features/thread/worker/delegate-histories.ts',
+    text: 'if (undone.includes(link.turn)) ',
+    replacement: 'if (undone.length === 0) ',
+    test: { file: 'test/run/remembering.test.ts', title: 'it returns to the point before an undone turn' },
+  },
   {
     title: 'code never gets the silence of a model as a success',
     file: 'src/models/act.ts',

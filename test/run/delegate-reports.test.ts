@@ -14,6 +14,9 @@ import type { ScriptedReply } from '../../src/testing/scripted-model';
 import { untrusted } from '../../src/util/untrusted';
 import { modelOfFile } from '../models/scripted';
 import { type ServerCadre, startServerCadre } from '../support/server-cadre';
+import { CadreError } from '../../src/core/failures';
+import { PromptShortener } from '../../src/models/context-overflow';
+import { until } from '../support/cli';
 
 const model = modelOfFile();
 
@@ -52,6 +55,7 @@ const script = defineAgent({
 });
 const manager = agent('manager', { agents: [clerk, guide, { agent: lost, onFailure: 'return' }] });
 const desk = agent('desk', { handoffs: [booker] });
+const starter = agent('starter', { agents: [{ agent: clerk, background: true }] });
 const lead = agent('lead', {
   agents: [
     booker,
@@ -73,7 +77,7 @@ const row = defineTask({ ...common, name: 'row', run: (_input, { call }) => call
 
 let cadre: ServerCadre;
 beforeAll(async () => {
-  const team = defineTeam({ agents: [lead, spare], tasks: [job, row] });
+  const team = defineTeam({ agents: [lead, spare, starter], tasks: [job, row] });
   cadre = await startServerCadre(team.agents, { tasks: team.tasks });
 });
 afterAll(() => cadre.close());
@@ -193,6 +197,13 @@ describe('the result of a delegate', () => {
     expect(await (await thread.send('Go.')).result()).toBe(claim('clerk', `[clerk ${CUT_OFF_END}`));
     expect((await thread.messages()).at(-1)?.parts[0]).toMatchObject({ tool: 'clerk', output: 'All done.' });
   });
+
+  test('has its report in the notice of a job', async () => {
+    scriptModels({ starter: ['clerk'], clerk: CUT_OFF });
+    await (await cadre.client.thread('jobs', { agent: 'starter' }).send('Go.')).result();
+    await until(() => lastRead()?.startsWith('[Notice') === true);
+    expect(splitReportLine(lastRead() ?? '')[1]).toBe(`\n[clerk ${CUT_OFF_END}`);
+  });
 });
 
 describe('a silent delegate', () => {
@@ -265,6 +276,19 @@ describe('the line of a report', () => {
       'Filed.',
       '\n[clerk, working for lead, gave no answer. Its first calls are not counted.] [2 more steps did not end cleanly.]',
     ]);
+  });
+
+  test('stays whole when an overflow shortens the result', () => {
+    const value = addReportLine('word '.repeat(2000), { listed: [report, report, report, report] });
+    const output = { type: 'text', value } as const;
+    const prompt: Parameters<PromptShortener['fit']>[0] = [
+      { role: 'tool', content: [{ type: 'tool-result', toolCallId: 'a', toolName: 'clerk', output }] },
+    ];
+    const shortener = new PromptShortener(() => undefined);
+    shortener.shrink(new CadreError('ModelRefused', 'The prompt is too long'), prompt);
+    const shortened = JSON.stringify(shortener.fit(prompt));
+    expect(shortened).toContain('characters left out');
+    expect(shortened).toContain(splitReportLine(value)[1].trim());
   });
 
   test('does not keep a cassette without it from matching', () => {

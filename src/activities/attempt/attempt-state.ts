@@ -13,6 +13,7 @@ import type { JobAccess } from '../job-access';
 import type { ReplacedWrites } from './replaced-work';
 import type { AnyAgent } from '../define-agent';
 import type { WorkReport } from '../../core/delegation/work-report';
+import type { DelegateHistory, Remembering } from '../../core/delegation/types';
 
 export interface AttemptState {
   /** Absent in a context that a test has made by hand. */
@@ -39,6 +40,10 @@ export interface AttemptState {
   isReadByModel?: boolean;
   /** Present if a conversation did not end cleanly. */
   report?: WorkReport;
+  /** Present if the step is a call of a delegate with `remembers`. */
+  remembering?: Remembering | undefined;
+  /** The history that such a call leaves for the next one. */
+  history?: DelegateHistory;
   /** The ids of the conversations so far. */
   conversations?: Set<string>;
   /** The values that each schema has produced. */

@@ -79,7 +79,17 @@ export class CallMatcher {
     all: HandoffOptions & VoteCallOptions = {},
   ): MatchedCall {
     checkAgents(who, 'call');
-    const { trusted, id: own, conversation, workspace, place, toolCallId, returnsFailure, ...options } = all;
+    const {
+      trusted,
+      id: own,
+      conversation,
+      workspace,
+      place,
+      toolCallId,
+      returnsFailure,
+      remembers,
+      ...options
+    } = all;
     const placed = this.findAt(place);
     if (placed !== undefined) return this.take(placed);
     const name = 'name' in who ? who.name : 'vote';
@@ -99,7 +109,7 @@ export class CallMatcher {
           : makeStep(id, who, undefined, options)),
         ...omitUndefined({ input, conversation, workspace }),
       }),
-      omitUndefined({ place, toolCallId, returnsFailure }),
+      omitUndefined({ place, toolCallId, returnsFailure, remembers }),
     );
   }
 
@@ -151,7 +161,7 @@ export class CallMatcher {
     name: string,
     untrusted: string | undefined,
     make: (id: string) => Step,
-    origin: Pick<CallOrigin, 'place' | 'toolCallId' | 'returnsFailure'> = {},
+    origin: Pick<CallOrigin, 'place' | 'toolCallId' | 'returnsFailure' | 'remembers'> = {},
   ): MatchedCall {
     const key = hashText(canonicalJson(identity));
     const record = this.unmatched.get(key)?.shift();

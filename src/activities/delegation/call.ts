@@ -30,6 +30,7 @@ export type HandoffOptions = AgentCallOptions & {
   readonly place?: string;
   readonly toolCallId?: string;
   readonly returnsFailure?: true;
+  readonly remembers?: true;
 };
 
 /** Options of a call of several agents, which vote. */

@@ -70,6 +70,23 @@ export interface CallOrigin {
   readonly mayRepeat?: string;
   /** @internal Present if the caller's model gets the failure of the call. The agent's own budget then does not stop the task. */
   readonly returnsFailure?: true;
+  /** @internal Present if the delegate continues its earlier calls. See `remembered-calls.ts`. */
+  readonly remembers?: true;
+}
+
+/** The history that the call of a delegate with `remembers` continues. */
+export interface Remembering {
+  /** The history after its last call in this task. */
+  readonly earlier?: ArtifactReference;
+  /** The key of its history in a thread. It applies in a turn, if there is no `earlier`. */
+  readonly key?: string;
+}
+
+/** The conversation of a delegate with `remembers`, up to the end of one call. */
+export interface DelegateHistory {
+  readonly stored: ArtifactReference;
+  /** The artifact of {@link Remembering.earlier}, if the call had one. */
+  readonly continues?: string;
 }
 
 export interface Wait {

@@ -16,6 +16,7 @@ import { findBlockedCalls } from './queued-calls';
 import { type StepAction, stepAction } from './step-action';
 import { isClosed, isDiscarded } from '../delegation/call-tree';
 import { isReplaced } from '../task/replacement';
+import { waitsForEarlierCall } from '../delegation/remembered-calls';
 
 export type Action =
   | StepAction
@@ -81,7 +82,7 @@ function stepActions(state: TaskState, driver: Driver): StepAction[] {
   const isDone = (id: string): boolean => stepState(state, id).kind === 'completed' && !running.has(id);
   const actions: StepAction[] = [];
   for (const step of stepsOf(state, driver)) {
-    if (running.has(step.id)) continue;
+    if (running.has(step.id) || waitsForEarlierCall(state, step, driver)) continue;
     const action = stepAction(state, step, reassigns, pivotYields);
     if (action !== undefined && listNeeds(step).every(isDone)) actions.push(action);
   }

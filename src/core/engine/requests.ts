@@ -32,6 +32,7 @@ import type { MapCall } from '../delegation/types';
 import type { MapRequest } from '../delegation/map';
 import { describeReplacement } from '../task/replacement';
 import { isReadByModel } from '../delegation/collect-reports';
+import { describeRemembering } from '../delegation/remembered-calls';
 
 /** `agent`: the agent whose work it is, or whose work is undone. Default: the step's current agent. */
 export function makeEnvelope(
@@ -85,6 +86,7 @@ export function actRequest(
       learned,
       knowledgeOf,
       replacement: describeReplacement(state, step),
+      remembering: describeRemembering(state, step),
     }),
     ...omitUndefined({ storedAnswers: storedAnswersTo(state, id), room: estimateRoom(state, id) }),
   };

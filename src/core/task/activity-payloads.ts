@@ -12,7 +12,14 @@ import type { PerCallLimits, ResolvedPolicy } from '../policy';
 import type { SagaOptions, StepOutcome } from './compensation-stack';
 import type { ArtifactReference, Stored } from '../stored';
 import type { ModelUsage } from '../usage';
-import type { CallRecord, CallRoom, Delivery, Logged } from '../delegation/types';
+import type {
+  CallRecord,
+  CallRoom,
+  DelegateHistory,
+  Delivery,
+  Logged,
+  Remembering,
+} from '../delegation/types';
 import type { StoredFolder } from '../stored-folder';
 import type { LearnedStep } from './step-changes';
 import type { WorkReport } from '../delegation/work-report';
@@ -105,6 +112,8 @@ export interface ActRequest extends StepInputs {
   readonly separatesAgents?: true;
   /** @internal Present if a model gets the step's output, together with its report. */
   readonly isReadByModel?: true;
+  /** @internal Present if the step is a call of a delegate with `remembers`. */
+  readonly remembering?: Remembering;
   /** Present if the calls of a model are at or near a limit. */
   readonly room?: CallRoom;
   /** Present if the task shares knowledge: the latest steps whose changes this one sees. */
@@ -187,6 +196,8 @@ export interface ActOutcome {
   readonly knowledge?: Stored<readonly Operation[]>;
   /** @internal Present if the step's model did not end cleanly. */
   readonly report?: WorkReport;
+  /** @internal Present if the step is a call of a delegate with `remembers`. */
+  readonly history?: DelegateHistory;
   /** Model usage of all attempts. Absent if there were no calls. */
   readonly usage?: readonly ModelUsage[];
 }

@@ -27,7 +27,7 @@ import type { QueueEvent } from './queue';
 import type { TaskState } from './state';
 import type { ModelUsage } from '../usage';
 import type { CastBallot, Undecided, VoteOutcome } from './vote';
-import type { TaskMessage, Mapped } from '../delegation/types';
+import type { DelegateHistory, TaskMessage, Mapped } from '../delegation/types';
 import type { TaskContext } from '../task-scope';
 import type { SourceField } from '../source/source-field';
 import type { RowCounts } from '../delegation/map';
@@ -207,6 +207,8 @@ export type TaskEvent =
       readonly knowledge?: Stored<readonly Operation[]>;
       /** @internal Present if the step's model did not end cleanly. */
       readonly report?: WorkReport;
+      /** @internal Present if the step is a call of a delegate with `remembers`. */
+      readonly history?: DelegateHistory;
       readonly usage?: Usage;
     }
   | ({

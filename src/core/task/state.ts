@@ -16,7 +16,7 @@ import type { HandedBack } from '../handed-back';
 import type { Recorded } from '../recorded';
 import type { ModelUsage } from '../usage';
 import type { CastBallot, Undecided } from './vote';
-import type { CallsState, Mailbox, Mapped } from '../delegation/types';
+import type { CallsState, DelegateHistory, Mailbox, Mapped } from '../delegation/types';
 import type { TaskScope } from '../task-scope';
 import type { QueueState } from './queue';
 import type { SaveState } from './save-state';
@@ -94,6 +94,8 @@ export type StepState =
       readonly skipped?: string;
       /** @internal Present if the step's model did not end cleanly. */
       readonly report?: WorkReport;
+      /** @internal Present if the step is a call of a delegate with `remembers`. */
+      readonly history?: DelegateHistory;
     }
   | {
       readonly kind: 'failed';

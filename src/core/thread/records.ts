@@ -117,6 +117,8 @@ export interface ThreadState {
   readonly handoff?: Handoff;
   /** The version of the workspace, and the turn that made it. */
   readonly workspace?: { readonly version: StoredFolder; readonly turn: string };
+  /** The histories of the delegates with `remembers`, by `CALLER/DELEGATE`. */
+  readonly delegates?: Readonly<Record<string, KeptHistory>>;
   /** The budget that a sender gave last. */
   readonly budget?: Budget;
   /** Usage that the thread's budget account has not seen, because it started later. */
@@ -125,6 +127,12 @@ export interface ThreadState {
   readonly usage: Readonly<Record<string, readonly ModelUsage[]>>;
   /** Number of started steps in all ended turns. */
   readonly steps: number;
+}
+
+/** The conversation of a delegate, and the turn that has called it last. The start of that turn has the one before. */
+export interface KeptHistory {
+  readonly history: ArtifactReference;
+  readonly turn: string;
 }
 
 export const NEW_THREAD: ThreadState = { ended: 0, history: { blocks: [] }, usage: {}, steps: 0 };

@@ -9,12 +9,18 @@ import { isTask } from '../../activities/tasks/tasks-by-name';
 import { stepPolicyProblems } from '../../core/policy';
 import { approvalProblems } from '../../core/task/approval';
 import { findHandoff } from '../../activities/team/check-names';
+import { isModelAgent } from '../../activities/model-agent-mark';
 
 /** An agent or a task that a model can call, with options for these calls. A task takes no `approval` or `policy`. */
 export interface Delegate extends Pick<AgentCallOptions, 'approval' | 'policy' | 'trusted'> {
   readonly agent: AnyAgent | Task;
   /** `fail` (default): a failure of the agent fails the caller. `return`: the model gets the error and continues. */
   readonly onFailure?: 'fail' | 'return';
+  /**
+   * Lets a model agent continue its earlier calls by this caller, in the caller's step and in the later turns of a
+   * thread. Its calls then run one at a time. Excludes `background`. Default false: each call starts empty.
+   */
+  readonly remembers?: boolean;
   /**
    * Runs each call as a job of the thread: the call returns the job's id at once, and a notice reports its end. Outside
    * a thread, the call fails with CallInvalid. Excludes `onFailure`. Default false.
@@ -42,6 +48,7 @@ export const CANCEL_JOB = 'cancel_job';
 const FIELDS = [
   'agent',
   'onFailure',
+  'remembers',
   'approval',
   'policy',
   'trusted',
@@ -129,9 +136,23 @@ function readDelegate(name: string, field: string, given: unknown): Delegate {
     throw invalid(name, `${field}.allowWritesAfterUntrusted`, expected, isExempt);
   }
   if (background) checkJob(name, field, given);
+  checkRemembers(name, `${field}.remembers`, agent, given);
   if (onFailure !== 'fail' && onFailure !== 'return')
     throw invalid(name, `${field}.onFailure`, "'fail' or 'return'", onFailure);
   return given as unknown as Delegate;
+}
+
+function checkRemembers(
+  name: string,
+  field: string,
+  agent: AnyAgent | Task,
+  { remembers = false, background }: Record<string, unknown>,
+): void {
+  if (typeof remembers !== 'boolean') throw invalid(name, field, 'true or false', remembers);
+  if (remembers && !isModelAgent(agent))
+    throw invalid(name, field, 'left out, because only a model agent has a conversation', remembers);
+  if (remembers && background)
+    throw invalid(name, field, 'left out with `background`, because each job is a separate task', remembers);
 }
 
 /** The error of a job's start goes to the model, so the developer would miss an invalid option there. */

@@ -118,7 +118,7 @@ export class Delegation {
   }
 
   private async call(
-    { agent, onFailure, ...options }: Delegate,
+    { agent, onFailure, remembers: isRemembering, ...options }: Delegate,
     input: unknown,
     slot: ToolSlot | undefined,
   ): Promise<string> {
@@ -129,11 +129,17 @@ export class Delegation {
       void logWait(this.context, 'delegate', `May the agent ${agent.name} run?`);
     if (slot !== undefined) delegation?.reserve(slot.place);
     const returnsFailure = onFailure === 'return' || undefined;
+    const remembers = isRemembering || undefined;
     let isTrusted = false;
     let output: unknown;
     let merging: Promise<string | undefined> | undefined;
     try {
-      const step = this.run.callStep(agent, input, omitUndefined({ ...options, returnsFailure }), slot);
+      const step = this.run.callStep(
+        agent,
+        input,
+        omitUndefined({ ...options, returnsFailure, remembers }),
+        slot,
+      );
       ({ isTrusted } = step);
       const returned = step.output.then(
         (value) => (isWithWorkspace(value) ? value.workspace : undefined),

@@ -134,6 +134,22 @@ export class Compaction {
     throw explainOverflow(overflow, failed, error);
   }
 
+  /** Returns the summary of a delegate's earlier calls, or undefined if it has failed. */
+  async summariseText(text: string): Promise<string | undefined> {
+    const { route, conversation } = this;
+    try {
+      return await summarise(
+        { instructions: THREAD_INSTRUCTIONS, earlier: undefined, text, length: HISTORY_MAXIMUM_BYTES },
+        (instructions, prompt) => this.ask({ route, instructions, prompt }),
+      );
+    } catch (error) {
+      if (!isSummaryFailure(error)) throw error;
+      conversation.context.signal.throwIfAborted();
+      conversation.context.decide({ type: 'summaryFailed', rationale: describeFailure(error) });
+      return undefined;
+    }
+  }
+
   /** Removes the older half of the earlier turns from the view of this turn. */
   private async leaveOutOlderTurns(): Promise<void> {
     const { turn } = this.conversation;
@@ -170,7 +186,7 @@ export class Compaction {
       this.transcript.state.failedSummary = undefined;
       return true;
     } catch (error) {
-      if (!isCadreError(error) || !SUMMARY_FAILURES.some((type) => type === error.type)) throw error;
+      if (!isSummaryFailure(error)) throw error;
       this.conversation.context.signal.throwIfAborted();
       await this.pause(error);
       return false;
@@ -249,6 +265,10 @@ export class Compaction {
       rationale: `Earlier turns were summarised: ${older} of ${exchanges.length}`,
     });
   }
+}
+
+function isSummaryFailure(error: unknown): error is CadreError {
+  return isCadreError(error) && SUMMARY_FAILURES.some((type) => type === error.type);
 }
 
 function takeNewerHalf<Item>(items: readonly Item[]): Item[] {

@@ -82,6 +82,8 @@ export interface Conversation<Value> {
   readonly earlierPrompt?: string | undefined;
   /** Present if the conversation is a turn of a thread. */
   readonly turn?: TurnHooks;
+  /** True if the conversation is a call of a delegate with `remembers`, which leaves its history for the next one. */
+  readonly isRemembered?: boolean;
   /** True if a function has put marked text into the instructions. */
   readonly hasMarkedInstructions?: boolean;
   /** Paragraphs to add to the instructions. */

@@ -64,10 +64,14 @@ export const STEP_CHANGES: Changes<
     const before = stepState(state, step);
     return before.kind === 'scheduled' ? withStep(state, step, { ...before, decisions }, put) : state;
   },
-  stepCompleted: (state, { step, output, knowledge, report }, put) => {
+  stepCompleted: (state, { step, output, knowledge, report, history }, put) => {
     const before = stepState(state, step);
     const decisions = before.kind === 'scheduled' ? before.decisions : undefined;
-    const end = { kind: 'completed' as const, output, ...omitUndefined({ decisions, knowledge, report }) };
+    const end = {
+      kind: 'completed' as const,
+      output,
+      ...omitUndefined({ decisions, knowledge, report, history }),
+    };
     return completed(state, step, end, put);
   },
   stepFailed: failed,

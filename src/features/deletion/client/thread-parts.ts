@@ -32,7 +32,7 @@ export async function readThreadParts(
   const entries = await transcript.readEntries(0, (await transcript.state(0)).ended);
   for (const { state, ...entry } of entries) {
     const shared = state.history.blocks.filter((block) => !('record' in block));
-    footprint.addArtifacts([entry, state.handoff, shared]);
+    footprint.addArtifacts([entry, state.handoff, state.delegates, shared]);
   }
   const turns = new Set([...entries.map(({ turn }) => turn), ...known]);
   for await (const turn of transcript.listTurns()) turns.add(turn);

@@ -17,6 +17,9 @@ import { hasSameResult } from './compare-result';
 import { isDataFailure } from './not-rehearsed';
 import { NO_EFFECT } from './read-only-context';
 import { RecordedClock } from './recorded-clock';
+import { describeRemembering } from '../../../core/delegation/remembered-calls';
+import { planStep } from '../../../core/task/state';
+import { readEarlierCalls, withEarlierCalls } from '../../../models/delegation/earlier-calls';
 
 /** Returns a sentence about the change, or undefined if the local agent begins the conversation in the same way. */
 export async function findChangedOpening(
@@ -61,7 +64,10 @@ async function makeOpening(
   const turn = await Turn.of(speaker, input, context);
   const made = await (turn?.makeOpening() ??
     withHandedFiles(await buildPrompt(speaker, input, context), context));
-  const messages = new FileContents(context.artifacts).toReferences(toMessages(made));
+  const planned = planStep(step.task.state, step.work.step);
+  const calls = await readEarlierCalls(planned && describeRemembering(step.task.state, planned), context);
+  const whole = await withEarlierCalls(made, calls, context);
+  const messages = new FileContents(context.artifacts).toReferences(toMessages(whole));
   const earlier = turn ? undefined : buildEarlierPrompt(speaker, input, context);
   const isEarlier = earlier !== undefined && JSON.stringify(recorded).includes(JSON.stringify(earlier));
   return normalize(isEarlier ? replacePromptText(messages, earlier) : messages);

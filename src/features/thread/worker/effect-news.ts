@@ -19,13 +19,22 @@ export type EffectNews = Record<(typeof FATES)[number], string[]>;
 
 const READS_AT_ONCE = 8;
 
-/** Returns the news, the state of a history that mentions them, and the replaced turns with calls but no history. */
+interface FoundNews {
+  readonly news: EffectNews;
+  /** The state of a history that mentions the news. */
+  readonly state: ThreadState;
+  /** The replaced turns with calls but no history. */
+  readonly expired: readonly string[];
+  /** The other turns whose undo has begun or ended, unless the history mentions its end. */
+  readonly undone: readonly string[];
+}
+
 export async function readEffectNews(
   transcript: Transcript,
   { undoing: mentioned = {}, ...state }: ThreadState,
   replaced: readonly EndedTurn[],
   dependencies: TurnDependencies,
-): Promise<{ readonly news: EffectNews; readonly state: ThreadState; readonly expired: readonly string[] }> {
+): Promise<FoundNews> {
   const { undosSeen = 0, undoRequestsSeen = 0 } = state;
   const readRequests = (): Promise<UndoRequest[]> => transcript.readUndoRequests(undoRequestsSeen);
   const [ended, early] = await Promise.all([transcript.readUndone(undosSeen), readRequests()]);
@@ -59,7 +68,7 @@ export async function readEffectNews(
     undoRequestsSeen: undoRequestsSeen + requests.length || undefined,
     undoing: Object.keys(undoing).length === 0 ? undefined : undoing,
   });
-  return { news, state: { ...state, ...seen }, expired };
+  return { news, state: { ...state, ...seen }, expired, undone: kept };
 }
 
 /** Adds the statements about `effects` that are not among the `mentioned` hashes. Returns the hashes of all. */

@@ -25,6 +25,7 @@ import { startTurnHook } from './start-turn-hook';
 import { WITHDRAWN } from '../../../core/thread/turn-task';
 import { reportFailure, reportLoss } from './failure-report';
 import { ANSWER_STEP } from '../../../core/thread/turn';
+import { addHistories } from './delegate-histories';
 
 const SHOWN_MAXIMUM_BYTES = 32 * 1024 * 1024;
 
@@ -180,6 +181,7 @@ function nextState(
       untrustedOrigin: before.untrustedOrigin ?? report.untrustedOrigin,
       handoff,
       workspace: isChanged ? { version, turn } : before.workspace,
+      delegates: 'output' in report.outcome ? addHistories(before, turn, task) : before.delegates,
       overflowed,
       refused: report.isRefused ? (before.refused ?? 0) + 1 : undefined,
       refusedReplaced: report.isRefused ? before.refusedReplaced : undefined,

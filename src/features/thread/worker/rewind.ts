@@ -1,7 +1,7 @@
 /**
  * Prepares the conversation for a turn after earlier turns were replaced or undone.
  *
- * 1. The history, the handoff and the workspace return to those before the replaced turns. Later summaries are lost.
+ * 1. The history, the handoff, the workspace and the delegates return to those before the replaced turns. Later summaries are lost.
  * 2. Budget, usage and the mark of untrusted text stay.
  * 3. A note in the history names the calls whose effects remain, those that were undone, and those that will be.
  * 4. The notices of jobs stay, unless their jobs are undone.
@@ -18,6 +18,7 @@ import { type EffectNews, readEffectNews } from './effect-news';
 import { keepNotices, noticeOf } from './notice-turns';
 import { isWorthWaitingFor, undoReplaced } from './undo-turns';
 import type { ArtifactStore } from '../../../storage/artifact-store';
+import { dropUndoneHistories } from './delegate-histories';
 
 export interface Rewound {
   readonly state: ThreadState;
@@ -53,11 +54,12 @@ export async function rewind(
     news,
     state: informed,
     expired,
+    undone,
   } = await readEffectNews(transcript, restored, replaced, dependencies);
   const { state, keptNotices } = await keepNotices(
     artifacts,
     replaced,
-    await dropUndoneFiles(informed, artifacts),
+    await dropUndoneHistories(await dropUndoneFiles(informed, artifacts), undone, artifacts),
   );
   if (await hasChangedFiles(artifacts, state.workspace?.version, restored.workspace?.version))
     news.undone.push(UNDONE_FILES);

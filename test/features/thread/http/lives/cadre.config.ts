@@ -88,12 +88,26 @@ const expedition = defineTask({
     return call(digger, given);
   },
 });
+/** Reports the messages for which it remembers a call. */
+const archivist = modelAgent({
+  name: 'archivist',
+  description: 'For tests',
+  instructions: 'Remember.',
+  input,
+  trusted: true,
+  model: ScriptedModel.imitate('openai/gpt-6-luna', async ({ messages }) => {
+    const names = [...(messages[0]?.text ?? '').matchAll(/"name":"(\d+-\d+)"/g)].map(([, name = '']) => name);
+    await report({ type: 'recall', name: names.at(-1) ?? '', earlier: names.slice(0, -1) });
+    return 'Noted.';
+  }),
+});
 const desk = modelAgent({
   name: 'desk',
   description: 'For tests',
   instructions: 'Help.',
   model: ScriptedModel.imitate('openai/gpt-6-luna', script),
   agents: [
+    { agent: archivist, remembers: true },
     { agent: research, background: true },
     { agent: expedition, background: true },
   ],

@@ -71,6 +71,7 @@ const KNOWN_LIVES = [
   ['A send(book pay); A terminate; A approve', 'fork expired killed@12'],
   ['A send(locate think); A output; A stop; B focus', 'send@3'],
   ['A send(research); A finishWork; A send(book); A send(book); A editFirst', 'setTitle@8'],
+  ['A send(archivist); A send(archivist book); A retry; A editFirst(archivist); A send(archivist)', ''],
   ['A send(book); A expire; A retry; A stop quick', 'queue killed@2'],
   [
     'A send(pay) loses-response; A visit(stop); A sendOverQuota; A send(locate) loses-response; A visit(retry)',

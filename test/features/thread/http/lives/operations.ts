@@ -28,6 +28,8 @@ const ACTIONS = [
   'locate',
   'locate book',
   'research',
+  'archivist',
+  'archivist book',
 ];
 
 export const OPERATIONS = {

@@ -22,6 +22,7 @@ export async function checkRules(life: Life): Promise<void> {
   const history = await checkPages(life);
   checkMessages(life, history);
   checkRemovals(life, history);
+  checkRecalls(life);
   await checkPaging(life, history);
   await checkEffects(life);
 }
@@ -153,6 +154,19 @@ function checkMessages(
       );
     else if (overQuota.has(name) || verdicts.every((one) => one.name !== name || one.status === 409))
       check(!world.prompts.has(name), 'a refused message never runs', name);
+  }
+}
+
+/** Rule 2: a delegate remembers only messages that its caller still sees, and each one once. */
+function checkRecalls({ world }: Life): void {
+  for (const [name, earlier] of world.recalls) {
+    const lines = (world.prompts.get(name) ?? []).flatMap((text) => text.split('\n'));
+    const isSeen = (one: string): boolean => lines.some((line) => line.startsWith(`${one} `));
+    check(earlier.every(isSeen), 'a delegate forgets a replaced message', { name, earlier });
+    check(new Set([name, ...earlier]).size === earlier.length + 1, 'a delegate remembers a message once', {
+      name,
+      earlier,
+    });
   }
 }
 

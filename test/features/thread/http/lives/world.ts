@@ -4,6 +4,7 @@
 export type Report = { readonly name: string } & (
   | { readonly type: 'prompt'; readonly texts: readonly string[] }
   | { readonly type: 'notice' }
+  | { readonly type: 'recall'; readonly earlier: readonly string[] }
   | { readonly type: 'effect'; readonly call: string; readonly key: string; readonly task: string }
   | { readonly type: 'undo'; readonly call: string }
   | { readonly type: 'wait'; readonly task: string }
@@ -12,6 +13,8 @@ export type Report = { readonly name: string } & (
 export class World {
   /** The model's last prompt for each message. */
   readonly prompts = new Map<string, readonly string[]>();
+  /** The earlier messages that the delegate remembered at its last call for each message. */
+  readonly recalls = new Map<string, readonly string[]>();
   /** The name of the message for each model call, or `notice`. */
   readonly modelCalls: string[] = [];
   /** The name of the message for each call with an effect. */
@@ -30,6 +33,7 @@ export class World {
       this.prompts.set(report.name, report.texts);
       this.modelCalls.push(report.name);
     }
+    if (report.type === 'recall') this.recalls.set(report.name, report.earlier);
     if (report.type === 'notice') this.modelCalls.push('notice');
     if (report.type === 'effect') {
       this.effects.set(report.key, report.call);

@@ -1,0 +1,84 @@
+/**
+ * The calls of a delegate with `remembers`. Each one is an ordinary step, which continues the history of the one before.
+ *
+ * 1. A *history* is the text of the delegate's conversation so far. It is always an artifact, so a task has only references.
+ * 2. The calls that share a history run one at a time, in the order in which they were made.
+ * 3. A call counts only if it has completed and is not discarded, and so do all calls in its history.
+ * 4. In a turn, the calls of an agent that answers the user continue those of the thread's earlier turns.
+ */
+import { omitUndefined } from '../omit-undefined';
+import type { ArtifactReference } from '../stored';
+import type { Step } from '../task/plan';
+import { type TaskState, stepState } from '../task/state';
+import { ANSWER_STEP } from '../thread/turn';
+import { callResult } from './call-results';
+import { callersOf, callsOf } from './call-tree';
+import type { Remembering } from './types';
+
+/** Returns true if `step` must not start, because an earlier call of its delegate has not ended. */
+export function waitsForEarlierCall(
+  state: TaskState,
+  step: Step,
+  { running, reassigns }: { readonly running: ReadonlySet<string>; readonly reassigns: boolean },
+): boolean {
+  if (!step.call?.remembers || stepState(state, step.id).kind !== 'waiting') return false;
+  const isOpen = (other: Step): boolean =>
+    running.has(other.id) || callResult(state, other, reassigns) === undefined;
+  return listBefore(callsOf(state, step.call.by), step).some((other) => !other.call?.spare && isOpen(other));
+}
+
+/** Returns the history that `step` continues. Undefined if its delegate does not remember. */
+export function describeRemembering(state: TaskState, step: Step): Remembering | undefined {
+  if (!step.call?.remembers) return undefined;
+  const key = findThreadKey(state, step);
+  const earlier = listBefore(state.plan?.steps ?? [], step).filter((other) =>
+    key === undefined ? other.call?.by === step.call?.by : findThreadKey(state, other) === key,
+  );
+  return omitUndefined({ earlier: findLastHistory(state, earlier), key });
+}
+
+/** Returns the histories that a completed turn leaves for the next ones, by their keys. */
+export function listThreadHistories(state: TaskState): Map<string, ArtifactReference> {
+  const groups = new Map<string, Step[]>();
+  for (const step of state.plan?.steps ?? []) {
+    const key = step.call?.remembers && findThreadKey(state, step);
+    if (key !== undefined) groups.set(key, [...(groups.get(key) ?? []), step]);
+  }
+  const histories = new Map<string, ArtifactReference>();
+  for (const [key, calls] of groups) {
+    const history = findLastHistory(state, calls);
+    if (history !== undefined) histories.set(key, history);
+  }
+  return histories;
+}
+
+/** Returns the calls of the same delegate that are before `step` in `steps`. */
+function listBefore(steps: readonly Step[], { id, agent }: Step): Step[] {
+  const before = steps.slice(
+    0,
+    steps.findIndex((other) => other.id === id),
+  );
+  return before.filter((other) => other.call?.remembers && other.agent === agent);
+}
+
+/** Returns `CALLER/DELEGATE` if the caller has the answer of a turn, directly or through handoffs. */
+function findThreadKey(state: TaskState, step: Step): string | undefined {
+  const callers = callersOf(state, step.id);
+  const speaker = callers.find(({ conversation }) => conversation === undefined);
+  if (speaker?.id !== ANSWER_STEP || speaker.call !== undefined) return undefined;
+  return `${callers[0]?.agent}/${step.agent}`;
+}
+
+function findLastHistory(state: TaskState, calls: readonly Step[]): ArtifactReference | undefined {
+  const standing: ArtifactReference[] = [];
+  for (const step of calls) {
+    const now = stepState(state, step.id);
+    if (now.kind !== 'completed' || now.history === undefined) continue;
+    if ([step, ...callersOf(state, step.id)].some(({ call }) => call?.spare)) continue;
+    // A fork or a replacement may reuse a call without the one before it, whose work is then undone.
+    const { stored, continues } = now.history;
+    if (continues === undefined || standing.some(({ artifact }) => artifact === continues))
+      standing.push(stored);
+  }
+  return standing.at(-1);
+}
