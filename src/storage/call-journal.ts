@@ -82,6 +82,14 @@ export interface CallRecord {
   readonly try: number;
 }
 
+interface Tally {
+  readonly usage: ModelUsage[];
+  /** Entries of the calls that have no result, and may have been paid. */
+  readonly unseen: CallEntry[];
+  /** The estimates of those that were aborted. */
+  readonly estimates: ReadonlyMap<CallEntry, ModelUsage>;
+}
+
 /** Largest number of entries that are read in parallel. */
 const PARALLEL_READS = 16;
 const FORMAT = 4;
@@ -213,6 +221,18 @@ export class CallJournal {
     return this.unpaid.has(mark) || (await this.readContent(mark)) !== undefined;
   }
 
+  /** Records the estimated usage of an aborted call. It has its own name, so no reader takes it for a result. */
+  async recordEstimate(entry: CallEntry, usage: ModelUsage): Promise<void> {
+    await this.write(estimateName(entry), Buffer.from(JSON.stringify({ usage })));
+  }
+
+  /** Returns undefined unless the call of this entry was aborted, and its worker lived to record that. */
+  async readEstimate(entry: CallEntry): Promise<ModelUsage | undefined> {
+    if (entry.kind !== 'model') return undefined;
+    const record = (await this.read(estimateName(entry))) as Pick<CallRecord, 'usage'> | undefined;
+    return record?.usage;
+  }
+
   /** The usage that the latest totals contain. */
   get totalUsage(): readonly ModelUsage[] {
     return this.totals.usage;
@@ -229,8 +249,8 @@ export class CallJournal {
     return index < this.totals.entries && this.totals.open?.includes(index) !== true;
   }
 
-  /** Returns the usage of all calls, and the entries with an unknown outcome. These count with their reservation. */
-  async tally(): Promise<{ readonly usage: ModelUsage[]; readonly unseen: CallEntry[] }> {
+  /** Returns the usage of all calls. Calls without a result count with their estimate, or else their reservation. */
+  async tally(): Promise<Tally> {
     await this.open();
     const { totalUsage } = this;
     const entries = this.listUncounted();
@@ -240,8 +260,17 @@ export class CallJournal {
     const seen = entries.flatMap((entry) => this.resultOf(entry)?.usage ?? []);
     const unpaid = await Promise.all(lost.map((entry) => this.isMarkedUnpaid(entry)));
     const unseen = lost.filter((_, index) => !unpaid[index]);
-    const reserved = unseen.filter(({ kind }) => kind === 'model').map(unseenUsage);
-    return { usage: addUsage(totalUsage, seen, reserved), unseen };
+    const estimates = new Map<CallEntry, ModelUsage>();
+    const assumed = await Promise.all(
+      unseen
+        .filter(({ kind }) => kind === 'model')
+        .map(async (entry) => {
+          const estimate = await this.readEstimate(entry);
+          if (estimate !== undefined) estimates.set(entry, estimate);
+          return estimate ?? reservedUsage(entry);
+        }),
+    );
+    return { usage: addUsage(totalUsage, seen, assumed), unseen, estimates };
   }
 
   async usage(): Promise<ModelUsage[]> {
@@ -358,8 +387,8 @@ export class CallJournal {
   }
 }
 
-/** Returns the usage of a call with an unknown outcome. Its input tokens are unknown and count as 0. */
-function unseenUsage({ name, reserves = NOTHING }: CallEntry): ModelUsage {
+/** Returns the reservation of a call as its usage. Its input tokens are unknown and count as 0. */
+export function reservedUsage({ name, reserves = NOTHING }: CallEntry): ModelUsage {
   const { tokens, microUsd, unpriced }: MaximumCost = reserves;
   return {
     model: name,
@@ -380,6 +409,10 @@ function entryName(number: number): string {
 
 function unpaidMarkName({ call, try: number }: CallEntry): string {
   return `${call}.unpaid-${number}`;
+}
+
+function estimateName({ call, try: number }: CallEntry): string {
+  return `${call}.aborted-${number}`;
 }
 
 function padNumber(number: number): string {

@@ -13,6 +13,26 @@
 /** @type {Guard[]} */
 const MONEY = [
   {
+    title: 'an aborted call is settled at once',
+    file: 'src/activities/calls/recorded-calls.ts',
+    text: "else if (isAborted && call.kind === 'model') {",
+    replacement: 'else if (false) {',
+    test: {
+      file: 'test/models/aborted-calls.test.ts',
+      title: 'an aborted %s settles its call at once (stream: %s)',
+    },
+  },
+  {
+    title: 'an aborted call is charged for output that Cadre has not seen',
+    file: 'src/models/call/aborted-call.ts',
+    text: 'Math.min(seen + hidden, ',
+    replacement: 'Math.min(seen, ',
+    test: {
+      file: 'test/models/aborted-calls.test.ts',
+      title: 'the allowance grows with the time, up to the reservation',
+    },
+  },
+  {
     title: 'a model catches no budget but that of its delegate',
     file: 'src/core/task/step-events.ts',
     text: 'return short?.account === agentAccount(actorOf(state, step));',

@@ -327,7 +327,11 @@ export class Attempt {
       const calls = recorded === undefined ? report : { ...(report ?? NO_CALLS), recorded };
       return markSource(toApplicationFailure(cause, calls), cause);
     }
-    if (readCancellation()?.workerShutdown !== true) return signal.reason;
+    await this.madeCalls?.waitForEstimates();
+    if (readCancellation()?.workerShutdown !== true) {
+      await this.madeCalls?.settled();
+      return signal.reason;
+    }
     const ran = performance.now() - this.began;
     if (this.exceedsLifetime(ran)) {
       const message = `The agent ran for ${(ran / 1000).toFixed(1)} s until its function reached the time limit, and recorded no progress`;

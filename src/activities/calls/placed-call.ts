@@ -1,3 +1,4 @@
+import type { Amount, ModelUsage } from '../../core/usage';
 import type { CallJournal } from '../../storage/call-journal';
 import type { TranscriptFields } from '../../storage/transcript/entries';
 import type { Call } from './call';
@@ -8,6 +9,16 @@ export interface PlacedCall<Result> extends Call<Result> {
   /** If true, `run` gets its reservation only if a budget applies. */
   readonly hasOwnLimit?: true;
   readonly placed?: Placed | undefined;
+  /** Absent: an aborted call of a model counts with its reservation. */
+  readonly onAbort?: OnAbort;
+}
+
+/** The cost of a model call that was aborted. */
+export interface OnAbort {
+  /** The signal of the request. It can abort while the attempt continues, as before a fallback. */
+  readonly signal: AbortSignal | undefined;
+  /** Returns the usage so far, at most `reserved`. Undefined: the call counts with its reservation. */
+  readonly estimate: (elapsedMs: number, reserved: Amount) => ModelUsage | undefined;
 }
 
 export interface Placed {

@@ -7,6 +7,7 @@
  * 3. A call that started but has no record may have been paid. It is repeated. The first try counts as
  *    `unseen`, and the log has a warning.
  * 4. No call begins if the store has lost records of earlier attempts.
+ * 5. An aborted call of a model is settled at once, with an estimate. The estimate is no result, so rule 3 applies.
  */
 import { randomUUID } from 'node:crypto';
 import type { MaximumCost } from '../../core/budget/account';
@@ -23,7 +24,9 @@ import {
   CallJournal,
   Overtaken,
   callIndex,
+  reservedUsage,
 } from '../../storage/call-journal';
+import { within } from '../../util/waiting';
 import type { RecordCheck } from '../attempt/record-check';
 import type { AgentLog } from '../agent-log';
 import type { Call, CallProgress, RecordedCalls } from './call';
@@ -75,6 +78,8 @@ export interface CallReport {
 export const NO_CALLS: CallReport = { usage: [], decisions: [] };
 /** Length of an attempt's id: 32 bits in hexadecimal. */
 const ATTEMPT_LENGTH = 8;
+/** Longest wait in ms for the estimates of aborted calls. A model object may ignore its signal. */
+const ABORT_WAIT = 1000;
 
 /** Calls of one attempt. */
 export class AttemptCalls implements RecordedCalls {
@@ -89,6 +94,8 @@ export class AttemptCalls implements RecordedCalls {
   private usage: readonly ModelUsage[] | undefined;
   /** True if this attempt has found no record for an unordered call that is not nested. */
   private madeUnordered = false;
+  /** Requests to models that follow the attempt's signal. Each ends with its answer, or its recorded estimate. */
+  private readonly sending = new Set<Promise<unknown>>();
   private readonly by = randomUUID().slice(0, ATTEMPT_LENGTH);
 
   constructor(private readonly options: CallOptions) {
@@ -114,7 +121,7 @@ export class AttemptCalls implements RecordedCalls {
       const known = tries === 0 ? undefined : await this.recall(key);
       if (known !== undefined) return known.result as Result;
       if (tries > 0) await this.checkLastResult(call);
-      if (await this.mayBePaid(key, tries)) this.warn(key, call);
+      if (await this.mayBePaid(key, tries)) await this.prepareRepeat(key, tries, call);
       const entry = this.makeEntry(key, call, tries + 1, payer);
       this.madeUnordered ||= entry.unordered === 'direct';
       // Reserves the maximum cost, and waits if the call does not fit into a budget yet.
@@ -221,11 +228,24 @@ export class AttemptCalls implements RecordedCalls {
     }
   }
 
+  /** Waits until the calls that the end of the attempt has aborted have recorded their estimates. Never rejects. */
+  async waitForEstimates(): Promise<void> {
+    if (!this.options.signal.aborted || this.sending.size === 0) return;
+    await within(Promise.allSettled(this.sending), ABORT_WAIT);
+  }
+
+  /** Resolves when the accounts have received all costs. Never rejects. */
+  settled(): Promise<void> {
+    return this.charges.settled();
+  }
+
   private async reportAll(): Promise<CallReport> {
     await this.open();
     if (!this.hasBegun) return NO_CALLS;
+    await this.waitForEstimates();
     await Promise.all(this.journal.listUncounted().map(({ call }) => this.recall(call)));
-    const { usage, unseen } = await this.journal.tally();
+    const { usage, unseen, estimates } = await this.journal.tally();
+    for (const [entry, estimate] of estimates) this.settleEarlier(entry, estimate);
     await this.charges.settled();
     const decisions = [...repeatedDecisions(unseen, this.journal), ...(await this.changedDecisions())];
     return { usage, decisions };
@@ -256,7 +276,9 @@ export class AttemptCalls implements RecordedCalls {
     const shown = omitUndefined({ at, attempt: this.options.attempt, sent });
     if (!(await this.begin({ ...entry, ...shown }, call.placed))) return undefined;
     this.options.check?.callBegun(this.journal.begun.length);
-    const result = await this.send(call, entry);
+    const sending = this.send(call, entry);
+    if (call.onAbort !== undefined) this.sending.add(sending);
+    const result = await sending.finally(() => this.sending.delete(sending));
     const given = call.usageOf?.(result);
     const usage = given && roundUp(given, 'the result of `usageOf`', call);
     const record = { result, try: entry.try, ms: Math.max(0, Date.now() - at), ...omitUndefined({ usage }) };
@@ -273,13 +295,35 @@ export class AttemptCalls implements RecordedCalls {
     // Nothing has been sent yet.
     if (signal.aborted) await this.markUnpaid(entry);
     signal.throwIfAborted();
+    const began = performance.now();
     try {
       const isFree = call.hasOwnLimit && !this.charges.hasBudget(entry);
       return await call.run(isFree ? undefined : entry.reserves);
     } catch (error) {
+      const isAborted = signal.aborted || call.onAbort?.signal?.aborted === true;
       if (this.isUnpaid(call, error)) await this.markUnpaid(entry);
+      else if (isAborted && call.kind === 'model') {
+        const estimate = call.onAbort?.estimate(performance.now() - began, entry.reserves ?? NOTHING);
+        await this.settleAborted(entry, estimate ?? reservedUsage(entry));
+      }
       throw error;
     }
+  }
+
+  /** Replaces the reservation only after the journal has the estimate, so that both show the same figure. */
+  private async settleAborted(entry: CallEntry, estimate: ModelUsage): Promise<void> {
+    try {
+      await this.journal.recordEstimate(entry, estimate);
+      this.charges.settle(entry, estimate);
+    } catch (error) {
+      const message = 'Could not record the cost of an aborted call, so it counts with its maximum cost';
+      this.options.log.warn(message, { call: entry.call, error });
+    }
+  }
+
+  /** Settles the estimate of an earlier attempt, whose worker may have stopped before the accounts received it. */
+  private settleEarlier(entry: CallEntry, estimate: ModelUsage): void {
+    if (entry.by !== this.by) this.charges.settle(entry, estimate);
   }
 
   /**
@@ -344,7 +388,15 @@ export class AttemptCalls implements RecordedCalls {
     });
   }
 
-  private warn(key: string, { name }: Pick<Call<unknown>, 'name'>): void {
+  /** Frees the reservation of the last try if it was aborted, because the next try may need the room. */
+  private async prepareRepeat(
+    key: string,
+    tries: number,
+    { name }: Pick<Call<unknown>, 'name'>,
+  ): Promise<void> {
+    const entry = this.journal.findEntry(key, tries);
+    const estimate = entry && (await this.journal.readEstimate(entry));
+    if (entry !== undefined && estimate !== undefined) this.settleEarlier(entry, estimate);
     this.options.log.warn('An earlier attempt started this call but recorded no result: it is made again', {
       call: callIndex(key),
       name,

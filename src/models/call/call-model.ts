@@ -42,6 +42,7 @@ import {
 import { priceOf } from '../prices';
 import { openModel } from '../providers/providers';
 import { withSdkFiles } from '../providers/sdk-files';
+import type { OnPiece } from '../streamed';
 import { ToolRun } from '../tools/tool-run';
 import { chooseBreakerKey } from './breaker-key';
 import {
@@ -202,7 +203,7 @@ export class ModelCalls {
       tools.trust.holds('text of others in its prompt');
     showToolResults(context, request.prompt);
     const run: Call<Answer>['run'] = async (reserved) =>
-      filterWarnings(await this.send(model, priced.limitTo(reserved)), request);
+      filterWarnings(await this.send(model, priced.limitTo(reserved), priced.countPiece), request);
     const answer = receiveAnswer(
       await this.guardAndRecord(model, { ...priced.call, run }, request, system),
       context,
@@ -246,11 +247,11 @@ export class ModelCalls {
   }
 
   /** 6. Sends the request. This runs only if the call has no record. */
-  private async send(model: Try, request: Request): Promise<Answer> {
+  private async send(model: Try, request: Request, countPiece: OnPiece): Promise<Answer> {
     this.hasSent = true;
     const { context, transcript, stream } = this.conversation;
     const answer = withOrigin(
-      await sendCall(model, request, context, this.describeTool),
+      await sendCall(model, request, context, { countPiece, describe: this.describeTool }),
       model.name,
       model.because,
     );

@@ -1,7 +1,7 @@
 /** Computes the maximum cost of a model call before it is sent, and its actual cost afterwards. */
 import { Buffer } from 'node:buffer';
 import type { LanguageModelV3CallOptions, LanguageModelV3GenerateResult } from '@ai-sdk/provider';
-import type { PlacedCall } from '../../activities/calls/placed-call';
+import type { OnAbort, PlacedCall } from '../../activities/calls/placed-call';
 import type { MaximumCost, Shortfall } from '../../core/budget/account';
 import { isRecord, valueAt } from '../../core/json';
 import { MICRO, type ModelUsage } from '../../core/usage';
@@ -16,6 +16,8 @@ import { fileTokens } from '../file-tokens/file-tokens';
 import { type SplitPrompt, splitFiles } from '../file-tokens/split-files';
 import { type Tokens, dearestOutput, priceInTier, reserveFor, usageOf, wholeMicroUsd } from '../prices';
 import { cachesForAnHour } from '../providers/prompt-caching';
+import type { OnPiece } from '../streamed';
+import { countOutputBytes, estimateAborted } from './aborted-call';
 
 export interface PricedModel {
   /** The `provider/model` that is charged. */
@@ -33,6 +35,8 @@ export interface PricedCall {
   readonly json: string;
   /** Returns the request to send. Its answer cannot cost more than `reserved`. */
   readonly limitTo: (reserved: MaximumCost | undefined) => LanguageModelV3CallOptions;
+  /** Counts a piece of the answer, for the estimate after an abort. */
+  readonly countPiece: OnPiece;
 }
 
 /** `outputTokens`: the limit for a request that sets none. */
@@ -47,6 +51,16 @@ export function priceCall(
   const json = JSON.stringify(text);
   const most = estimateMaximumCost(params, name, limit, { json, files });
   const price = priceInTier(name, listed, most.tier);
+  let outputBytes = 0;
+  const countPiece: OnPiece = (part) => {
+    outputBytes += countOutputBytes(part);
+  };
+  const estimate: OnAbort['estimate'] = (elapsedMs, reserved) => {
+    // The provider's tools may have read pages or run code, which no stream shows in full.
+    if (params.tools?.some(({ type }) => type === 'provider')) return undefined;
+    const sent = { model: name, price, inputBytes: most.inputBytes, fileTokens: most.fileTokens };
+    return estimateAborted({ ...sent, outputBytes, elapsedMs }, reserved);
+  };
   const call: PricedCall['call'] = {
     kind: 'model',
     name,
@@ -58,13 +72,14 @@ export function priceCall(
     ...(hasMiddleware && { hasOwnLimit: true }),
     reservesLess: (asked, short) => smallerReservation(asked, short, most, price),
     usageOf: (answer) => priceAnswer(answer, params, name, most, listed),
+    onAbort: { signal: params.abortSignal, estimate },
     trace: chatTrace(params),
     messages: () => params.prompt.map(promptMessage),
   };
   // A limit in the request overrides the middleware's default, so only a budget adds one.
   const limitTo: PricedCall['limitTo'] = (reserved) =>
     hasMiddleware && reserved === undefined ? options : withReservedLimit(params, most, reserved);
-  return { call, json, limitTo };
+  return { call, json, limitTo, countPiece };
 }
 
 /** Returns the part of a request that identifies it. Headers are left out, since they contain secrets. */
@@ -81,6 +96,9 @@ const TEMPLATE_TOKENS = 600;
 
 interface Maximum {
   readonly inputTokens: number;
+  /** Size of the request without its files. */
+  readonly inputBytes: number;
+  readonly fileTokens: number;
   readonly outputTokens: number;
   /** Thinking tokens, which are output but do not count towards the output limit of the request. */
   readonly thought: number;
@@ -99,10 +117,12 @@ function estimateMaximumCost(
 ): Maximum {
   const others = JSON.stringify(describeRequest({ ...params, prompt: [] }));
   const bytes = Buffer.byteLength(json) + Buffer.byteLength(others) - '[]'.length;
-  const inputTokens = files.reduce((sum, file) => sum + fileTokens(name, file), bytes + TEMPLATE_TOKENS);
+  const ofFiles = files.reduce((sum, file) => sum + fileTokens(name, file), 0);
   const thought = thinkingTokens(params);
   return {
-    inputTokens,
+    inputTokens: bytes + ofFiles + TEMPLATE_TOKENS,
+    inputBytes: bytes,
+    fileTokens: ofFiles,
     outputTokens: limit + thought,
     thought,
     forAnHour: cachesForAnHour(params),

@@ -27,12 +27,18 @@ export interface OpenModel extends PricedModel {
   readonly stream: boolean | 'ifRequired' | OnPiece;
 }
 
+interface SendListeners {
+  /** Gets each piece of a streamed answer. */
+  readonly countPiece?: OnPiece;
+  readonly describe?: DescribeTool;
+}
+
 /** Returns the answer to record. Throws ModelRefused or ModelUnavailable. */
 export async function sendCall(
   { name, model, stream }: OpenModel,
   params: LanguageModelV3CallOptions,
   context: SendContext,
-  describe?: DescribeTool,
+  { countPiece, describe }: SendListeners = {},
 ): Promise<Answer> {
   const request = withSupportedEffort(withTextFiles(params, model.provider), name, model.provider);
   const send = async (onPiece?: OnPiece | 'ifRequired'): Promise<Answer> => {
@@ -41,6 +47,7 @@ export async function sendCall(
       typeof onPiece === 'function'
         ? (part) => {
             if (part.type === 'stream-start') warnings = part.warnings;
+            countPiece?.(part);
             onPiece(part);
           }
         : onPiece;

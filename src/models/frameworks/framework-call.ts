@@ -22,11 +22,12 @@ export async function callForFramework(
     const prompt = shortener.fit(request.prompt);
     try {
       context.signal.throwIfAborted();
-      const { call, limitTo } = priceCall(model, { ...request, prompt }, outputTokens);
+      const { call, limitTo, countPiece } = priceCall(model, { ...request, prompt }, outputTokens);
       showToolResults(context, prompt);
       const recorded = await context.calls.run({
         ...call,
-        run: async (reserved) => filterWarnings(await sendCall(model, limitTo(reserved), context), request),
+        run: async (reserved) =>
+          filterWarnings(await sendCall(model, limitTo(reserved), context, { countPiece }), request),
       });
       shortener.checkRead(model.name, prompt, recorded.usage);
       return receiveAnswer(recorded, context);

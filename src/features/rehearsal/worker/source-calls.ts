@@ -1,4 +1,5 @@
-import type { Call, RecordedCalls } from '../../../activities/calls/call';
+import type { RecordedCalls } from '../../../activities/calls/call';
+import type { PlacedCall } from '../../../activities/calls/placed-call';
 import { CallKeys } from '../../../activities/calls/call-keys';
 import { omitUndefined } from '../../../core/omit-undefined';
 import type { ModelUsage } from '../../../core/usage';
@@ -15,9 +16,9 @@ export class SourceCalls implements RecordedCalls {
     private readonly planned: PlannedCall,
   ) {}
 
-  async run<Result>(call: Call<Result>): Promise<Result> {
+  async run<Result>(call: PlacedCall<Result>): Promise<Result> {
     const { store, planned } = this;
-    const { kind, name, reserves, reservesLess, unpaid, usageOf } = call;
+    const { kind, name, reserves, reservesLess, unpaid, usageOf, onAbort } = call;
     const record = `result-${this.keys.next({ ...call, unordered: true })}` as const;
     const known = await store.read(planned, record);
     if (known !== undefined) return known.result as Result;
@@ -27,7 +28,7 @@ export class SourceCalls implements RecordedCalls {
       request: record,
       unordered: true,
       trace: false,
-      ...omitUndefined({ reserves, reservesLess, unpaid }),
+      ...omitUndefined({ reserves, reservesLess, unpaid, onAbort }),
       ...(usageOf && { usageOf: (usage) => usage as ModelUsage }),
       async run(reserved) {
         // The call may have waited for its budget.

@@ -95,7 +95,7 @@ test.each([
   ['SIGKILL', 10_000],
   ['SIGTERM', 10_000],
 ] as const)(
-  'after %s, only interrupted calls stay reserved, and a budget of %i calls is enough',
+  'after %s, only interrupted calls count their reservation, and a budget of %i calls is enough',
   async (signal, calls) => {
     const batch = await halfDone(calls);
     workers[0]?.kill(signal);
@@ -104,22 +104,23 @@ test.each([
     startWorker();
     expect(await completed(batch)).toBe(200);
     expect(paid()).toBe(210);
-    expect(await account()).toMatchObject({
-      used: { calls: 200, tokens: 2000 },
-      reserved: { calls: 10, tokens: 1000 },
-    });
+    const killed = { used: { calls: 200, tokens: 2000 }, reserved: { calls: 10, tokens: 1000 } };
+    const aborted = { used: { calls: 210, tokens: 3000 }, reserved: { calls: 0, tokens: 0 } };
+    expect(await account()).toMatchObject(signal === 'SIGKILL' ? killed : aborted);
   },
 );
 
 test.each([false, true])(
-  'after a batch is cancelled, only interrupted calls stay reserved (killed: %s)',
+  'after a batch is cancelled, only interrupted calls count their reservation (killed: %s)',
   async (kills) => {
     const batch = await halfDone(10_000);
     if (kills) workers[0]?.kill('SIGKILL');
     await batch.cancel();
     if (kills) startWorker();
     await until(async () => (await batch.status()).status !== 'running');
-    expect(await account()).toMatchObject({ used: { calls: 100, tokens: 1000 }, reserved: { calls: 10 } });
+    const killed = { used: { calls: 100, tokens: 1000 }, reserved: { calls: 10 } };
+    const aborted = { used: { calls: 110, tokens: 2000 }, reserved: { calls: 0 } };
+    expect(await account()).toMatchObject(kills ? killed : aborted);
   },
 );
 
