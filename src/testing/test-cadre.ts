@@ -25,6 +25,7 @@ import { warnOfUnknown } from '../util/warn-of-options';
 import type { TenantBudget } from '../activities/budget/tenant-budget';
 import type { Hooks } from '../activities/hooks';
 import { EXTENSION_FIELDS, type TemporalExtensions, extensionsIn } from '../storage/temporal-extensions';
+import { orderBallots } from './ballot-order';
 import { timeSkippingClient } from './time-skipping-client';
 import { startTimeSkippingServer } from './time-skipping-server';
 import { without } from '../activities/agent-fields';
@@ -117,7 +118,7 @@ export class TestCadre {
       // A fixed term replaces the election. Leading is an activity, and the server skips no waiting time
       // while an activity runs.
       term: 1,
-      ...extensions,
+      ...withOrderedBallots(extensions, environment),
       ...omitUndefined({ budget, tenantBudget, workflowsPath, activities, onQuestion, onEnd, onTurnEnd }),
     });
     const running = worker.run();
@@ -177,6 +178,15 @@ export class TestCadre {
   async close(): Promise<void> {
     await this.tearDown();
   }
+}
+
+function withOrderedBallots(
+  extensions: TemporalExtensions,
+  { client, supportsTimeSkipping }: TestWorkflowEnvironment,
+): TemporalExtensions {
+  if (!supportsTimeSkipping) return extensions;
+  const activity = [orderBallots(client), ...(extensions.interceptors?.activity ?? [])];
+  return { ...extensions, interceptors: { ...extensions.interceptors, activity } };
 }
 
 function withTeamDefaults(options: TestCadreOptions): TestCadreOptions {
