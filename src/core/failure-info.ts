@@ -127,6 +127,12 @@ export function failureDetails(error: unknown): unknown {
   return (isReturned ? unreadHandedBack(details) : undefined) ?? details[0];
 }
 
+/** Returns the field `usage` for the event of a cancelled step or a withdrawn ballot. */
+export function usageOfCancellation(error: unknown): { usage?: readonly ModelUsage[] } {
+  const cause = error instanceof ActivityFailure ? error.cause : error;
+  return cause instanceof CancelledFailure ? usageField(cause.details[0]) : {};
+}
+
 /** Returns the field `recorded` for the event of an attempt that has failed or timed out. */
 export function recordedOfFailure(error: unknown): RecordedField {
   const cause = error instanceof ActivityFailure ? error.cause : error;

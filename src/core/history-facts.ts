@@ -1,4 +1,5 @@
 import type { FailureInfo } from './failures';
+import type { ModelUsage } from './usage';
 import type { WorkflowSettings } from './task/workflow-settings';
 import type { SourceField } from './source/error-source';
 
@@ -46,7 +47,11 @@ export type HistoryFact = FactBase &
         /** Present if the last attempt that Temporal allowed has timed out, with the details of the last heartbeat. */
         readonly lastTimeout?: { readonly heartbeat: unknown };
       }
-    | { readonly kind: 'activityCancelled'; readonly scheduledEventId: number }
+    | {
+        readonly kind: 'activityCancelled';
+        readonly scheduledEventId: number;
+        readonly usage?: readonly ModelUsage[];
+      }
     | {
         readonly kind: 'localActivityCompleted';
         readonly activityType: string;

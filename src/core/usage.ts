@@ -20,8 +20,8 @@ export interface ModelUsage extends Amount {
   readonly cachedTokens: number;
   readonly outputTokens: number;
   /**
-   * Number of calls with an unknown outcome. They are charged the amount reserved for them. Included in
-   * `calls`.
+   * Number of calls without a recorded answer, whose cost is an estimate. An aborted call counts its progress, and a
+   * call that was lost in a crash counts its reservation. Included in `calls`.
    */
   readonly unseen: number;
   /** True if the model's price is not known. `microUsd` then does not include its cost. */
@@ -44,6 +44,16 @@ export function addUsage(...lists: readonly (readonly ModelUsage[])[]): ModelUsa
 /** Returns the sum of all rows. */
 export function totalOf(usage: readonly ModelUsage[]): Amount {
   return usage.reduce(addAmounts, NOTHING);
+}
+
+/** A cost, and the number of calls in it whose cost is an estimate. */
+export type MarkedCost = Pick<ModelUsage, 'microUsd'> & Partial<Pick<ModelUsage, 'unseen'>>;
+
+/** Returns the sum of the costs. `unseen` is absent if it includes no estimate. */
+export function sumCost(costs: readonly MarkedCost[]): MarkedCost {
+  const microUsd = costs.reduce((sum, cost) => sum + cost.microUsd, 0);
+  const unseen = costs.reduce((sum, cost) => sum + (cost.unseen ?? 0), 0);
+  return unseen === 0 ? { microUsd } : { microUsd, unseen };
 }
 
 function addAmounts(a: Amount, b: Amount): Amount {

@@ -3,7 +3,7 @@ import type { PromptPart } from '../core/prompt-message';
 import type { TimelineSpan } from '../core/timeline/span';
 import { totalOf } from '../core/usage';
 import { duration, size } from './units';
-import { dollars } from './usage';
+import { formatCost } from './usage';
 import { displayAgent, displayMessage, displayStep } from '../core/display-names';
 
 export function spanName({ kind, name, step, agent }: TimelineSpan): string {
@@ -31,9 +31,9 @@ export function spanLength(
 
 export function spanCost({ usage }: TimelineSpan): string {
   if (usage === undefined) return '';
-  const { tokens, microUsd } = totalOf(usage);
+  const { tokens } = totalOf(usage);
   const unpriced = usage.filter((row) => row.unpriced).length;
-  const price = unpriced === usage.length ? '' : `, ${unpriced === 0 ? '' : '≥ '}${dollars(microUsd)}`;
+  const price = unpriced === usage.length ? '' : `, ${unpriced === 0 ? '' : '≥ '}${formatCost(usage)}`;
   return `${tokens.toLocaleString('en-US')} tokens${price}`;
 }
 

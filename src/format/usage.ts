@@ -1,9 +1,9 @@
-import { MICRO, type ModelUsage, totalOf } from '../core/usage';
+import { MICRO, type MarkedCost, type ModelUsage, sumCost, totalOf } from '../core/usage';
 import { countOf } from '../core/count-of';
 
 /**
- * Formats the usage of models: `3 calls, 1,234 tokens, $0.0123`. Adds the number of calls with an unknown
- * outcome.
+ * Formats the usage of models: `3 calls, 1,234 tokens, $0.0123`. Adds the number of calls whose cost
+ * is an estimate.
  */
 export function formatUsage(usage: readonly ModelUsage[]): string {
   const { calls, tokens } = totalOf(usage);
@@ -12,15 +12,21 @@ export function formatUsage(usage: readonly ModelUsage[]): string {
     countOf(calls, 'call'),
     `${tokens.toLocaleString('en-US')} ${tokens === 1 ? 'token' : 'tokens'}`,
     formatPrice(usage),
-    ...(unseen === 0 ? [] : [`${unseen} with unknown outcome`]),
+    ...(unseen === 0 ? [] : [`${unseen} estimated`]),
   ].join(', ');
 }
 
 function formatPrice(usage: readonly ModelUsage[]): string {
   const unpriced = usage.filter((row) => row.unpriced === true).length;
   if (unpriced === usage.length) return 'price unknown';
-  const { microUsd } = totalOf(usage);
-  return `${unpriced === 0 ? '' : 'at least '}${dollars(microUsd)}`;
+  return unpriced === 0 ? formatCost(usage) : `at least ${dollars(totalOf(usage).microUsd)}`;
+}
+
+/** Formats the sum of costs, and marks it if it includes an estimate: `$0.0123`, `about $0.0123`. */
+export function formatCost(costs: readonly MarkedCost[]): string {
+  const { microUsd, unseen } = sumCost(costs);
+  const isEstimate = microUsd > 0 && unseen !== undefined;
+  return `${isEstimate ? 'about ' : ''}${dollars(microUsd)}`;
 }
 
 /** Formats millionths of a US dollar: `$0`, `$0.000012`, `$0.0123`, `$12.35`. */

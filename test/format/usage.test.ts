@@ -18,7 +18,7 @@ test.each<[string, ModelUsage[]]>([
   ['2 calls, 1,235 tokens, $1.23', [row({ tokens: 1234, microUsd: 1_234_567 }), row({ microUsd: 0 })]],
   ['2 calls, 2 tokens, at least $0.000012', [row(), row({ model: 'q/n', microUsd: 0, unpriced: true })]],
   ['1 call, 1 token, price unknown', [row({ microUsd: 0, unpriced: true })]],
-  ['1 call, 1 token, $0.000012, 1 with unknown outcome', [row({ unseen: 1 })]],
+  ['1 call, 1 token, about $0.000012, 1 estimated', [row({ unseen: 1 })]],
 ])('%s', (words, usage) => {
   expect(formatUsage(usage)).toBe(words);
 });

@@ -6,7 +6,7 @@
  *    waits for its budget or a store. The next attempt gets its checkpoint.
  * 3. The limits in `perCall` start again with each recorded call.
  */
-import { ApplicationFailure } from '@temporalio/common';
+import { ApplicationFailure, CancelledFailure } from '@temporalio/common';
 import { type GivenAnswer, isQuestionFailure } from '../../core/task/questions';
 import { isRefusal } from '../../core/breaker/refusal';
 import { spendingOf } from '../../core/budget/budget';
@@ -65,6 +65,7 @@ import type { RecordCache } from '../../storage/record-cache';
 import { CALLS_PER_ATTEMPT } from '../../core/policy';
 import type { JobAccess } from '../job-access';
 import { makeGetterAdder } from '../../util/make-getter-adder';
+import { LATE, within } from '../../util/waiting';
 import { makeRepeatCheck } from './replaced-work';
 
 const withSignal = makeGetterAdder('signal');
@@ -134,6 +135,8 @@ export interface AttemptEffects {
  * lifetime either.
  */
 const LIFETIME_SHARE = 0.8;
+/** Longest time in ms for which a slow store delays a cancellation. `cost()` later reads the calls from the store. */
+const CANCELLED_REPORT_WAIT = 5000;
 
 export class Attempt {
   readonly context: AgentContext;
@@ -328,10 +331,7 @@ export class Attempt {
       return markSource(toApplicationFailure(cause, calls), cause);
     }
     await this.madeCalls?.waitForEstimates();
-    if (readCancellation()?.workerShutdown !== true) {
-      await this.madeCalls?.settled();
-      return signal.reason;
-    }
+    if (readCancellation()?.workerShutdown !== true) return this.toCancellation(signal.reason);
     const ran = performance.now() - this.began;
     if (this.exceedsLifetime(ran)) {
       const message = `The agent ran for ${(ran / 1000).toFixed(1)} s until its function reached the time limit, and recorded no progress`;
@@ -340,6 +340,20 @@ export class Attempt {
     return toApplicationFailure(
       new CadreError('HandedBack', 'The worker is stopping', { details: this.keptWithResults() }),
     );
+  }
+
+  /** Returns `reason` with the usage of a cancelled step or ballot, so that its task counts the calls. */
+  private async toCancellation(reason: unknown): Promise<unknown> {
+    if (this.madeCalls === undefined) return reason;
+    const { isLocal, rowCalls, readCancellation } = this.scope;
+    const isInHistory = !isLocal && rowCalls === undefined && readCancellation()?.cancelRequested === true;
+    if (!isInHistory || this.envelope.kind !== 'act' || !(reason instanceof CancelledFailure)) {
+      await this.madeCalls.settled();
+      return reason;
+    }
+    const report = await within(this.reportForFailure(reason), CANCELLED_REPORT_WAIT);
+    if (report === LATE || report === undefined || report.usage.length === 0) return reason;
+    return new CancelledFailure(reason.message, [{ usage: report.usage }]);
   }
 
   /** Returns the failure with which the work waits, if `error` is not the agent's fault. */

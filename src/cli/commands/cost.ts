@@ -14,7 +14,7 @@ import { warnOfRetention } from '../options/selection-flags';
 import { openSession } from '../session';
 import { writeRange } from '../write-range';
 import { formatUnreadable } from '../../format/unreadable';
-import { dollars } from '../../format/usage';
+import { dollars, formatCost } from '../../format/usage';
 import { parseWhen } from '../../core/when';
 import { omitUndefined } from '../../core/omit-undefined';
 import { displayAgent, displayStep } from '../../core/display-names';
@@ -231,8 +231,9 @@ function cells(cost: Cost): string[] {
   return [...[calls, inputTokens, cachedTokens, outputTokens].map(grouped), money(cost)];
 }
 
-function money({ microUsd, unpriced }: Cost): string {
-  if (unpriced !== true) return dollars(microUsd);
+function money(cost: Cost): string {
+  const { microUsd, unpriced } = cost;
+  if (unpriced !== true) return formatCost([cost]);
   return microUsd === 0 ? 'price unknown' : `at least ${dollars(microUsd)}`;
 }
 
@@ -249,7 +250,7 @@ function formatToken(tokens: number): string {
 }
 
 /**
- * Writes notes on calls with an unknown outcome or price. `models` lists the models without a price, if they
+ * Writes notes on calls with an estimated cost or an unknown price. `models` lists the models without a price, if they
  * are known.
  */
 function writeNotes(total: Cost, models: readonly string[], output: Output): void {
@@ -261,12 +262,12 @@ function writeNotes(total: Cost, models: readonly string[], output: Output): voi
   for (const note of notes) output.line(`  ${note}`);
 }
 
-/** The tokens of such calls cannot be divided into input and output. */
+/** The tokens of a reservation cannot be divided into input and output. */
 function unseenNote({ unseen, tokens, inputTokens, outputTokens }: Cost): string {
   const neither = tokens - inputTokens - outputTokens;
-  const counts = unseen === 1 ? 'it counts' : 'they count';
-  const where = neither > 0 ? `, with ${formatToken(neither)} that are in neither INPUT nor OUTPUT` : '';
-  return `${count(unseen, 'call')} of unknown outcome: ${counts} with the maximum cost${where}.`;
+  const reserved =
+    neither > 0 ? ` Reservations add ${formatToken(neither)} to the total, in neither INPUT nor OUTPUT.` : '';
+  return `The cost of ${count(unseen, 'call')} is an estimate, because no answer was recorded.${reserved}`;
 }
 
 function unpricedNote(models: readonly string[]): string {

@@ -23,6 +23,7 @@ import { unreadablePayload } from '../extensions/unreadable-payload';
 import type { EventContext, SerializationContexts } from './serialization-contexts';
 import { type SourceField, sourceOfFailure } from '../../core/source/error-source';
 import { omitUndefined } from '../../core/omit-undefined';
+import { usageField } from '../../core/usage';
 import { MAP_WORKFLOW } from '../../core/names';
 import { MAP_LOST } from '../../core/delegation/map';
 
@@ -208,9 +209,9 @@ async function activityBody(decoder: Decoder, event: HistoryEvent): Promise<Fact
     return { kind: 'activityFailed', scheduledEventId, ...(await decoder.refusal(failed.failure)), ...last };
   }
   const cancelled = event.activityTaskCanceledEventAttributes;
-  return cancelled
-    ? { kind: 'activityCancelled', scheduledEventId: Number(cancelled.scheduledEventId ?? 0) }
-    : undefined;
+  if (!cancelled) return undefined;
+  const usage = usageField(await decoder.first(cancelled.details?.payloads));
+  return { kind: 'activityCancelled', scheduledEventId: Number(cancelled.scheduledEventId ?? 0), ...usage };
 }
 
 /** Reads the child workflow of a `map` as the activity of its step. */

@@ -22,6 +22,7 @@ export interface StepCall {
   readonly try: number;
   /** The answer of the model, or the `output` or `error` of the tool. Absent if the call has not succeeded. */
   readonly result?: unknown;
+  /** For an aborted call, this is an estimate with `unseen: 1`. */
   readonly usage?: ModelUsage;
   /** Number of the attempt that made the call. Earlier versions recorded neither this nor the following fields. */
   readonly attempt?: number;
@@ -82,7 +83,9 @@ export async function readMarkedCalls(
   const calls = await mapConcurrently([...journal.begun.entries()], READ_AT_ONCE, async ([index, entry]) => {
     const { call, kind, name, try: number, attempt, at: startedAt } = entry;
     const record = await journal.recall(call);
-    const { result, usage, ms: duration } = record?.try === number ? record : {};
+    const own = record?.try === number ? record : undefined;
+    const { result, ms: duration } = own ?? {};
+    const usage = own === undefined ? await journal.readEstimate(entry) : own.usage;
     const messages = prompts[index];
     return {
       kind,

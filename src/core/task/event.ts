@@ -237,7 +237,7 @@ export type TaskEvent =
       readonly note: string;
       readonly inBulk?: true;
     }
-  | { readonly type: 'stepCancelled'; readonly step: string }
+  | { readonly type: 'stepCancelled'; readonly step: string; readonly usage?: readonly ModelUsage[] }
   /** The breaker of the step's agent refused the call. The step waits and uses no attempt. */
   | ({ readonly type: 'stepRefused'; readonly step: string; readonly agent: string } & Refusal)
   /** The breaker of the agent `from` refused the call. The step now belongs to another agent. */
@@ -285,6 +285,7 @@ export type TaskEvent =
       readonly step: string;
       readonly voter: number;
       readonly agent: string;
+      readonly usage?: readonly ModelUsage[];
     }
   | { readonly type: 'voteTimedOut'; readonly step: string }
   | {

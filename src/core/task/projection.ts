@@ -412,7 +412,7 @@ export class TaskProjection {
     if (activity === undefined) return;
     const { agent, number, envelope } = activity;
     if (envelope.kind === 'act' || envelope.kind === 'arbitrate')
-      yield cancelledReading(envelope, agent, number);
+      yield cancelledReading(envelope, agent, number, usageField(fact));
   }
 
   private *readUpdate({ name, input }: HistoryFact & { kind: 'updateAccepted' }): Generator<Reading> {
@@ -729,11 +729,16 @@ function undoneAgent(activityType: string, request: unknown): string {
 }
 
 /** Returns the event of a cancelled step, ballot or arbitration. */
-function cancelledReading({ kind, step }: Envelope, agent: string, cause: number): Reading {
+function cancelledReading(
+  { kind, step }: Envelope,
+  agent: string,
+  cause: number,
+  usage: ReturnType<typeof usageField> = {},
+): Reading {
   const ballot = kind === 'act' ? readBallotStep(step) : undefined;
   return ballot === undefined
-    ? { event: { type: 'stepCancelled', step }, actor: agent, cause }
-    : { event: { type: 'ballotWithdrawn', ...ballot, agent }, actor: agent, cause };
+    ? { event: { type: 'stepCancelled', step, ...usage }, actor: agent, cause }
+    : { event: { type: 'ballotWithdrawn', ...ballot, agent, ...usage }, actor: agent, cause };
 }
 
 function actorOf({ kind }: Envelope, activityType: string, request: unknown): string {

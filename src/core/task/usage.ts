@@ -91,6 +91,7 @@ function keyOf(state: TaskState, event: ReportingEvent): string | undefined {
     case 'stepSuspended':
     case 'stepCompleted':
     case 'stepFailed':
+    case 'stepCancelled':
     case 'stepParked': {
       const { step } = event;
       const planned = planStep(state, step);
@@ -98,6 +99,7 @@ function keyOf(state: TaskState, event: ReportingEvent): string | undefined {
     }
     case 'ballotCast':
     case 'ballotSpoiled':
+    case 'ballotWithdrawn':
       return usageKey('act', event.agent, ballotStep(event.step, event.voter));
     case 'compensated':
     case 'compensationFailed':
@@ -219,7 +221,7 @@ function isUnreported(now: StepState, open: boolean, attempted: boolean): boolea
   }
 }
 
-/** Returns the keys of a finished vote, because withdrawn ballots do not report their usage. */
+/** Returns the keys of a finished vote, because a withdrawn ballot may not have reported its usage. */
 function ballotKeys(state: TaskState, { id, vote }: VoteStep, open: boolean): string[] {
   const { kind } = stepState(state, id);
   if (kind === 'waiting' || (open && kind !== 'completed' && kind !== 'cancelled')) return [];

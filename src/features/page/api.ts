@@ -236,6 +236,8 @@ export interface TableRow {
   /** Empty unless the row has failed. */
   readonly error: string;
   readonly microUsd: number;
+  /** Number of calls whose cost is an estimate. Absent if there are none. */
+  readonly unseen?: number;
   /** Present in an evaluation, unless the row has completed in a retry since it was scored. */
   readonly scored?: Pick<ScoredRow, 'kind' | 'score'> & {
     readonly expected: string;
@@ -275,6 +277,8 @@ export interface ThreadSummary extends ThreadName {
   /** Beginning of the user's message in that turn. */
   readonly last: string;
   readonly microUsd: number;
+  /** Number of calls whose cost is an estimate. Absent if there are none. */
+  readonly unseen?: number;
   /** Time of the last activity, in ms since 1970. Present only in the list of recent threads. */
   readonly at?: number;
 }

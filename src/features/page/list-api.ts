@@ -60,6 +60,8 @@ export interface TeamDay {
   readonly day: string;
   /** Absent if the day has neither an ended task nor a model call. */
   readonly microUsd?: number;
+  /** Number of calls whose cost is an estimate. Absent if there are none. */
+  readonly unseen?: number;
   /** Present if a model of that day has no price. */
   readonly unpriced?: true;
   /** Present if tasks of that day were not read. */

@@ -9,7 +9,7 @@ import { isQuestionFailure, readQuestionFailure } from '../../core/task/question
 import { actRequest } from '../../core/engine/requests';
 import { type StepAction, stepAction, isShielded } from '../../core/engine/step-action';
 import { type Refusal, afterRefusal, isRefusal, isWakeable } from '../../core/breaker/refusal';
-import { failureDetails, failureInfo, recordedOfFailure } from '../../core/failure-info';
+import { failureDetails, failureInfo, recordedOfFailure, usageOfCancellation } from '../../core/failure-info';
 import { type FailureInfo, isHandedBack, type FailureType } from '../../core/failures';
 import type { AgentStep } from '../../core/task/plan';
 import { approvalSubject } from '../../core/task/step-inputs';
@@ -406,7 +406,7 @@ export class StepRun {
       // remove it from the state.
       this.task.restore(id, before);
       throw error;
-    } else this.task.record({ type: 'stepCancelled', step: id });
+    } else this.task.record({ type: 'stepCancelled', step: id, ...usageOfCancellation(error) });
   }
 
   private request(): ActRequest {

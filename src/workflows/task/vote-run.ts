@@ -1,6 +1,6 @@
 import { CancellationScope, condition, isCancellation, sleep, workflowInfo } from '@temporalio/workflow';
 import { type Refusal, afterRefusal, isRefusal, readRefusal } from '../../core/breaker/refusal';
-import { failureDetails, failureInfo } from '../../core/failure-info';
+import { failureDetails, failureInfo, usageOfCancellation } from '../../core/failure-info';
 import { type FailureInfo, isHandedBack } from '../../core/failures';
 import {
   type ArbitrateOutcome,
@@ -113,7 +113,7 @@ export class VoteRun {
       } else if (workflowInfo().historyLength > historyLength) {
         // Otherwise the ballot was cancelled in the workflow task that requested it and was never sent to
         // Temporal.
-        this.task.record({ type: 'ballotWithdrawn', step, voter, agent });
+        this.task.record({ type: 'ballotWithdrawn', step, voter, agent, ...usageOfCancellation(error) });
       }
     }
     for (const event of quorumEvents(step, this.task.state)) this.task.record(event);

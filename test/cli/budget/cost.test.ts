@@ -171,13 +171,13 @@ describe('after calls of models', () => {
     expect(json(ended)).toMatchObject({ total: { microUsd: 41 * 10 + 20 } });
   });
 
-  test('calls with an unknown outcome are mentioned separately', async () => {
+  test('calls with an estimated cost are mentioned separately', async () => {
     await run('lost', step('ask', 'loses', { input: 1 }), step('again', 'loses', { input: 2 }));
     const ended = await cli.run(['cost', 'lost']);
     sane(ended);
     expect(ended.stdout).toMatch(/^lost {2}2 calls, 100 tokens/m);
     expect(ended.stdout).toMatch(
-      /^ {2}2 calls of unknown outcome: they count with the maximum cost, with 100 tokens that are in neither INPUT nor OUTPUT\.$/m,
+      /^ {2}The cost of 2 calls is an estimate, because no answer was recorded\. Reservations add 100 tokens to the total, in neither INPUT nor OUTPUT\.$/m,
     );
   });
 });

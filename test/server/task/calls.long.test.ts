@@ -157,7 +157,7 @@ test('an agent that is killed before each record repeats each call at most once,
   expect(stdout).toContain(`Call ${CALLS} (test/model) was started once without a recorded result`);
   expect(stdout).toContain('The step completed');
   expect(stdout).toContain(
-    `(${2 * CALLS} calls, ${CALLS * (USED + RESERVED)} tokens, $0, ${CALLS} with unknown outcome)`,
+    `(${2 * CALLS} calls, ${CALLS * (USED + RESERVED)} tokens, $0, ${CALLS} estimated)`,
   );
 }, 180_000);
 

@@ -9,7 +9,7 @@ import { webUiLink } from '../../../cli/links';
 import { type Output, count, duration, table } from '../../../cli/output';
 import type { Session } from '../../../cli/session';
 import { formatContinue } from '../format/rows';
-import { dollars, formatUsage } from '../../../format/usage';
+import { dollars, formatCost, formatUsage } from '../../../format/usage';
 import { reportFailedHooks } from '../../../cli/failed-hooks';
 import { formatUndo } from '../../../format/undo';
 import { displayMessage } from '../../../core/display-names';
@@ -126,7 +126,8 @@ class BatchProgressLine {
     const done = endedRows(status);
     this.first ??= done;
     const perSecond = ((done - this.first) * 1000) / Math.max(1, Date.now() - this.began);
-    const { microUsd } = totalOf(Object.values(status.usage).flat());
+    const usage = Object.values(status.usage).flat();
+    const { microUsd } = totalOf(usage);
     const money = this.budget?.money;
     const allowed = money === undefined ? '' : ` of ${dollars(money * MICRO)}`;
     return [
@@ -134,7 +135,7 @@ class BatchProgressLine {
       ...(perSecond >= 0.1 ? [`${perSecond.toFixed(perSecond < 10 ? 1 : 0)}/s`] : []),
       ...(status.failed === 0 ? [] : [`${status.failed} failed`]),
       ...(status.tasks === 0 ? [] : [`${status.tasks} ${formatContinue(status.tasks)} (cadre inbox)`]),
-      ...(microUsd === 0 && allowed === '' ? [] : [`${dollars(microUsd)}${allowed}`]),
+      ...(microUsd === 0 && allowed === '' ? [] : [`${formatCost(usage)}${allowed}`]),
       ...(perSecond >= 0.1 && done < status.rows
         ? [`${duration(((status.rows - done) * 1000) / perSecond)} left`]
         : []),

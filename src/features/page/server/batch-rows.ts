@@ -7,7 +7,7 @@ import { mapConcurrently } from '../../../util/map-concurrently';
 import { type RowRange, type RowRecord, batchRoot } from '../../batch/core/batch';
 import { isRemoved } from '../../batch/core/row-revisions';
 import { CadreError } from '../../../core/failures';
-import { totalOf } from '../../../core/usage';
+import { sumCost } from '../../../core/usage';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { readInputs } from '../../batch/storage/stored-range';
 import { cellOf, fieldsOf, textOf } from '../../../format/field';
@@ -106,7 +106,7 @@ async function matchesOf(
         input: fieldsOf(input, 'input'),
         output: record?.kind === 'completed' ? fieldsOf(output, 'result') : [],
         error: cellOf(errorOf(record)),
-        microUsd: totalOf(record?.usage ?? []).microUsd,
+        ...sumCost(record?.usage ?? []),
         ...(scored && {
           scored: {
             kind: scored.kind,

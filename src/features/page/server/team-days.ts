@@ -6,6 +6,7 @@ import { labelsOfMemo } from '../../../client/listing/read-labels';
 import { addCosts } from '../../../core/cost';
 import { BATCH_WORKFLOW, BUILT_IN_WORKFLOWS, UNDO_MEMO, originalId, resumeId } from '../../../core/names';
 import { parseRowId } from '../../../core/rows';
+import { sumCost } from '../../../core/usage';
 import type { TeamDay } from '../list-api';
 
 const DAYS = 30;
@@ -41,7 +42,7 @@ export function summarizeDays(runs: readonly TeamRun[], usage: CadreUsage, now: 
     const cost = costs.find(({ key }) => key === day);
     return {
       day,
-      ...((cost !== undefined || tasks.length > 0) && { microUsd: cost?.microUsd ?? 0 }),
+      ...((cost !== undefined || tasks.length > 0) && sumCost(cost ? [cost] : [])),
       ...(cost?.unpriced && { unpriced: true }),
       ...(number * DAY < from && { partial: true }),
       ...summarizeTasks(tasks),

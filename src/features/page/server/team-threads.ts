@@ -7,11 +7,12 @@ import type { ThreadJob } from '../../../core/thread/job';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { ThreadQueue } from '../../thread/client/thread-queue';
 import { taskAccount } from '../../../core/budget/budget';
-import { addCosts, totalCost } from '../../../core/cost';
+import { addCosts } from '../../../core/cost';
 import { CadreError } from '../../../core/failures';
 import { NEEDS_ATTENTION, THREAD_WORKFLOW, TURN_MEMO, originalId, taskQueue } from '../../../core/names';
 import { limitValue } from '../../../core/streams/items';
 import type { ThreadMessage } from '../../../core/thread/message';
+import { sumCost } from '../../../core/usage';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { threadKey, threadWorkflowId } from '../../../core/thread/turn';
 import type { TurnPlace } from '../../../core/thread/turn-task';
@@ -192,7 +193,7 @@ export class TeamThreads {
       turns: ended,
       first: cellOf(oldest?.messages[0]?.text ?? sent.text),
       last: cellOf(sent.text),
-      microUsd: totalCost(costs).microUsd,
+      ...sumCost(costs),
     };
     return { summary, turn };
   }

@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import type { BatchStatus } from '../../../batch/client';
 import { FIELDS_MAXIMUM, type Field } from '../../../../format/field';
-import { dollars } from '../../../../format/usage';
+import { formatCost } from '../../../../format/usage';
 import type { EvaluationSummary, RowsRequest, TableRow } from '../../api';
 import { call } from '../data/call';
 import { taskPath } from '../data/route';
@@ -162,7 +162,7 @@ function Table({ id, rows }: { readonly id: string; readonly rows: readonly Tabl
                 <Cells columns={outputs} fields={one.output} />
               )}
               {hasScores && <ScoreCells scored={one.scored} />}
-              {hasCost && <td class="figure">{one.microUsd === 0 ? '' : dollars(one.microUsd)}</td>}
+              {hasCost && <td class="figure">{one.microUsd === 0 ? '' : formatCost([one])}</td>}
             </tr>
           ))}
         </tbody>

@@ -1,7 +1,6 @@
 import type { JSX } from 'preact';
-import { totalOf } from '../../../../core/usage';
 import { duration } from '../../../../format/units';
-import { dollars } from '../../../../format/usage';
+import { formatCost } from '../../../../format/usage';
 import type { EvaluationSummary } from '../../api';
 import { taskPath } from '../data/route';
 import { Link } from '../parts/link';
@@ -32,7 +31,7 @@ export function Scores({ evaluation, failed }: ScoresProps): JSX.Element {
             value={`${duration(latency.median)} / ${duration(latency.p95)}`}
           />
         )}
-        {judge && <Fact name="Cost of the judge" value={dollars(totalOf(judge.usage).microUsd)} />}
+        {judge && <Fact name="Cost of the judge" value={formatCost(judge.usage)} />}
       </dl>
       {judge && <Link to={taskPath(judge.batch)}>Open the judge's batch</Link>}
       {failed !== evaluation.failed && (

@@ -4,7 +4,7 @@ import { fixFor } from '../../../../core/failures';
 import { type TaskState, resultOf } from '../../../../core/task/state';
 import { usageRows } from '../../../../core/task/usage';
 import { addRows, totalCost } from '../../../../core/cost';
-import { dollars } from '../../../../format/usage';
+import { formatCost } from '../../../../format/usage';
 import type { TaskModel } from '../data/task-model';
 import { Failure } from './failure';
 import { Saying, sourceOfTask } from './step-panel';
@@ -84,7 +84,7 @@ function Costs({ state }: { readonly state: TaskState }): JSX.Element | null {
               <th>{cost.key}</th>
               <td>{cost.calls.toLocaleString('en')}</td>
               <td>{cost.tokens.toLocaleString('en')}</td>
-              <td>{cost.unpriced && cost.microUsd === 0 ? 'unknown' : dollars(cost.microUsd)}</td>
+              <td>{cost.unpriced && cost.microUsd === 0 ? 'unknown' : formatCost([cost])}</td>
             </tr>
           ))}
         </tbody>

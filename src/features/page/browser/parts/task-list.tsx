@@ -4,7 +4,7 @@ import { displayAgent, displayMessage } from '../../../../core/display-names';
 import { totalOf } from '../../../../core/usage';
 import { formatRows } from '../../../batch/format/rows';
 import { duration } from '../../../../format/units';
-import { dollars } from '../../../../format/usage';
+import { formatCost } from '../../../../format/usage';
 import { taskPath } from '../data/route';
 import { GoalTitle } from './task-title';
 import { Link } from './link';
@@ -62,7 +62,7 @@ function TaskRow({ task }: { readonly task: TaskSummary }): JSX.Element {
           </span>
         </span>
       </span>
-      <span class="faint cost">{microUsd === 0 ? '' : dollars(microUsd)}</span>
+      <span class="faint cost">{microUsd === 0 ? '' : formatCost(usage)}</span>
       <span class="faint took">{duration((endedAt ?? Date.now()) - startedAt)}</span>
       <ShortTime at={startedAt} />
     </Link>

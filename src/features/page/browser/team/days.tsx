@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { countOf } from '../../../../core/count-of';
 import { duration } from '../../../../format/units';
-import { dollars } from '../../../../format/usage';
+import { dollars, formatCost } from '../../../../format/usage';
 import type { TeamDay, TeamDays } from '../../list-api';
 import { call } from '../data/call';
 import { usePolled } from '../data/use-polled';
@@ -20,8 +20,10 @@ const OF_WHOLE_DAYS: readonly Measure[] = [
     title: 'Cost',
     read: ({ microUsd }) => (microUsd === undefined ? [] : [microUsd]),
     formatScale: dollars,
-    formatDay: ({ microUsd, unpriced }) =>
-      microUsd === undefined ? NO_DATA : `${unpriced ? 'at least ' : ''}${dollars(microUsd)}`,
+    formatDay: ({ microUsd, unpriced, unseen = 0 }) =>
+      microUsd === undefined
+        ? NO_DATA
+        : `${unpriced ? 'at least ' : ''}${formatCost([{ microUsd, unseen }])}`,
   },
   {
     title: 'Failures',

@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { isDaily } from '../../../../core/budget/account';
 import { formatAmount } from '../../../../core/budget/format';
 import { formatUnreadable } from '../../../../format/unreadable';
-import { dollars } from '../../../../format/usage';
+import { formatCost } from '../../../../format/usage';
 import type { ShownCost } from '../../list-api';
 import { call } from '../data/call';
 import { taskPath, threadPath } from '../data/route';
@@ -86,14 +86,14 @@ export function Costs({ by }: { readonly by: 'model' | 'tenant' }): JSX.Element 
       )}
       <table>
         <tbody>
-          {cost?.costs.map(({ key, calls, tokens, microUsd }) => (
+          {cost?.costs.map(({ key, calls, tokens, microUsd, unseen }) => (
             <tr key={key}>
               <th>{key}</th>
               <td>
                 {calls.toLocaleString('en')} {calls === 1 ? 'call' : 'calls'}
               </td>
               <td>{tokens.toLocaleString('en')} tokens</td>
-              <td>{dollars(microUsd)}</td>
+              <td>{formatCost([{ microUsd, unseen }])}</td>
             </tr>
           ))}
         </tbody>

@@ -4,7 +4,7 @@ import { displayMessage } from '../../../../core/display-names';
 import { totalOf } from '../../../../core/usage';
 import { PAUSE_ADVICE, formatChanges, formatRest } from '../../../batch/format/batch-start';
 import { continueAdvice } from '../../../batch/format/rows';
-import { dollars } from '../../../../format/usage';
+import { formatCost } from '../../../../format/usage';
 import type { TaskFacts } from '../../api';
 import { DownloadButtons } from '../batch/download-buttons';
 import { Fact } from '../batch/fact';
@@ -41,7 +41,8 @@ export function BatchView({ id, facts, onChange }: BatchViewProps): JSX.Element 
   const isMap = mappedBy !== undefined;
   const ended = completed + failed;
   const stopped = status !== 'running' && status !== 'completed';
-  const { tokens, microUsd } = totalOf(Object.values(batch.usage).flat());
+  const usage = Object.values(batch.usage).flat();
+  const { tokens } = totalOf(usage);
   const { value: evaluation, error } = usePolled(
     async () => (status === 'running' ? null : call('evaluation', { id })),
     `${status} ${ended} ${failed}`,
@@ -110,7 +111,7 @@ export function BatchView({ id, facts, onChange }: BatchViewProps): JSX.Element 
         <Fact name="Failed" value={failed.toLocaleString('en')} />
         {tasks > 0 && <Fact name="Continue as tasks" value={tasks.toLocaleString('en')} />}
         <Fact name="Tokens" value={tokens.toLocaleString('en')} />
-        <Fact name="Cost" value={dollars(microUsd)} />
+        <Fact name="Cost" value={formatCost(usage)} />
       </dl>
       <HalfDoneRows id={id} stopped={stopped} canUndo={!isMap} />
       {tasks > 0 && <RowTasks id={id} />}

@@ -2,7 +2,7 @@
 import { Fragment, type JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { countOf } from '../../../../core/count-of';
-import { dollars } from '../../../../format/usage';
+import { formatCost } from '../../../../format/usage';
 import { readChatId } from '../../chat-api';
 import { call } from '../data/call';
 import { chatPath, taskPath } from '../data/route';
@@ -44,7 +44,7 @@ export function ThreadView({ threadKey: key }: { readonly threadKey: string }): 
         <h1 title={id}>{heading}</h1>
         <p class="trail">
           <ThreadBadge state={state} /> · {countOf(turns, 'ended turn')}
-          {microUsd > 0 && ` · ${dollars(microUsd)}`}
+          {microUsd > 0 && ` · ${formatCost([chat])}`}
           {heading !== id && ` · ${id}`}
           {owner !== undefined && ` · owner ${owner}`}
           {chatId !== undefined && (

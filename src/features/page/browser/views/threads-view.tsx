@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import { countOf } from '../../../../core/count-of';
-import { dollars } from '../../../../format/usage';
+import { formatCost } from '../../../../format/usage';
 import type { ThreadSummary } from '../../api';
 import { call } from '../data/call';
 import { threadPath } from '../data/route';
@@ -74,7 +74,7 @@ function ThreadRow({ thread }: { readonly thread: ThreadSummary }): JSX.Element 
         <span class="name">{heading}</span>
       </span>
       <span class="faint id">{[id, last].filter((text) => text !== heading && text !== '').join(' · ')}</span>
-      <span class="faint cost">{microUsd === 0 ? '' : dollars(microUsd)}</span>
+      <span class="faint cost">{microUsd === 0 ? '' : formatCost([thread])}</span>
       <span class="faint took">{turns > 0 && countOf(turns, 'turn')}</span>
       {at !== undefined && <ShortTime at={at} />}
     </Link>
