@@ -77,7 +77,7 @@ test('a withdrawn ballot has the same estimated cost in every report', async () 
     return SHIP;
   });
   const task = await team.client.start('release', {}, { budget: { money: 1 } });
-  await task.result();
+  expect(await task.result()).toMatchObject({ choice: 'ship' });
   await expectOneEstimate(task, voters.length);
 });
 
