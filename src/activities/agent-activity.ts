@@ -12,7 +12,6 @@ import type {
 } from '../core/task/activity-payloads';
 import { usageField } from '../core/usage';
 import { UNDO_REQUESTED } from '../core/task/take-back';
-import { ballotOf } from '../core/task/vote';
 import type { ArtifactStore } from '../storage/artifact-store';
 import type { Attempt } from './attempt/attempt';
 import { asAgentError } from './agent-error';
@@ -32,7 +31,8 @@ import {
   observeAndRunAttempt,
 } from './attempt/run-attempt';
 import { type AttemptScope, toActivity } from './attempt/scope';
-import { readAttemptState } from './attempt/attempt-state';
+import { makeVoterRole } from './leadership/role';
+import { giveRole, readAttemptState } from './attempt/attempt-state';
 import { fitOutput, readReplacedWrites } from './attempt/replaced-work';
 import { openCallStore } from '../storage/call-places';
 import { ANSWER_STEP } from '../core/thread/turn';
@@ -60,6 +60,7 @@ export function runStep(
   const refusal = isStep(envelope, request) ? undefined : READ_ONLY;
   const knowledge = new AttemptKnowledge(scope, agent, envelope, request, dependencies, refusal);
   const { learning, limits } = knowledge;
+  const voter = ballot && makeVoterRole(ballot.choices, inputSteps(request));
   const answers = isStep(envelope, request) ? (request.answers ?? []) : undefined;
   const delegation =
     agents &&
@@ -92,6 +93,7 @@ export function runStep(
       readAttemptState(attempt.context).restarted = answers && request.restarted;
       readAttemptState(attempt.context).isReadByModel = request.isReadByModel === true;
       readAttemptState(attempt.context).remembering = request.remembering;
+      giveRole(attempt.context, agent, voter);
       if (replacement !== undefined) {
         const writes = await readReplacedWrites(
           openCallStore(scope.rowCalls ?? stored),
@@ -105,9 +107,9 @@ export function runStep(
     },
     async store(attempt, output) {
       if (delegation !== undefined && output === SUSPENDED) return suspend(attempt, delegation, knowledge);
-      if (ballot !== undefined) {
+      if (voter !== undefined) {
         const made = await reportCalls(attempt, request.inlineMaximum);
-        return { output: { value: ballotOf(output, ballot.choices) }, ...made };
+        return { output: { value: voter.read(output) }, ...made };
       }
       const { output: whole, ...learned } = await knowledge.store(output, request.inlineMaximum);
       attempt.decisions.push(...knowledge.listDecisions());

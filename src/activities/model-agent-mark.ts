@@ -68,3 +68,14 @@ export function markNamedHandoffs<Agent extends object>(agent: Agent, names: rea
 export function listNamedHandoffs(agent: object): readonly string[] {
   return (agent as { [NAMED_HANDOFFS]?: readonly string[] })[NAMED_HANDOFFS] ?? [];
 }
+
+const STEP_ONLY_TOOLS = Symbol.for('cadre.step-only-tools');
+
+export function markStepOnlyTools<Agent extends object>(agent: Agent, names: readonly string[]): Agent {
+  return names.length === 0 ? agent : { ...agent, [STEP_ONLY_TOOLS]: names };
+}
+
+/** Returns the tools of a model agent that work only in a step: they call an agent, have `compensate` or ask a person. */
+export function listStepOnlyTools(agent: object): readonly string[] {
+  return (agent as { [STEP_ONLY_TOOLS]?: readonly string[] })[STEP_ONLY_TOOLS] ?? [];
+}

@@ -3,6 +3,7 @@ import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { AgentContext } from '../activities/agent-context';
 import { readAttemptState } from '../activities/attempt/attempt-state';
 import { markParsed } from '../activities/attempt/parsed-values';
+import type { Role } from '../activities/leadership/role';
 import { failureInfo } from '../core/failure-info';
 import { valueAt } from '../core/json';
 import { omitUndefined } from '../core/omit-undefined';
@@ -12,6 +13,7 @@ import { holdsUntrusted } from '../util/untrusted';
 import { converse } from './conversation';
 import { type Delegates, resolveHandoffs } from './delegation/delegates';
 import { Delegation } from './delegation/delegation';
+import { followRole } from './follow-role';
 import { withHandedFiles } from './handed-files';
 import type { Answer, LoopSettings, Reading } from './loop/conversation-options';
 import type { LoopFactory } from './loop/loop-factory';
@@ -147,6 +149,7 @@ export async function act<Input, Output>(
   agent: CheckedAgent<Input, Output>,
   input: Input,
   context: AgentContext,
+  role?: Role,
 ): Promise<Output> {
   const { definition, returned } = agent;
   // `callAgent` runs an agent without its team.
@@ -176,11 +179,9 @@ export async function act<Input, Output>(
       prompt: await withEarlierCalls(prompt, earlier, context),
       earlierPrompt: earlier ? undefined : buildEarlierPrompt(definition, input, context),
     };
-    return converse(
-      { ...conversation, ...opening, isRemembered: remembering !== undefined },
-      undefined,
-      ending,
-    );
+    // With a workspace, the agent's output is more than the answer of its model.
+    const inRole = role && workspace === undefined ? followRole(conversation, role) : conversation;
+    return converse({ ...inRole, ...opening, isRemembered: remembering !== undefined }, undefined, ending);
   };
   let answer: Output;
   try {

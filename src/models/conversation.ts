@@ -20,6 +20,7 @@ import { CALLS_TO_FINISH } from './loop/last-call';
 import {
   type Problem,
   REPAIRS_MAXIMUM,
+  canRepair,
   invalidAnswerError,
   isBroken,
   readAnswer,
@@ -139,7 +140,7 @@ function sendBack<Value>(
 ): void {
   const { state } = transcript;
   const { problem, final, text, isFixed, isNew } = reading;
-  if (final === true || state.repairs === REPAIRS_MAXIMUM || state.left <= 0) {
+  if (final === true || !canRepair(state)) {
     if (isNew || state.retries >= context.resolutions) throw invalidAnswerError(reading, state.repairs);
     // The step has failed with this answer before. A person retried it and wants a new one.
     Object.assign(state, { retries: state.retries + 1, repairs: 0, left: state.maxSteps });

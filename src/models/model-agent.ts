@@ -1,11 +1,13 @@
 /** Defines agents that use a model. `act.ts` runs them. The AI SDK is loaded when an agent first acts. */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { ToolSet } from 'ai';
+import type { AgentContext } from '../activities/agent-context';
+import { findRole } from '../activities/attempt/attempt-state';
 import { ANYTHING, invalid, without } from '../activities/agent-fields';
 import { type Agent, defineAgent, type AnyAgent } from '../activities/define-agent';
 import { type JsonSchema, jsonSchemaOf } from '../activities/json-schema';
 import { CadreError } from '../core/failures';
-import { canonicalJson, isRecord } from '../core/json';
+import { canonicalJson, isRecord, valueAt } from '../core/json';
 import { warnOfIgnored } from '../util/warn-of-options';
 import { act, markChecked } from './act';
 import type { AnyTools } from './tools/model-tools';
@@ -19,6 +21,7 @@ import {
   markDefaultSandbox,
   markModelAgent,
   markNamedHandoffs,
+  markStepOnlyTools,
   markWorkspace,
 } from '../activities/model-agent-mark';
 import { checkNumber, makeAgentLoop, makeModelLoop } from './loop/loop-factory';
@@ -197,6 +200,8 @@ export function modelAgent<Input, Output, Name extends string>(
     returned,
     maxSteps,
   };
+  const actAsModel = (given: Input, context: AgentContext): Promise<Output> =>
+    act(checked, given, context, findRole(context, actAsModel));
   const agent = defineAgent<Input, Output, Name>({
     ...without(rest, OWN_FIELDS),
     name: definition.name,
@@ -219,18 +224,32 @@ export function modelAgent<Input, Output, Name extends string>(
       ...(per === undefined ? [] : [`memory: ${per}`]),
       ...(space ? [readWorkspaceSetting(space)] : []),
     ],
-    act: (given, context) => act(checked, given, context),
+    act: actAsModel,
   });
   const resolvedPolicy = { ...agent.resolvedPolicy, perCall: perCallLimits(policy) };
   // The model can come from CADRE_MODEL.
   const options = { ...definition, model: factory.option ?? factory.model };
   const builtIn = markBuiltIn({ ...agent, resolvedPolicy }, 'modelAgent', options);
   const named = [...delegates.values()].filter(({ isNamed }) => isNamed).map((one) => one.agent.name);
-  const modelled = markNamedHandoffs(markModelAgent(markChecked(builtIn, checked)), named);
+  const stepOnly = [...delegates.keys(), ...factory.toolSteps.keys(), ...listAskingTools(definition)];
+  const withTools = markStepOnlyTools(markNamedHandoffs(builtIn, named), stepOnly);
+  const modelled = markModelAgent(markChecked(withTools, checked));
   const isChosenLater = definition.prepare !== undefined && factory.option === undefined;
   const marked = isChosenLater ? modelled : withModel(modelled, factory.option);
   if (space === undefined) return marked;
   return markWorkspace(space.sandbox ? marked : markDefaultSandbox(marked));
+}
+
+/** Returns the tools that ask a person before each call. */
+function listAskingTools<Input, Output>(
+  definition:
+    | ModelAgentDefinition<Input, Output, unknown, Handoff>
+    | WrappedAgentDefinition<Input, Output, Handoff>,
+): string[] {
+  const tools = ('agent' in definition ? definition.rights : definition.tools) ?? {};
+  return Object.entries(tools).flatMap(([name, tool]) =>
+    valueAt(tool, ['approval']) === true ? [name] : [],
+  );
 }
 
 function warnOfUnused(name: string, definition: Record<string, unknown>): void {

@@ -9,6 +9,7 @@ import type { AttemptScope } from './scope';
 import type { AgentCalls } from '../delegation/agent-calls';
 import type { CallGuard, CallingAttempt } from '../breaker/call-guard';
 import type { Learning } from '../knowledge/learning';
+import type { Role } from '../leadership/role';
 import type { JobAccess } from '../job-access';
 import type { ReplacedWrites } from './replaced-work';
 import type { AnyAgent } from '../define-agent';
@@ -36,6 +37,8 @@ export interface AttemptState {
   restarted?: readonly RestartedAgent[] | undefined;
   /** Present if the agent has taken the step over. `sharedAction`: the key of the step's texts from `task.say`. */
   replacement?: { readonly writes: ReplacedWrites; readonly sharedAction: string };
+  /** Present if the agent with this `act` votes or decides for the leader. */
+  inRole?: { readonly act: unknown; readonly role: Role } | undefined;
   /** True if a model gets the step's output, together with its report. */
   isReadByModel?: boolean;
   /** Present if a conversation did not end cleanly. */
@@ -81,4 +84,15 @@ export function readAttemptState(context: AgentContext): AttemptState {
   const state = {};
   attachAttemptState(context, state);
   return state;
+}
+
+/** Sets the role of the agent that acts next in this attempt. */
+export function giveRole(context: AgentContext, agent: AnyAgent, role: Role | undefined): void {
+  readAttemptState(context).inRole = role && { act: Reflect.get(agent, 'act'), role };
+}
+
+/** Returns undefined if other code has called `act`, because that code may change the output before the role reads it. */
+export function findRole(context: AgentContext, act: unknown): Role | undefined {
+  const { inRole } = readAttemptState(context);
+  return inRole !== undefined && inRole.act === act ? inRole.role : undefined;
 }

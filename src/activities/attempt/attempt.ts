@@ -37,6 +37,7 @@ import { AttemptCalls, type CallReport, NO_CALLS } from '../calls/recorded-calls
 import { Heartbeat, readDetails } from './heartbeat';
 import { RecordCheck } from './record-check';
 import { Learning, NO_KNOWLEDGE } from '../knowledge/learning';
+import { refuseVotersCall, refuseVotersQuestion } from '../leadership/role-limits';
 import { ownerOfAction } from '../../storage/owner-folder';
 import { addToIndex } from '../../storage/task-index';
 import { type Once, makeOnce, refuseEffect } from '../once';
@@ -505,7 +506,7 @@ export class Attempt {
       once: (name, run, options) => tracked(() => (this.madeOnce ??= this.makeOnce())(name, run, options)),
       calls,
       ...bind(() => this.context),
-      call: delegation?.call ?? refuseCall,
+      call: delegation?.call ?? (start.ballot ? refuseVotersCall : refuseCall),
       ask: this.makeAsk(),
       decide: (decision) => void this.decisions.push(checkDecision(decision)),
       knowledge: learning.knowledge,
@@ -566,7 +567,7 @@ export class Attempt {
 
   private makeAsk(): Ask {
     const { answers, storedAnswers, resolutions, artifacts } = this.start;
-    if (answers === undefined) return refuseQuestion;
+    if (answers === undefined) return this.start.ballot ? refuseVotersQuestion : refuseQuestion;
     const { root, step } = this.envelope;
     return makeAsk({
       answers: new StepAnswers({ artifacts, root, step, answers, storedAnswers, resolutions }),

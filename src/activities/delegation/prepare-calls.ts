@@ -13,6 +13,7 @@ import { functionInput } from '../tasks/function-input';
 import { omitUndefined } from '../../core/omit-undefined';
 import { MAP_WORKFLOW } from '../../core/names';
 import { MAP_POLICY } from '../../core/delegation/map';
+import { warnOfLimitedVoters } from '../leadership/role-limits';
 import { warnOfLooseQuorum } from '../leadership/warn-of-quorum';
 
 export interface CallDependencies {
@@ -55,6 +56,7 @@ export async function prepareCalls(
     throw new CadreError(problem.code === 'UnknownAgent' ? 'AgentUnknown' : 'CallInvalid', message);
   }
   warnOfLooseQuorum(ofAgents, agents);
+  warnOfLimitedVoters(ofAgents, agents);
   const calls: Step[] = [];
   for (let start = 0; start < added.length; start += WRITES_AT_ONCE) {
     const some = added.slice(start, start + WRITES_AT_ONCE).map(async (given, index) => {

@@ -1,9 +1,14 @@
 import { budgetReached } from '../../core/budget/budget';
 import { CadreError } from '../../core/failures';
-import { isRecord, shownJson } from '../../core/json';
+import { isRecord, shownJson, valueAt } from '../../core/json';
 import type { ArbitrateOutcome, ArbitrateRequest } from '../../core/task/leader-requests';
 import { type CastBallot, ballotOf, ballotsNeeded, dependsOnAbsent, tallyOf } from '../../core/task/vote';
 import { type LeaderActivity, type LeaderDependencies, leaderActivity } from './leader-activity';
+import { inputSteps } from '../../core/task/step-inputs';
+import { loadInput } from '../agent-activity';
+import type { AnyAgent } from '../define-agent';
+import { jsonSchemaOf } from '../json-schema';
+import { type Role, describeChoices } from './role';
 import { countOf } from '../../core/count-of';
 import { omitUndefined } from '../../core/omit-undefined';
 
@@ -17,9 +22,41 @@ export function arbitrateActivity(
     if (request.short !== undefined) throw budgetReached(request.short);
     if (!leaderAgents.has('arbiter')) return plurality(request);
     checkRequiredQuorum(request);
-    const { rule: _rule, ...question } = request;
-    return arbitersChoice((await leaderAgents.ask('arbiter', question)).output, request);
+    const role = makeArbiterRole(request);
+    const { output } = await leaderAgents.ask(
+      'arbiter',
+      await makeArbitersInput(request, dependencies),
+      role,
+    );
+    return role.read(output);
   });
+}
+
+async function makeArbitersInput(
+  { rule: _rule, voted, ...request }: ArbitrateRequest,
+  { agents, artifacts }: LeaderDependencies,
+): Promise<unknown> {
+  // The request has the ballots in the order of their arrival.
+  const ballots = request.ballots
+    .map(({ countsAs: _countsAs, ...ballot }) => ballot)
+    .sort((a, b) => a.voter - b.voter);
+  if (voted === undefined || refusesInput(agents.get('arbiter'))) return { ...request, ballots };
+  return { ...request, ballots, input: await loadInput(voted, artifacts) };
+}
+
+/** Returns true if the arbiter has a strict schema without the field `input`, which earlier releases did not pass. */
+function refusesInput(arbiter: AnyAgent | undefined): boolean {
+  const schema = arbiter && jsonSchemaOf(arbiter.input);
+  return schema?.['additionalProperties'] === false && valueAt(schema, ['properties', 'input']) === undefined;
+}
+
+function makeArbiterRole(request: ArbitrateRequest): Role<Choice> {
+  const { choices, voted = {} } = request;
+  const task = 'You decide a vote that has missed its quorum. Put your decision into `choice`.';
+  return {
+    rules: choices === undefined ? task : `${task}\n${describeChoices(choices, inputSteps(voted))}`,
+    read: (output) => arbitersChoice(output, request),
+  };
 }
 
 /** Parses the output of an `arbiter`: `{ choice, reason? }`. */

@@ -4,6 +4,7 @@ import { isRecord } from '../../core/json';
 import type { AssignOutcome, AssignRequest } from '../../core/task/leader-requests';
 import type { Roster, RosterEntry } from '../../core/policy';
 import { type LeaderActivity, type LeaderDependencies, leaderActivity } from './leader-activity';
+import type { Role } from './role';
 import { policiesOf } from '../pin';
 import { type RosterDependencies, makeRoster, rosterAgents } from './roster';
 
@@ -22,8 +23,9 @@ export function assignActivity(
     const roster = await makeRoster(dependencies);
     // Recorded calls of a model have the failure in their key.
     const failure = omitErrorFields(request.failure);
-    const { output } = await leaderAgents.ask('assigner', { ...request, failure, roster });
-    return withPolicy(choiceOf(output, request, roster), dependencies);
+    const role = makeAssignerRole(request, roster);
+    const { output } = await leaderAgents.ask('assigner', { ...request, failure, roster }, role);
+    return withPolicy(role.read(output), dependencies);
   });
 }
 
@@ -50,13 +52,20 @@ function withPolicy(choice: Choice, { agents }: RosterDependencies): Choice {
   return policy === undefined ? choice : { ...choice, policy };
 }
 
+function makeAssignerRole({ tried }: AssignRequest, roster: Roster): Role<Choice> {
+  const others = roster.agents.map(({ name }) => name).filter((name) => !tried.includes(name));
+  return {
+    rules: `You choose who takes over a failed step. \`agent\` must be absent, null or one of these names: ${JSON.stringify(others)}`,
+    read: (output) => choiceOf(output, others),
+  };
+}
+
 /** Parses the output of an `assigner`: `{ agent?, reason? }`. */
-function choiceOf(output: unknown, { tried }: AssignRequest, roster: Roster): Choice {
+function choiceOf(output: unknown, others: readonly string[]): Choice {
   const { agent, reason } = isRecord(output) ? output : {};
   const because = typeof reason === 'string' ? reason : 'the assigner gave no reason';
   if (agent === undefined || agent === null) return { by: 'assigner', reason: because };
-  const others = roster.agents.filter(({ name }) => !tried.includes(name));
-  if (typeof agent === 'string' && others.some(({ name }) => name === agent)) {
+  if (typeof agent === 'string' && others.includes(agent)) {
     return { agent, by: 'assigner', reason: because };
   }
   throw new CadreError(

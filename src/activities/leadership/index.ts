@@ -8,6 +8,7 @@ import { arbitrateActivity } from './arbitrate';
 import { assignActivity } from './assign';
 import type { LeaderDependencies } from './leader-activity';
 import { planActivity } from './plan';
+import { warnAtStart } from './warn-at-start';
 import { toActivity } from '../attempt/scope';
 
 export type { LeaderTerm } from './leader-activity';
@@ -24,6 +25,7 @@ export interface LeaderActivitiesOptions extends Omit<LeaderDependencies, 'agent
  */
 export function createLeaderActivities({ agents, tasks = [], ...rest }: LeaderActivitiesOptions) {
   const all: LeaderDependencies = { ...rest, agents: agentsByName(agents), tasks: tasksByName(tasks) };
+  void warnAtStart(all);
   return {
     plan: toActivity(planActivity(all)),
     assign: toActivity(assignActivity(all)),

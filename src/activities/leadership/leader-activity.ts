@@ -16,6 +16,9 @@ import type { ArtifactStore } from '../../storage/artifact-store';
 import { store } from '../../storage/stored-values';
 import { READ_ONLY, runAgent } from '../agent-activity';
 import { Attempt } from '../attempt/attempt';
+import { giveRole } from '../attempt/attempt-state';
+import type { StepInputs } from '../../core/task/activity-payloads';
+import type { Role } from './role';
 import type { PartWriters } from '../part-writers';
 import type { Budgets } from '../budget/budgets';
 import type { Charge } from '../calls/charge';
@@ -69,8 +72,9 @@ export interface LeaderAgents {
   /**
    * Runs the agent on `input`. If its breaker refuses the call or the agent fails for good, runs its
    * fallback. Throws AgentUnknown if there is no such agent, and otherwise the agent's own error.
+   * A model agent follows the rules of `role`.
    */
-  ask(agent: LeaderAgent, input: unknown): Promise<AgentAnswer>;
+  ask(agent: LeaderAgent, input: unknown, role?: Role): Promise<AgentAnswer>;
 }
 
 /** Answer of one of the leader's agents. */
@@ -84,6 +88,7 @@ interface AgentAnswer {
 /** Fields of every request to the leader. */
 interface WorkRequest extends LeaderRequest {
   readonly goal: string;
+  readonly voted?: StepInputs;
 }
 
 type InTerm<Body> = Body & LeaderOutcome;
@@ -110,7 +115,7 @@ export function leaderActivity<Asking extends WorkRequest, Body>(
     const payer = agents.get(AGENT_FOR_WORK[envelope.kind as LeaderWork]);
     const signal = AbortSignal.any([scope.signal, over]);
     const charge = payer && budgets?.openCharge(payer, envelope, signal);
-    const { waited, held } = request;
+    const { waited, held, voted } = request;
     const handedBack = {
       attemptsUsed: 0,
       ...omitUndefined({ waited, held }),
@@ -120,6 +125,8 @@ export function leaderActivity<Asking extends WorkRequest, Body>(
       scope,
       { ...envelope, term },
       {
+        // The arbiter gets the input of the vote, so the same text is untrusted for it as for the voters.
+        ...omitUndefined({ input: voted?.input, outputs: voted?.outputs, untrusted: voted?.untrusted }),
         ...goalFields(request),
         instruction,
         signal: over,
@@ -192,7 +199,7 @@ function makeLeaderAgents(
   attempt: Attempt,
   { root, waited, last, payer, openCharge, isLeading }: AgentCallOptions,
 ): LeaderAgents {
-  const act = (agent: AnyAgent, input: unknown): Promise<unknown> => {
+  const act = (agent: AnyAgent, input: unknown, role?: Role): Promise<unknown> => {
     const knowledge = memory?.openReadOnly(
       agent,
       root,
@@ -202,6 +209,7 @@ function makeLeaderAgents(
     const paid = agent === payer ? attempt.calls : attempt.calls.paidBy(agent.name, openCharge(agent));
     const calls = observedCalls(paid, agent.name);
     const context = { ...attempt.context, calls, ...omitUndefined({ knowledge }) };
+    giveRole(context, agent, role);
     // The roster contains queue lengths, which change. The question is the same without it.
     const question = isRecord(input) ? { ...input, roster: undefined } : input;
     const run = (): Promise<unknown> =>
@@ -216,16 +224,16 @@ function makeLeaderAgents(
     const guard = breakers?.findGuard(agent);
     return guard === undefined ? run() : runGuarded(guard, scope, attempt, waited === true, run);
   };
-  const ask = async (name: string, input: unknown): Promise<AgentAnswer> => {
+  const ask = async (name: string, input: unknown, role?: Role): Promise<AgentAnswer> => {
     const agent = agents.get(name);
     if (agent === undefined) throw new CadreError('AgentUnknown', `No agent is named "${name}"`);
     try {
-      return { output: await act(agent, input), by: name };
+      return { output: await act(agent, input, role), by: name };
     } catch (error) {
       const fallback = fallbackOf(agent.resolvedPolicy);
       const { signal, decide } = attempt.context;
       if (fallback === undefined || signal.aborted || !usesFallback(error, last === true)) throw error;
-      const asked = await ask(fallback, input).catch(() => {
+      const asked = await ask(fallback, input, role).catch(() => {
         // If the fallback waits for its budget, the attempt ends.
         throw attempt.endedBy ?? error;
       });

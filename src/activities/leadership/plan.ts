@@ -16,6 +16,11 @@ import { candidatesOf, planWithoutPlanner } from './without-planner';
 import { omitUndefined } from '../../core/omit-undefined';
 import { planFunction } from '../run/function-plan';
 import { warnOfLooseQuorum } from './warn-of-quorum';
+import type { Roster } from '../../core/policy';
+import type { Role } from './role';
+import { warnOfLimitedVoters } from './role-limits';
+
+type CheckedPlan = Pick<PlanOutcome, 'plan' | 'policies'>;
 
 /**
  * Makes the activity that plans a task. The plan comes from the caller, from a task of the configuration, or
@@ -26,7 +31,7 @@ export function planActivity(dependencies: LeaderDependencies): LeaderActivity<P
     const defined = await planDefinedTask(request, dependencies);
     if (defined !== undefined) return defined;
     const { output, by } = await makePlan(request, leaderAgents, dependencies);
-    return { ...checkPlan(output, dependencies), by };
+    return { ...acceptPlan(output, dependencies), by };
   });
 }
 
@@ -35,24 +40,39 @@ export async function planDefinedTask(
   { task: name, input, plan, turn }: PlanRequest,
   dependencies: LeaderDependencies,
 ): Promise<Omit<PlanOutcome, 'term'> | undefined> {
-  if (turn) return { ...checkPlan(plan, dependencies), by: 'caller', defined: true };
+  if (turn) return { ...acceptPlan(plan, dependencies), by: 'caller', defined: true };
   if (name === undefined) return undefined;
   const task = taskNamed(dependencies.tasks, name);
   const planned =
     task.run === undefined
-      ? checkPlan(await planOf(task, input), dependencies)
+      ? acceptPlan(await planOf(task, input), dependencies)
       : { plan: await planFunction(task, input, dependencies.artifacts), policies: {} };
   const queue = await queueField(task, input, planned.plan, dependencies.artifacts);
   return { ...planned, ...queue, by: name, defined: true };
 }
 
-function checkPlan(output: unknown, { agents }: LeaderDependencies): Pick<PlanOutcome, 'plan' | 'policies'> {
+/** Checks a plan that will run, and warns of its votes. */
+function acceptPlan(output: unknown, dependencies: LeaderDependencies): CheckedPlan {
+  const checked = checkPlan(output, dependencies);
+  warnOfLooseQuorum(checked.plan.steps, dependencies.agents);
+  warnOfLimitedVoters(checked.plan.steps, dependencies.agents);
+  return checked;
+}
+
+function checkPlan(output: unknown, { agents }: LeaderDependencies): CheckedPlan {
   const plan = validatePlan(output, new Set(rosterAgents(agents).map(({ name }) => name)));
   const policies = policiesOf(plan.steps.flatMap(agentsOf), agents);
   const problem = kindProblem(plan, policies);
   if (problem !== undefined) throw new CadreError('PlanInvalid', problem.message, { details: [problem] });
-  warnOfLooseQuorum(plan.steps, agents);
   return { plan, policies };
+}
+
+function makePlannerRole({ agents }: Roster, dependencies: LeaderDependencies): Role {
+  const rules = [
+    'You plan a task. Each step needs a different id of up to 63 letters, digits, ".", "_" or "-".',
+    `A step can name only these agents, in this spelling: ${JSON.stringify(agents.map(({ name }) => name))}`,
+  ];
+  return { rules: rules.join('\n'), read: (output) => checkPlan(output, dependencies) };
 }
 
 /** Returns a plan that is not checked yet, and its author. */
@@ -64,7 +84,8 @@ async function makePlan(
   if (plan !== undefined) return { output: plan, by: 'caller' };
   if (leaderAgents.has('planner')) {
     const roster = await makeRoster(dependencies);
-    return leaderAgents.ask('planner', { goal, ...omitUndefined({ docs }), roster });
+    const role = makePlannerRole(roster, dependencies);
+    return leaderAgents.ask('planner', { goal, ...omitUndefined({ docs }), roster }, role);
   }
   return { output: planWithoutPlanner(goal, candidatesOf(rosterAgents(dependencies.agents))), by: 'leader' };
 }

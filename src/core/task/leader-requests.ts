@@ -10,7 +10,7 @@ import type { LeaderWork } from '../names';
 import type { Plan, Step } from './plan';
 import type { ResolvedPolicy } from '../policy';
 import type { Stored } from '../stored';
-import type { ActOutcome } from './activity-payloads';
+import type { ActOutcome, StepInputs } from './activity-payloads';
 import type { ReturnReason, TaskEvent } from './event';
 import { type TaskState, planStep, stepState } from './state';
 import { type ModelUsage, usageField } from '../usage';
@@ -94,6 +94,8 @@ export interface ArbitrateRequest extends LeaderRequest {
   readonly short?: FailureInfo['short'];
   /** @internal The vote's options. The arbiter does not get them. Absent in the requests of earlier releases. */
   readonly rule?: VoteRule;
+  /** @internal The source of the arbiter's `input`. Absent in the requests of earlier releases. */
+  readonly voted?: StepInputs;
 }
 
 /** The options that decide a vote without a quorum. */
@@ -235,7 +237,7 @@ export function ballotEvent(
   outcome: ActOutcome,
   state: TaskState,
 ): TaskEvent {
-  const { choice, reason } = readBallot(outcome);
+  const { choice, reason, countsAs } = readBallot(outcome);
   const late = stepState(state, step).kind === 'voting' ? {} : { late: true as const };
   return {
     type: 'ballotCast',
@@ -244,6 +246,7 @@ export function ballotEvent(
     agent,
     choice,
     ...ifAny({ reason }),
+    ...ifAny({ countsAs }),
     ...late,
     ...ifAny({ decisions: outcome.decisions }),
     ...usageField(outcome),

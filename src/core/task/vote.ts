@@ -2,7 +2,7 @@
  * Votes: several agents answer the same question, and a quorum of equal answers decides. The quorum counts
  * all voters. `activities/leadership/arbitrate.ts` decides a vote that misses it.
  */
-import { canonicalJson, isRecord, jsonBytes } from '../json';
+import { canonicalJson, isRecord, jsonBytes, parseJson } from '../json';
 import { CadreError } from '../failures';
 import { firstCharacters } from '../one-line';
 
@@ -41,6 +41,11 @@ const REASON_MAXIMUM_LENGTH = 500;
 export interface Ballot {
   readonly choice: unknown;
   readonly reason?: string;
+  /**
+   * @internal The choice without its padding and its final period, if it has any. The ballot records it, so that
+   * votes of earlier releases keep their tally.
+   */
+  readonly countsAs?: string;
 }
 
 /** A ballot with its voter. */
@@ -88,16 +93,38 @@ export function ballotOf(output: unknown, choices: readonly unknown[] | undefine
       `Expected a choice of at most ${CHOICE_MAXIMUM_BYTES} bytes, got ${bytes}: vote for an id or a hash`,
     );
   }
-  if (choices !== undefined && !choices.some((one) => sameChoice(one, choice))) {
-    throw new CadreError(
-      'AgentOutputInvalid',
-      `Expected one of ${JSON.stringify(choices).slice(0, 200)} as the choice, got ${JSON.stringify(choice).slice(0, 80)}`,
-    );
-  }
-  return {
-    choice,
-    ...(typeof reason === 'string' ? { reason: firstCharacters(reason, REASON_MAXIMUM_LENGTH) } : {}),
-  };
+  const because =
+    typeof reason === 'string' ? { reason: firstCharacters(reason, REASON_MAXIMUM_LENGTH) } : {};
+  if (choices !== undefined) return { choice: matchChoice(choice, choices), ...because };
+  const isPlain = typeof choice !== 'string' || trimChoice(choice) === choice;
+  return isPlain ? { choice, ...because } : { choice, ...because, countsAs: trimChoice(choice) };
+}
+
+/**
+ * Returns the listed choice that `given` means. A text may differ in case, padding, quotes and a final period, if only
+ * one choice fits it. Throws AgentOutputInvalid.
+ */
+function matchChoice(given: unknown, choices: readonly unknown[]): unknown {
+  if (choices.some((one) => sameChoice(one, given))) return given;
+  const fitting = typeof given === 'string' ? choices.filter((one) => fitsLoosely(given, one)) : [];
+  if (new Set(fitting.map((one) => canonicalJson(one))).size === 1) return fitting[0];
+  throw new CadreError(
+    'AgentOutputInvalid',
+    `Expected one of ${JSON.stringify(choices).slice(0, 200)} as the choice, got ${JSON.stringify(given).slice(0, 80)}`,
+  );
+}
+
+/** A model that answers in plain text writes a number, a boolean or an object as JSON. */
+function fitsLoosely(text: string, choice: unknown): boolean {
+  const plain = trimChoice(trimChoice(text).replace(/^"(.*)"$/s, '$1'));
+  if (typeof choice === 'string') return plain.toLowerCase() === trimChoice(choice).toLowerCase();
+  const parsed = parseJson(plain);
+  return parsed !== undefined && sameChoice(parsed, choice);
+}
+
+/** Removes padding, and a period that ends a word or a number. Paths such as `..` and `src/.` stay. */
+function trimChoice(text: string): string {
+  return text.trim().replace(/(?<=[\p{L}\p{M}\p{N}")])\.$/u, '');
 }
 
 /** Returns the number of equal ballots that a decision needs. */
@@ -112,15 +139,18 @@ export function ballotsNeeded(quorum: Quorum, voters: number): number {
  */
 export function tallyOf(ballots: readonly CastBallot[]): Tally[] {
   const counts = new Map<string, Tally>();
-  for (const { choice } of [...ballots].sort((a, b) => a.voter - b.voter)) {
-    const key = canonicalJson(choice);
-    counts.set(key, { choice, ballots: (counts.get(key)?.ballots ?? 0) + 1 });
+  for (const { choice, countsAs } of [...ballots].sort((a, b) => a.voter - b.voter)) {
+    const key = canonicalJson(countsAs ?? choice);
+    const before = counts.get(key) ?? { choice, ballots: 0 };
+    // The tally has a spelling that a voter has used: the plain one if there is one, otherwise the first.
+    counts.set(key, { choice: countsAs === undefined ? choice : before.choice, ballots: before.ballots + 1 });
   }
   return [...counts.values()].sort((a, b) => b.ballots - a.ballots);
 }
 
 /** Returns true if the voters without a ballot could have made another choice win. Ties go as in {@link tallyOf}. */
-export function dependsOnAbsent(voters: number, ballots: readonly CastBallot[]): boolean {
+export function dependsOnAbsent(voters: number, cast: readonly CastBallot[]): boolean {
+  const ballots = cast.map(({ countsAs, ...ballot }) => ({ ...ballot, choice: countsAs ?? ballot.choice }));
   const [winner, ...others] = tallyOf(ballots);
   if (winner === undefined) return true;
   const everyone = Array.from({ length: voters }, (_, index) => index + 1);

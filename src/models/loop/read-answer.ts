@@ -2,6 +2,7 @@
 import { countOf } from '../../core/count-of';
 import { CadreError } from '../../core/failures';
 import { oneLine } from '../../core/one-line';
+import type { LoopState } from '../../storage/transcript/entries';
 import { moreOutputTokens } from '../cost/output-tokens';
 import { REFUSAL } from '../output/refusal';
 import { isPaused, listApprovals, ownCalls } from '../tools/provider-tools';
@@ -95,6 +96,11 @@ export function invalidAnswerError({ problem, final }: Problem, repairs: number)
     `The answer of the model could not be used${after}: ${problem}`,
     { details: { problem, repairs } },
   );
+}
+
+/** Returns true if another answer may be sent back. */
+export function canRepair({ repairs, left }: Pick<LoopState, 'repairs' | 'left'>): boolean {
+  return repairs < REPAIRS_MAXIMUM && left > 0;
 }
 
 export function repairText(problem: string): string {

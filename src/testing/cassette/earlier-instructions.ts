@@ -2,12 +2,20 @@
 import { valueAt } from '../../core/json';
 import { UNTRUSTED_RULE } from '../../util/untrusted';
 
-/** Removes the paragraph from a request's body. It follows the instructions in their text, or as a separate message. */
 export function removeUntrustedRule(body: unknown): unknown {
-  const isRule = (item: unknown): boolean =>
-    (valueAt(item, ['content']) ?? valueAt(item, ['text'])) === UNTRUSTED_RULE;
-  return JSON.parse(JSON.stringify(body ?? null), (_key, value: unknown) => {
-    if (Array.isArray(value)) return value.filter((item) => !isRule(item));
-    return typeof value === 'string' ? value.replace(`\n\n${UNTRUSTED_RULE}`, '') : value;
+  return removeParagraph(body, UNTRUSTED_RULE);
+}
+
+/** Removes one of Cadre's paragraphs from a request's body. It is in the text of the instructions, or a separate message. */
+export function removeParagraph(body: unknown, paragraph: string): unknown {
+  const isParagraph = (item: unknown): boolean =>
+    (valueAt(item, ['content']) ?? valueAt(item, ['text'])) === paragraph;
+  return JSON.parse(JSON.stringify(body ?? null), (key, value: unknown) => {
+    if (typeof value === 'string')
+      return value.replace(`\n\n${paragraph}`, '').replace(`${paragraph}\n\n`, '');
+    if (!Array.isArray(value)) return value;
+    const others = value.filter((item) => !isParagraph(item));
+    // Anthropic gets no `system` without instructions.
+    return key === 'system' && others.length === 0 ? undefined : others;
   });
 }

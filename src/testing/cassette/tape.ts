@@ -1,7 +1,7 @@
 /**
  * Stores the recordings of a cassette in a file, and finds the reply to a request.
  *
- * 1. Each recording is used once. Recordings of equal requests are used in order.
+ * 1. Each recording is used once, except for the repairs of a role that it lacks. Recordings of equal requests are used in order.
  * 2. Recordings are sorted by the time of the request, so the file does not depend on which reply came first.
  * 3. New recordings are not used in the same session.
  */
@@ -18,6 +18,7 @@ import { convertDocuments } from './earlier-documents';
 import { withTodaysEffort } from './earlier-effort';
 import { differInStorage, withoutStoredItems } from './earlier-history';
 import { removeUntrustedRule } from './earlier-instructions';
+import { listBodiesWithoutRole, removeRoleRepairs, sortBallots } from './earlier-roles';
 import { mapTexts, normalizeText, removeGeneratedGoal } from './earlier-texts';
 import { type Exchange, type RecordedReply, type RecordedRequest, fileSchema } from './exchange';
 import { omitUndefined } from '../../core/omit-undefined';
@@ -90,12 +91,12 @@ export class Tape {
 
   /** Returns true if there is an unused reply to `request`. */
   has(request: RecordedRequest): boolean {
-    return this.same(request).some(({ taken }) => !taken);
+    return this.findReply(request) !== undefined;
   }
 
   /** Returns the next unused reply to `request`, or undefined. */
   take(request: RecordedRequest): RecordedReply | undefined {
-    const found = this.same(request).find(({ taken }) => !taken);
+    const found = this.findReply(request);
     if (found !== undefined) found.taken = true;
     return found?.reply;
   }
@@ -151,7 +152,26 @@ export class Tape {
     return this.recordings.filter((one): one is Whole => one.reply !== undefined);
   }
 
+  private findReply(request: RecordedRequest): Whole | undefined {
+    const unused = this.same(request).find(({ taken }) => !taken);
+    if (unused !== undefined) return unused;
+    // A recording without a role has no repair, so its model repeats the answer, and the role fails as it did then.
+    return this.findWithoutRole({ ...request, body: removeRoleRepairs(request.body) }).findLast(
+      ({ taken }) => taken,
+    );
+  }
+
   private same(request: RecordedRequest): Whole[] {
+    return [...this.findWithEarlierForms(request), ...this.findWithoutRole(request)];
+  }
+
+  private findWithoutRole(request: RecordedRequest): Whole[] {
+    return listBodiesWithoutRole(request.body).flatMap((body) =>
+      this.findWithEarlierForms({ ...request, body }),
+    );
+  }
+
+  private findWithEarlierForms(request: RecordedRequest): Whole[] {
     const found = this.findMatches(request);
     if (found.some(({ taken }) => !taken)) return found;
     // Versions up to 0.3.0 dropped a `reasoning_effort` in `providerOptions`, so their recordings lack it.
@@ -202,7 +222,8 @@ async function listForms(request: RecordedRequest): Promise<RecordedRequest[]> {
     { ...request, body: await convertDocuments(request.body) },
   ]
     .flatMap((form) => [form, { ...form, body: unquoteArguments(form.body) }])
-    .flatMap((form) => [form, mapTexts(form, removeGeneratedGoal)]);
+    .flatMap((form) => [form, mapTexts(form, removeGeneratedGoal)])
+    .flatMap((form) => [form, mapTexts(form, sortBallots)]);
   return [...new Map(forms.map((form) => [canonicalJson(form), form])).values()].map(essentialOf);
 }
 

@@ -14,6 +14,7 @@ import type { ActOutcome } from '../../core/task/activity-payloads';
 import { type HandedBack, readHandedBack } from '../../core/handed-back';
 import { ballotRefusal, chooseOnOpen } from '../../core/task/step-events';
 import { policyOf, stepState } from '../../core/task/state';
+import { stepInputs } from '../../core/task/step-inputs';
 import { VOTE_TIME_LIMIT, ballotStep, verdictOf, voteTimer } from '../../core/task/vote';
 import { localWork } from '../../core/task/local-decisions';
 import { onLeader } from './on-leader';
@@ -196,6 +197,7 @@ export class VoteRun {
       ...omitUndefined({ choices: vote.choices, short: this.short }),
       why,
       rule: { voters: vote.agents.length, ...omitUndefined({ quorum, requireQuorum, timeLimit }) },
+      voted: stepInputs(this.task.state, this.step),
     };
     await onLeader<ArbitrateRequest, ArbitrateOutcome>(this.task, {
       work: 'arbitrate',

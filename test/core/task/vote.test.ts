@@ -113,6 +113,39 @@ test.each([
 });
 
 test.each([
+  ['Wait.', ['ship', 'wait'], 'wait'],
+  ['Ship', ['ship', 'wait'], 'ship'],
+  ['ship ', ['ship', 'wait'], 'ship'],
+  ['"ship".', ['ship', 'wait'], 'ship'],
+  ['acme inc', ['Acme Inc.', 'Other'], 'Acme Inc.'],
+  ['us', ['US', 'us'], 'us'],
+  ['1.5.', [1.5, 15], 1.5],
+  ['true', [true, false], true],
+])('the answer %j with the choices %j means %j', (output, choices, choice) => {
+  expect(ballotOf(output, choices)).toEqual({ choice });
+});
+
+test.each([
+  [['Paris.', ' Paris\n', 'Paris', 'Lyon'], { Paris: 3, Lyon: 1 }],
+  [['Acme Inc.', 'Acme Inc.'], { 'Acme Inc.': 2 }],
+  [['1.5', '15', '.15'], { '1.5': 1, '15': 1, '.15': 1 }],
+  [['aB', 'Ab', '.', '..'], { aB: 1, Ab: 1, '.': 1, '..': 1 }],
+])('without choices, the answers %j count as %j', (given, counts) => {
+  const ballots = given.map((text, index) => ({
+    ...ballotOf(text, undefined),
+    voter: index + 1,
+    agent: 'x',
+  }));
+  expect(Object.fromEntries(tallyOf(ballots).map((one) => [one.choice, one.ballots]))).toEqual(counts);
+});
+
+test('ballots of earlier releases keep their tally', () => {
+  expect(tallyOf(cast(['Paris.', 'Paris']))).toHaveLength(2);
+});
+
+test.each([
+  ['Us', ['US', 'us'], /Expected one of/],
+  ['1.5', ['15', '51'], /Expected one of/],
   ['x'.repeat(1023), undefined, /choice of at most 1024 bytes, got 1025/],
   ['maybe', ['yes', 'no'], /Expected one of \["yes","no"\] as the choice, got "maybe"/],
 ])('an invalid answer has a reason', (output, choices, message) => {

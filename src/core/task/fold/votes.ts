@@ -36,8 +36,8 @@ export const VOTE_CHANGES: Changes<
 };
 
 function withBallot(state: TaskState, event: TaskEvent & { type: 'ballotCast' }, put: Put): TaskState {
-  const { step, voter, agent, choice, reason } = event;
-  const ballot: CastBallot = { voter, agent, choice, ...omitUndefined({ reason }) };
+  const { step, voter, agent, choice, reason, countsAs } = event;
+  const ballot: CastBallot = { voter, agent, choice, ...omitUndefined({ reason, countsAs }) };
   return withVote(state, step, (vote) => ({ ...vote, ballots: [...vote.ballots, ballot] }), put);
 }
 

@@ -1,6 +1,8 @@
 /** Makes the instructions and tools of the local agent for a recorded step. Its calls share them, as they did in the step. */
 import type { AgentContext } from '../../../activities/agent-context';
+import { findRoleRules } from '../../../core/role-texts';
 import type { StoredFolder } from '../../../core/stored-folder';
+import { readBallotStep } from '../../../core/task/vote';
 import { type OpenedAgent, openAgent } from '../../../models/act';
 import { modelName } from '../../../models/providers/model-object';
 import { type CheckedCall, readParsedInput, runsInstructions } from './check-call';
@@ -8,7 +10,7 @@ import { findChangedOpening } from './check-opening';
 import { Recent } from './recent';
 import { RecordedClock } from './recorded-clock';
 import { runAtRecordedTime } from './recorded-time';
-import type { StepRecord } from './step-record';
+import type { AnsweredCall, StepRecord } from './step-record';
 
 export type LocalConversation = OpenedAgent<unknown, unknown>['conversation'] & {
   readonly madeAt: number;
@@ -41,7 +43,7 @@ export function openLocalConversation(
 }
 
 async function open(
-  { agent, local, step, change, prepared, model }: CheckedCall,
+  { agent, local, step, call, change, prepared, model }: CheckedCall,
   context: AgentContext,
   clock: RecordedClock,
 ): Promise<LocalConversation> {
@@ -67,5 +69,13 @@ async function open(
   };
   const input = runsInstructions(local, change) ? await readParsedInput(agent, step, clock) : undefined;
   const { conversation } = await openAgent(changed, input, context);
-  return { ...conversation, madeAt: Date.now() };
+  const system = [...conversation.system, ...(await readVotersRules(step, call))];
+  return { ...conversation, system, madeAt: Date.now() };
+}
+
+/** Returns the rules that a voter's call had. Calls of earlier releases had none. */
+async function readVotersRules(step: StepRecord, { entry }: AnsweredCall): Promise<string[]> {
+  if (readBallotStep(step.work.step) === undefined || entry.system === undefined) return [];
+  const rules = findRoleRules((await step.readInstructions(entry)).join('\n\n'));
+  return rules === undefined ? [] : [rules];
 }

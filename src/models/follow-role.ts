@@ -1,0 +1,31 @@
+/** Tells a model the rules of its role, and sends back an answer that breaks them. */
+import type { Role } from '../activities/leadership/role';
+import { failureInfo } from '../core/failure-info';
+import { BROKEN_RULE, ROLE_RULES } from '../core/role-texts';
+import { usesEarlierLayout } from '../storage/owner-folder';
+import { canRepair } from './loop/read-answer';
+import type { Conversing } from './loop/transcript';
+
+type Opened<Value> = Omit<Conversing<Value>, 'prompt'>;
+
+export function followRole<Value>(conversation: Opened<Value>, role: Role): Opened<Value> {
+  const { settings, system, transcript } = conversation;
+  // The role needs an object, and no repair can make an agent without `output` return one.
+  if (settings.output === undefined && role.acceptsText !== true) return conversation;
+  return {
+    ...conversation,
+    // Workers of earlier releases find a recorded call by its request.
+    system: usesEarlierLayout() ? system : [...system, `${ROLE_RULES} ${role.rules}`],
+    async read(answer, text, output) {
+      const reading = await conversation.read(answer, text, output);
+      // After the last repair, the activity's own check fails the agent, as it does for an agent in code.
+      if ('problem' in reading || !canRepair(transcript.state)) return reading;
+      try {
+        role.read(reading.value);
+        return reading;
+      } catch (error) {
+        return { problem: `${BROKEN_RULE} ${failureInfo(error).message}` };
+      }
+    },
+  };
+}
