@@ -85,6 +85,11 @@ const mailer = defineAgent({
   act: (input) => send(input.note),
 });
 const hotel = code('hotel', z.string(), (context) => book('hotel', context), { compensate: cancel });
+const sender = code('sender', z.string(), () => (send('notice'), fail()), { skills: ['notify'] });
+const pager = code('pager', z.string(), (context) => book('pager', context), {
+  skills: ['notify'],
+  compensate: cancel,
+});
 const broken = code('broken', z.string(), fail);
 const script = code('script', z.string(), ({ call }) => call(hotel, {}).then(fail), { skills: ['ship'] });
 
@@ -106,7 +111,7 @@ const supervisor = (name: string, more: object) =>
     instructions: name,
     model: 'openai/gpt-6-luna',
     tools,
-    agents: [mailer, hotel, broken],
+    agents: [mailer, hotel, broken, sender],
     ...more,
   });
 const second = supervisor('second', { skills: ['lead'] });
@@ -136,6 +141,7 @@ beforeAll(async () => {
     legal,
     editor,
     script,
+    pager,
     first,
     second,
     main,
@@ -299,6 +305,13 @@ describe('a supervisor that has delegated', () => {
     const { asked } = await play(({ call }) => call(first, 'Go'), 'yes');
     expect(asked).toEqual([expect.stringContaining('may repeat the earlier call first.mailer')]);
     expect(service.mails).toEqual(['Ann', 'Bob']);
+  });
+
+  test('asks a person before its replacement calls a delegate that an undoable agent has replaced', async () => {
+    scriptModels({ first: [use('sender')], second: [use('sender')] });
+    const { asked } = await play(({ call }) => call(first, 'Go'));
+    expect(asked).toEqual([expect.stringContaining('may repeat the earlier call first.sender')]);
+    expect(service.mails).toEqual(['notice']);
   });
 
   test('is not replaced for the failure of its delegate', async () => {

@@ -4,7 +4,15 @@ import { PERSON } from '../../names';
 import { omitUndefined } from '../../omit-undefined';
 import type { Step } from '../plan';
 import { isOnStack, needsOwnKeys } from '../replacement';
-import { type Assignment, type TaskState, actorOf, assignmentOf, planStep, stepState } from '../state';
+import {
+  type Assignment,
+  type TaskState,
+  actorOf,
+  assignmentOf,
+  isUndoable,
+  planStep,
+  stepState,
+} from '../state';
 import { type Put, withStep } from './changes';
 import { withoutFailure } from './failures';
 
@@ -56,9 +64,16 @@ function findStayingCalls(state: TaskState, caller: string): Assignment['staying
   const staying = subtreeOf(state, caller).filter((step) => {
     const hasAgent = !(step.run ?? step.wait ?? step.vote) && step.agent !== PERSON;
     const hasStarted = stepState(state, step.id).kind === 'completed' || state.attempted?.[step.id] === true;
-    return hasAgent && hasStarted && !willBeUndone(state, step);
+    const staysItself = hasStarted && !willBeUndone(state, step);
+    return hasAgent && (staysItself || hasStayingPredecessor(state, step));
   });
   return Object.fromEntries(staying.map(({ id, agent }) => [agent ?? '', id]));
+}
+
+/** Returns true if the step has had an earlier agent whose work cannot be undone. */
+function hasStayingPredecessor(state: TaskState, { id }: Step): boolean {
+  const { before = [] } = assignmentOf(state, id) ?? {};
+  return before.some((agent) => !isUndoable(state, { step: id, agent }));
 }
 
 function willBeUndone(state: TaskState, step: Step): boolean {
