@@ -9,27 +9,16 @@
  */
 import { omitUndefined } from '../../../../../src/core/omit-undefined';
 import { rounds } from '../../../../support/long';
+import { readSeeds, splitSeeds } from '../../../../support/seeds';
 import { Neighbour } from './neighbour';
 import { type Plan, runLives, shrink } from './run-lives';
 import { type Stage, startStage } from './stage';
 
 const LIVES_PER_TEST = 20;
 const TIME_LIMIT = 20 * 60_000;
-const {
-  CADRE_TEST_SEEDS,
-  CADRE_TEST_STEPS,
-  CADRE_TEST_ENDING,
-  CADRE_TEST_STORE,
-  CADRE_TEST_SHRINK = 120_000,
-} = process.env;
+const { CADRE_TEST_STEPS, CADRE_TEST_ENDING, CADRE_TEST_STORE, CADRE_TEST_SHRINK = 120_000 } = process.env;
 
-const seeds = (CADRE_TEST_SEEDS ?? `1-${rounds(14, 300)}`).split(',').flatMap((range) => {
-  const [first = 0, last = first] = range.split('-').map(Number);
-  return Array.from({ length: last - first + 1 }, (_, index) => first + index);
-});
-const batches = seeds.flatMap((_seed, index) =>
-  index % LIVES_PER_TEST === 0 ? [seeds.slice(index, index + LIVES_PER_TEST)] : [],
-);
+const batches = splitSeeds(readSeeds(rounds(14, 300)), LIVES_PER_TEST);
 
 let stage: Stage;
 let neighbour: Neighbour;

@@ -1,0 +1,262 @@
+/** The worker of the random teams. The agents get their scripts from the world, and report to it what they are given. */
+import {
+  type AgentContext,
+  type AnyAgent,
+  ApplicationFailure,
+  type RunContext,
+  defineAgent,
+  defineTask,
+  defineTeam,
+  modelAgent,
+} from 'cadre';
+import { z } from 'zod';
+import { CAST, CHOICES, type Member, OUTPUTS, VOTERS } from './cast';
+import { type Actor, type Given, type Report, formatReceipt } from './ledger';
+import type { Call, Move, Script } from './team';
+
+const place = z.object({ id: z.string() });
+type Place = z.infer<typeof place>;
+type Context = Omit<AgentContext, 'call' | 'calls' | 'checkpoint' | 'lastCheckpoint'>;
+
+const MODEL = 'openai/scripted';
+/** A loop of the default length only costs more time. */
+const MAX_STEPS = 8;
+/** A default breaker needs more calls to open than a step makes. */
+const BREAKER = { minimumCalls: 2 };
+
+const agents = new Map<string, AnyAgent>();
+
+function findAgent(name: string): AnyAgent {
+  const agent = agents.get(name);
+  if (agent === undefined) throw new Error(`Expected ${name} earlier in the cast`);
+  return agent;
+}
+
+async function report<Reply>(task: string, sent: Report): Promise<Reply> {
+  const url = `${process.env['WORLD_URL']}/${task}`;
+  const response = await fetch(url, { method: 'POST', body: JSON.stringify(sent) });
+  if (!response.ok) throw new Error(`The world returned ${response.status}: ${await response.text()}`);
+  return (await response.json()) as Reply;
+}
+
+function describeActor(agent: string, { id }: Place, { task, step, caller }: Context): Actor {
+  return { task, step, agent, move: id, caller: caller ?? 'run' };
+}
+
+function fail(message: string): never {
+  throw ApplicationFailure.nonRetryable(message, 'Scripted');
+}
+
+function cancel({ action }: { readonly action: string }, { task }: Context): Promise<unknown> {
+  return report(task, { type: 'cancel', key: action });
+}
+
+/** Writes to a set, and to a register that keeps concurrent values. */
+async function note(agent: string, id: string, { task, step, knowledge }: Context): Promise<string> {
+  const by = formatReceipt({ step, agent });
+  const value = `${by} ${id}`;
+  const register = knowledge.multiValueRegister(task);
+  const seen = (await register.values()) as string[];
+  register.assign(value);
+  knowledge.set(task).add(value);
+  await report(task, { type: 'note', by, value, seen });
+  return 'noted';
+}
+
+/** Makes a call from code, and returns what the caller is given. */
+async function makeCall({ id, agent, isCaught }: Call, call: AgentContext['call']): Promise<Given> {
+  try {
+    return { move: id, called: agent, value: await call(findAgent(agent), { id }) };
+  } catch (error) {
+    if (!isCaught) throw error;
+    return { move: id, called: agent, failure: (error as Error).message };
+  }
+}
+
+function defineCode(name: string, { output = 'strict', books }: Member, common: object): AnyAgent {
+  return defineAgent({
+    ...common,
+    name,
+    description: name,
+    input: place,
+    output: OUTPUTS[output],
+    trusted: true,
+    ...(books && { compensate: cancel }),
+    async act(input, context) {
+      const actor = describeActor(name, input, context);
+      const { rounds, ending } = await report<Script>(context.task, { type: 'start', actor });
+      for (const [index, round] of rounds.entries()) await playRound(actor, round, index, context);
+      if (ending === 'fails') fail('The reply was lost');
+      if (ending === 'outage' || (ending === 'stumbles' && context.attempt === 1))
+        throw Object.assign(new Error('The service is down'), { status: 503 });
+      const receipt = formatReceipt(actor);
+      return { receipt: ending === 'misfits' ? [receipt] : receipt };
+    },
+  });
+}
+
+async function playRound(
+  actor: Actor,
+  round: readonly Move[],
+  index: number,
+  context: AgentContext,
+): Promise<void> {
+  const { task, idempotencyKey } = context;
+  const by = formatReceipt(actor);
+  const [move] = round;
+  if (move?.kind === 'note') await note(actor.agent, move.id, context);
+  if (move?.kind === 'book') await report(task, { type: 'book', by, key: idempotencyKey });
+  if (move?.kind === 'mail') {
+    const mail = { by, id: move.id, channel: `once ${move.id}`, key: `${idempotencyKey}/${move.id}` };
+    await context.once(move.id, () => report(task, { type: 'mail', ...mail }), {
+      async reconcile() {
+        const isSent = await report<boolean>(task, { type: 'findMail', key: mail.key });
+        return isSent ? { done: true, result: 'sent' } : { done: false };
+      },
+    });
+  }
+  if (move?.kind !== 'call') return;
+  const given = await Promise.all((round as Call[]).map((one) => makeCall(one, context.call)));
+  await report(task, { type: 'given', by, round: index, given });
+}
+
+function makeTools(agent: string) {
+  const write = {
+    description: 'Writes',
+    input: place.extend({ losesReply: z.boolean().optional() }),
+    trusted: true,
+    // A question of the trust rule would hide a missing question of a replacement.
+    allowWritesAfterUntrusted: true,
+  };
+  type Input = z.infer<typeof write.input>;
+  return {
+    look: {
+      description: 'Reads',
+      input: place,
+      trusted: true,
+      effect: 'read' as const,
+      run: () => 'Nothing new',
+    },
+    note: {
+      description: 'Saves a note',
+      input: place,
+      trusted: true,
+      effect: 'read' as const,
+      run: ({ id }: Place, context: Context) => note(agent, id, context),
+    },
+    mail: {
+      ...write,
+      async run({ id, losesReply }: Input, { task, step, idempotencyKey: key }: Context) {
+        const by = formatReceipt({ step, agent });
+        const sent = await report<string>(task, { type: 'mail', by, id, channel: 'tool', key });
+        if (losesReply) throw new Error('The reply was lost');
+        return sent;
+      },
+    },
+    book: {
+      ...write,
+      async run({ losesReply }: Input, { task, step, idempotencyKey: key }: Context) {
+        const by = formatReceipt({ step, agent: 'book' });
+        await report(task, { type: 'book', by, key });
+        return losesReply ? fail('The reply was lost') : by;
+      },
+      compensate: cancel,
+    },
+  };
+}
+
+function defineModel(name: string, member: Member, common: object): AnyAgent {
+  const { output, fallback, delegates = {}, handoffs = [] } = member;
+  return modelAgent({
+    ...common,
+    name,
+    description: name,
+    model: MODEL,
+    input: place,
+    ...(output && { output: OUTPUTS[output] }),
+    instructions: (input: Place, context: Context) => JSON.stringify(describeActor(name, input, context)),
+    // An outage of one step must not open the breaker of another.
+    ...(fallback && { prepare: ({ id }: Place, { task }: Context) => ({ breaker: `${task}-${id}` }) }),
+    maxSteps: MAX_STEPS,
+    tools: makeTools(name),
+    agents: Object.entries(delegates).map(([one, onFailure]) => ({ agent: findAgent(one), onFailure })),
+    handoffs,
+  });
+}
+
+for (const [name, member] of Object.entries(CAST)) {
+  const { kind, skill, fallback } = member;
+  const common = {
+    ...(skill && { skills: [skill] }),
+    ...(fallback && {
+      policy: { breaker: { key: name, ...BREAKER }, onOpen: { fallback: findAgent(fallback) } },
+    }),
+  };
+  agents.set(name, (kind === 'code' ? defineCode : defineModel)(name, member, common));
+}
+
+const voters = VOTERS.map((name) =>
+  modelAgent({
+    name,
+    description: name,
+    model: MODEL,
+    input: place,
+    output: z.object({ choice: z.string(), reason: z.string() }),
+    instructions: (input, context) => JSON.stringify(describeActor(name, input, context)),
+  }),
+);
+
+/** `run` must not do I/O, so this step reports what it has been given. */
+const witness = defineAgent({
+  name: 'witness',
+  description: 'Reports the results of a round',
+  input: z.custom<{ round: number; given: Given[] }>(),
+  output: z.null(),
+  act: (input, { task }) => report(task, { type: 'given', by: 'run', ...input }).then(() => null),
+});
+
+async function makeMove(move: Move, { call }: RunContext): Promise<Given> {
+  if (move.kind !== 'vote') return makeCall(move as Call, call);
+  const vote = { move: move.id, called: 'vote' };
+  return call(voters, { id: move.id }, { choices: CHOICES }).then(
+    (value) => ({ ...vote, value }),
+    (error: Error) => ({ ...vote, failure: error.message }),
+  );
+}
+
+const job = defineTask({
+  name: 'job',
+  description: 'Plays the script of a team',
+  input: z.custom<Script>(),
+  async run({ rounds, ending }, context) {
+    for (const [round, moves] of rounds.entries()) {
+      const given = await Promise.all(moves.map((move) => makeMove(move, context)));
+      await context.call(witness, { round, given });
+    }
+    return ending === 'fails' ? fail('The task gives up') : 'done';
+  },
+});
+
+const reader = defineAgent({
+  name: 'reader',
+  description: 'Reads the knowledge that a task has saved',
+  input: place,
+  output: z.unknown(),
+  act: async ({ id }, { knowledge }) => ({
+    set: await knowledge.set(id).values(),
+    register: await knowledge.multiValueRegister(id).values(),
+  }),
+});
+
+const read = defineTask({
+  name: 'read',
+  description: 'Shows what a later task sees',
+  input: place,
+  run: (input, { call }) => call(reader, input),
+});
+
+export default defineTeam({
+  agents: [...agents.values(), ...voters, witness, reader],
+  tasks: [job, read],
+  onQuestion: (event) => report(event.task, { type: 'question', event }),
+});

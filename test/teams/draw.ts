@@ -1,0 +1,170 @@
+/** Draws a team from a seed. */
+import { Random } from '../support/random';
+import { AIMS } from './aims';
+import { VOTERS, findMember, listReplacements } from './cast';
+import {
+  type Call,
+  type Ending,
+  type Move,
+  type Script,
+  type Team,
+  type Vote,
+  isCall,
+  listMoves,
+} from './team';
+
+/** A silent delegate returns no receipt, so the results of two equal calls could not be told apart. */
+function mayEndSilently(move: Move): boolean {
+  return isCall(move) && Object.values(move.scripts).some(({ ending }) => ending === 'silent');
+}
+
+/** The limit of a team's random moves. Half of the seeds after 20 may have four times as many. */
+const MOVES_MAXIMUM = 10;
+
+/** Rare features follow the seed's number, so that any 20 seeds in a row have them all. */
+export function drawTeam(seed: number, mayKill: boolean): Team {
+  // Knowledge costs much CPU time.
+  const draw = new Draw(new Random(seed), seed % 5 === 1);
+  const isLarge = seed > 20 && seed % 2 === 1;
+  let rounds = draw.run();
+  while (listMoves({ rounds }).length > (isLarge ? 4 : 1) * MOVES_MAXIMUM) rounds = draw.run();
+  const aim = AIMS[(seed - 1) % 20];
+  if (aim !== undefined) rounds.unshift([{ ...aim, isCaught: true }]);
+  if (seed % 5 === 0) rounds.splice(draw.count(0, rounds.length), 0, [draw.vote()]);
+  const budget = (seed % 20 === 12 || seed % 20 === 18) && { budget: draw.count(1, 3) };
+  const kill = mayKill && seed % 13 === 0 && { killAt: draw.count(2, 10) };
+  const ending = seed % 20 === 8 || seed % 20 === 17 ? 'fails' : 'answers';
+  return { seed, script: { rounds, ending }, ...budget, ...kill };
+}
+
+const CALLED_BY_RUN = [
+  'lead',
+  'lead',
+  'lead',
+  'manager',
+  'manager',
+  'broker',
+  'desk',
+  'clerk',
+  'legal',
+  'north',
+  'poster',
+];
+
+class Draw {
+  private ids = 0;
+  private handoffs = 0;
+
+  constructor(
+    private readonly random: Random,
+    private readonly takesNotes: boolean,
+  ) {}
+
+  chance(share: number): boolean {
+    return this.random.between(0, 1) < share;
+  }
+
+  count(minimum: number, maximum: number): number {
+    return Math.floor(this.random.between(minimum, maximum + 1));
+  }
+
+  run(): Move[][] {
+    const rounds: Move[][] = [this.calls(CALLED_BY_RUN, true)];
+    if (this.chance(0.25)) rounds.push(this.calls(CALLED_BY_RUN, true));
+    return rounds;
+  }
+
+  private repeat<Item>(minimum: number, maximum: number, make: () => Item): Item[] {
+    return Array.from({ length: this.count(minimum, maximum) }, make);
+  }
+
+  private nextId(): string {
+    this.ids += 1;
+    return `m${this.ids}`;
+  }
+
+  vote(): Vote {
+    const ballots = VOTERS.map((voter) => [
+      voter,
+      this.random.oneOf(['ship', 'ship', 'wait', 'Wait.', 'fails']),
+    ]);
+    return { kind: 'vote', id: this.nextId(), ballots: Object.fromEntries(ballots) };
+  }
+
+  private calls(agents: readonly string[], isFromCode: boolean): Call[] {
+    return Array.from({ length: this.chance(this.takesNotes ? 0.7 : 0.25) ? 2 : 1 }, () => ({
+      ...this.call(this.random.oneOf(agents)),
+      ...(isFromCode && this.chance(0.85) && { isCaught: true as const }),
+    }));
+  }
+
+  /** A replacement gets a script only if the agent before it may fail. */
+  private call(agent: string): Call {
+    const id = this.nextId();
+    let last = this.script(agent, 0.5);
+    const scripts = { [agent]: last };
+    for (const other of listReplacements(agent)) {
+      if (!['fails', 'outage', 'silent'].includes(last.ending) && agent !== 'express') break;
+      last = this.scriptAfter(other, last);
+      scripts[other] = last;
+    }
+    return { kind: 'call', id, agent, scripts };
+  }
+
+  private script(agent: string, failures: number): Script {
+    const { kind, books, handoffs } = findMember(agent);
+    const rounds = this.repeat(1, 2, () => this.round(agent)).filter((round) => round.length > 0);
+    if (books) rounds.unshift([{ kind: 'book', id: this.nextId() }]);
+    const repeatable = rounds.filter((round) => !round.some(mayEndSilently));
+    if (kind === 'model' && repeatable.length > 0 && this.chance(0.2))
+      rounds.push(this.random.oneOf(repeatable));
+    if (handoffs && this.handoffs < 2 && this.chance(0.8)) {
+      this.handoffs += 1;
+      rounds.push([{ ...this.call(this.random.oneOf(handoffs)), kind: 'handoff' }]);
+    }
+    return { rounds, ending: this.ending(agent, failures) };
+  }
+
+  /** A replacement repeats some rounds of the failed agent exactly, and words others differently. */
+  private scriptAfter(agent: string, failed: Script): Script {
+    const rounds = failed.rounds.flatMap((round) => {
+      if (round.every(({ kind }) => kind === 'book') || this.chance(0.55)) return [round];
+      return this.chance(0.7) ? [round.map((move) => this.reword(move))] : [];
+    });
+    if (this.chance(0.3)) rounds.push(this.round(agent));
+    return { rounds: rounds.filter((round) => round.length > 0), ending: this.ending(agent, 0.2) };
+  }
+
+  private reword(move: Move): Move {
+    return isCall(move) ? { ...move, ...this.call(move.agent) } : { ...move, id: this.nextId() };
+  }
+
+  private round(agent: string): Move[] {
+    const { kind, books, delegates } = findMember(agent);
+    if (delegates && this.chance(0.7)) {
+      // Only a model can fall silent or be cut off, so models are called more often.
+      const agents = Object.keys(delegates).flatMap((one) =>
+        findMember(one).kind === 'model' ? [one, one] : one,
+      );
+      return this.calls(agents, kind === 'code');
+    }
+    const notes: Move[] = this.takesNotes && this.chance(0.7) ? [{ kind: 'note', id: this.nextId() }] : [];
+    if (kind === 'model') return [...this.repeat(1, 2, () => this.toolCall()), ...notes];
+    return books || notes.length > 0 ? notes : [{ kind: 'mail', id: this.nextId() }];
+  }
+
+  private toolCall(): Move {
+    const kind = this.random.oneOf(['book', 'book', 'mail', 'mail', 'mail', 'misspell'] as const);
+    const id = this.nextId();
+    if (kind === 'misspell') return { kind, id };
+    return { kind, id, ...(this.chance(0.2) && { losesReply: true as const }) };
+  }
+
+  private ending(agent: string, failures: number): Ending {
+    const { kind, output, fallback } = findMember(agent);
+    if (this.chance(failures)) return fallback === undefined ? 'fails' : 'outage';
+    if (output !== undefined && this.chance(0.2)) return 'misfits';
+    if (kind === 'model' && this.chance(0.4)) return this.random.oneOf(['loops', 'silent']);
+    return this.chance(0.1) ? 'stumbles' : 'answers';
+  }
+}

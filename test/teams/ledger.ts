@@ -1,0 +1,146 @@
+/** The outside record of one task: its effects, and what each agent, caller and person has really seen. */
+import type { QuestionEvent } from 'cadre';
+import { type Call, JUST_ANSWERS, type Script, isCall } from './team';
+
+/** One agent in one step. A replacement is another actor in the same step. */
+export interface Actor {
+  readonly task: string;
+  readonly step: string;
+  readonly agent: string;
+  /** The id of the move that has called it. */
+  readonly move: string;
+  /** The step that has called it. */
+  readonly caller: string;
+}
+
+/** Returns the name of an actor. Each output contains it, so a caller's results show whose work it relies on. */
+export function formatReceipt({ step, agent }: Pick<Actor, 'step' | 'agent'>): string {
+  return `(${agent}@${step})`;
+}
+
+export const RECEIPT = /\([a-z]+@[^()\s]+\)/;
+
+export interface Played extends Actor {
+  readonly receipt: string;
+  readonly call: Call;
+  readonly script: Script;
+  /** The actor that has called it. Absent if `run` has. */
+  readonly parent: Played | undefined;
+  /** The actors that had the step before. */
+  readonly replaces: readonly Played[];
+  /** The last answer of a model, if it had no tool calls. */
+  ended?: 'answered' | 'cut off' | 'silent' | 'failed';
+}
+
+/** The result of a call. Code gets a `value` or a `failure`, and a model gets `text`. */
+export interface Given {
+  readonly move: string;
+  /** The agent or the tool. */
+  readonly called: string;
+  readonly value?: unknown;
+  readonly failure?: string;
+  readonly text?: string;
+}
+
+export interface Booking {
+  /** The receipt of the actor, or of a tool's step. */
+  readonly by: string;
+  readonly key: string;
+}
+
+export interface Mail extends Booking {
+  readonly id: string;
+  /** `tool`, or `once` with the effect's name. */
+  readonly channel: string;
+}
+
+export interface Note {
+  readonly by: string;
+  readonly value: string;
+  /** The values of the register before the note. */
+  readonly seen: readonly string[];
+}
+
+export interface Answer {
+  readonly step: string;
+  readonly text: string;
+  readonly about: unknown;
+  readonly answer: string;
+  /** The number of mail requests before it. */
+  readonly after: number;
+}
+
+export type Report =
+  | { readonly type: 'start'; readonly actor: Actor }
+  | ({ readonly type: 'book' } & Booking)
+  | ({ readonly type: 'mail' } & Mail)
+  | ({ readonly type: 'note' } & Note)
+  | { readonly type: 'cancel' | 'findMail'; readonly key: string }
+  | { readonly type: 'given'; readonly by: string; readonly round: number; readonly given: readonly Given[] }
+  | { readonly type: 'question'; readonly event: QuestionEvent };
+
+export class Ledger {
+  readonly actors = new Map<string, Played>();
+  /** All requests, also those whose key the service already knew. */
+  readonly bookings: Booking[] = [];
+  readonly mails: Mail[] = [];
+  readonly cancelled = new Set<string>();
+  readonly notes: Note[] = [];
+  readonly answers: Answer[] = [];
+  readonly modelCalls: Actor[] = [];
+  /** The model calls that got an error, which is free. */
+  modelErrors = 0;
+  /** Failures of the person and of the world. */
+  readonly problems: string[] = [];
+  /** True if a worker was killed while the task ran. */
+  hasCrashed = false;
+  private readonly results = new Map<string, Map<string, Given>>();
+
+  /** `script`: that of the task's `run`. */
+  constructor(private readonly script: Script) {}
+
+  /** Returns the record of an actor, which its first request creates. */
+  meet(actor: Actor): Played {
+    const receipt = formatReceipt(actor);
+    const known = this.actors.get(receipt);
+    if (known !== undefined) return known;
+    const earlier = [...this.actors.values()];
+    const parent = earlier.findLast(({ step }) => step === actor.caller);
+    const moves = (parent?.script ?? this.script).rounds.flat();
+    const call = moves.filter(isCall).find(({ id }) => id === actor.move);
+    if (call === undefined) throw new Error(`${receipt} runs although ${actor.caller} has not called it`);
+    const replaces = earlier.filter(({ step }) => step === actor.step);
+    const played = {
+      ...actor,
+      receipt,
+      call,
+      script: call.scripts[actor.agent] ?? JUST_ANSWERS,
+      parent,
+      replaces,
+    };
+    this.actors.set(receipt, played);
+    return played;
+  }
+
+  /** Records a result. `place` identifies the call, because retries and later model calls show it again. */
+  give(receiver: string, place: string, given: Given): void {
+    const results = this.results.get(receiver) ?? new Map<string, Given>();
+    this.results.set(receiver, results.set(place, given));
+  }
+
+  /** `receiver`: a receipt, or `run`. */
+  listGiven(receiver: string): Given[] {
+    return [...(this.results.get(receiver)?.values() ?? [])];
+  }
+
+  /** Returns the requests that have sent a mail: the first one of each key. */
+  listSentMails(): Mail[] {
+    return this.mails.filter((mail) => this.mails.find(({ key }) => key === mail.key) === mail);
+  }
+
+  /** Returns the bookings that exist. A cancelled key stays cancelled, even if its booking arrives later. */
+  listOpenBookings(): Booking[] {
+    const isFirst = (booking: Booking) => this.bookings.find(({ key }) => key === booking.key) === booking;
+    return this.bookings.filter((booking) => isFirst(booking) && !this.cancelled.has(booking.key));
+  }
+}

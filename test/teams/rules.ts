@@ -1,0 +1,193 @@
+/** The rules that each team must keep. A rule returns its violations. To add one, add an entry. */
+import { CAST, OUTPUTS, findMember } from './cast';
+import { type Answer, type Given, type Ledger, type Mail, type Played, RECEIPT } from './ledger';
+import { type Outcome, findConfirmedMail, findReceipt, findRelied, isRepeat, listPath } from './outcome';
+
+type Rule = (outcome: Outcome) => string[] | Promise<string[]>;
+
+export const RULES: Readonly<Record<string, Rule>> = {
+  'a task ends, and fails only for a reason in its script': checkEnd,
+  'bookings remain exactly for the work on which a completed task relies': checkBookings,
+  'no retry repeats a write, and each call of a model is a new write': checkRetries,
+  'no replacement repeats a write without asking': checkReplacements,
+  'a caller gets a value that fits the schema of the called agent, or a failure': checkOutputs,
+  'a calling model learns if its delegate did not finish': checkReports,
+  'saved knowledge is the merge of the steps that were not discarded': checkKnowledge,
+  'saved knowledge keeps concurrent values': checkRegister,
+  'a task stays within its budget': checkBudget,
+};
+
+const SCRIPTED_FAILURE =
+  /reply was lost|gives up|service is down|\b400\b|503|does not match|it was empty|refused/;
+
+function checkEnd({ failure, ledger, team }: Outcome): string[] {
+  if (failure === undefined)
+    return [
+      ...ledger.problems,
+      ...(team.script.ending === 'fails' ? ['It completed although `run` throws'] : []),
+    ];
+  const isAtBudget = failure.startsWith('BudgetReached') && team.budget !== undefined;
+  return [...ledger.problems, ...(isAtBudget || SCRIPTED_FAILURE.test(failure) ? [] : [failure])];
+}
+
+function checkBookings({ ledger, failure }: Outcome): string[] {
+  const relied = failure === undefined ? findRelied(ledger) : new Set<string>();
+  const open = new Set(ledger.listOpenBookings().map(({ by }) => by));
+  return [...new Set(ledger.bookings.map(({ by }) => by))].flatMap((by) => {
+    if (open.has(by) === relied.has(by)) return [];
+    return open.has(by) ? `The discarded booking of ${by} remains` : `The booking of ${by} is missing`;
+  });
+}
+
+function checkRetries({ ledger }: Outcome): string[] {
+  const found: string[] = [];
+  for (const { receipt, script } of ledger.actors.values()) {
+    const own = (mails: readonly Mail[]) => mails.filter(({ by }) => by === receipt);
+    // An interrupted tool runs again, and then only its key prevents a second mail.
+    const mails = own(ledger.hasCrashed ? ledger.listSentMails() : ledger.mails);
+    for (const id of new Set(mails.map((mail) => mail.id))) {
+      const calls = script.rounds.flat().filter((move) => move.id === id).length;
+      const sent = mails.filter((mail) => mail.id === id).length;
+      if (sent > calls) found.push(`${receipt} sent the mail ${id} ${sent} times for ${calls} calls`);
+    }
+    const confirmed = ledger.listGiven(receipt).flatMap((given) => {
+      const mail = findConfirmedMail(ledger, given);
+      return mail === undefined ? [] : [{ move: given.move, mail }];
+    });
+    for (const [index, { move, mail }] of confirmed.entries()) {
+      const isNew = confirmed.findIndex((one) => one.mail === mail) === index;
+      if (!isNew || mail.id !== move) found.push(`${receipt} got the result of another mail for ${move}`);
+    }
+  }
+  const keys = new Map(ledger.bookings.map(({ by, key }) => [by, key]));
+  const rebooked = ledger.bookings.filter(({ by, key }) => keys.get(by) !== key);
+  return [...found, ...rebooked.map(({ by }) => `${by} booked with two keys`)];
+}
+
+function checkReplacements({ ledger }: Outcome): string[] {
+  return ledger.mails.flatMap((mail, index) => {
+    const earlier = ledger.mails.slice(0, index).find((one) => isRepeat(ledger, one, mail));
+    if (earlier === undefined) return [];
+    const isAllowed = ledger.answers.some((one) => one.after <= index && allows(ledger, one, mail));
+    return isAllowed
+      ? []
+      : `${mail.by} sent ${mail.id} without a yes, after ${earlier.by} had sent ${earlier.id}`;
+  });
+}
+
+/** Returns true if the answer approves this mail, or the call of a delegate that has led to it. */
+function allows(ledger: Ledger, { step, text, about, answer }: Answer, mail: Mail): boolean {
+  if (answer !== 'yes') return false;
+  const path = listPath(ledger.actors.get(mail.by));
+  const { id, tool, input } = (about ?? {}) as { id?: string; tool?: string; input?: { id: string } };
+  if (id !== undefined) return path.some((actor) => actor.step === step);
+  if (step !== path.at(-1)?.step) return false;
+  return tool === 'mail' ? input?.id === mail.id : text.includes(`"${mail.id}"`);
+}
+
+function checkOutputs({ ledger }: Outcome): string[] {
+  return ['run', ...ledger.actors.keys()].flatMap((receiver) =>
+    ledger
+      .listGiven(receiver)
+      .filter((given) => given.called in CAST && !fits(given))
+      .map((given) => `${receiver} was given ${JSON.stringify(given)}`),
+  );
+}
+
+function fits(given: Given): boolean {
+  const { called, value, failure, text } = given;
+  const { output } = findMember(called);
+  if (failure !== undefined) return true;
+  if (text === undefined)
+    return output
+      ? OUTPUTS[output].safeParse(value).success
+      : typeof value === 'string' && value.trim() !== '';
+  // A model reads a failure as text without a receipt.
+  if (output === undefined || !RECEIPT.test(text)) return text.trim() !== '';
+  return OUTPUTS[output].safeParse(JSON.parse(/\{.*\}/.exec(text)?.[0] ?? 'null')).success;
+}
+
+/** The most agents that one report names. */
+const REPORTED_MAXIMUM = 5;
+
+function checkReports({ ledger }: Outcome): string[] {
+  return [...ledger.actors.keys()].flatMap((caller) =>
+    ledger.listGiven(caller).flatMap((given) => {
+      const delegate = ledger.actors.get(findReceipt(ledger, caller, given) ?? '');
+      if (delegate === undefined || given.text === undefined) return [];
+      const problems = checkReport(ledger, delegate, given.text.match(/\[[a-z]+[ ,][^\]]*\]/g) ?? []);
+      return problems.map((problem) => `${caller} ${problem}: ${given.text}`);
+    }),
+  );
+}
+
+/** `reports`: the bracketed parts of the result that the caller of `delegate` has read. */
+function checkReport(ledger: Ledger, delegate: Played, reports: readonly string[]): string[] {
+  const below = [...findRelied(ledger, delegate.receipt)].flatMap(
+    (receipt) => ledger.actors.get(receipt) ?? [],
+  );
+  const findReport = ({ agent }: Played) => reports.find((one) => /\w+/.exec(one)?.[0] === agent);
+  const unreported = below.filter((actor) => isUnfinished(ledger, actor) && findReport(actor) === undefined);
+  const problems =
+    reports.length < REPORTED_MAXIMUM ? unreported.map(({ receipt }) => `was not told of ${receipt}`) : [];
+  const own = findReport(delegate);
+  for (const tool of own !== undefined && isUnfinished(ledger, delegate) ? ['mail', 'book'] : []) {
+    const done = ledger
+      .listGiven(delegate.receipt)
+      .filter((one) => one.called === tool && isDone(ledger, one));
+    const told = Number(new RegExp(`${tool}: (\\d+) done`).exec(own ?? '')?.[1] ?? 0);
+    if (told !== done.length)
+      problems.push(`was told of ${told} calls of ${tool}, and not of ${done.length}`);
+  }
+  return problems;
+}
+
+function isUnfinished(ledger: Ledger, { ended, receipt }: Played): boolean {
+  const writes = ledger.listGiven(receipt).filter(({ called }) => called === 'mail' || called === 'book');
+  return ended === 'cut off' || ended === 'silent' || writes.some((write) => !isDone(ledger, write));
+}
+
+function isDone(ledger: Ledger, write: Given): boolean {
+  return findConfirmedMail(ledger, write) !== undefined || RECEIPT.test(write.text ?? '');
+}
+
+function checkKnowledge({ ledger, failure, saved }: Outcome): string[] {
+  const relied = findRelied(ledger);
+  return ledger.notes.flatMap(({ by, value }) => {
+    const isSaved = saved.set.includes(value);
+    const mustBeSaved = failure === undefined ? relied.has(by) : isKeptAfterFailure(ledger, relied, by);
+    if (mustBeSaved === undefined || mustBeSaved === isSaved) return [];
+    return isSaved ? `The discarded note ${value} is saved` : `The note ${value} is lost`;
+  });
+}
+
+/** A failed task saves the changes of completed steps that it does not undo. Undefined if the ledger cannot tell. */
+function isKeptAfterFailure(ledger: Ledger, relied: ReadonlySet<string>, by: string): boolean | undefined {
+  const actor = ledger.actors.get(by);
+  if (actor === undefined) return false;
+  const isReplaced = [...ledger.actors.values()].some(({ replaces }) => replaces.includes(actor));
+  const hasFailed =
+    actor.script.ending === 'fails' && !actor.script.rounds.flat().some(({ kind }) => kind === 'handoff');
+  if (isReplaced || hasFailed || findMember(actor.agent).books) return false;
+  return relied.has(by) ? true : undefined;
+}
+
+/** A value stays until another step has seen it and assigns a new one. */
+function checkRegister({ ledger, failure, saved }: Outcome): string[] {
+  if (failure !== undefined) return [];
+  const relied = findRelied(ledger);
+  return [...new Set(ledger.notes.map(({ by }) => by))].flatMap((writer) => {
+    const isOwn = (value: string): boolean => value.startsWith(writer);
+    const later = ledger.notes.filter(({ by, seen }) => by !== writer && seen.some(isOwn));
+    const isOutdated = !relied.has(writer) || later.some(({ by }) => relied.has(by));
+    if (saved.register.some(isOwn)) return isOutdated ? `The outdated value of ${writer} is saved` : [];
+    return isOutdated || later.length > 0 ? [] : `The value of ${writer} is lost`;
+  });
+}
+
+function checkBudget({ team: { budget = Infinity }, ledger }: Outcome): string[] {
+  const answered = ledger.modelCalls.length - ledger.modelErrors;
+  return answered > budget && !ledger.hasCrashed
+    ? [`${answered} model calls exceed the budget of ${budget}`]
+    : [];
+}

@@ -1,0 +1,66 @@
+/** The description of a team: who calls whom, and how each agent behaves. */
+
+export interface Team {
+  /** Also decides the person's answers. */
+  readonly seed: number;
+  /** The moves of the task's `run`. */
+  readonly script: Script;
+  /** The task's budget of model calls. */
+  readonly budget?: number;
+  /** The worker is killed during this request to the world, counted from 1. */
+  readonly killAt?: number;
+}
+
+export interface Script {
+  /** The moves of a round run in parallel. For a model, a round is one answer. */
+  readonly rounds: readonly (readonly Move[])[];
+  readonly ending: Ending;
+}
+
+/**
+ * - `answers` claims success, whatever has happened. `stumbles` does so after one error that is retried.
+ * - `fails` is a permanent error, and `outage` an error that lasts until a breaker opens.
+ * - `misfits` returns an output that only the loose schema accepts.
+ * - `loops` calls a tool until the step limit, and then claims success. `silent` returns no text.
+ */
+export type Ending = 'answers' | 'stumbles' | 'fails' | 'outage' | 'misfits' | 'loops' | 'silent';
+
+export type Move = Write | Call | Vote | { readonly kind: 'note' | 'misspell'; readonly id: string };
+
+/** A booking has a compensation, and a mail has none. */
+export interface Write {
+  readonly kind: 'book' | 'mail';
+  readonly id: string;
+  /** The write happens, and then its tool throws. */
+  readonly losesReply?: true;
+}
+
+export interface Call {
+  readonly kind: 'call' | 'handoff';
+  readonly id: string;
+  readonly agent: string;
+  /** The scripts of the agent and of its replacements. An agent without one just answers. */
+  readonly scripts: Readonly<Record<string, Script>>;
+  /** Only for callers that are code. */
+  readonly isCaught?: true;
+}
+
+export interface Vote {
+  readonly kind: 'vote';
+  readonly id: string;
+  /** The choice of each voter, or `fails`. */
+  readonly ballots: Readonly<Record<string, string>>;
+}
+
+export const JUST_ANSWERS: Script = { rounds: [], ending: 'answers' };
+
+export function isCall(move: Move): move is Call {
+  return move.kind === 'call' || move.kind === 'handoff';
+}
+
+/** Returns the moves of a script and of all scripts below it. */
+export function listMoves({ rounds }: Pick<Script, 'rounds'>): Move[] {
+  return rounds
+    .flat()
+    .flatMap((move) => [move, ...(isCall(move) ? Object.values(move.scripts).flatMap(listMoves) : [])]);
+}

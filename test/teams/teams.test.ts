@@ -1,0 +1,63 @@
+/**
+ * Random teams on a real server. `draw.ts` draws them, and `rules.ts` has the rules.
+ *
+ * - `CADRE_TEST_SEEDS=7,40-60` chooses the seeds, and `CADRE_TEST_STORE=postgres` the store.
+ * - `CADRE_TEST_TEAM` repeats the team that a failure has printed.
+ * - `CADRE_TEST_SHRINK` and `CADRE_TEST_PATIENCE` limit the shrinking and each task, in ms.
+ */
+import { mapConcurrently } from '../../src/util/map-concurrently';
+import { LONG, rounds } from '../support/long';
+import { readSeeds, splitSeeds } from '../support/seeds';
+import { drawTeam } from './draw';
+import type { Outcome } from './outcome';
+import { findViolations, formatViolation, shrink } from './shrink';
+import { SITUATIONS } from './situations';
+import { type Stage, startStage } from './stage';
+import type { Team } from './team';
+
+const TEAMS_PER_TEST = 20;
+const TEAMS_AT_ONCE = 10;
+const TIME_LIMIT = 20 * 60_000;
+const { CADRE_TEST_SEEDS, CADRE_TEST_TEAM, CADRE_TEST_STORE, CADRE_TEST_SHRINK = 120_000 } = process.env;
+
+const batches: Team[][] = CADRE_TEST_TEAM
+  ? [[JSON.parse(CADRE_TEST_TEAM) as Team]]
+  : splitSeeds(readSeeds(rounds(20, 200)), TEAMS_PER_TEST).map((seeds) =>
+      seeds.map((seed) => drawTeam(seed, LONG)),
+    );
+const outcomes: Outcome[] = [];
+
+let stage: Stage;
+beforeAll(async () => {
+  stage = await startStage(CADRE_TEST_STORE === 'postgres');
+});
+afterAll(() => stage.close());
+
+test.each(batches.map((teams) => [teams[0]?.seed, teams.at(-1)?.seed, teams] as const))(
+  'the teams of the seeds %i to %i keep the rules',
+  async (_first, _last, teams) => {
+    const ended = await mapConcurrently(teams, TEAMS_AT_ONCE, (team) => stage.play(team));
+    outcomes.push(...ended);
+    const violations = (await Promise.all(ended.map(findViolations))).flat();
+    const deadline = Date.now() + Number(CADRE_TEST_SHRINK);
+    const reports: string[] = [];
+    for (const violation of violations)
+      reports.push(formatViolation(await shrink(stage, violation, deadline)));
+    expect(reports.join('\n\n')).toBe('');
+  },
+  TIME_LIMIT,
+);
+
+test('the default seeds reach every situation', () => {
+  const counts = Object.entries(SITUATIONS).map(([name, holds]) => ({
+    name,
+    count: outcomes.filter(holds).length,
+  }));
+  const crashes = outcomes.filter(({ ledger }) => ledger.hasCrashed).length;
+  const lines = counts.map(({ name, count }) => `${String(count).padStart(5)} ${name}\n`);
+  process.stderr.write(
+    `\n${outcomes.length} teams, ${crashes} of them with a killed worker:\n${lines.join('')}`,
+  );
+  const isDefault = (CADRE_TEST_SEEDS ?? CADRE_TEST_TEAM) === undefined;
+  expect(counts.filter(({ count }) => isDefault && count === 0)).toEqual([]);
+});
