@@ -96,6 +96,7 @@ const script = code('script', z.string(), ({ call }) => call(hotel, {}).then(fai
 const tool = { description: 'Acts', input: note, trusted: true };
 const tools = {
   mail: { ...tool, run: (input: { note: string }) => send(input.note) },
+  post: { ...tool, run: (input: { note: string }) => (send(input.note), fail()) },
   look: { ...tool, effect: 'read' as const, run: () => 'seen' },
   seat: {
     ...tool,
@@ -285,6 +286,16 @@ describe('a write tool without `compensate`', () => {
     expect(results).toMatchObject([{ output: expect.stringContaining('mail 1 to Ann') }]);
     expect(service.mails).toEqual(['Ann']);
   });
+});
+
+test('a write that fails for good is not repeated because its answer also calls a step', async () => {
+  model.becomes(({ system }) =>
+    system.startsWith('first')
+      ? { kind: 'answer', toolCalls: [use('seat', '1A'), use('post', 'Ann')] }
+      : 'Done',
+  );
+  const { result } = await play(({ call }) => call(first, 'Go'));
+  expect([result, service.mails, standing()]).toEqual(['Done', ['Ann'], []]);
 });
 
 describe('a supervisor that has delegated', () => {

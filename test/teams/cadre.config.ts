@@ -218,7 +218,8 @@ const witness = defineAgent({
 async function makeMove(move: Move, { call }: RunContext): Promise<Given> {
   if (move.kind !== 'vote') return makeCall(move as Call, call);
   const vote = { move: move.id, called: 'vote' };
-  return call(voters, { id: move.id }, { choices: CHOICES }).then(
+  const rule = move.quorum && { quorum: move.quorum, requireQuorum: true };
+  return call(voters, { id: move.id }, { choices: CHOICES, ...rule }).then(
     (value) => ({ ...vote, value }),
     (error: Error) => ({ ...vote, failure: error.message }),
   );

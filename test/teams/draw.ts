@@ -19,6 +19,7 @@ function mayEndSilently(move: Move): boolean {
 }
 
 /** The limit of a team's random moves. Half of the seeds after 20 may have four times as many. */
+const QUORUMS = [undefined, 'unanimous', undefined, 'majority'] as const;
 const MOVES_MAXIMUM = 10;
 
 /** Rare features follow the seed's number, so that any 20 seeds in a row have them all. */
@@ -30,8 +31,11 @@ export function drawTeam(seed: number, mayKill: boolean): Team {
   while (listMoves({ rounds }).length > (isLarge ? 4 : 1) * MOVES_MAXIMUM) rounds = draw.run();
   const aim = AIMS[(seed - 1) % 20];
   if (aim !== undefined) rounds.unshift([{ ...aim, isCaught: true }]);
-  if (seed % 5 === 0) rounds.splice(draw.count(0, rounds.length), 0, [draw.vote()]);
-  const budget = (seed % 20 === 12 || seed % 20 === 18) && { budget: draw.count(1, 3) };
+  if (seed % 5 === 0)
+    rounds.splice(draw.count(0, rounds.length), 0, [draw.vote(QUORUMS[(seed / 5) % QUORUMS.length])]);
+  const tight = (seed % 20 === 12 || seed % 20 === 18) && { budget: draw.count(1, 3) };
+  // A vote aborts calls, whose reservations only a budget shows.
+  const budget = seed % 5 === 0 ? { budget: 10_000 } : tight;
   const kill = mayKill && seed % 13 === 0 && { killAt: draw.count(2, 10) };
   const ending = seed % 20 === 8 || seed % 20 === 17 ? 'fails' : 'answers';
   return { seed, script: { rounds, ending }, ...budget, ...kill };
@@ -83,12 +87,17 @@ class Draw {
     return `m${this.ids}`;
   }
 
-  vote(): Vote {
+  vote(quorum: Vote['quorum']): Vote {
     const ballots = VOTERS.map((voter) => [
       voter,
       this.random.oneOf(['ship', 'ship', 'wait', 'Wait.', 'fails']),
     ]);
-    return { kind: 'vote', id: this.nextId(), ballots: Object.fromEntries(ballots) };
+    return {
+      kind: 'vote',
+      id: this.nextId(),
+      ballots: Object.fromEntries(ballots),
+      ...(quorum && { quorum }),
+    };
   }
 
   private calls(agents: readonly string[], isFromCode: boolean): Call[] {

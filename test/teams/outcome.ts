@@ -10,6 +10,8 @@ export interface Outcome {
   /** The type and the message of the task's failure, or `Hung`. Absent if it has completed. */
   readonly failure: string | undefined;
   readonly ledger: Ledger;
+  /** The calls that the account of the task's budget still reserves. */
+  readonly reserved: number;
   /** The task's part of the team's knowledge, as a later task sees it. */
   readonly saved: { readonly set: readonly string[]; readonly register: readonly string[] };
 }

@@ -2,6 +2,7 @@
 import { CAST, OUTPUTS, findMember } from './cast';
 import { type Answer, type Given, type Ledger, type Mail, type Played, RECEIPT } from './ledger';
 import { type Outcome, findConfirmedMail, findReceipt, findRelied, isRepeat, listPath } from './outcome';
+import { type Vote, listMoves } from './team';
 
 type Rule = (outcome: Outcome) => string[] | Promise<string[]>;
 
@@ -15,6 +16,8 @@ export const RULES: Readonly<Record<string, Rule>> = {
   'saved knowledge is the merge of the steps that were not discarded': checkKnowledge,
   'saved knowledge keeps concurrent values': checkRegister,
   'a task stays within its budget': checkBudget,
+  'a decision has the ballots that its rule requires': checkVotes,
+  'no reservation outlasts a task without a crash': checkReservations,
 };
 
 const SCRIPTED_FAILURE =
@@ -190,4 +193,21 @@ function checkBudget({ team: { budget = Infinity }, ledger }: Outcome): string[]
   return answered > budget && !ledger.hasCrashed
     ? [`${answered} model calls exceed the budget of ${budget}`]
     : [];
+}
+
+function checkVotes({ team, ledger }: Outcome): string[] {
+  const decided = ledger.listGiven('run').filter(({ called, value }) => called === 'vote' && value);
+  return decided.flatMap(({ move, value }) => {
+    const { ballots, quorum } = listMoves(team.script).find(({ id }) => id === move) as Vote;
+    const cast = Object.values(ballots).map((ballot) => (ballot === 'Wait.' ? 'wait' : ballot));
+    const { choice } = value as { choice: string };
+    const support = cast.filter((ballot) => ballot === choice).length;
+    // Of three voters with two choices, fewer than two can always be outvoted by the others.
+    const needed = quorum === 'unanimous' ? 3 : 2;
+    return support >= needed ? [] : `The vote ${move} chose ${choice} with the ballots ${cast.join(', ')}`;
+  });
+}
+
+function checkReservations({ reserved, ledger }: Outcome): string[] {
+  return reserved > 0 && !ledger.hasCrashed ? [`${reserved} calls are still reserved`] : [];
 }

@@ -17,6 +17,7 @@ import { World } from './world';
 
 /** Time in ms after which a task counts as hung. */
 const PATIENCE = Number(process.env['CADRE_TEST_PATIENCE'] ?? 300_000);
+const SETTLE_PATIENCE = 60_000;
 
 export interface Stage {
   /** Runs the task of a team to its end. */
@@ -83,7 +84,23 @@ export async function startStage(usesPostgres: boolean): Promise<Stage> {
     running.delete(world);
     const { ledger } = world;
     const saved = ledger.notes.length === 0 ? { set: [], register: [] } : await readKnowledge(id);
-    return { team, task, failure, ledger, saved };
+    const hasAccount = team.budget !== undefined && ledger.modelCalls.length > 0 && !ledger.hasCrashed;
+    return { team, task, failure, ledger, saved, reserved: hasAccount ? await readReserved(id) : 0 };
+  }
+
+  /** Waits for the last reports of the worker to arrive. */
+  async function readReserved(id: string): Promise<number> {
+    const deadline = Date.now() + SETTLE_PATIENCE;
+    for (;;) {
+      const account = (await client.budgets.list()).find(({ task }) => task?.id === id);
+      const calls = account?.rows.find(({ unit }) => unit === 'calls');
+      // The reservations of an ended task count as unseen.
+      const reserved = calls && calls.reserved + calls.unseen;
+      if (reserved === 0) return 0;
+      if (Date.now() < deadline) await delay(500);
+      else if (reserved === undefined) throw new Error(`The task ${id} has no account`);
+      else return reserved;
+    }
   }
 
   async function readKnowledge(id: string): Promise<Outcome['saved']> {

@@ -50,6 +50,8 @@ export interface Vote {
   readonly id: string;
   /** The choice of each voter, or `fails`. */
   readonly ballots: Readonly<Record<string, string>>;
+  /** Present if the vote requires this quorum. */
+  readonly quorum?: 'majority' | 'unanimous';
 }
 
 export const JUST_ANSWERS: Script = { rounds: [], ending: 'answers' };

@@ -7,19 +7,12 @@
  * 3. The limits in `perCall` start again with each recorded call.
  */
 import { ApplicationFailure, CancelledFailure } from '@temporalio/common';
-import { type GivenAnswer, isQuestionFailure } from '../../core/task/questions';
-import { isRefusal } from '../../core/breaker/refusal';
+import { type GivenAnswer } from '../../core/task/questions';
 import { spendingOf } from '../../core/budget/budget';
 import type { Decision } from '../../core/decision';
 import { type Envelope, idempotencyKey } from '../../core/envelope';
 import { failureInfo, toApplicationFailure } from '../../core/failure-info';
-import {
-  CadreError,
-  EARLIER_ATTEMPT,
-  type FailureInfo,
-  isCadreError,
-  isHandedBack,
-} from '../../core/failures';
+import { CadreError, EARLIER_ATTEMPT, isCadreError } from '../../core/failures';
 import { isRecord } from '../../core/json';
 import { outageOf, toDeniedFailure } from '../../core/store-outage';
 import { FAILURES_BEFORE_START } from '../../core/task/compensation-stack';
@@ -68,6 +61,7 @@ import type { JobAccess } from '../job-access';
 import { makeGetterAdder } from '../../util/make-getter-adder';
 import { LATE, within } from '../../util/waiting';
 import { makeRepeatCheck } from './replaced-work';
+import { isWait } from './is-wait';
 
 const withSignal = makeGetterAdder('signal');
 
@@ -578,10 +572,6 @@ export class Attempt {
         void logQuestion({ task: this.scope.task, log: this.scope.log, artifacts }, question),
     });
   }
-}
-
-function isWait(failure: FailureInfo): boolean {
-  return isRefusal(failure) || isHandedBack(failure) || isQuestionFailure(failure);
 }
 
 const NOTHING_KEPT = 'Only an agent that runs a step can write to its knowledge';

@@ -48,6 +48,7 @@ export class AgentCalls {
   private readonly reserved = new Map<string | undefined, boolean>();
   private waits = false;
   private busy = 0;
+  private failure: { readonly error: unknown } | undefined;
   private suspend: () => void = () => undefined;
 
   constructor(
@@ -180,10 +181,15 @@ export class AgentCalls {
     return work;
   }
 
+  /** Ends the attempt with a final `error` instead of suspending it. The next attempt would repeat what has thrown it. */
+  failInsteadOfWaiting(error: unknown): void {
+    this.failure ??= { error };
+  }
+
   /** Resolves to the agent's output, or to {@link SUSPENDED}. Rejects with its error, or with CodeChanged. */
   async untilSuspended(acting: Promise<unknown>): Promise<unknown> {
     const output = await new Promise((resolve, reject) => {
-      this.suspend = () => resolve(SUSPENDED);
+      this.suspend = () => (this.failure ? reject(this.failure.error) : resolve(SUSPENDED));
       acting.then((value) => (this.waits ? undefined : resolve(value)), reject);
     });
     this.checkLogged();

@@ -24,6 +24,8 @@ import { ToolNamer } from './tool-names';
 import { readQuestionState } from './tool-questions';
 import type { ToolRights, ToolWorkspace } from './tool-types';
 import { ConversationTrust } from './trust';
+import { failureInfo } from '../../core/failure-info';
+import { isWait } from '../../activities/attempt/is-wait';
 
 /** A call of an agent. `isTrusted`: true if its result contains no untrusted text. */
 interface StepCall {
@@ -93,6 +95,9 @@ export class ToolRun {
   /** Ends the conversation with `error` before the next model call. */
   end(error: unknown): void {
     this.ended ??= { by: error };
+    // The answer also waits for a step, so the conversation never gets to its next model call.
+    if (this.waiting.size > 0 && isFinalFailure(error))
+      this.attempt.step?.delegation?.failInsteadOfWaiting(error);
   }
 
   /** Must run after each model call, with the tool calls in its answer. `step`: present if it has a transcript. */
@@ -218,4 +223,10 @@ export class ToolRun {
     await setImmediate();
     await Promise.all(this.working);
   }
+}
+
+/** Returns false for an error after which the step continues: one that is retried, a question, a refusal or a handback. */
+function isFinalFailure(error: unknown): boolean {
+  const failure = failureInfo(error);
+  return failure.final === true && !isWait(failure);
 }
