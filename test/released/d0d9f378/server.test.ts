@@ -144,7 +144,8 @@ describe.each(SELECTED)('%s', (store) => {
         .result()
         .then(
           () => 'decided',
-          (error: { type: string }) => error.type,
+          (error: { details: { failed: { failure: { type: string } } } }) =>
+            error.details.failed.failure.type,
         );
       expect(['decided', 'VoteUndecided']).toContain(outcome);
       expect(paid('vote-late').filter((call) => call !== 'owner 1')).toEqual([]);
