@@ -1,14 +1,14 @@
-import type { NativeConnection } from '@temporalio/worker';
 import { researchTeam } from '../../src/research';
 import { lambdaWorker } from '../../src/lambda';
 import { defineTeam } from '../../src';
-import { warnOfOptions } from '../../src/workers/worker-options';
+import { type CadreWorkerOptions, warnOfOptions } from '../../src/workers/worker-options';
 import { agent } from '../support/agents';
 
 const warn = jest.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
 const warnings = () =>
   warn.mock.calls.filter(([, options]) => JSON.stringify(options).includes('NO_ELECTION'));
-const connection = {} as NativeConnection;
+/** The warnings read only the other options. */
+const required = {} as Pick<CadreWorkerOptions, 'connection' | 'artifacts'>;
 const withoutElection = { roles: ['leader', 'agents'], leadership: 'server' } as const;
 const arbiter = agent('arbiter', () => undefined);
 
@@ -17,17 +17,17 @@ process.env['CADRE_LOCAL_FUNCTIONS'] = '1';
 beforeEach(() => void warn.mockClear());
 
 test('no warning appears if the team has chosen its leadership, or has no leader agent of its own', () => {
-  warnOfOptions({ connection, agents: [arbiter], leadership: 'server' }, withoutElection);
+  warnOfOptions({ ...required, agents: [arbiter], leadership: 'server' }, withoutElection);
   warnOfOptions(
-    { connection, agents: [agent('clerk', () => undefined), ...researchTeam()] },
+    { ...required, agents: [agent('clerk', () => undefined), ...researchTeam()] },
     withoutElection,
   );
-  warnOfOptions({ connection, agents: [arbiter] }, { ...withoutElection, leadership: 'elected' });
+  warnOfOptions({ ...required, agents: [arbiter] }, { ...withoutElection, leadership: 'elected' });
   expect(warnings()).toEqual([]);
 });
 
 test('a worker with a version warns that its leader agent has no fencing token', () => {
-  warnOfOptions({ connection, agents: [arbiter] }, withoutElection);
+  warnOfOptions({ ...required, agents: [arbiter] }, withoutElection);
   expect(warnings()).toEqual([
     [expect.stringMatching(/"arbiter".*no fencing token.*versions/), expect.anything()],
   ]);
