@@ -31,6 +31,7 @@ const tools = {
   book: { ...tool, run: () => Promise.reject(new Error('It is full')) },
   pay: { ...tool, approval: true, run: () => effects.push('pay') },
   seat: { ...tool, run: () => effects.push('seat'), compensate: () => void effects.push('cancel') },
+  mail: { ...tool, run: () => effects.push('mail') },
   room: { ...tool, run: fail, compensate: () => undefined },
 };
 const agent = (name: string, more: object = {}) =>
@@ -56,6 +57,15 @@ const script = defineAgent({
 const manager = agent('manager', { agents: [clerk, guide, { agent: lost, onFailure: 'return' }] });
 const desk = agent('desk', { handoffs: [booker] });
 const starter = agent('starter', { agents: [{ agent: clerk, background: true }] });
+const crash = { ...tool, effect: 'read' as const, run: fail };
+const foreman = agent('foreman', { agents: [booker], tools: { crash }, skills: ['book'] });
+const routine = defineAgent({
+  ...code,
+  name: 'routine',
+  input: z.string(),
+  act: (_input, { call }) => call(booker, 'Go.'),
+  skills: ['book'],
+});
 const lead = agent('lead', {
   agents: [
     booker,
@@ -77,7 +87,7 @@ const row = defineTask({ ...common, name: 'row', run: (_input, { call }) => call
 
 let cadre: ServerCadre;
 beforeAll(async () => {
-  const team = defineTeam({ agents: [lead, spare, starter], tasks: [job, row] });
+  const team = defineTeam({ agents: [lead, spare, starter, foreman, routine], tasks: [job, row] });
   cadre = await startServerCadre(team.agents, { tasks: team.tasks });
 });
 afterAll(() => cadre.close());
@@ -109,7 +119,8 @@ async function play(moves: Record<string, Move[]>, body: typeof run = ({ call })
   run = body;
   const task = await cadre.client.start<typeof job>('job', {});
   for await (const event of task.events({ follow: true })) {
-    if (event.type === 'questionAsked') await task.answer(event.step, 'no', { hash: event.hash });
+    if (event.type === 'questionAsked' || event.type === 'approvalRequested')
+      await task.answer(event.step, 'no', { hash: event.hash });
   }
   const result = await task.result().catch((error: unknown) => error);
   const { state } = await cadre.client.temporal.workflow
@@ -220,6 +231,13 @@ describe('a silent delegate', () => {
   test('completes after a handoff and a write', async () => {
     const { result } = await play({ lead: ['desk'], desk: ['transfer_to_booker'], booker: silent('seat') });
     expect(result).toBe(claim('desk', '[booker, working for desk, gave no answer. seat: 1 done.]', ''));
+  });
+
+  test('is not reused for code that replaces its caller, so a person is asked', async () => {
+    const moves = { foreman: ['booker', 'crash'], booker: ['mail', SILENCE] };
+    const { result } = await play(moves, ({ call }) => call(foreman, 'Go.'));
+    expect([result, effects]).toEqual([expect.objectContaining({ type: 'StepFailed' }), ['mail']]);
+    expect(String(result)).toContain('(booker) failed: A person said no');
   });
 
   test.each<[string, Record<string, Move[]>, typeof run | undefined]>([

@@ -164,7 +164,7 @@ export class CallMatcher {
     origin: Pick<CallOrigin, 'place' | 'toolCallId' | 'returnsFailure' | 'remembers'> = {},
   ): MatchedCall {
     const key = hashText(canonicalJson(identity));
-    const record = this.unmatched.get(key)?.shift();
+    const record = this.takeNext(key, origin.place !== undefined);
     if (record !== undefined && !record.spare) return { id: record.id, record };
     const known = record?.id ?? this.correctId(name);
     // The task leaves out the calls of a model that do not fit.
@@ -174,6 +174,13 @@ export class CallMatcher {
     const call = { by: this.caller, key, after: this.results, ...omitUndefined({ untrusted }), ...origin };
     this.added.push({ ...make(id), call });
     return { id };
+  }
+
+  /** Takes the next unrepeated call with `key`. Code gets no report, so it cannot reuse the empty text of a silent agent. */
+  private takeNext(key: string, isFromModel: boolean): CallRecord | undefined {
+    const records = this.unmatched.get(key) ?? [];
+    const index = records.findIndex((record) => isFromModel || !isSilentSpare(record));
+    return index < 0 ? undefined : records.splice(index, 1)[0];
   }
 
   /** Takes the id of the next unrepeated call of that name, if that call is correctable. */
@@ -203,6 +210,10 @@ export class CallMatcher {
 
 export function invalidCall(name: string, field: string, expected: string, got: unknown): CadreError {
   return fieldError('CallInvalid', `${field} of the call of ${name}`, expected, got);
+}
+
+function isSilentSpare({ spare, reports }: CallRecord): boolean {
+  return spare === true && reports?.listed.some(({ silent }) => silent) === true;
 }
 
 function checkCommonOptions(name: string, { trusted, id }: Pick<MapOptions, 'trusted' | 'id'>): void {
