@@ -12,9 +12,12 @@ export async function showMessages(task: TaskHandle, step: string, output: Outpu
   const ofModels = calls.filter(({ kind }) => kind === 'model');
   if (ofModels.length === 0) output.line(`${step} has called no model.`);
   let before: readonly PromptMessage[] = [];
-  for (const [index, { name, try: number, messages }] of ofModels.entries()) {
+  for (const [index, { name, try: number, messages, voter }] of ofModels.entries()) {
     if (index > 0) output.line();
-    output.line(output.paint('bold', `call ${index + 1}: ${name}${number === 1 ? '' : `, try ${number}`}`));
+    const by = voter === undefined ? '' : `, by ${voter}`;
+    output.line(
+      output.paint('bold', `call ${index + 1}: ${name}${by}${number === 1 ? '' : `, try ${number}`}`),
+    );
     if (messages === undefined) output.line('  Its messages were not recorded.');
     const shared = sharedLength(messages ?? [], before);
     if (shared > 0) output.line(`  ${countOf(shared, 'message')} as in call ${index}`);

@@ -4,9 +4,11 @@ import { countOf } from '../core/count-of';
 import { someOf, formatWait } from '../core/delegation/call-format';
 import { assertNever } from '../core/json';
 import type { Suspension } from '../core/task/activity-payloads';
-import type { Resolution } from '../core/task/compensation-stack';
+import type { Resolution, StackEntry } from '../core/task/compensation-stack';
 import type { LoggedTaskEvent } from '../core/task/projection';
 import { IGNORED, RETURNED, UNDECIDED, callsOf, choiceText, isStandIn, notesOf, formatPlan } from './event';
+import { formatWorkReport } from '../core/task/step-notes';
+import type { Replacements } from './replacements';
 import { duration } from './units';
 import { displayAgent, displayMessage, displayStep } from '../core/display-names';
 
@@ -22,13 +24,13 @@ const UNDO_RESOLVED = {
   fail: 'to give up the undo',
 } as const satisfies Record<Resolution, string>;
 
-/** Returns the text of an event, with the usage of models that it reports. */
-export function eventSentence(event: LoggedTaskEvent): string {
-  const text = `${displayMessage(statementOf(event))}${notesOf(event)}`;
+/** Returns the text of an event, with the usage of models that it reports. `replacements` has seen the earlier events. */
+export function eventSentence(event: LoggedTaskEvent, replacements: Replacements): string {
+  const text = `${displayMessage(statementOf(event, replacements))}${notesOf(event)}`;
   return /[.?!…]$/.test(text) ? text : `${text}.`;
 }
 
-function statementOf(event: LoggedTaskEvent): string {
+function statementOf(event: LoggedTaskEvent, replacements: Replacements): string {
   switch (event.type) {
     case 'taskStarted':
       return 'The task started';
@@ -59,7 +61,7 @@ function statementOf(event: LoggedTaskEvent): string {
         ? `The agent recorded ${countOf(event.decisions.value.length, 'decision')}${detail(event.decisions.value.map(({ rationale }) => rationale).join('; '))}`
         : 'The agent recorded its decisions in the artifact store';
     case 'stepCompleted':
-      return 'The step completed';
+      return completionStatement(event, replacements);
     case 'stepFailed':
       return `The step failed: ${event.failure.message}`;
     case 'stepParked':
@@ -154,13 +156,13 @@ function statementOf(event: LoggedTaskEvent): string {
     case 'aggregateFailed':
       return `Collecting the result failed: ${event.failure.message}`;
     case 'compensationScheduled':
-      return `The undo was scheduled${event.outcome === 'completed' ? '' : ', because the step may have had its effect'}`;
+      return `${undoSubject(event, replacements)} was scheduled${event.outcome === 'completed' ? '' : ', because the step may have had its effect'}`;
     case 'compensationStarted':
       return `Attempt ${event.attempt} of the undo started on ${processOf(event.worker)}`;
     case 'compensated':
-      return 'The step was undone';
+      return `${capitalize(replacements.formatWork(event) ?? 'the step')} was undone`;
     case 'compensationFailed':
-      return `The undo failed and needs a person's decision: ${event.failure.message}`;
+      return `${undoSubject(event, replacements)} failed and needs a person's decision: ${event.failure.message}`;
     case 'compensationResolved':
       return `A person chose ${UNDO_RESOLVED[event.how]}${detail(event.note)}`;
     case 'remembered':
@@ -190,6 +192,24 @@ function statementOf(event: LoggedTaskEvent): string {
     default:
       return assertNever(event);
   }
+}
+
+function completionStatement(
+  { step, report }: LoggedTaskEvent & { readonly type: 'stepCompleted' },
+  replacements: Replacements,
+): string {
+  const agent = replacements.formatBy(step);
+  const statement = agent === '' ? 'The step completed' : `The step was completed${agent}`;
+  return report === undefined ? statement : `${statement}, but its agent ${formatWorkReport(report)}`;
+}
+
+function undoSubject(entry: StackEntry, replacements: Replacements): string {
+  const work = replacements.formatWork(entry);
+  return work === undefined ? 'The undo' : `The undo of ${work}`;
+}
+
+function capitalize(text: string): string {
+  return `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
 }
 
 function suspensionStatement({ calls, delivered, unfinished }: Suspension): string {

@@ -10,11 +10,14 @@ import type { Stored } from '../core/stored';
 import { ANSWERS } from '../core/task/approval';
 import { ONWARD, formatChoice, isCodeChanged, shortHash } from '../core/task/details';
 import type { Suspension } from '../core/task/activity-payloads';
+import type { StackEntry } from '../core/task/compensation-stack';
 import { stepActor } from '../core/task/plan';
 import type { ReturnReason } from '../core/task/event';
 import type { LoggedTaskEvent } from '../core/task/projection';
 import { usageIn } from '../core/task/usage';
 import type { Undecided } from '../core/task/vote';
+import { formatWorkReport } from '../core/task/step-notes';
+import { Replacements } from './replacements';
 import { duration } from './units';
 import { formatUsage } from './usage';
 import { someOf, formatRepeat, formatWait } from '../core/delegation/call-format';
@@ -51,6 +54,7 @@ export class EventFormatter {
   private readonly votes = new Set<string>();
   /** The steps of the original task that the calls of a fork may repeat, by call. */
   private readonly repeats = new Map<string, string>();
+  private readonly replacements = new Replacements();
 
   /** `every`: describe each event, not only progress. */
   constructor(
@@ -63,6 +67,7 @@ export class EventFormatter {
    * no line.
    */
   of(event: LoggedTaskEvent): string | undefined {
+    this.replacements.add(event);
     if (event.type === 'voteDecided') this.votes.add(event.step);
     if (event.type === 'decisionsRecorded') this.decisions.set(event.step, event.decisions);
     if (event.type === 'stepSuspended')
@@ -77,7 +82,7 @@ export class EventFormatter {
         if (event.plan.steps[0]?.run === undefined) return formatPlan(event);
         return this.every ? 'its function decides the steps' : undefined;
       case 'stepCompleted':
-        return this.votes.has(event.step) ? undefined : (this.rationale(event.step) ?? 'done');
+        return this.votes.has(event.step) ? undefined : this.formatCompletion(event);
       case 'stepRetried': {
         const times = event.attempts === 1 ? 'once' : `${event.attempts} times`;
         return this.paint('yellow', `tried ${times} before: ${event.failure?.message ?? 'no reason given'}`);
@@ -123,13 +128,15 @@ export class EventFormatter {
         if (event.progressed) return 'has made progress; its attempts and its time limit start again';
         return 'its worker stopped or did not respond; continues on another';
       case 'compensationScheduled':
-        return event.outcome === 'completed' ? 'is being undone' : 'is being undone; its outcome is unknown';
-      case 'compensated':
-        return 'undone';
+        return `${this.formatSubject(event)}is being undone${event.outcome === 'completed' ? '' : '; its outcome is unknown'}`;
+      case 'compensated': {
+        const subject = this.formatSubject(event);
+        return subject === '' ? 'undone' : `${subject}is undone`;
+      }
       case 'compensationFailed':
         return this.paint(
           'red',
-          `cannot be undone: ${event.failure.message}; needs attention${formatChoice(ONWARD)}`,
+          `${this.formatSubject(event)}cannot be undone: ${event.failure.message}; needs attention${formatChoice(ONWARD)}`,
         );
       case 'stepResolved':
       case 'compensationResolved':
@@ -247,6 +254,20 @@ export class EventFormatter {
     if (type === 'aggregated') return `${type} by ${event.by} (term ${event.term})`;
     const brief = this.brief(event);
     return brief === undefined ? type : `${type} ${brief}`;
+  }
+
+  private formatCompletion({ step, report }: LoggedTaskEvent & { readonly type: 'stepCompleted' }): string {
+    const by = this.replacements.formatBy(step);
+    if (report !== undefined) return this.paint('yellow', `done${by}, but ${formatWorkReport(report)}`);
+    const rationale = this.rationale(step);
+    if (rationale === undefined) return `done${by}`;
+    return by === '' ? rationale : `done${by}: ${rationale}`;
+  }
+
+  /** Returns the start of a line about an undo. It is empty if the line's step says all. */
+  private formatSubject(entry: StackEntry): string {
+    const work = this.replacements.formatWork(entry);
+    return work === undefined ? '' : `${work} `;
   }
 
   private rationale(step: string): string | undefined {

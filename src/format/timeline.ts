@@ -37,10 +37,10 @@ export function spanCost({ usage }: TimelineSpan): string {
   return `${tokens.toLocaleString('en-US')} tokens${price}`;
 }
 
-/** Returns how a span has ended. Empty if it completed. Leaves out an error that a nested span shows. */
+/** Returns how a span has ended. Empty if it completed cleanly. Leaves out an error that a nested span shows. */
 export function spanOutcome(span: TimelineSpan): string {
   const { kind, outcome, error, source, children } = span;
-  if (outcome === 'completed') return '';
+  if (outcome === 'completed') return span.note ?? '';
   if (outcome === 'unfinished' && (kind === 'model' || kind === 'tool')) return 'no result';
   if (error === undefined || children.some((child) => child.error && error.endsWith(child.error)))
     return outcome;

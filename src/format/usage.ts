@@ -16,7 +16,7 @@ export function formatUsage(usage: readonly ModelUsage[]): string {
   ].join(', ');
 }
 
-function formatPrice(usage: readonly ModelUsage[]): string {
+export function formatPrice(usage: readonly ModelUsage[]): string {
   const unpriced = usage.filter((row) => row.unpriced === true).length;
   if (unpriced === usage.length) return 'price unknown';
   return unpriced === 0 ? formatCost(usage) : `at least ${dollars(totalOf(usage).microUsd)}`;

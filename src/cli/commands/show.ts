@@ -10,6 +10,7 @@ import { oneLine, truncate } from '../../core/one-line';
 import { shortHash, formatStatus } from '../../core/task/details';
 import { type StepState, type TaskState, isOpen, isUnwinding, stepState } from '../../core/task/state';
 import type { QueueHolder } from '../../core/task/queue';
+import { listResultCompensations } from '../../core/task/replacement';
 import { usageOf } from '../../core/task/usage';
 import { showRow, showRowResult } from '../../features/batch/cli/batch-row';
 import { showBatch } from '../../features/batch/cli/batch-format';
@@ -27,7 +28,8 @@ import { readSubjects, writeQuestions } from '../task/questions';
 import { type Session, openSession } from '../session';
 import { formatUsage } from '../../format/usage';
 import { FAILING_ATTEMPTS } from '../../client/task/stuck-workflow';
-import { stepTable, writeMessages } from '../task/call-lines';
+import { writeMessages } from '../task/call-lines';
+import { type Team, formatTeam, readTeam } from '../task/team-lines';
 import { formatCallResult } from '../../features/workspace/format/call-result';
 import { uncaughtCall } from '../../core/delegation/call-results';
 import { reportFailedHooks } from '../failed-hooks';
@@ -129,7 +131,8 @@ async function showCalls(task: TaskHandle, step: string, output: Output): Promis
   const calls = await task.calls(step);
   output.value({ step, calls });
   if (calls.length === 0) output.line(`${step} has made no calls.`);
-  const rows = calls.map(({ kind, name, try: number, result, usage }) => [
+  const rows = calls.map(({ kind, name, try: number, result, usage, voter }) => [
+    ...(voter === undefined ? [] : [voter]),
     kind,
     name,
     number === 1 ? '' : `try ${number}`,
@@ -200,7 +203,8 @@ async function showTask(session: Session, task: TaskHandle, output: Output): Pro
   ];
   for (const line of table(facts)) output.line(`  ${line}`);
   output.line();
-  for (const line of stepLines(description)) output.line(`  ${line}`);
+  const team = await readTeam(task, state, session.client.artifacts);
+  for (const line of stepLines(description, team, output)) output.line(`  ${line}`);
   writeWorkflowFailure(description, output);
   await warnIfTaskHasNoWorker(session, description, output);
   writeQuestions(description, subjects, output);
@@ -209,7 +213,9 @@ async function showTask(session: Session, task: TaskHandle, output: Output): Pro
   await reportFailedHooks(session.client, task.id, output);
   const { phase } = state;
   if (phase.kind === 'completed' && !state.takenBack) await writeResultHead(task, output);
-  if (state.compensations !== undefined) {
+  // The undo of a replaced agent is a note of its step.
+  const isOnlyReplaced = phase.kind === 'completed' && listResultCompensations(state).length === 0;
+  if (state.compensations !== undefined && !isOnlyReplaced) {
     output.line();
     const undone = state.compensations.filter(({ kind }) => kind === 'undone').length;
     output.line(
@@ -273,14 +279,11 @@ function writeWorkflowFailure(
   output.line(`  → See why: temporal workflow show --workflow-id ${id} --detailed`);
 }
 
-function stepLines({
-  state,
-  pending,
-  events,
-  refusedUntil,
-  sources = {},
-  workflowTaskAttempts = 0,
-}: TaskDescription): string[] {
+function stepLines(
+  { state, pending, events, refusedUntil, sources = {}, workflowTaskAttempts = 0 }: TaskDescription,
+  team: Team,
+  output: Output,
+): string[] {
   const waiting = new Map(pending.map((step) => [step.step, step]));
   if (state.plan === undefined) {
     const planning = waiting.get('plan');
@@ -292,14 +295,17 @@ function stepLines({
       ? ['plan: the leader is asked again in a moment']
       : ['no plan yet: no worker has taken the task; start one with `cadre worker`'];
   }
-  const rows = stepTable(state, (id) => {
+  const stateOf = (id: string): string => {
     const now = stepState(state, id);
     return now.kind === 'refused' && isOpen(state.phase)
       ? formatRefused(now, refusedUntil[id])
       : `${formatStep(now, id, waiting)}${formatAt(waiting.get(id)?.source ?? (Object.hasOwn(sources, id) ? sources[id] : undefined))}`;
-  });
+  };
   const aggregating = waiting.get('aggregate');
-  return [...table(rows), ...(aggregating === undefined ? [] : [`result: ${formatLeader(aggregating)}`])];
+  return [
+    ...formatTeam(team, stateOf, output),
+    ...(aggregating === undefined ? [] : [`result: ${formatLeader(aggregating)}`]),
+  ];
 }
 
 function formatAt(source: string | undefined): string {
@@ -340,7 +346,7 @@ export function formatState(step: StepState): string {
     case 'asking':
       return `asks: ${oneLine(step.question, CELL_MAXIMUM_LENGTH)}`;
     case 'voting':
-      return `voting: ${step.ballots.length} cast`;
+      return `voting: ${step.ballots.length} cast${step.spoiled === 0 ? '' : `, ${step.spoiled} spoiled`}`;
     case 'arbitrating':
       return step.failure === undefined
         ? `undecided (${step.why})`

@@ -18,7 +18,8 @@ import { parsePoint } from '../log/point';
 import { fleetState } from './fleet';
 import { formatState } from './show';
 import { omitUndefined } from '../../core/omit-undefined';
-import { stepTable } from '../task/call-lines';
+import { formatTeam } from '../task/team-lines';
+import { describeTeam } from '../../format/team';
 import { progressOf } from '../../core/task/progress';
 import { displayAgent, displayStep } from '../../core/display-names';
 
@@ -143,6 +144,13 @@ function toJson({ id, moment, outputs, decisions, leader }: Shown): Record<strin
   };
 }
 
+function writeSteps(state: TaskState, output: Output): void {
+  const stateOf = (step: string): string => formatState(stepState(state, step));
+  output.line();
+  for (const line of formatTeam({ state, rows: describeTeam(state) }, stateOf, output))
+    output.line(`  ${line}`);
+}
+
 function writeState({ id, moment, outputs, decisions, leader }: Shown, output: Output): void {
   const { number, time, state } = moment;
   if (number === 0) {
@@ -153,7 +161,7 @@ function writeState({ id, moment, outputs, decisions, leader }: Shown, output: O
   for (const line of table(factsOf(state, { number, time, leader }))) output.line(`  ${line}`);
   const { plan } = state;
   if (plan === undefined) output.line('  no plan yet');
-  else output.table(stepTable(state, (step) => formatState(stepState(state, step))));
+  else writeSteps(state, output);
   const outputRows = [...outputs].map(([step, value]) => [
     displayStep(step),
     formatLoaded(value, CELL_MAXIMUM_LENGTH),

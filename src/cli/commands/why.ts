@@ -9,6 +9,8 @@ import type { LoggedTaskEvent } from '../../core/task/projection';
 import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import { whoOf } from '../../format/event';
 import { eventSentence } from '../../format/event-sentences';
+import { Replacements } from '../../format/replacements';
+import { formatWorkReport } from '../../core/task/step-notes';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import { openLog, writeProblems } from '../log/log-source';
@@ -40,11 +42,14 @@ async function showWhy(
   const opened = await openLog(id, flags);
   try {
     const artifacts = artifactsOf(opened);
-    for (const reason of await opened.log.why(step)) {
+    const reasons = await opened.log.why(step);
+    const replacements = findReplacements(reasons);
+    for (const reason of reasons) {
       output.value(reason);
       if (output.json) continue;
       const stored = storedIn(reason.event);
-      writeReason(reason, stored === undefined ? undefined : await loaded(artifacts, stored), output);
+      const value = stored === undefined ? undefined : await loaded(artifacts, stored);
+      writeReason(reason, value, replacements, output);
     }
     writeProblems(opened.problems(), output);
     return EXIT.done;
@@ -53,21 +58,35 @@ async function showWhy(
   }
 }
 
+function findReplacements(reasons: readonly Reason[]): Replacements {
+  const replacements = new Replacements();
+  for (const { event } of reasons.toSorted((a, b) => a.event.number - b.event.number))
+    replacements.add(event);
+  return replacements;
+}
+
 /** Returns the part of an event that may be in the artifact store. */
 function storedIn(event: LoggedTaskEvent): Stored | undefined {
   if (event.type === 'stepCompleted') return event.output;
   return 'decisions' in event ? event.decisions : undefined;
 }
 
-function writeReason({ event, because, depth }: Reason, value: Loaded | undefined, output: Output): void {
+function writeReason(
+  { event, because, depth }: Reason,
+  value: Loaded | undefined,
+  replacements: Replacements,
+  output: Output,
+): void {
   const indent = '  '.repeat(Math.min(depth, INDENTED_MAXIMUM));
   const from = because.length === 0 ? '' : ` ← ${because.map((number) => `#${number}`).join(', ')}`;
-  const text = oneLine(formatReason(event, value), LINE_MAXIMUM_LENGTH);
+  const text = oneLine(formatReason(event, value, replacements), LINE_MAXIMUM_LENGTH);
   output.line(`${indent}#${event.number}${output.paint('dim', from)}  ${displayStep(whoOf(event))}  ${text}`);
+  if (event.type === 'stepCompleted' && event.report !== undefined)
+    output.line(`${indent}      ${output.paint('yellow', `! ${formatWorkReport(event.report)}`)}`);
   for (const line of decisionLines(event, value)) output.line(`${indent}      ${line}`);
 }
 
-function formatReason(event: LoggedTaskEvent, value: Loaded | undefined): string {
+function formatReason(event: LoggedTaskEvent, value: Loaded | undefined, replacements: Replacements): string {
   const { type } = event;
   if (type === 'taskStarted')
     return event.goal === '' ? 'started by workflow code' : `the goal: ${event.goal}`;
@@ -79,9 +98,10 @@ function formatReason(event: LoggedTaskEvent, value: Loaded | undefined): string
   }
   if (type === 'decisionsRecorded') return `${displayAgent(event.actor)} decided:`;
   if (type === 'stepCompleted' && value !== undefined) {
-    return `output ${formatLoaded(value, LINE_MAXIMUM_LENGTH)}`;
+    const by = replacements.formatBy(event.step);
+    return `output${by === '' ? '' : `${by}:`} ${formatLoaded(value, LINE_MAXIMUM_LENGTH)}`;
   }
-  return eventSentence(event);
+  return eventSentence(event, replacements);
 }
 
 function decisionLines(event: LoggedTaskEvent, value: Loaded | undefined): string[] {

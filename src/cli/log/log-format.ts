@@ -8,6 +8,7 @@ import { type Stored, isArtifactReference } from '../../core/stored';
 import type { LoggedTaskEvent } from '../../core/task/projection';
 import { EventFormatter, whoOf } from '../../format/event';
 import { eventSentence } from '../../format/event-sentences';
+import { Replacements } from '../../format/replacements';
 import type { OpenLog } from './log-source';
 import { type Output, count, size } from '../output';
 import { displayAgent, displayStep } from '../../core/display-names';
@@ -50,10 +51,12 @@ export async function writeEvents(
   isWanted: (event: LoggedTaskEvent) => boolean,
   output: Output,
 ): Promise<void> {
-  const lines = new LogLines(output);
+  const replacements = new Replacements();
+  const lines = new LogLines(output, replacements);
   let [written, all] = [0, 0];
   for await (const event of events) {
     all += 1;
+    replacements.add(event);
     if (!isWanted(event)) continue;
     written += 1;
     output.value(event);
@@ -68,11 +71,14 @@ const COLUMNS = { number: 5, time: 23, cause: 5, event: 5, actor: 12, who: 12 } 
 class LogLines {
   private runId: string | undefined;
 
-  constructor(private readonly output: Output) {}
+  constructor(
+    private readonly output: Output,
+    private readonly replacements: Replacements,
+  ) {}
 
   write(event: LoggedTaskEvent): void {
     const { number, time, cause, eventId, actor, runId } = event;
-    const text = oneLine(eventSentence(event), Infinity);
+    const text = oneLine(eventSentence(event, this.replacements), Infinity);
     if (this.runId === undefined) {
       const names = ['#', 'TIME (UTC)', 'CAUSE', 'EVENT', 'ACTOR', 'STEP', 'WHAT'] as const;
       this.output.line(this.output.paint('dim', line(...names)));

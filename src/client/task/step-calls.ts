@@ -2,7 +2,9 @@
 import { idempotencyKey } from '../../core/envelope';
 import { omitUndefined } from '../../core/omit-undefined';
 import { splitMark } from '../../core/streams/entry';
-import { type TaskState, agentOf, planStep, rootOfStep } from '../../core/task/state';
+import { type TaskState, agentOf, planStep, policyOf, rootOfStep } from '../../core/task/state';
+import { type Vote, ballotStep } from '../../core/task/vote';
+import { fallbackOf } from '../../core/policy';
 import type { ModelUsage } from '../../core/usage';
 import { CallJournal } from '../../storage/call-journal';
 import { mapConcurrently } from '../../util/map-concurrently';
@@ -32,6 +34,8 @@ export interface StepCall {
   readonly duration?: number;
   /** The messages that the model was sent. Present only with the option `messages`. */
   readonly messages?: readonly PromptMessage[];
+  /** The agent that made the call. Present only in a vote, whose calls are listed voter by voter. */
+  readonly voter?: string;
 }
 
 export interface CallsOptions {
@@ -57,8 +61,39 @@ export async function readStepCalls(
   artifacts: ArtifactStore,
   options: ReadOptions = {},
 ): Promise<StepCall[]> {
-  const calls = await readMarkedCalls(state, findStepId(step, state.plan?.steps), artifacts, options);
+  const id = findStepId(step, state.plan?.steps);
+  const vote = planStep(state, id)?.vote;
+  const calls =
+    vote === undefined
+      ? await readMarkedCalls(state, id, artifacts, options)
+      : await readVoterCalls(state, { id, vote }, artifacts, options);
   return calls.map((call) => ('result' in call ? { ...call, result: splitMark(call.result).result } : call));
+}
+
+async function readVoterCalls(
+  state: TaskState,
+  { id, vote }: { readonly id: string; readonly vote: Vote },
+  artifacts: ArtifactStore,
+  options: ReadOptions,
+): Promise<StepCall[]> {
+  const ballots = vote.agents.flatMap((voter, index) =>
+    listWithFallbacks(state, voter).map((agent) => ({ step: ballotStep(id, index + 1), agent })),
+  );
+  const calls = await mapConcurrently(ballots, READ_AT_ONCE, async ({ step, agent }) => {
+    const own = await readMarkedCalls(state, step, artifacts, { ...options, agent });
+    return own.map((call) => ({ ...call, voter: agent }));
+  });
+  return calls.flat();
+}
+
+/** Returns the agents that may have cast the ballot of `voter`. */
+function listWithFallbacks(state: TaskState, voter: string): string[] {
+  const agents = new Set([voter]);
+  for (const agent of agents) {
+    const fallback = fallbackOf(policyOf(state, agent));
+    if (fallback !== undefined) agents.add(fallback);
+  }
+  return [...agents];
 }
 
 /** Returns the same calls with the marks that link their results to the task's stream. */

@@ -1,6 +1,13 @@
 /** The line with which a model learns how its delegate ended. It is the last line of the result, outside the untrusted marks. */
 import { countOf } from '../count-of';
-import { CALL_OUTCOMES, type CallCount, type CutOff, type StepReport, type StepReports } from './work-report';
+import {
+  CALL_OUTCOMES,
+  type CallCount,
+  type CutOff,
+  type StepReport,
+  type StepReports,
+  type WorkReport,
+} from './work-report';
 
 const CUT_OFFS: Readonly<Record<CutOff, string>> = {
   maxSteps: 'stopped at its step limit',
@@ -55,7 +62,13 @@ function formatReport({
   return `[${sentences.join('. ')}.]`;
 }
 
-function formatCount(count: CallCount): string {
+/** Returns how the model of a step has ended, without a subject. */
+export function formatEndings({ cutOff, silent }: WorkReport): string {
+  const facts = [cutOff && CUT_OFFS[cutOff], silent && SILENT].filter((fact) => fact !== undefined);
+  return facts.length === 0 ? UNFINISHED : facts.join(' and ');
+}
+
+export function formatCount(count: CallCount): string {
   const numbers = CALL_OUTCOMES.filter((one) => count[one] !== undefined).map(
     (one) => `${count[one]} ${one}`,
   );

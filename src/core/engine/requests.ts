@@ -167,7 +167,7 @@ export function undoRequest(state: TaskState, { planned, undoes }: StepToUndo, i
   };
 }
 
-export function undoInstruction({ instruction }: Step): string {
+function undoInstruction({ instruction }: Step): string {
   return `undo ${instruction}`.trim();
 }
 

@@ -143,6 +143,7 @@ class Causes {
           this.last(event.step, ['voteDecided'], number),
         ];
       case 'voteDecided':
+      case 'arbitrationFailed':
         return [this.last(event.step, ['arbitrationRequested'], number), ...this.ballots(event.step, number)];
       case 'assigned':
       case 'notAssigned':
@@ -172,7 +173,10 @@ class Causes {
       case 'aggregated':
         return this.finals(number);
       case 'taskCompleted':
-        return this.ofTask.some(({ type }) => type === 'aggregated') ? [] : this.finals(number);
+        return [
+          ...this.undoneReplacements(number),
+          ...(this.ofTask.some(({ type }) => type === 'aggregated') ? [] : this.finals(number)),
+        ];
       case 'taskStarted':
       case 'taskResumed':
       case 'planRequested':
@@ -205,7 +209,6 @@ class Causes {
       case 'ballotWithdrawn':
       case 'voteTimedOut':
       case 'arbitrationRequested':
-      case 'arbitrationFailed':
       case 'aggregateRequested':
       case 'aggregateFailed':
       case 'compensationStarted':
@@ -271,7 +274,16 @@ class Causes {
 
   private ballots(step: string, number: number): LoggedTaskEvent[] {
     const events = this.bySteps.get(step) ?? [];
-    return events.filter((one) => one.type === 'ballotCast' && one.number < number);
+    return events.filter((one) => BALLOTS.includes(one.type) && one.number < number);
+  }
+
+  /** Returns the undos of replaced agents. A task completes only after them. */
+  private undoneReplacements(number: number): LoggedTaskEvent[] {
+    return [...this.bySteps].flatMap(([step, events]) => {
+      const replacement = this.last(step, ['assigned', 'stepFellBack'], number);
+      if (replacement === undefined || !('agent' in replacement)) return [];
+      return events.filter((one) => one.type === 'compensated' && one.agent !== replacement.agent);
+    });
   }
 
   private finals(number: number): (LoggedTaskEvent | undefined)[] {
@@ -352,6 +364,7 @@ const BEFORE_FAILURE: readonly TaskEventType[] = [
   'ballotSpoiled',
   'arbitrationFailed',
 ];
+const BALLOTS: readonly TaskEventType[] = ['ballotCast', 'ballotSpoiled'];
 const MESSAGES: readonly TaskEventType[] = ['messageArrived', 'messageIgnored'];
 const RESULTS: readonly TaskEventType[] = ['stepCompleted', 'stepFailed', 'stepCancelled'];
 const OUTCOMES: readonly TaskEventType[] = [...RESULTS, 'stepScheduled'];

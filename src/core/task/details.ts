@@ -31,6 +31,9 @@ import {
 } from '../delegation/call-format';
 import { formatProgress } from './progress';
 import { hasEnded } from '../delegation/call-tree';
+import { BallotBox } from './ballot-box';
+import { isReplaced } from './replacement';
+import { formatEnding, listStepNotes } from './step-notes';
 import { SAVE_STEP } from './saves';
 import { isTakenBack } from './take-back';
 import { displayMessage, displayStep } from '../display-names';
@@ -45,7 +48,11 @@ const HASH_SHOWN = 12;
  * Returns a task's goal, progress and plan as short Markdown for the Web UI's current details. `id` is the
  * workflow id for the commands that a person can type. Default: the id of the task's first execution.
  */
-export function taskDetails(state: TaskState, id: string = idOf(state)): string {
+export function taskDetails(
+  state: TaskState,
+  id: string = idOf(state),
+  ballots: BallotBox = new BallotBox(),
+): string {
   const steps = inCallOrder(state);
   const progress = formatProgress(state);
   const status = `${formatStatus(state)}${formatLeader(state)}${progress === undefined ? '' : ` · ${progress}`}`;
@@ -53,11 +60,16 @@ export function taskDetails(state: TaskState, id: string = idOf(state)): string 
   if (steps.length > 0) lines.push('', '| step | agent | instruction | state |', '|---|---|---|---|');
   for (const step of shownSteps(state, steps)) {
     const name = step.call === undefined ? step.id : `${step.call.by} → ${step.id}`;
-    const words = `${formatCallState(state, step) ?? formatStep(stepState(state, step.id))}${formatKind(step)}`;
+    const words = `${formatCallState(state, step) ?? formatEnding(state, step.id) ?? formatStep(stepState(state, step.id))}${formatKind(step)}`;
     lines.push(`| ${name} | ${actorOf(state, step)} | ${cell(step.instruction)} | ${words} |`);
   }
   if (steps.length > ROWS_MAXIMUM) lines.push('', `and ${steps.length - ROWS_MAXIMUM} more steps`);
-  lines.push(...compensationLines(state), ...askingLines(state, id), ...messageLines(state, id));
+  lines.push(
+    ...noteLines(state, steps, ballots),
+    ...compensationLines(state),
+    ...askingLines(state, id),
+    ...messageLines(state, id),
+  );
   return [...lines, WEB_UI_END].join('\n');
 }
 
@@ -69,6 +81,20 @@ function shownSteps(state: TaskState, steps: readonly Step[]): Step[] {
   return steps.filter((step) => shown.includes(step));
 }
 
+/** Lists replacements, endings that were not clean, and spoiled ballots. These lines have no text of a model. */
+function noteLines(state: TaskState, steps: readonly Step[], ballots: BallotBox): string[] {
+  const lines = steps.flatMap(({ id }) => {
+    const spoiled = ballots
+      .list(id)
+      .filter((ballot) => ballot.type === 'ballotSpoiled')
+      .map(({ agent, failure }) => `${agent} spoiled its ballot (${failure.type})`);
+    return [...listStepNotes(state, id), ...spoiled].map((note) => `- ${escaped(`${id}: ${note}`)}`);
+  });
+  if (lines.length === 0) return [];
+  const more = lines.length - ROWS_MAXIMUM;
+  return ['', ...lines.slice(0, ROWS_MAXIMUM), ...(more > 0 ? [`- and ${more} more`] : [])];
+}
+
 function messageLines(state: TaskState, id: string): string[] {
   const lines = openWaits(state).flatMap((wait) =>
     wait.message === undefined
@@ -78,12 +104,14 @@ function messageLines(state: TaskState, id: string): string[] {
   return lines.length === 0 ? [] : ['', ...lines.slice(0, ROWS_MAXIMUM)];
 }
 
-function compensationLines({ compensations = [] }: TaskState): string[] {
+function compensationLines(state: TaskState): string[] {
+  const { compensations = [] } = state;
   if (compensations.length === 0) return [];
   const rows = compensations.slice(0, ROWS_MAXIMUM).map((one) => {
     const why =
       one.kind === 'failed' ? cell(one.failure.message) : one.kind === 'skipped' ? cell(one.note) : '';
-    return `| ${one.step} | ${one.agent} | ${one.outcome} | ${one.kind}${why === '' ? '' : `: ${why}`} |`;
+    const agent = isReplaced(state, one) ? `${one.agent} (replaced)` : one.agent;
+    return `| ${one.step} | ${agent} | ${one.outcome} | ${one.kind}${why === '' ? '' : `: ${why}`} |`;
   });
   return ['', '| undone step | agent | outcome | state |', '|---|---|---|---|', ...rows];
 }

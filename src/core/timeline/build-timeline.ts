@@ -2,6 +2,7 @@
 import { isRecord } from '../json';
 import { omitUndefined } from '../omit-undefined';
 import type { LoggedTaskEvent } from '../task/projection';
+import { listStepNotes } from '../task/step-notes';
 import { usageRows } from '../task/usage';
 import { type ModelUsage, addUsage, totalOf } from '../usage';
 import { EventSpans } from './event-spans';
@@ -35,7 +36,11 @@ export function buildTimeline(
     const span = kind === 'act' ? spans.steps.get(step) : undefined;
     if (span !== undefined) span.usage = addUsage(span.usage ?? [], usage);
   }
-  for (const step of spans.steps.values()) nameAttempts(step);
+  for (const [id, step] of spans.steps) {
+    nameAttempts(step);
+    const notes = listStepNotes(spans.state, id);
+    if (notes.length > 0) step.note = notes.join('; ');
+  }
   return finished(spans.task);
 }
 

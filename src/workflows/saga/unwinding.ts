@@ -14,7 +14,6 @@ import {
   type StepToUndo,
   compensateRequest,
   stepToUndo,
-  undoInstruction,
   undoRequest,
   mapRequest,
 } from '../../core/engine/requests';
@@ -37,6 +36,7 @@ import {
 } from '../../core/task/activity-payloads';
 import { undoEvents } from '../../core/task/step-events';
 import { policyOf, undoStep } from '../../core/task/state';
+import { formatUndoSummary } from '../../core/task/step-notes';
 import { callAgent } from '../task/agent-call';
 import type { HumanInput } from '../task/human-input';
 import { handingBackMissed } from '../task/missed-retries';
@@ -199,7 +199,7 @@ function undoByOwnAgent(task: TaskRecord, one: Prepared): Promise<unknown> | und
     heartbeatTimeout: heartbeatTimeoutOf(compensation),
     retry: retryPolicy(compensation.retry, handedBack?.attemptsUsed),
     cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
-    summary: stepSummary({ id: step.id, instruction: undoInstruction(step) }),
+    summary: stepSummary({ id: step.id, instruction: formatUndoSummary(task.state, step, agent) }),
   });
   const request = {
     ...compensateRequest(task.state, one),
@@ -219,7 +219,7 @@ function undoByOtherAgent(task: TaskRecord, agent: string, one: Prepared): Promi
     agent,
     envelope: task.envelope(step.id, 'undo', one.undoes.agent),
     activityId: undoStep(step.id),
-    instruction: undoInstruction(step),
+    instruction: formatUndoSummary(task.state, step, one.undoes.agent),
     request: {
       ...undoRequest(task.state, one, input),
       ...(madeByCode ? { madeByCode } : {}),

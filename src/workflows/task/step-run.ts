@@ -25,6 +25,7 @@ import {
   stepState,
 } from '../../core/task/state';
 import { usageField } from '../../core/usage';
+import { formatActSummary } from '../../core/task/step-notes';
 import { callAgent } from './agent-call';
 import type { HumanInput } from './human-input';
 import { sleepAfterRefusal } from './sleep-after-refusal';
@@ -363,7 +364,7 @@ export class StepRun {
   }
 
   private call(rules: AttemptRules): Promise<ActOutcome> {
-    const { id, instruction } = this.step;
+    const { id } = this.step;
     const agent = this.agent();
     const limit = this.task.clocks.remainingLimit(this.task.state, id, Date.now());
     const step =
@@ -374,7 +375,7 @@ export class StepRun {
       agent,
       envelope: this.task.envelope(id, 'act'),
       activityId: id,
-      instruction,
+      instruction: formatActSummary(this.task.state, this.step),
       request: { ...this.request(), ...rules },
     });
   }

@@ -4,6 +4,7 @@ import { makeEnvelope } from '../../core/engine/requests';
 import { StepClocks } from '../../core/engine/step-clocks';
 import type { Envelope } from '../../core/envelope';
 import { TENANT_MEMO, USAGE_MEMO } from '../../core/names';
+import { BallotBox } from '../../core/task/ballot-box';
 import { taskDetails } from '../../core/task/details';
 import type { TaskEvent } from '../../core/task/event';
 import { TaskFold, restoreStep } from '../../core/task/fold';
@@ -25,7 +26,9 @@ export class TaskRecord {
   /** The start of the task's first run, in ms since 1970. */
   startedAt = workflowInfo().startTime.getTime();
   private fold = new TaskFold();
-  private readonly show = showDetails(() => taskDetails(this.state, workflowInfo().workflowId));
+  /** The ballots of this run. Only the details read them. */
+  private readonly ballots = new BallotBox();
+  private readonly show = showDetails(() => taskDetails(this.state, workflowInfo().workflowId, this.ballots));
 
   /** The current state. The next event may change it in place. To keep a state, take a {@link snapshot}. */
   get state(): TaskState {
@@ -42,6 +45,7 @@ export class TaskRecord {
 
   record(event: TaskEvent): void {
     this.fold.next(event);
+    this.ballots.add(event);
     if (event.type === 'taskResumed' && event.origin.kind === 'continuedAsNew')
       this.startedAt = event.origin.startedAt ?? this.startedAt;
     this.show();

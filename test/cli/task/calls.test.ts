@@ -80,8 +80,8 @@ test('the views of a waiting task show its callers and the ends of its waits', a
   const task = await waiting('open');
   await task.send('other');
   const shown = await printed('show', 'open');
-  expect(shown).toMatch(
-    /\n {2}run +trip +waits for receive, sleep\n {4}lead .*\n {6}lead.flights .*\n {4}cars /,
+  expect(shown.replaceAll(/^ *│.*\n/gm, '')).toMatch(
+    /\n {2}run +trip +waits for receive, sleep.*\n {4}lead .*\n {6}lead.flights .*\n {4}cars /,
   );
   expect(shown).toContain('cadre send open signed DATA\n\n  unread messages: other');
   for (const command of ['state open', 'why open', 'log open --step receive', 'saga show open'])

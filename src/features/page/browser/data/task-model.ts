@@ -5,6 +5,7 @@ import { TaskFold } from '../../../../core/task/fold';
 import type { LoggedTaskEvent } from '../../../../core/task/projection';
 import { INITIAL_TASK_STATE, type TaskState } from '../../../../core/task/state';
 import { eventSentence } from '../../../../format/event-sentences';
+import { Replacements } from '../../../../format/replacements';
 import { whoOf } from '../../../../format/event';
 import type { FeedItem } from '../../api';
 import { PageError, feed } from './call';
@@ -33,12 +34,18 @@ export class TaskModel {
   ended = false;
   error: PageError | undefined;
   private readonly finished = new Set<string>();
+  private readonly replacements = new Replacements();
   private readonly fold = new TaskFold();
   /** States after each {@link STATES_EVERY} events. */
   private readonly states: TaskState[] = [INITIAL_TASK_STATE];
   private cached: { readonly number: number; readonly state: TaskState } | undefined;
 
   constructor(readonly id: string) {}
+
+  /** The state after the last event. The next event may change it in place. */
+  get latest(): TaskState {
+    return this.fold.passing;
+  }
 
   /** Returns the state after the first `number` events. */
   at(number: number): TaskState {
@@ -75,7 +82,8 @@ export class TaskModel {
 
   private addEvent(event: LoggedTaskEvent): void {
     this.events.push(event);
-    this.words.push(eventSentence(event));
+    this.replacements.add(event);
+    this.words.push(eventSentence(event, this.replacements));
     this.fold.next(event);
     if (this.events.length % STATES_EVERY === 0) this.states.push(this.fold.state);
     if (event.type === 'stepCompleted' || event.type === 'stepFailed') this.finish(whoOf(event));

@@ -1,0 +1,69 @@
+/**
+ * Describes what the state of a step does not say: that its model did not end cleanly, or that its agent was replaced.
+ * The texts have only declared names and counts. The command line, the workbench and Temporal's Web UI share them.
+ */
+import { formatCount, formatEndings } from '../delegation/report-line';
+import type { WorkReport } from '../delegation/work-report';
+import { displayAgent } from '../display-names';
+import type { Compensation } from './compensation-stack';
+import type { Step } from './plan';
+import { isOnStack, isReplaced, listReplacedAgents } from './replacement';
+import { type TaskState, assignmentOf, isOpen, stepState } from './state';
+
+export const UNDO_STATES = {
+  running: 'being undone',
+  retry: 'being undone',
+  undone: 'undone',
+  failed: 'cannot be undone',
+  skipped: 'not undone (skipped)',
+} as const satisfies Record<Compensation['kind'], string>;
+
+/** Returns the word that replaces "completed" if the step's model did not finish its work. */
+export function formatEnding(state: TaskState, step: string): string | undefined {
+  const report = readReport(state, step);
+  if (report?.cutOff !== undefined) return 'cut off';
+  return report?.silent ? 'fell silent' : undefined;
+}
+
+/** Returns a text such as `stopped at its step limit (search: 4 done; book: 1 failed)`. */
+export function formatWorkReport(report: WorkReport): string {
+  const counts = report.calls.map(formatCount).join('; ');
+  return counts === '' ? formatEndings(report) : `${formatEndings(report)} (${counts})`;
+}
+
+/** Returns one note per replaced agent of the step, and one for an ending that was not clean. */
+export function listStepNotes(state: TaskState, step: string): string[] {
+  const report = readReport(state, step);
+  const current = assignmentOf(state, step)?.agent;
+  const replacements = listReplacedAgents(state, step).map(
+    ({ agent }) => `${current} replaced ${displayAgent(agent)}${formatReplacedWork(state, step, agent)}`,
+  );
+  return report === undefined ? replacements : [...replacements, formatWorkReport(report)];
+}
+
+/** Returns the text of an attempt's summary in the Web UI. The replacement comes first, because long summaries are cut. */
+export function formatActSummary(state: TaskState, { id, instruction }: Step): string {
+  const replaced = listReplacedAgents(state, id).map(({ agent }) => agent);
+  if (replaced.length === 0) return instruction;
+  return `replaces ${replaced.join(', ')}${instruction === '' ? '' : `: ${instruction}`}`;
+}
+
+/** Returns the same for the compensation of the work that `agent` did in the step. */
+export function formatUndoSummary(state: TaskState, { id, instruction }: Step, agent: string): string {
+  const isEarlier = listReplacedAgents(state, id).some((one) => one.agent === agent);
+  return isEarlier ? `undo the work of the replaced agent ${agent}` : `undo ${instruction}`.trim();
+}
+
+function formatReplacedWork(state: TaskState, step: string, agent: string): string {
+  const undo = state.compensations?.findLast((one) => one.step === step && one.agent === agent);
+  if (undo?.kind === 'failed') return `, whose work ${UNDO_STATES.failed}`;
+  if (undo !== undefined) return `, whose work is ${UNDO_STATES[undo.kind]}`;
+  const isDue =
+    isOpen(state.phase) && isOnStack(state, { step, agent }) && isReplaced(state, { step, agent });
+  return isDue ? ', whose work will be undone' : '';
+}
+
+function readReport(state: TaskState, step: string): WorkReport | undefined {
+  const now = stepState(state, step);
+  return now.kind === 'completed' ? now.report : undefined;
+}
