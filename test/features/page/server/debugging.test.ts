@@ -252,8 +252,8 @@ describe('the page', () => {
   browserTest('leads from the timeline to the messages of a call and the line of an error', async () => {
     const page = await open(server.link('oslo'));
     const call = page.getByRole('region', { name: 'Selected call' });
-    await call.getByText('Take an umbrella.').waitFor();
     await page.getByRole('alert').getByText(at('agent')).waitFor();
+    await page.getByRole('tab', { name: 'Timeline' }).click();
     const timeline = page.getByRole('region', { name: 'Timeline' });
     await timeline.getByRole('button', { name: /^cars/ }).click();
     await page.getByRole('region', { name: 'Step cars' }).getByText(at('agent')).waitFor();
@@ -265,6 +265,7 @@ describe('the page', () => {
       .last()
       .click();
     await call.getByText('try 2').waitFor();
+    await call.getByText('Take an umbrella.').waitFor();
     // The request that got no answer has no number.
     await page.waitForURL(/\?step=guide&call=2$/);
     const sent = panel.getByRole('list', { name: 'Messages sent' });

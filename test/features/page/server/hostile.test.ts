@@ -343,9 +343,13 @@ browserTest(
       // The end of a long output needs a click. A person who approves a text sees all of it.
       const unseen = [await missing(text, approval), await missing(at(text, 40_000), panel)];
       expect([name, ...unseen]).toEqual([name, [], []]);
+      await page.evaluate(`document.querySelector('[role=tab]:nth-child(2)').click()`);
       await page.waitForSelector('.timeline', { state: 'attached' });
       await expectHarmless(page, name);
-      await page.evaluate(`document.querySelector('[role=tab]:nth-child(2)').click()`);
+      await page.evaluate(`document.querySelector('[role=tab]:nth-child(1)').click()`);
+      await page.waitForSelector('.team-list .preview', { state: 'attached' });
+      await expectHarmless(page, name);
+      await page.evaluate(`document.querySelector('[role=tab]:nth-child(3)').click()`);
       await expectHarmless(page, name);
     }
   },

@@ -33,7 +33,9 @@ export function listCalls(step: string, calls: readonly StepCall[]): ListedCall[
   return calls.map((call) => ({
     ...call,
     key: nextKey({ ...call, step }),
-    number: call.kind === 'model' && call.result !== undefined ? ++answered : undefined,
+    // Links and rehearsals cannot name the call of a voter.
+    number:
+      call.kind === 'model' && call.result !== undefined && call.voter === undefined ? ++answered : undefined,
   }));
 }
 

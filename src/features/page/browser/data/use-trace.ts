@@ -2,6 +2,7 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { causingStep } from '../../../../core/source/causing-step';
 import type { TaskState } from '../../../../core/task/state';
+import { isTeamwork } from '../../../../format/team';
 import { type PageError, call } from './call';
 import {
   type ListedCall,
@@ -26,7 +27,7 @@ export interface Trace {
   /** Puts the recorded name of a tool into the id of its step, for display. */
   readonly spell: (step: string) => string;
   readonly error: PageError | undefined;
-  /** The person's selection. Without one, the view follows the last model call. */
+  /** The person's selection. Without one, a team shows its overview, and a single agent its last model call. */
   readonly chosen: Selection | undefined;
   readonly step: string | undefined;
   /** The calls of `step`. Undefined until they are read. */
@@ -43,7 +44,8 @@ export function useTrace({ id, ended }: TaskModel, state: TaskState, live: boole
   const spell = useMemo(() => makeToolSpelling(rows), [rows]);
   const [chosen, select] = useState(readAddress);
   const [held, setHeld] = useState<string>();
-  const { step } = chosen ?? { step: live ? (held ?? chooseFirstStep(rows, causingStep(state))) : undefined };
+  const first = isTeamwork(state) ? undefined : chooseFirstStep(rows, causingStep(state));
+  const { step } = chosen ?? { step: live ? (held ?? first) : undefined };
 
   const read = usePolled(
     async () => (step === undefined ? [] : listCalls(step, await call('calls', { id, step }))),

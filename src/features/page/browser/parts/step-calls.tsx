@@ -105,9 +105,10 @@ export function CallList({
   );
 }
 
-function describeCall({ try: number, result, usage, duration: ms }: StepCall): string[] {
+function describeCall({ try: number, result, usage, duration: ms, voter }: StepCall): string[] {
   const failed = isRecord(result) && result['error'] !== undefined;
   return [
+    ...(voter === undefined ? [] : [`by ${voter}`]),
     ...(number > 1 ? [`try ${number}`] : []),
     ...(result === undefined ? ['no result'] : failed ? ['failed'] : []),
     ...(isRecord(result) && isStoredFolder(result['workspaceBefore']) ? ['changed files'] : []),

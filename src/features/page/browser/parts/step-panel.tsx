@@ -24,6 +24,7 @@ import { causingStep } from '../../../../core/source/causing-step';
 import { lastSource } from '../../../../core/source/error-source';
 import { lastCharacters } from '../../../../core/one-line';
 import type { Trace } from '../data/use-trace';
+import { listStepNotes } from '../../../../core/task/step-notes';
 import { CallList, SelectedCall } from './step-calls';
 import { displayAgent, displayMessage, displayStep } from '../../../../core/display-names';
 
@@ -70,6 +71,11 @@ export function StepPanel({ model, state, step, trace, live, onTry }: StepPanelP
         </button>
       </header>
       {planned !== undefined && <p class="instruction">{planned.instruction}</p>}
+      {listStepNotes(state, step).map((note) => (
+        <p key={note} class="caution">
+          {note}
+        </p>
+      ))}
       {pending !== undefined && <Attempt pending={pending} />}
       {said.map(([id, { text, agent }]) => (
         <Saying key={id} text={text} agent={displayAgent(agent)} />

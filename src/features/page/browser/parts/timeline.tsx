@@ -139,7 +139,10 @@ function Row({ task, name, span, depth, scale: { began, length, now } }: RowProp
       <span class="took">{spanDuration(span, now)}</span>
       <span class="spent">{spanCost(span)}</span>
       {note !== '' && (
-        <span class={note === outcome ? 'spoken' : 'why'} style={indent}>
+        <span
+          class={note === outcome ? 'spoken' : `why ${outcome === 'completed' ? 'caution' : ''}`}
+          style={indent}
+        >
           {truncate(note, OUTCOME_MAXIMUM_LENGTH)}
         </span>
       )}

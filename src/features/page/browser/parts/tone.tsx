@@ -8,15 +8,17 @@ import { callStep } from '../../../../core/delegation/call-tree';
 import { localTime } from '../data/local-time';
 import { formatUndo } from '../../../../format/undo';
 import { isTakenBack } from '../../../../core/task/take-back';
+import { formatEnding } from '../../../../core/task/step-notes';
 import { isReplaced } from '../../../../core/task/replacement';
 
-export type Tone = 'idle' | 'busy' | 'asks' | 'done' | 'bad' | 'undone' | 'stopped';
+export type Tone = 'idle' | 'busy' | 'asks' | 'done' | 'partial' | 'bad' | 'undone' | 'stopped';
 
 const SIGNS: Readonly<Record<Tone, string>> = {
   idle: '○',
   busy: '◐',
   asks: '?',
   done: '✓',
+  partial: '!',
   bad: '✕',
   undone: '↶',
   stopped: '–',
@@ -118,6 +120,8 @@ export function stepLook(state: TaskState, step: string): { tone: Tone; text: st
   if (undoing?.kind === 'failed') return { tone: 'asks', text: 'cannot be undone' };
   const now = state.steps[step] ?? { kind: 'waiting' };
   if (now.kind === 'completed' && now.skipped !== undefined) return { tone: 'stopped', text: 'skipped' };
+  const ending = formatEnding(state, step);
+  if (ending !== undefined) return { tone: 'partial', text: ending };
   const [tone, text] = STEPS[now.kind];
   if (now.kind === 'refused') return { tone, text: `waits for ${waitsFor(now)}` };
   const planned = callStep(state, step) ?? (now.kind === 'suspended' ? planStep(state, step) : undefined);

@@ -35,6 +35,8 @@ import { isTurn } from '../../../../core/thread/turn-of-task';
 import { UndoList } from '../parts/undo-list';
 import { openWaits } from '../../../../core/delegation/call-format';
 import { MessageCard } from '../parts/message-card';
+import { TeamList } from '../parts/team-list';
+import { isTeamwork } from '../../../../format/team';
 import { Timeline } from '../parts/timeline';
 import { UndoButton } from '../parts/undo-button';
 import { Link } from '../parts/link';
@@ -43,7 +45,7 @@ import { useTrace } from '../data/use-trace';
 import { TryDialog } from '../try/try-dialog';
 import { omitUndefined } from '../../../../core/omit-undefined';
 
-const TABS = { timeline: 'Timeline', log: 'Log', undo: 'Undo', compare: 'Compare' } as const;
+const TABS = { team: 'Agents', timeline: 'Timeline', log: 'Log', undo: 'Undo', compare: 'Compare' } as const;
 type Tab = keyof typeof TABS;
 
 interface TaskViewProps {
@@ -54,13 +56,15 @@ interface TaskViewProps {
 export function TaskView({ id, facts }: TaskViewProps): JSX.Element {
   const model = useTask(id);
   const [at, setAt] = useState<number>();
-  const [tab, setTab] = useState<Tab>('timeline');
+  const [chosenTab, setTab] = useState<Tab>();
   const [wantsGraph, setWantsGraph] = useState<boolean>();
   const [tried, setTried] = useState<CallRef>();
   const shown = Math.min(at ?? model.events.length, model.events.length);
   const live = at === undefined;
   const state = model.at(shown);
   const trace = useTrace(model, state, live);
+  // The slider must not change the tab, so the latest state decides.
+  const tab = chosenTab ?? (isTeamwork(model.latest) ? 'team' : 'timeline');
   if (model.events.length === 0) {
     if (model.error !== undefined) return <Failure failure={model.error} />;
     return <p class="faint">Reading the log of {id}…</p>;
@@ -122,7 +126,9 @@ export function TaskView({ id, facts }: TaskViewProps): JSX.Element {
               <input type="checkbox" checked={showsGraph} onChange={() => setWantsGraph(!showsGraph)} /> Graph
             </label>
           </div>
-          <div role="tabpanel" tabIndex={0}>
+          {/* The first delegate of a running task must not change the tab that a person uses. */}
+          <div role="tabpanel" tabIndex={0} onFocusIn={() => setTab(tab)}>
+            {tab === 'team' && <TeamList model={model} at={shown} trace={trace} />}
             {tab === 'log' && (
               <LogList
                 events={model.events}
