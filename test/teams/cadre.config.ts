@@ -47,8 +47,8 @@ function fail(message: string): never {
   throw ApplicationFailure.nonRetryable(message, 'Scripted');
 }
 
-function cancel({ action }: { readonly action: string }, { task }: Context): Promise<unknown> {
-  return report(task, { type: 'cancel', key: action });
+async function cancel({ action }: { readonly action: string }, { task }: Context): Promise<void> {
+  await report(task, { type: 'cancel', key: action });
 }
 
 /** Writes to a set, and to a register that keeps concurrent values. */

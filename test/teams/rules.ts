@@ -202,7 +202,7 @@ function checkVotes({ team, ledger }: Outcome): string[] {
     const cast = Object.values(ballots).map((ballot) => (ballot === 'Wait.' ? 'wait' : ballot));
     const { choice } = value as { choice: string };
     const support = cast.filter((ballot) => ballot === choice).length;
-    // Of three voters with two choices, fewer than two can always be outvoted by the others.
+    // With three voters, the other two could always outvote a single ballot.
     const needed = quorum === 'unanimous' ? 3 : 2;
     return support >= needed ? [] : `The vote ${move} chose ${choice} with the ballots ${cast.join(', ')}`;
   });

@@ -16,7 +16,7 @@ const arbiter = agent('arbiter', () => undefined);
 process.env['CADRE_LOCAL_FUNCTIONS'] = '1';
 beforeEach(() => void warn.mockClear());
 
-test('no warning appears if the team has chosen its leadership, or has no leader agent of its own', () => {
+test("no warning appears if the team has chosen its leadership, or has only the research team's planner", () => {
   warnOfOptions({ ...required, agents: [arbiter], leadership: 'server' }, withoutElection);
   warnOfOptions(
     { ...required, agents: [agent('clerk', () => undefined), ...researchTeam()] },

@@ -28,7 +28,7 @@ function warnIfShadowed(caller: AnyAgent, delegate: AnyAgent, member: AnyAgent |
   // A copy with other settings, such as a pool, is still the same agent. A tool's step follows its agent.
   if (member === undefined || member.act === delegate.act || isToolAgent(delegate)) return;
   warnOnce(
-    `Two different agents are named "${delegate.name}", so "${caller.name}" calls the one in \`agents\` of the team instead of its own. Rename one of them. To hand a conversation back, write the name in \`handoffs\``,
+    `Two different agents are named "${delegate.name}", so "${caller.name}" calls the one in \`agents\` of the team instead of the one that it lists. Rename one of them. To hand a conversation back, write the name in \`handoffs\``,
     'CADRE_SAME_NAME',
   );
 }

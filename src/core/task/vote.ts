@@ -155,7 +155,7 @@ export function dependsOnAbsent(voters: number, cast: readonly CastBallot[]): bo
   if (winner === undefined) return true;
   const everyone = Array.from({ length: voters }, (_, index) => index + 1);
   const absent = everyone.filter((voter) => !ballots.some((ballot) => ballot.voter === voter));
-  // A list that contains the winner stands for a choice that has no ballot yet.
+  // A list that contains the winner represents a choice that has no ballot yet.
   const rivals = [...others.map(({ choice }) => choice), [winner.choice]];
   return rivals.some((choice) => {
     const [best] = tallyOf([...ballots, ...absent.map((voter) => ({ voter, agent: '', choice }))]);
