@@ -25,11 +25,36 @@ const release = defineTask({
   input: z.object({ seats: z.string(), options: z.custom<VoteCallOptions>() }),
   run: ({ seats, options }, { call }) => call(voters, seats, options),
 });
+let doubterCalls = 0;
+/** Its first call opens its breaker. Its fallback is another voter. */
+const doubter = defineAgent({
+  name: 'doubter',
+  description: 'Votes',
+  input: z.string(),
+  output: z.string(),
+  policy: {
+    breaker: { minimumCalls: 1, cooldown: '1 second' },
+    onOpen: { fallback: 'voter-0' },
+    retry: { initialInterval: 10 },
+  },
+  act() {
+    doubterCalls += 1;
+    if (doubterCalls === 1) throw Object.assign(new Error('It is down'), { status: 503 });
+    return 'wait';
+  },
+});
+const pair = defineTask({
+  name: 'pair',
+  description: 'Votes',
+  input: z.string(),
+  run: (seats, { call }) =>
+    call([doubter, ...voters.slice(0, 1)], seats, { quorum: 'unanimous', requireQuorum: true }),
+});
 
 const warn = jest.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
 let cadre: ServerCadre;
 beforeAll(async () => {
-  const team = defineTeam({ agents: voters, tasks: [release] });
+  const team = defineTeam({ agents: [...voters, doubter], tasks: [release, pair] });
   cadre = await startServerCadre(team.agents, { tasks: team.tasks });
 });
 afterAll(() => cadre.close());
@@ -55,6 +80,11 @@ test('a vote fails if it misses a required quorum', async () => {
     undecided('needs 4 equal ballots of 5 (twoThirds), and got: 3 for "ship", 2 for "wait"'),
   );
   expect(warn).not.toHaveBeenCalledWith(expect.anything(), { code: 'CADRE_QUORUM_NOT_REQUIRED' });
+});
+
+test('a voter does not complete a required quorum as the fallback of another voter', async () => {
+  const task = await cadre.client.start<typeof pair>('pair', 's');
+  await expect(task.result()).rejects.toMatchObject(undecided('1 for "wait", 1 for "ship"'));
 });
 
 test('a quorum that is not required leaves the decision to the most ballots, and warns once', async () => {

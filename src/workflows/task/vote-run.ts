@@ -42,6 +42,8 @@ export class VoteRun {
   private readonly waitingForStore = new Set<number>();
   /** The first budget that kept a voter from answering. */
   private short: FailureInfo['short'];
+  /** The listed voter for which each fallback was asked, in a vote that requires its quorum. */
+  private readonly standsInFor = new Map<string, string | undefined>();
 
   constructor(
     private readonly task: TaskRecord,
@@ -122,13 +124,13 @@ export class VoteRun {
   }
 
   /**
-   * Asks the fallback agent if there is one. Otherwise waits for the breaker and asks the same agent again.
+   * Asks the fallback agent if one may vote. Otherwise waits for the breaker and asks the same agent again.
    */
   private async heldBallot(agent: string, voter: number, refusal: Refusal): Promise<void> {
     const { why } = refusal;
     const onOpen = chooseOnOpen(this.task.state, agent, { why });
     const open = (): boolean => this.kind() === 'voting' && !CancellationScope.current().consideredCancelled;
-    if (typeof onOpen === 'object' && policyOf(this.task.state, onOpen.fallback) !== undefined) {
+    if (typeof onOpen === 'object' && this.admitFallback(onOpen.fallback, voter)) {
       if (open()) return this.ballot(onOpen.fallback, voter);
     } else {
       if (Object.values<string>(STORES).includes(refusal.breaker)) {
@@ -139,6 +141,17 @@ export class VoteRun {
       if (open()) return this.ballot(agent, voter, afterRefusal(refusal));
     }
     this.closed += 1;
+  }
+
+  /** Returns true if `fallback` may cast the voter's ballot. In a required quorum, no agent counts for two listed agents. */
+  private admitFallback(fallback: string, voter: number): boolean {
+    if (policyOf(this.task.state, fallback) === undefined) return false;
+    const { agents, requireQuorum } = this.step.vote;
+    if (requireQuorum !== true) return true;
+    const listed = agents[voter - 1];
+    if (agents.includes(fallback)) return fallback === listed;
+    if (!this.standsInFor.has(fallback)) this.standsInFor.set(fallback, listed);
+    return this.standsInFor.get(fallback) === listed;
   }
 
   /** Time that a voter loses to a store or to a lost worker must not decide the vote. */
