@@ -147,7 +147,7 @@ test('a step that another agent takes over keeps the calls of both', () => {
     [60, { type: 'stepCompleted', step: 'a', output, usage: [ONE_CALL] }],
   ];
   expect(lines(events, [call(15, 1), call(45, 1, 'y')]).slice(1)).toEqual([
-    ' a (y) 10+50 3×',
+    ' a (y) 10+50 3× y replaced x',
     '  attempt 1 (x) 10+20 1× failed: sold out',
     '   model m 15+5 1×',
     '  look for another agent 30+10 1×',
