@@ -20,6 +20,12 @@ export interface SeenAttempt {
   isExempt: boolean;
 }
 
+/** Returns the idempotency key in the id of an effect, without the part that only the replacement has. */
+function sharedKeyOf(id: string): string {
+  const [key = ''] = id.split(' ');
+  return key.replace('~backup/', '/');
+}
+
 export class World {
   readonly violations: string[] = [];
   /** Ids of the effects whose agents have returned an output, with the outputs of their delegates. */
@@ -108,7 +114,8 @@ export class World {
     this.check(step.effect === 'keyed' || before?.resolutions !== resolutions, `Effect twice: ${id}`);
     this.check(!this.undone.has(id), `Effect after its compensation: ${id}`);
     for (const need of needs) this.check(this.effects.has(need), `Effect on top of a missing one: ${id}`);
-    const twin = this.effectsOf([step]).find((one) => one.id.split(' ')[0] !== id.split(' ')[0]);
+    // A replacement has its own key, and the failed agent's effect stays until the row ends.
+    const twin = this.effectsOf([step]).find((one) => sharedKeyOf(one.id) !== sharedKeyOf(id));
     this.check(twin === undefined, `Effect twice, under two keys: ${id}`);
     this.effects.set(id, effect);
   }
@@ -146,6 +153,8 @@ export class World {
       const effect = this.effectsOf([step]).find(({ id }) => id === outputs[index]);
       const delegated = effect && this.succeeded.get(effect.id);
       this.check(delegated !== undefined, `Success reported without a step: ${step.id}`);
+      for (const { id } of this.effectsOf([step]))
+        this.check(id === effect?.id, `Effect of a replaced agent not undone: ${id}`);
       return [step, ...this.checkOutputs(step.delegates, delegated ?? [])];
     });
   }

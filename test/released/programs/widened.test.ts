@@ -11,6 +11,7 @@ const COMPILER = join(RELEASED, '../../node_modules/typescript/bin/tsc');
 const EARLIER = ['0.1.0', 'f890a82', 'abab908d', '9ef85176'];
 
 const folder = TemporaryFolder.ofEachTest();
+beforeEach(() => folder.install('@types'));
 
 /** Returns the widened fields of all types that the release's types.ts compares, and other errors of the compiler. */
 function listWidened(release: string): string[] {
@@ -24,7 +25,6 @@ function listWidened(release: string): string[] {
     'declare function check<Names>(fields: { [Name in Names & string]: true }): void;',
     ...[...types].map((type) => `check<Widened<released.${type}, ${type}>>({}); // ${type}`),
   ];
-  folder.install('@types');
   const options = '--strict --noEmit --skipLibCheck --module nodenext --types node'.split(' ');
   const program = folder.write('program.ts', lines.join('\n'));
   const { stdout, stderr, signal } = spawnSync(process.execPath, [COMPILER, ...options, program], {
