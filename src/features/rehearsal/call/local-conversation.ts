@@ -29,9 +29,10 @@ export function openLocalConversation(
   makeContext: () => AgentContext,
 ): Promise<LocalConversation> {
   const { local, step, change, model } = call;
-  const ofAgent = opened.get(local) ?? new WeakMap<StepRecord, Recent<string, LocalConversation>>();
+  const ofAgent =
+    opened.get(local.definition) ?? new WeakMap<StepRecord, Recent<string, LocalConversation>>();
   const ofStep = ofAgent.get(step) ?? new Recent<string, LocalConversation>(CHANGES_KEPT);
-  opened.set(local, ofAgent.set(step, ofStep));
+  opened.set(local.definition, ofAgent.set(step, ofStep));
   return ofStep.read(JSON.stringify([change, modelName(model)]), async () => ({
     ...(await runAtRecordedTime(
       await step.readResult('instructions', call.call.entry),
