@@ -219,7 +219,8 @@ test('the default time limit of a vote starts again while its voters wait for th
   expect(await task.result()).toMatchObject({ vote: { choice: 'yes', by: 'quorum' } });
   const { events } = await cadre.client.temporal.workflow.getHandle(task.id).fetchHistory();
   const timers = events?.map((one) => Number(one.timerStartedEventAttributes?.startToFireTimeout?.seconds));
-  expect(timers?.filter((seconds) => seconds === 60).length).toBeGreaterThan(1);
+  // The limit is the voters' default `startToClose`.
+  expect(timers?.filter((seconds) => seconds === 120).length).toBeGreaterThan(1);
 });
 
 test('the results of a batch wait for the store', async () => {
