@@ -210,6 +210,13 @@ describe('bubblewrap', () => {
     expect(seen[6]).not.toMatch(/small|sleep/);
   });
 
+  bubblewrapTest('ends a background job that is starting processes when its command ends', async () => {
+    const start = 'for i in {1..25}; do sleep 1000 & done';
+    const commands = Array<string>(8).fill(`${start}; (${start}) & (${start}) & echo started`);
+    const { seen } = await run(commands.map((command, index) => `${command} ${index}`));
+    expect(seen).toEqual(commands.map(() => has('Exit code 0')));
+  });
+
   test.each(['/tmp', '/tmp/node', '/opt/../tmp/a/', '/workspace/a', '/dev/shm/a', '/'])(
     'refuses %s in `programs`',
     (path) => {

@@ -110,11 +110,20 @@ function cannotRun(reason: string): CadreError {
   return new CadreError('ConfigInvalid', `The sandbox bubblewrap cannot run on this worker: ${reason}`);
 }
 
-/** Node's pipes are sockets, which /dev/stdout cannot open. So `cat` passes the output on, and outlives all others. */
+/**
+ * Node's pipes are sockets, which /dev/stdout cannot open. So `cat` passes the output on, and outlives all others. A
+ * background job can start a process after the listing of /proc, so the shell lists it again until none is left.
+ */
 function makeFirstProcess(limits: string): string {
   return `exec 5> >(exec cat); cat=$!
     prlimit ${limits} bash /command >&5 2>&5 5>&-; code=$?
-    for one in /proc/[0-9]*; do case \${one#/proc/} in 1 | $cat) ;; *) kill -9 \${one#/proc/} 2>&- ;; esac; done
+    found=yes
+    while [ $found = yes ]; do
+      found=no
+      for one in /proc/[0-9]*; do
+        case \${one#/proc/} in 1 | $cat) ;; *) found=yes; kill -9 \${one#/proc/} 2>&- ;; esac
+      done
+    done
     exec 5>&-; wait $cat; exit $code`;
 }
 
