@@ -16,10 +16,11 @@ function lines(
   timed: readonly Timed[],
   calls: readonly TimelineCall[] = [],
   steps: Step[] = [step('a', 'x')],
+  policies = {},
 ): string[] {
   const start: Timed[] = [
     [0, { type: 'taskStarted', root: 'r', goal: 'g' }],
-    [0, { type: 'planned', plan: { steps }, policies: {}, by: 'caller', term: 0 }],
+    [0, { type: 'planned', plan: { steps }, policies, by: 'caller', term: 0 }],
   ];
   const events = [...start, ...timed].map(([time, event], index) => ({
     ...event,
@@ -89,6 +90,45 @@ test('a running step, or a row, shows the retries that its calls reveal', () => 
     '  attempt 2 (x) 50+? 1× running',
     '   model m 50+5 1×',
     '   model m 60+? running',
+  ]);
+});
+
+test.each([
+  ['start again at 1', ['maximumAttempts'], 1],
+  ['continue under a limit of the user', [], 2],
+])('calls after a crash keep their order if the numbers of attempts %s', (_how, perCall, next) => {
+  const events: Timed[] = [
+    scheduled(10),
+    [100, { type: 'stepRetried', step: 'a', attempts: 1, failure }],
+    started(100, 2),
+    [120, { type: 'stepHandedBack', step: 'a', progressed: true }],
+    scheduled(130),
+    started(130),
+    [160, { type: 'stepCompleted', step: 'a', output }],
+  ];
+  // The clock of the last worker is behind.
+  const calls = [call(20, 1), call(105, 2), call(128, next), call(140, next)];
+  expect(lines(events, calls, undefined, { x: { perCall } }).slice(2)).toEqual([
+    '  attempt 1 (x) 10+90 1× failed: sold out',
+    '   model m 20+5 1×',
+    '  attempt 2 (x) 100+20 1× unfinished',
+    '   model m 105+5 1×',
+    '  attempt 2, continued (x) 130+30 2×',
+    '   model m 128+5 1×',
+    '   model m 140+5 1×',
+  ]);
+});
+
+test('the calls of a row keep their order if the numbers of attempts start again', () => {
+  const calls = [call(20, 1), call(50, 2), call(60, 1), call(70, 2)];
+  expect(lines([scheduled(10)], calls).slice(2)).toEqual([
+    '  attempt 1 (x) 10+40 1× failed',
+    '   model m 20+5 1×',
+    '  attempt 2 (x) 50+20 2× failed',
+    '   model m 50+5 1×',
+    '   model m 60+5 1×',
+    '  attempt 3 (x) 70+? 1× running',
+    '   model m 70+5 1×',
   ]);
 });
 

@@ -61,22 +61,27 @@ function addCall(step: DraftSpan, call: TimelineCall): void {
   });
 }
 
-/** Returns the span of the attempt that made `call`. Times decide only between spans of the same attempt. */
-function attemptOf(step: DraftSpan, { agent, attempt, startedAt = 0 }: TimelineCall): DraftSpan {
-  if (attempt === undefined) return step;
-  const matching = step.children.filter(
-    ({ attempts: [first, last] = [0, 0], agent: of }) => of === agent && first <= attempt && attempt <= last,
+/** Returns the span of the attempt that made `call`. Times decide only between spans with its recorded number. */
+function attemptOf(step: DraftSpan, { agent, attempt: recorded, startedAt = 0 }: TimelineCall): DraftSpan {
+  if (recorded === undefined) return step;
+  const spans = step.children.filter((one) => one.attempts !== undefined && one.agent === agent);
+  noteRestart(spans, recorded, startedAt);
+  const matching = spans.filter(
+    ({ attempts: [first, last] = [0, 0], offset = 0 }) =>
+      first <= recorded + offset && recorded + offset <= last,
   );
-  const span = matching.findLast((one) => (one.startedAt ?? 0) <= startedAt) ?? matching[0];
+  const nearest = Math.min(...matching.map((one) => measureDistance(one, startedAt)));
+  const span = matching.findLast((one) => measureDistance(one, startedAt) === nearest);
   if (span?.attempts === undefined) return step;
   const [first, last] = span.attempts;
+  const attempt = recorded + (span.offset ?? 0);
   if (last !== Infinity || first === attempt) return span;
   // No event reports this retry, so the first call of the attempt marks its start.
   const since = span.startedAt ?? startedAt;
   const earlier: DraftSpan = {
     kind: 'attempt',
     name: '',
-    ...omitUndefined({ step: span.step }),
+    ...omitUndefined({ step: span.step, offset: span.offset }),
     agent,
     outcome: 'failed',
     startedAt: since,
@@ -90,6 +95,19 @@ function attemptOf(step: DraftSpan, { agent, attempt, startedAt = 0 }: TimelineC
   Object.assign(span, { startedAt, attempts: [attempt, Infinity], children: [] });
   step.children.splice(step.children.indexOf(span), 0, earlier);
   return span;
+}
+
+/** A row has no event for the restart of its attempt numbers, so the first call with a lower number marks it. */
+function noteRestart(spans: readonly DraftSpan[], recorded: number, time: number): void {
+  const current = spans.findLast(({ startedAt = 0 }) => startedAt <= time);
+  const [first, last] = current?.attempts ?? [0, 0];
+  if (current !== undefined && last === Infinity)
+    current.offset = Math.max(current.offset ?? 0, first - recorded);
+}
+
+/** Returns the time in ms between `time` and the span. The clocks of the server and of a worker may differ. */
+function measureDistance({ startedAt = 0, duration = Infinity }: DraftSpan, time: number): number {
+  return Math.max(0, startedAt - time, time - (startedAt + duration));
 }
 
 /** Names the attempts of a step. A step without a retry has its calls directly below it. */
@@ -108,7 +126,12 @@ function nameAttempts(step: DraftSpan): void {
   }
 }
 
-function finished({ attempts: _attempts, usage: reported = [], ...draft }: DraftSpan): TimelineSpan {
+function finished({
+  attempts: _attempts,
+  offset: _offset,
+  usage: reported = [],
+  ...draft
+}: DraftSpan): TimelineSpan {
   const since = draft.startedAt ?? 0;
   const children = draft.children
     .map(finished)

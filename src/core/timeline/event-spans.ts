@@ -7,7 +7,7 @@ import { omitUndefined } from '../omit-undefined';
 import type { SourceField } from '../source/error-source';
 import { TaskFold } from '../task/fold';
 import type { LoggedTaskEvent } from '../task/projection';
-import { type TaskState, agentOf, planStep, stepState } from '../task/state';
+import { type TaskState, agentOf, planStep, policyOf, stepState } from '../task/state';
 import { usageIn } from '../task/usage';
 import { ballotStep } from '../task/vote';
 import type { DraftSpan } from './span';
@@ -28,6 +28,8 @@ interface Progress {
   used: number;
   /** Number of the last attempt. */
   attempt: number;
+  /** See `DraftSpan`. */
+  offset: number;
 }
 
 export class EventSpans {
@@ -132,14 +134,14 @@ export class EventSpans {
     else if (event.type === 'stepRetried') this.retry(event);
     else if (event.type === 'stepSuspended' || event.type === 'questionAsked')
       this.finish(`attempt ${event.step}`, event, 'completed');
-    else if (event.type === 'stepHandedBack') this.finish(`attempt ${event.step}`, event, 'unfinished');
+    else if (event.type === 'stepHandedBack') this.handBack(event);
     else if (event.type === 'stepRefused' || event.type === 'stepFellBack')
       this.finish(`attempt ${event.step}`, event, 'unfinished');
   }
 
   private schedule({ step, agent, time }: EventOf<'stepScheduled'>): void {
-    const attempt = this.progress.get(step)?.attempt ?? 1;
-    this.progress.set(step, { scheduledAt: time, used: attempt - 1, attempt });
+    const { attempt = 1, offset = 0 } = this.progress.get(step) ?? {};
+    this.progress.set(step, { scheduledAt: time, used: attempt - 1, attempt, offset });
     // Rows, local steps and running steps have no event for the start.
     const span = this.begin(`attempt ${step}`, this.stepSpan(step, time), time, {
       kind: 'attempt',
@@ -148,6 +150,17 @@ export class EventSpans {
       agent,
     });
     span.attempts = [attempt, Infinity];
+    span.offset = offset;
+  }
+
+  /** After progress, the worker counts the attempts from 1 again, unless the user has limited them. */
+  private handBack(event: EventOf<'stepHandedBack'>): void {
+    const { step, progressed } = event;
+    const [span, progress] = [this.running.get(`attempt ${step}`), this.progress.get(step)];
+    this.finish(`attempt ${step}`, event, 'unfinished');
+    if (!progressed || span?.agent === undefined || progress === undefined) return;
+    if (policyOf(this.state, span.agent)?.perCall?.includes('maximumAttempts'))
+      progress.offset = progress.attempt - 1;
   }
 
   /** History has only the last failure of the earlier attempts, so they share one span. */
@@ -158,7 +171,7 @@ export class EventSpans {
     span.attempts = [progress.used + 1, progress.used + attempts];
     this.finish(`attempt ${step}`, event, 'failed');
     const next = { kind: 'attempt', name: '', step, ...omitUndefined({ agent: span.agent }) } as const;
-    this.begin(`attempt ${step}`, this.stepSpan(step, time), time, next);
+    this.begin(`attempt ${step}`, this.stepSpan(step, time), time, next).offset = progress.offset;
   }
 
   private start({ step, time, attempt }: EventOf<'stepStarted'>): void {

@@ -30,6 +30,8 @@ export type DraftSpan = { -readonly [Field in keyof Omit<TimelineSpan, 'children
   children: DraftSpan[];
   /** First and last number of the attempts in this span. */
   attempts?: readonly [first: number, last: number];
+  /** Difference between these numbers and the recorded ones, which start again at 1 after progress. Default 0. */
+  offset?: number;
 };
 
 /** Returns all spans from the top down, each with its depth from 0. */
