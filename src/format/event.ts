@@ -23,6 +23,7 @@ import { formatUsage } from './usage';
 import { someOf, formatRepeat, formatWait } from '../core/delegation/call-format';
 import { MESSAGES_MAXIMUM } from '../core/delegation/waits';
 import { displayAgent, displayMessage, displayStep } from '../core/display-names';
+import { explainTimeout } from './explain-timeout';
 
 const LINE_MAXIMUM_LENGTH = 160;
 export const RETURNED = {
@@ -85,7 +86,8 @@ export class EventFormatter {
         return this.votes.has(event.step) ? undefined : this.formatCompletion(event);
       case 'stepRetried': {
         const times = event.attempts === 1 ? 'once' : `${event.attempts} times`;
-        return this.paint('yellow', `tried ${times} before: ${event.failure?.message ?? 'no reason given'}`);
+        const reason = explainTimeout(event.failure?.message ?? 'no reason given');
+        return this.paint('yellow', `tried ${times} before: ${reason}`);
       }
       case 'stepFailed':
       case 'planFailed':

@@ -5,6 +5,7 @@ import { answerCommand, isCodeChanged, resolveCommand } from '../../core/task/de
 import { SAVE_STEP } from '../../core/task/saves';
 import type { LoggedTaskEvent } from '../../core/task/projection';
 import { EventFormatter, whoOf } from '../../format/event';
+import { explainTimeout } from '../../format/explain-timeout';
 import { type Output, duration } from '../output';
 import { sendCommand } from '../../core/delegation/call-format';
 import { fixFor } from '../../core/failures';
@@ -57,7 +58,8 @@ export class EventLines {
     for (const { step, attempt, lastFailure } of pending) {
       if (attempt <= (this.attempts.get(step) ?? 1)) continue;
       this.attempts.set(step, attempt);
-      const text = `attempt ${attempt - 1} failed: ${oneLine(lastFailure ?? 'no reason given', LINE_MAXIMUM_LENGTH)}; trying again`;
+      const reason = oneLine(explainTimeout(lastFailure ?? 'no reason given'), LINE_MAXIMUM_LENGTH);
+      const text = `attempt ${attempt - 1} failed: ${reason}; trying again`;
       this.line(Date.now(), step, this.output.paint('yellow', text));
     }
   }
