@@ -58,9 +58,9 @@ export function listExcusedSections({ excused = [] }: RehearsalComparison): Grou
 }
 
 /** Returns undefined if a difference counts, or if nothing was compared. */
-export function formatSame({ compared, changed, excused = [] }: RehearsalComparison): string | undefined {
+export function formatSame({ compared, changed }: RehearsalComparison): string | undefined {
   if (compared === 0 || changed > 0) return undefined;
-  return `Same tool calls in ${formatCount(compared, 'compared answer')}${excused.length > 0 ? ', apart from the excused differences' : ''}`;
+  return `No differences that count in ${formatCount(compared, 'compared answer')}`;
 }
 
 export function formatUnscored(count: number): string {
