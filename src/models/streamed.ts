@@ -47,6 +47,18 @@ export async function streamed(
   return { ...answer.whole(), ...omitUndefined({ request }) };
 }
 
+/** Returns true if `part` adds to the answer. Keep-alives, empty pieces and metadata do not. */
+export function isContent(part: LanguageModelV3StreamPart): boolean {
+  return 'delta' in part ? part.delta !== '' : WHOLE_PARTS.includes(part.type);
+}
+
+const WHOLE_PARTS: readonly LanguageModelV3StreamPart['type'][] = [
+  'tool-call',
+  'tool-result',
+  'file',
+  'source',
+];
+
 /** Error for a server that returned JSON instead of a stream. The call may have been charged. */
 class NotStreamedError extends Error {
   readonly statusCode = 200;

@@ -7,7 +7,7 @@ import { CadreError, isCadreError } from '../../core/failures';
 import type { HandedBack } from '../../core/handed-back';
 import type { AgentContext } from '../agent-context';
 import { asAgentError } from '../agent-error';
-import { type Guard, runGuarded, withBegan } from '../breaker/guard';
+import { type ContentProgress, type Guard, runGuarded, withBegan } from '../breaker/guard';
 import type { ModelAccess } from '../model-access';
 import type { AttemptScope } from './scope';
 import { readAttemptState } from './attempt-state';
@@ -43,6 +43,7 @@ export interface AttemptModelsOptions {
 export interface ModelAttempt {
   readonly context: AgentContext;
   kept(): HandedBack;
+  readProgress(): ContentProgress;
   end(error: unknown): void;
 }
 
@@ -104,7 +105,11 @@ function makeModelScope(
           throw error;
         });
       // If a probe hangs, its refusal ends the attempt, which aborts the request.
-      const guardedAttempt = { kept: () => attempt.kept(), abort: () => undefined };
+      const guardedAttempt = {
+        kept: () => attempt.kept(),
+        abort: () => undefined,
+        readProgress: () => attempt.readProgress(),
+      };
       try {
         const result = await runGuarded({ ...guard, classify }, scope, guardedAttempt, waited, watched);
         waited = false;

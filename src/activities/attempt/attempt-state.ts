@@ -65,6 +65,7 @@ export interface StepAccess {
     readonly callLimit: number | undefined;
     readonly isFirst: boolean;
     handBackAfterProgress(): void;
+    noteContent(): void;
   };
 }
 
@@ -84,6 +85,12 @@ export function readAttemptState(context: AgentContext): AttemptState {
   const state = {};
   attachAttemptState(context, state);
   return state;
+}
+
+/** Notes that a model has sent content. Does nothing unless `context` is that of a step, or a spread copy of it. */
+export function noteContent(context: object): void {
+  const state = Reflect.get(context, ATTEMPT_STATE) as AttemptState | undefined;
+  state?.step?.attempt.noteContent();
 }
 
 /** Sets the role of the agent that acts next in this attempt. */

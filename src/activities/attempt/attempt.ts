@@ -4,7 +4,8 @@
  * 1. Decisions of an attempt are returned only if it succeeds.
  * 2. An attempt does not count if it ends because the worker stops, because it asks a person, or because it
  *    waits for its budget or a store. The next attempt gets its checkpoint.
- * 3. The limits in `perCall` start again with each recorded call.
+ * 3. The limits in `perCall` start again with each recorded call. The time also starts again with each piece of content
+ *    in a model's answer, but the attempt's own limit does not.
  */
 import { ApplicationFailure, CancelledFailure } from '@temporalio/common';
 import { type GivenAnswer } from '../../core/task/questions';
@@ -54,7 +55,7 @@ import { type AttemptScope, teamOf } from './scope';
 import { attachAttemptState } from './attempt-state';
 import { CallTimer } from './call-timer';
 import { CallGuard } from '../breaker/call-guard';
-import type { Guard } from '../breaker/guard';
+import type { ContentProgress, Guard } from '../breaker/guard';
 import type { RecordCache } from '../../storage/record-cache';
 import { CALLS_PER_ATTEMPT } from '../../core/policy';
 import type { JobAccess } from '../job-access';
@@ -143,6 +144,8 @@ export class Attempt {
   /** Time at which the time limit has last started. */
   private limitBegan = this.began;
   private readonly timer: CallTimer | undefined;
+  /** Time at which a model last sent content. */
+  private contentAt = -Infinity;
   // Many agents need none of these, and each takes time, so they are made on first use.
   private madeController: AbortController | undefined;
   private madeCalls: AttemptCalls | undefined;
@@ -225,10 +228,22 @@ export class Attempt {
 
   /** Starts the time limit again, if it applies to each call. */
   restartTime(): void {
-    if (this.timer === undefined) return;
-    this.limitBegan = performance.now();
-    this.timer.restart();
-    this.start.storeRetries?.restartTime();
+    const { callLimit } = this;
+    if (callLimit === undefined) return;
+    // Near the end of the attempt, a call has only the time that the attempt has left.
+    this.limitBegan = Math.min(performance.now(), this.began + (CALLS_PER_ATTEMPT - 1) * callLimit);
+    this.timer?.restart();
+    this.start.storeRetries?.restartTime(this.limitBegan);
+  }
+
+  /** Notes that a model has sent a piece of its answer. */
+  noteContent(): void {
+    this.contentAt = performance.now();
+    this.restartTime();
+  }
+
+  readProgress(): ContentProgress {
+    return { contentAt: this.contentAt, timeLeft: this.timeLeft };
   }
 
   /** Returns the result of `work`. Aborts the agent and throws OutOfTime if one of its calls takes too long. */

@@ -10,7 +10,7 @@ export class CallTimer {
 
   constructor(limit: number, signal: AbortSignal) {
     this.expired = new Promise((_resolve, reject) => {
-      const message = `A call of a model or a tool took longer than ${limit / 1000} s`;
+      const message = `A call of a model or a tool took longer than ${limit / 1000} s without progress`;
       const expire = (): void =>
         this.hasWaited ? this.restart() : reject(new CadreError('OutOfTime', message));
       this.timer = setTimeout(expire, Math.min(limit, TIMER_MAXIMUM));

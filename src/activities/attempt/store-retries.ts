@@ -50,9 +50,9 @@ export class StoreRetries {
     return isLocal ? 0 : this.began + timeLimit * LIMIT_SHARE - performance.now();
   }
 
-  /** Notes that the attempt's time limit has started again. */
-  restartTime(): void {
-    this.began = performance.now();
+  /** Notes that the attempt's time limit has started again at the time `at`. */
+  restartTime(at: number): void {
+    this.began = at;
   }
 
   /** Calls `listener` when a request starts to wait, and at once if one waits. Returns a function that removes it. */

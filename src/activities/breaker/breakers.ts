@@ -13,6 +13,7 @@ import { ChosenBreakers } from './chosen-breakers';
 import type { Guard } from './guard';
 import type { BreakerDependencies } from './fleet-exchange';
 import { LocalBreaker } from './local-breaker';
+import type { BreakerPolicy } from './policy';
 import { telemetry } from '../telemetry/telemetry';
 import { isModelAgent } from '../model-agent-mark';
 
@@ -41,6 +42,8 @@ const DEFAULT_DEPENDENCIES: Omit<BreakerDependencies, 'id'> = {
 
 export class Breakers {
   private readonly byKey = new Map<string, LocalBreaker>();
+  /** The settings that the team's agents have given, by key. */
+  private readonly policies = new Map<string, BreakerPolicy>();
   private readonly chosen: ChosenBreakers;
   private stopped = false;
   /** Resolves when the state of the latest model's breaker has been checked. */
@@ -61,10 +64,11 @@ export class Breakers {
       check: (key, breaker) => this.withinSecond(this.checkAll(new Map([[key, breaker]]))),
       interval: CHECK_INTERVAL,
     });
-    for (const { breakerSettings, resolvedPolicy } of agents) {
+    for (const { breakerSettings, resolvedPolicy, policy } of agents) {
       const { key } = resolvedPolicy.breaker ?? {};
-      if (key === undefined || breakerSettings === undefined || this.byKey.has(key)) continue;
-      this.add(key, breakerSettings);
+      if (key === undefined || breakerSettings === undefined) continue;
+      this.policies.set(key, { ...this.policies.get(key), ...policy?.breaker });
+      if (!this.byKey.has(key)) this.add(key, breakerSettings);
     }
   }
 
@@ -99,7 +103,13 @@ export class Breakers {
       if (this.byKey.size === 1) this.watch();
     }
     await this.prepared;
-    return { key: model, breaker, fails: onOpen === 'fail', classify: undefined };
+    return {
+      key: model,
+      breaker,
+      fails: onOpen === 'fail',
+      classify: undefined,
+      policy: this.policies.get(model),
+    };
   }
 
   /** Returns the breaker of `agent` and its settings. Undefined if the agent has no breaker. */
@@ -113,10 +123,12 @@ export class Breakers {
       fails: onOpen === 'fail',
       leaves: onOpen !== 'wait',
       classify: agent.policy?.breaker?.classify,
+      policy: this.policies.get(key),
     };
     const withKey = async (other: string): Promise<Guard> => ({
       ...guard,
       key: other,
+      policy: this.policies.get(other) ?? guard.policy,
       breaker:
         this.byKey.get(other) ?? (await this.chosen.find(other, agent.breakerSettings ?? BREAKER_DEFAULTS)),
     });

@@ -59,6 +59,7 @@ export class CallGuard {
       kept: () => attempt.kept(),
       abort: abort ?? ((reason: Error) => attempt.abort(reason)),
       onStoreWait: (listener: () => void) => attempt.onStoreWait(listener),
+      readProgress: () => attempt.readProgress(),
     };
     attempt.restartTime();
     const scope = { ...this.scope, timeLimit: attempt.timeLeft };

@@ -6,6 +6,7 @@ import { CadreError, isCadreError } from '../../core/failures';
 import type { HandedBack } from '../../core/handed-back';
 import { type KnownOutcome, type Outcome, outcomeOf } from '../../core/outcome';
 import type { Admission, LocalBreaker } from './local-breaker';
+import type { BreakerPolicy } from './policy';
 import { asNonRetryable } from '../agent-error';
 import type { AttemptScope } from '../attempt/scope';
 import { LATE, TIMER_MAXIMUM, within } from '../../util/waiting';
@@ -20,6 +21,8 @@ export interface Guard {
   readonly leaves?: boolean;
   /** Classifies errors of the agent. Undefined: the default table applies. */
   readonly classify: ((error: unknown) => Outcome | undefined) | undefined;
+  /** The settings that the user has given. Unlike the defaults, these limits also apply while content arrives. */
+  readonly policy?: BreakerPolicy | undefined;
   /** Returns the breaker with another key, and the same settings of the agent. */
   readonly withKey?: (key: string) => Promise<Guard>;
 }
@@ -29,28 +32,38 @@ export interface GuardedAttempt {
   kept(): HandedBack;
   abort(reason: Error): void;
   onStoreWait?(listener: () => void): () => void;
+  readProgress?(): ContentProgress;
+}
+
+/** The progress of the models' answers in an attempt. Times are in ms. */
+export interface ContentProgress {
+  /** Value of `performance.now()` when content last arrived. -Infinity if none has. */
+  readonly contentAt: number;
+  /** Time until the call times out, unless more content arrives. */
+  readonly timeLeft: number;
 }
 
 /**
- * Runs `work` if the breaker admits the call. Aborts a probe that takes too long. Throws:
+ * Runs `work` if the breaker admits the call. Aborts a probe that hangs. Throws:
  * - BreakerOpen if the breaker refuses the call.
  * - Paced if the provider asked for a pause.
  * - a non-retryable failure if no retry can help.
  * - any other error of `work`.
  */
 export async function runGuarded<Result>(
-  { key, breaker, fails, classify }: Guard,
+  guard: Guard,
   scope: AttemptScope,
   attempt: GuardedAttempt,
   waited: boolean,
   work: () => Promise<Result>,
 ): Promise<Result> {
+  const { key, breaker, fails, classify } = guard;
   const over = performance.now() + scope.timeLimit;
   const admitted = breaker.admit(waited);
   const admission = admitted instanceof Promise ? await admitted : admitted;
   if (admission.kind === 'refused') throw refusalError(key, admission, attempt);
   const left = over - performance.now();
-  const call = new Call(scope, breaker, admission, left);
+  const call = new Call(scope, guard, attempt, admission, left);
   // The duration of such a call says nothing about the provider.
   const unwatch = attempt.onStoreWait?.(() => call.end('ignored'));
   try {
@@ -58,7 +71,7 @@ export async function runGuarded<Result>(
     scope.signal.throwIfAborted();
     const result = await (admission.probe === undefined
       ? work()
-      : withTimeLimit(work, withMargin(Math.min(left, breaker.maxProbeTime))));
+      : call.watchProbe(work(), withMargin(Math.min(left, breaker.maxProbeTime))));
     call.end('success');
     return result;
   } catch (error) {
@@ -98,37 +111,56 @@ class ProbeHung extends Error {
   override readonly name = 'ProbeHung';
 }
 
-/**
- * Returns the result of `work`. Throws ProbeHung if that takes longer than `limit` ms, and leaves `work`
- * running.
- */
-async function withTimeLimit<Result>(work: () => Promise<Result>, limit: number): Promise<Result> {
-  const result = await within(work(), limit);
-  if (result === LATE) throw new ProbeHung(`The probe took longer than ${Math.round(limit)} ms`);
-  return result;
-}
-
 /** Call that the breaker admitted. It is counted once: when it ends or when its time is over. */
 class Call {
   private ended = false;
-  private readonly timer: NodeJS.Timeout | undefined;
+  private timer: NodeJS.Timeout | undefined;
+  private readonly began = performance.now();
 
   constructor(
     private readonly scope: AttemptScope,
-    private readonly breaker: LocalBreaker,
+    private readonly guard: Guard,
+    private readonly attempt: GuardedAttempt,
     private readonly admission: Admission & { kind: 'admitted' },
     /** Time limit in ms. */
     limit: number,
   ) {
-    // Counts a hanging call before more calls hang.
-    this.timer =
-      limit <= TIMER_MAXIMUM ? setTimeout(() => this.end('failure', 'Timed out'), limit) : undefined;
+    this.startTimer(limit);
+  }
+
+  /** Counts a hanging call before more calls hang. Content may have extended its time limit. */
+  private startTimer(limit: number): void {
+    if (limit > TIMER_MAXIMUM) return;
+    this.timer = setTimeout(() => {
+      const left = this.attempt.readProgress?.().timeLeft ?? 0;
+      if (left > 0 && this.hasContentSince(this.began)) this.startTimer(left);
+      else this.end('failure', 'Timed out');
+    }, limit);
+  }
+
+  private hasContentSince(time: number): boolean {
+    return (this.attempt.readProgress?.().contentAt ?? -Infinity) >= time;
+  }
+
+  /** Returns the result of `work`. Throws ProbeHung if it hangs after `limit` ms, and leaves `work` running. */
+  async watchProbe<Result>(work: Promise<Result>, limit: number): Promise<Result> {
+    const result = await within(work, limit);
+    if (result !== LATE) return result;
+    const isAnswering = this.hasContentSince(this.began + limit / 2);
+    if (!isAnswering || this.guard.policy?.maxProbeTime !== undefined)
+      throw new ProbeHung(`The probe took longer than ${Math.round(limit)} ms`);
+    // The permit expires now, so the probe cannot wait for the end of the answer to report its outcome.
+    this.end('success');
+    return work;
   }
 
   end(outcome: KnownOutcome | 'success', error?: string): void {
     if (this.ended) return;
     this.ended = true;
-    this.breaker.record(this.admission, outcome, error);
+    const { breaker, policy } = this.guard;
+    const hasSlowLimit = (policy?.slowCallDuration ?? policy?.slowCallRate) !== undefined;
+    const mayBeSlow = hasSlowLimit || !this.hasContentSince(this.began);
+    breaker.record(this.admission, outcome, error, mayBeSlow);
   }
 
   fail(error: unknown, classify: Guard['classify']): KnownOutcome {

@@ -175,10 +175,11 @@ export class LocalBreaker {
     admission: Admission & { kind: 'admitted' },
     outcome: KnownOutcome | 'success',
     error?: string,
+    mayBeSlow = true,
   ): void {
     this.underWay -= 1;
     const at = this.dependencies.now();
-    const slow = at - admission.beganAt > this.settings.slowCallDuration;
+    const slow = mayBeSlow && at - admission.beganAt > this.settings.slowCallDuration;
     const paced = typeof outcome === 'object';
     const counts = outcome === 'success' || outcome === 'failure';
     const failed = outcome === 'failure';
