@@ -10,7 +10,11 @@ const WORKS = {
     for (let done = 0; done < count; done += 1) await (await client.start('tour', prompt())).result();
   },
   async rows(client, count) {
-    const batch = await client.batch({ task: 'tour', rows: Array.from({ length: count }, prompt) });
+    const batch = await client.batch({
+      task: 'tour',
+      rows: Array.from({ length: count }, prompt),
+      atOnce: 50,
+    });
     for await (const row of batch) if (row.kind !== 'completed') throw new Error(JSON.stringify(row));
   },
 };

@@ -32,3 +32,10 @@ export function isRowRoot(root: string): boolean {
 /** Default and maximum number of rows that run at the same time. */
 export const AT_ONCE = 50;
 export const AT_ONCE_MAXIMUM = 1000;
+/** Default for a local model. Further requests would wait in its server's queue until they time out. */
+export const LOCAL_AT_ONCE = 4;
+
+/** Returns the fields of a batch or a map for the option `atOnce`. */
+export function resolveAtOnce(atOnce: number | undefined): { atOnce: number; hasDefaultAtOnce?: true } {
+  return atOnce === undefined ? { atOnce: AT_ONCE, hasDefaultAtOnce: true } : { atOnce };
+}

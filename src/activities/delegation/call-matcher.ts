@@ -12,7 +12,7 @@ import type { HandoffOptions, VoteCallOptions, MapOptions } from './call';
 import { digest } from '../../util/digest';
 import type { Task } from '../tasks/define-task';
 import { isTask } from '../tasks/tasks-by-name';
-import { AT_ONCE, AT_ONCE_MAXIMUM } from '../../core/rows';
+import { AT_ONCE, AT_ONCE_MAXIMUM, resolveAtOnce } from '../../core/rows';
 import { MAP_WORKFLOW } from '../../core/names';
 import { countOf } from '../../core/count-of';
 import { MAP_ITEMS_MAXIMUM } from '../../core/delegation/map';
@@ -117,14 +117,14 @@ export class CallMatcher {
   map(task: Task, items: readonly unknown[], options: MapOptions = {}): MatchedCall {
     checkMap(task, items, options);
     checkCommonOptions('map', options);
-    const { atOnce = AT_ONCE, id: own, trusted } = options;
+    const { atOnce, id: own, trusted } = options;
     const input = copyAsJson('map', items);
     return this.match({ map: task.name, input, own }, own ?? 'map', this.findUntrusted(trusted), (id) => ({
       id,
       agent: MAP_WORKFLOW,
       instruction: `${task.name} for ${countOf(items.length, 'item')}`,
       input,
-      map: { task: task.name, atOnce },
+      map: { task: task.name, ...resolveAtOnce(atOnce) },
     }));
   }
 

@@ -89,7 +89,7 @@ export interface CallAgent {
 }
 
 export interface MapOptions extends Pick<AgentCallOptions, 'id' | 'trusted'> {
-  /** Largest number of rows that run at the same time. Default 50; 1 to 1,000. */
+  /** Largest number of rows that run at the same time. Default 50, or 4 if the team has a local model; 1 to 1,000. */
   readonly atOnce?: number;
 }
 

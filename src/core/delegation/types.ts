@@ -37,6 +37,8 @@ export interface MapCall {
   /** Name of the task that runs for each item. */
   readonly task: string;
   readonly atOnce: number;
+  /** Present if the user has not set `atOnce`. A worker with a local model then runs fewer rows. */
+  readonly hasDefaultAtOnce?: true;
 }
 
 /** The origin of a row that `map` has started. */

@@ -87,7 +87,11 @@ export function batchCommand(program: Command, execute: Execute): void {
         '--out <file>',
         'file for the results: JSON Lines, or a table if it ends in .csv or .tsv (default: FILE.results.jsonl)',
       )
-      .option('--at-once <rows>', 'rows that run at the same time (default: 50)', wholeNumber(1, 1000))
+      .option(
+        '--at-once <rows>',
+        'rows that run at the same time (default: 50; local models: 4)',
+        wholeNumber(1, 1000),
+      )
       .option(BUDGET_FLAG, `limits for all rows together, ${BUDGET_HELP}`)
       .option(...CONTEXT_OPTION)
       .option(...TENANT_OPTION)

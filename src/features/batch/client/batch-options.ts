@@ -15,7 +15,7 @@ export interface BatchOptions extends TaskScope {
   readonly fileField?: string | undefined;
   /** Default: made of the task, context, tenant and rows, so that the same batch continues if it is started again. */
   readonly id?: string;
-  /** Largest number of rows that run at the same time. Default 50; 1 to 1,000. */
+  /** Largest number of rows that run at the same time. Default 50, or 4 if the team has a local model; 1 to 1,000. */
   readonly atOnce?: number;
   /** Limits for all rows together. */
   readonly budget?: Budget;

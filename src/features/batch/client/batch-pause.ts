@@ -3,6 +3,7 @@ import type { BatchInput, BatchPause } from '../core/batch';
 import { rowsIn } from '../core/row-revisions';
 import { RowState } from '../core/row-state';
 import type { FailureInfo, FailureType } from '../../../core/failures';
+import { LOCAL_AT_ONCE } from '../../../core/rows';
 import { usageOf } from '../../../core/task/usage';
 import { totalOf } from '../../../core/usage';
 import type { BatchReader } from './batch-reader';
@@ -43,15 +44,17 @@ export function isPause({ pause, undo }: BatchInput, failure: FailureInfo | unde
 
 export async function estimateRest(
   reader: BatchReader,
-  { pause, atOnce }: BatchInput,
+  { pause, atOnce, hasDefaultAtOnce }: BatchInput,
   remaining: number,
 ): Promise<PausedBatch> {
   const sum = { sample: 0, tokens: 0, microUsd: 0, milliseconds: 0 };
+  let slots = atOnce;
   for (let range = pause?.range ?? 0; range >= 0 && sum.sample < SAMPLE_ROWS; range -= 1) {
     for (const entries of (await reader.history(range)).entries.values()) {
       const row = new RowState(entries);
       if (row.kind !== 'completed') continue;
       const { tokens, microUsd } = totalOf(usageOf(row.state));
+      if (hasDefaultAtOnce && row.facts.hasLocalLimit) slots = LOCAL_AT_ONCE;
       sum.sample += 1;
       sum.tokens += tokens;
       sum.microUsd += microUsd;
@@ -64,7 +67,7 @@ export async function estimateRest(
     sample,
     tokens: Math.round((sum.tokens / sample) * remaining),
     microUsd: Math.round((sum.microUsd / sample) * remaining),
-    milliseconds: Math.round((sum.milliseconds / sample) * Math.ceil(remaining / atOnce)),
+    milliseconds: Math.round((sum.milliseconds / sample) * Math.ceil(remaining / slots)),
   };
   return { remaining, estimate };
 }

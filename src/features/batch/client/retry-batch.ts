@@ -20,17 +20,17 @@ export async function retryBatch(client: BatchClient, id: string): Promise<void>
   if (known.state === 'running' || known.state === 'stopping')
     throw new CadreError('InputInvalid', `The batch ${id} still runs: wait for its end, or cancel it`);
   const { input } = known;
-  const { task, atOnce, budget } = input;
+  const { task, budget } = input;
+  const atOnce = input.hasDefaultAtOnce ? undefined : input.atOnce;
   await startFound(
     client,
     { id, known, rows: input, names: [], warnings: [] },
     {
       task,
       rows: [],
-      atOnce,
       retryFailed: true,
       ...scopeOf(input),
-      ...omitUndefined({ budget: budget?.given }),
+      ...omitUndefined({ atOnce, budget: budget?.given }),
     },
     { starts: () => undefined, ignored: () => undefined },
   );

@@ -26,7 +26,7 @@ import { refuseLostRows } from './refuse-lost-rows';
 import { updateRows } from './update-rows';
 import { scopeOf } from '../../../core/task-scope';
 import { Upload } from '../../../storage/copies/upload';
-import { AT_ONCE } from '../../../core/rows';
+import { AT_ONCE, resolveAtOnce } from '../../../core/rows';
 import { findCommonTeam, isSameTeam } from '../../../core/same-team';
 
 /** The caller's part in the start of a batch. */
@@ -194,15 +194,15 @@ async function withOptions(
   client: BatchClient,
   id: string,
   before: BatchInput,
-  { atOnce = AT_ONCE, budget, limit }: BatchOptions,
+  { atOnce, budget, limit }: BatchOptions,
   team: string | undefined,
 ): Promise<BatchInput> {
-  const { budget: _budget, pause: _pause, undo: _undo, ...input } = before;
+  const { budget: _budget, pause: _pause, undo: _undo, hasDefaultAtOnce: _isDefault, ...input } = before;
   const pause = limit === undefined ? undefined : await pauseAfter(readerOf(client, id, input), limit);
   const teams = team === undefined ? input.teams : [...new Set([...(input.teams ?? []), team])];
   return {
     ...input,
-    atOnce,
+    ...resolveAtOnce(atOnce),
     ...budgetOf(batchRoot(id, input), budget, before),
     ...omitUndefined({ pause, teams }),
   };
@@ -242,8 +242,11 @@ function warnOfOptions(
       ? `the batch ${id} has completed. To run its rows again, choose another id`
       : `the batch ${id} already runs with ${setting}. Stop it with \`cadre cancel ${id}\`, then start it again`;
   const { atOnce, budget, limit } = options;
-  if (atOnce !== undefined && atOnce !== input.atOnce)
-    context.ignored('atOnce', why(`${input.atOnce} at once`));
+  if (atOnce !== undefined && (atOnce !== input.atOnce || input.hasDefaultAtOnce))
+    context.ignored(
+      'atOnce',
+      why(`${input.hasDefaultAtOnce ? 'the default number of rows' : input.atOnce} at once`),
+    );
   if (
     budget !== undefined &&
     !isDeepStrictEqual(omitUndefined(budget), omitUndefined(input.budget?.given ?? {}))

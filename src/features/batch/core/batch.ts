@@ -26,6 +26,8 @@ export interface BatchInput extends TaskScope {
   readonly rowCount: number;
   /** Largest number of rows that run at the same time. */
   readonly atOnce: number;
+  /** Present if the user has not set `atOnce`. A worker with a local model then runs fewer rows. */
+  readonly hasDefaultAtOnce?: true;
   readonly budget?: BatchBudget;
   /** The generation: number of times that the batch was updated or its failed rows were started again. Default 0. */
   readonly retries?: number;
@@ -116,6 +118,8 @@ export interface RangeRequest {
   /** Index in the list of ranges, from 0. */
   readonly range: number;
   readonly atOnce: number;
+  /** Present if the worker has lowered `atOnce` because of a local model. */
+  readonly hasLocalLimit?: true;
   /** Present if the batch stops. No row runs, and rows return from their tasks. */
   readonly stop?: true;
   /** True if the failed rows start again next. That run takes over the rows that wait for a person. */

@@ -29,6 +29,8 @@ export interface RowFacts {
   readonly revision?: number;
   /** Present while the records of the row's calls are in its entries, and not in the artifact store. */
   readonly journalsCalls?: true | null;
+  /** Present if the worker ran fewer rows at once because of a local model. */
+  readonly hasLocalLimit?: true;
 }
 
 export interface RowChange extends RunChange {

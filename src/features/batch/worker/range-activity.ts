@@ -25,6 +25,7 @@ import type { ArtifactStore } from '../../../storage/artifact-store';
 import type { RepeatRequest } from '../storage/journal';
 import { StoredRange, readInputs, readRanges } from '../storage/stored-range';
 import { CountsWriter } from './counts-writer';
+import { limitLocalRows } from './limit-local-rows';
 import { RangeBlocks } from './range-blocks';
 import { Memory } from '../../../activities/knowledge/memory';
 import { type LocalTeam, type LocalTeamOptions, localTeam } from '../../../activities/local-run/local-team';
@@ -78,7 +79,7 @@ export function rangeActivity(given: RangeDependencies): RangeActivity {
     if (given.stopping.aborted) throw workerStops();
     dependencies.replicas.refresh();
     const activity = Context.current();
-    const attempt = new RangeAttempt(request, activity, team, dependencies);
+    const attempt = new RangeAttempt(limitLocalRows(request, given.agents), activity, team, dependencies);
     stops.add(attempt.stop);
     try {
       return await attempt.execute();

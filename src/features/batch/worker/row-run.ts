@@ -191,7 +191,9 @@ export class RowRun {
     // Workers of f890a82 made calls before they recorded anything about the row.
     const calls = request.batch.version === 1 ? {} : inheritedCalls(earlier);
     try {
-      log.record({ ...calls, events: await planner.start(log.row, this.input) });
+      const events = await planner.start(log.row, this.input);
+      const local = request.hasLocalLimit && { facts: { ...calls.facts, hasLocalLimit: true as const } };
+      log.record({ ...calls, ...local, events });
     } catch (error) {
       // A later retry must still know the completed steps and the keys.
       if (earlier?.state.plan !== undefined) {

@@ -79,7 +79,11 @@ export function evalCommand(program: Command, execute: Execute): void {
       .option('--judge <agent>', 'an agent that scores each result')
       .option('--compare <id>', 'list the rows that got better or worse since this evaluation')
       .option('--cassette <file>', 'replay the answers of models; CADRE_CASSETTES=record records them')
-      .option('--at-once <rows>', 'rows that run at the same time (default: 50)', wholeNumber(1, 1000))
+      .option(
+        '--at-once <rows>',
+        'rows that run at the same time (default: 50; local models: 4)',
+        wholeNumber(1, 1000),
+      )
       .option(BUDGET_FLAG, `limits for the task and the judge together, ${BUDGET_HELP}`)
       .option(...CONTEXT_OPTION)
       .option(...TENANT_OPTION)

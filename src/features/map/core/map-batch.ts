@@ -54,11 +54,19 @@ export function makeMapBatch(
   by: string,
   rows: Pick<BatchInput, 'ranges' | 'rangeCount' | 'rowCount' | 'original'>,
 ): MapBatch {
-  const { task, atOnce, untrusted, budget: given = {} } = request;
+  const { task, atOnce, hasDefaultAtOnce, untrusted, budget: given = {} } = request;
   const budget = envelope.budget && { ...envelope.budget, given };
   const mapped = { by, ...omitUndefined({ untrusted }) };
   return {
     id: mapBatchId(request, envelope),
-    batch: { version: 2, task, atOnce, ...rows, ...scopeOf(envelope), mapped, ...omitUndefined({ budget }) },
+    batch: {
+      version: 2,
+      task,
+      atOnce,
+      ...rows,
+      ...scopeOf(envelope),
+      mapped,
+      ...omitUndefined({ budget, hasDefaultAtOnce }),
+    },
   };
 }

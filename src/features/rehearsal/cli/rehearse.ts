@@ -73,7 +73,7 @@ export function rehearseCommand(program: Command, execute: Execute): void {
       )
       .option(
         '--at-once <calls>',
-        'calls that run at the same time (default: 10)',
+        'calls that run at the same time (default: 10; local models: 4)',
         wholeNumber(1, AT_ONCE_MAXIMUM),
       ),
   ).action((id: string | undefined, flags: RehearseFlags) =>

@@ -27,7 +27,7 @@ export interface RehearsalOptions extends TaskSelection {
   readonly scorer?: 'exact' | { readonly judge: string } | ScoreFunction;
   /** Largest number of changed steps that passes. Every call but a summary must then have been compared, and no change be `untried`. */
   readonly maxChanged?: number;
-  /** Largest number of calls at the same time. Default 10; 1 to 1,000. */
+  /** Largest number of calls at the same time. Default 10, or 4 with a local model; 1 to 1,000. */
   readonly atOnce?: number;
   /** Called before anything is sent. If it throws, the rehearsal does not start. */
   readonly onEstimate?: (estimate: RehearsalEstimate) => void | Promise<void>;

@@ -8,6 +8,8 @@ import { mapConcurrently } from '../../../util/map-concurrently';
 import { teamHash } from '../../../workers/team-hash';
 import type { BatchClient } from '../../batch/client/batch-index';
 import { CallRecords } from '../call/call-records';
+import { LOCAL_AT_ONCE } from '../../../core/rows';
+import { isLocalModel } from '../../../models/providers/is-local-model';
 import { estimateCall } from '../call/rehearse-call';
 import { AnswerStore, READS_AT_ONCE } from '../client/answer-store';
 import { buildReport } from '../client/read-rehearsal';
@@ -22,7 +24,7 @@ import { stopAbandoned } from '../client/stop-workflows';
 import { type GivenOptions, checkOptions, pickSelection } from './check-options';
 import { findUnfinished } from './find-unfinished';
 import { type RehearsalWork, chooseChange } from './private-team';
-import { runBatch } from './run-batch';
+import { AT_ONCE, runBatch } from './run-batch';
 import { makeScoreText } from './score-text';
 import { selectCalls } from './select-calls';
 
@@ -75,7 +77,9 @@ export async function rehearse(
   }
   // The cache may have a task that was deleted before it got its marker.
   const fresh = { ...work, source: { ...source, records: new CallRecords(client) } };
-  const ran = await runBatch(client, fresh, { ...options, budget });
+  const isLocal = estimate.models.some((one) => isLocalModel(one.model));
+  const atOnce = options.atOnce ?? (isLocal ? LOCAL_AT_ONCE : AT_ONCE);
+  const ran = await runBatch(client, fresh, { ...options, budget, atOnce });
   const end = { ...ran, ...omitUndefined({ maxChanged }) };
   const report = await buildReport(client, plan, end);
   await records.addEnd(plan.id, end);

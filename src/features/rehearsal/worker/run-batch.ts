@@ -17,10 +17,10 @@ import { stopWorkflows } from '../client/stop-workflows';
 import type { GivenOptions } from './check-options';
 import { REHEARSE_TASK, type RehearsalWork, makePrivateTeam } from './private-team';
 
-type RunOptions = Pick<GivenOptions, 'atOnce' | 'signal'> & { readonly budget: Budget };
+type RunOptions = Pick<GivenOptions, 'signal'> & { readonly budget: Budget; readonly atOnce: number };
 
 /** Lower than in other batches, because production may share the provider's rate limit. */
-const AT_ONCE = 10;
+export const AT_ONCE = 10;
 /** Time in ms that running calls get after an interruption. */
 const STOP_GRACE = 10_000;
 const INTERRUPTED = { type: 'Cancelled', message: 'The rehearsal was interrupted' };
@@ -46,7 +46,7 @@ export async function runBatch(team: BatchClient, work: RehearsalWork, options: 
 async function startRows(
   client: BatchClient,
   { plan }: RehearsalWork,
-  { budget, atOnce = AT_ONCE }: RunOptions,
+  { budget, atOnce }: RunOptions,
 ): Promise<void> {
   const rows = plan.calls.map((_, index) => ({ index }));
   const options = checkedOptions({

@@ -17,6 +17,8 @@ import { RowState } from '../../../../src/features/batch/core/row-state';
 import type { RowTasks } from '../../../../src/features/batch/core/row-tasks';
 import { CadreError } from '../../../../src/core/failures';
 import type { TaskState } from '../../../../src/core/task/state';
+import { resolveAtOnce } from '../../../../src/core/rows';
+import { withModel } from '../../../../src/models/agent-model';
 import { modelAgent } from '../../../../src/models/model-agent';
 import { type ArtifactStore, FileArtifactStore } from '../../../../src/storage/artifact-store';
 import { encryptArtifacts } from '../../../../src/storage/encryption/encrypt-artifacts';
@@ -240,6 +242,29 @@ test.each([
     delete process.env['CADRE_MODEL_URL'];
     await model.close();
   }
+});
+
+test.each([
+  ['a local model', 'ollama/small', undefined, 4],
+  ['a hosted model', 'anthropic/small', undefined, 12],
+  ['a local model and `atOnce: 50`', 'ollama/small', 50, 12],
+])('with %s (%s, %s), %i of 12 rows run at once', async (_, model, atOnce, expected) => {
+  let running = 0;
+  let most = 0;
+  let open: () => void = ignore;
+  const opened = new Promise<void>((resolve) => (open = resolve));
+  const agent = agentOf(async () => {
+    most = Math.max(most, (running += 1));
+    if (running === expected) open();
+    await opened;
+    running -= 1;
+    return 'done';
+  });
+  const batch = await upload(12, resolveAtOnce(atOnce));
+  expect(await runRange(batch, withModel(agent, model))).toMatchObject({ completed: 12 });
+  expect(most).toBe(expected);
+  const { entries } = await readHistory(new StoredRange(store, batchRoot('batch', batch), 0, batch.retries));
+  expect(new RowState(entries.get(1)).facts.hasLocalLimit ?? false).toBe(expected === 4);
 });
 
 test('a server that requires streams does not affect the same model at another address', async () => {
