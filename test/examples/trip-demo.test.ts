@@ -26,12 +26,7 @@ longTest('the demo prints the lines of the README, and leaves no booking', async
     const env = { ...process.env, TEMPORAL_ADDRESS: server.address, CADRE_DATA: folder.path };
     const { stdout, stderr } = await promisify(execFile)(process.execPath, [join(TRIP, 'demo.js')], { env });
     expect(stdout).toContain('Model calls: 3. Bookings made: 2. Bookings left: 0.');
-    // `cadre run` reports the retry in these words if a poll sees it before it ends.
-    const output = (stdout + stderr).replace(
-      'attempt 1 failed: activity Heartbeat timeout; trying again',
-      'tried once before: Timed out: HEARTBEAT',
-    );
-    const printed = withoutNumbers(output);
+    const printed = withoutNumbers(stdout + stderr);
     const shown = withoutNumbers(blockOf('text')).split('\n');
     expect(shown.length).toBeGreaterThan(10);
     expect(shown.filter((line) => !printed.includes(line))).toEqual([]);

@@ -88,6 +88,8 @@ describe('the cost of calls', () => {
 
   test('is not shown if a later event repeats it', () => {
     expect(line({ type: 'stepRetried', attempts: 1, failure }, true)).not.toContain('tokens');
+    const lost = { type: 'TimedOut', message: 'Timed out: HEARTBEAT' };
+    expect(line({ type: 'stepRetried', attempts: 1, failure: lost }, true)).toContain('worker was killed');
     expect(line({ type: 'taskFailed', failure }, true)).not.toContain('tokens');
   });
 });
