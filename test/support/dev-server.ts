@@ -22,10 +22,13 @@ export interface DevServer {
   readonly kill: () => void;
 }
 
+/** Temporal deletes a history only after it has acknowledged the workflow's end, which it does every 30 s by default. */
+const QUICK_DELETION = { key: 'history.transferProcessorUpdateAckInterval', value: '1s' };
+
 /**
- * Starts a server on a free port with the settings of the embedded server. Its database is in memory unless
- * there is a file. Uses the binary in CADRE_TEMPORAL_BINARY, on PATH or in the cache. Tests never download
- * one.
+ * Starts a server on a free port with the settings of the embedded server, and quick deletions. Its database
+ * is in memory unless there is a file. Uses the binary in CADRE_TEMPORAL_BINARY, on PATH or in the cache.
+ * Tests never download one.
  */
 export async function startDevServer(
   options: Pick<Partial<ServerArguments>, 'databaseFile' | 'port' | 'settings' | 'controller'> = {},
@@ -38,8 +41,11 @@ export async function startDevServer(
   });
   const folder = await mkdtemp(join(tmpdir(), 'cadre-dev-server-'));
   const logFile = join(folder, 'server.log');
+  const settings = [QUICK_DELETION, ...(options.settings ?? [])];
+  // A graceful stop takes over a second, and a database in memory is lost anyway.
+  const stopping = options.databaseFile === undefined ? { grace: 0 } : {};
   const start = async (): Promise<EmbeddedServer> =>
-    startEmbeddedServer({ binary, port: await pickPort([]), logFile, ...options });
+    startEmbeddedServer({ binary, port: await pickPort([]), logFile, ...options, ...stopping, settings });
   // Try again, because another test may have taken one of the free ports.
   const server = await start().catch((error: unknown) =>
     options.port === undefined ? start() : Promise.reject(error),

@@ -34,7 +34,8 @@ export async function startStage(
   installRuntime('ERROR');
   // A server with default settings removes a history only 30 s or more after its end.
   const settings = [{ key: 'history.transferProcessorEnsureCloseBeforeDelete', value: false, why: 'speed' }];
-  const server = await startDevServer({ settings: isDefault ? [] : settings });
+  const defaults = [{ key: 'history.transferProcessorUpdateAckInterval', value: '30s' }];
+  const server = await startDevServer({ settings: isDefault ? defaults : settings });
   const temporal = await connect({ address: server.address, namespace: server.namespace, configured: true });
   const client = new CadreClient(temporal, { artifacts, ...extensions });
   const gates = new Gates();
