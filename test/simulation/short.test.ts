@@ -1,4 +1,4 @@
-// The part of the simulation that `npm test` runs. CI runs 400 schedules, which crash at every kind of write.
+// The part of the simulation that `npm test` runs. CI runs 200 schedules, which crash at every kind of write.
 import { runSimulation } from './run-simulation';
 
 test('the guarantees hold in 50 schedules with faults', async () => {

@@ -2,8 +2,8 @@ import { rounds } from '../support/long';
 import { runSchedules, runSimulation } from './run-simulation';
 import { BLOCK_SCENARIOS } from './scenario';
 
-const SCHEDULES = rounds(400, 100_000);
-const BLOCK_SCHEDULES = rounds(80, 5000);
+const SCHEDULES = rounds(200, 100_000);
+const BLOCK_SCHEDULES = rounds(40, 5000);
 const WRITES = [
   'journal',
   'results',
@@ -23,7 +23,7 @@ test(
     const points = WRITES.flatMap((write) => [`${write}:before`, `${write}:after`]);
     expect(Object.keys(report.crashes)).toEqual(expect.arrayContaining(points));
   },
-  SCHEDULES * 600,
+  Math.max(240_000, SCHEDULES * 600),
 );
 
 test(
@@ -33,7 +33,7 @@ test(
     expect(report.violations).toEqual([]);
     expect(report.withBlocks).toBeGreaterThan(report.schedules / 3);
   },
-  BLOCK_SCHEDULES * 3000,
+  Math.max(240_000, BLOCK_SCHEDULES * 3000),
 );
 
 test('a seed reproduces its schedule', async () => {

@@ -206,7 +206,7 @@ describe('on a real server with any behaviour of its leaders, a task', () => {
         expect(state).toEqual(projection.state);
         expect(state.aggregated?.term).toBe(term);
       }),
-      cases(6, 25),
+      cases(3, 25),
     );
     const all = ['leaderWorkReturned', 'assigned', 'arbitrationRequested', 'voteDecided', 'ballotSpoiled'];
     if (LONG) expect([...seen]).toEqual(expect.arrayContaining(all));

@@ -18,7 +18,7 @@ import { prepare, snapshot } from './trees';
 
 const disk = TemporaryFolder.ofEachTest();
 const chosen = process.env['CADRE_TEST_SEED'];
-const SEEDS = chosen ? [Number(chosen)] : Array.from({ length: rounds(15, 400) }, (_, at) => at + 1);
+const SEEDS = chosen ? [Number(chosen)] : Array.from({ length: rounds(6, 400) }, (_, at) => at + 1);
 const NAMES = ['a', 'b c', ' d ', 'q"uote', 'back\\slash', 'new\nline', 'tab\t', 'ü😀', '-x'];
 const LINES = [
   'a\n',

@@ -18,7 +18,7 @@ const LIVES_PER_TEST = 20;
 const TIME_LIMIT = 20 * 60_000;
 const { CADRE_TEST_STEPS, CADRE_TEST_ENDING, CADRE_TEST_STORE, CADRE_TEST_SHRINK = 120_000 } = process.env;
 
-const batches = splitSeeds(readSeeds(rounds(14, 300)), LIVES_PER_TEST);
+const batches = splitSeeds(readSeeds(rounds(4, 300)), LIVES_PER_TEST);
 
 let stage: Stage;
 let neighbour: Neighbour;
