@@ -1,6 +1,7 @@
 // A real server, and a worker process whose workflow code stands still for 6 s, as it does during a freeze.
 import { Cli } from '../support/cli';
 import { type DevServer, startDevServer } from '../support/dev-server';
+import { rounds } from '../support/long';
 import { TemporaryFolder } from '../support/temporary-folder';
 
 // A signal from outside would hit workflow code only by chance. The stall happens once, in a promise callback.
@@ -46,17 +47,22 @@ afterEach(async () => {
 const say = (id: string) => cli.run(['run', 'say', '--input', '{}', '--id', id]);
 const SAID_HELLO = { code: 0, stdout: expect.stringContaining('hello') };
 
-test.each([
-  ['without', ''],
+const WORKERS: [name: string, fields: string][] = [
   ['with', `workflows: './own'`],
-])('a worker %s its own workflows survives a stall of over 5 s in workflow code', async (_name, more) => {
-  folder.write('own.ts', 'export async function own(): Promise<void> {}');
-  folder.write('cadre.config.ts', config(more));
-  const worker = await cli.worker();
-  // An abort ends Node 20 only after other workflow code has run.
-  expect(await say('first')).toMatchObject(SAID_HELLO);
-  const stalled = say('stalled');
-  await worker.says(/the workflow code has resumed/);
-  expect(await stalled).toMatchObject(SAID_HELLO);
-  expect(worker.child.exitCode).toBeNull();
-});
+  ['without', ''],
+];
+
+test.each(WORKERS.slice(0, rounds(1, WORKERS.length)))(
+  'a worker %s its own workflows survives a stall of over 5 s in workflow code',
+  async (_name, more) => {
+    folder.write('own.ts', 'export async function own(): Promise<void> {}');
+    folder.write('cadre.config.ts', config(more));
+    const worker = await cli.worker();
+    // An abort ends Node 20 only after other workflow code has run.
+    expect(await say('first')).toMatchObject(SAID_HELLO);
+    const stalled = say('stalled');
+    await worker.says(/the workflow code has resumed/);
+    expect(await stalled).toMatchObject(SAID_HELLO);
+    expect(worker.child.exitCode).toBeNull();
+  },
+);

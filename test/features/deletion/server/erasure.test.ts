@@ -16,6 +16,7 @@ import { modelOfFile } from '../../../models/scripted';
 import { until } from '../../../support/cli';
 import { startDevServer } from '../../../support/dev-server';
 import { storedText, withBase64 } from '../../../support/encryption';
+import { longTest } from '../../../support/long';
 import { HAS_POSTGRES } from '../../../support/postgres-server';
 import { HAS_REAL_S3, RealS3 } from '../../../support/real-s3';
 import { startDatabase } from '../../../support/shared-stores';
@@ -252,7 +253,10 @@ describe.each(STORES.filter(({ runs }) => runs))('with $name', ({ name: store })
     expect(await erase('batch', 'batch', ['row', 'upload', 'large'])).toEqual([]);
   });
 
-  test("a file stays until the last task that has it is deleted, and a program's own file stays", async () => {
+  // The rules on shared files are the same for each store, so CI checks them only in a folder.
+  const it = store === 'a folder' ? test : longTest;
+
+  it("a file stays until the last task that has it is deleted, and a program's own file stays", async () => {
     const { client } = team;
     const own = await storeFile(client.artifacts, fileOf('file', 'own'));
     const first = await client.start('echo', { file: fileOf('file', 'upload') });
@@ -267,7 +271,7 @@ describe.each(STORES.filter(({ runs }) => runs))('with $name', ({ name: store })
     expect(await team.search('file')).toEqual(['own']);
   });
 
-  test('a file that knowledge refers to stays, and is reported', async () => {
+  it('a file that knowledge refers to stays, and is reported', async () => {
     const task = await team.client.start('keep', { file: fileOf('known', 'upload') });
     const { artifact } = (await task.result()) as { artifact: string };
     expect((await team.remove(task.id))?.kept).toMatchObject([{ what: 'artifacts', names: [artifact] }]);

@@ -13,6 +13,7 @@ import { chatHandler } from '../../../../src/http';
 import type { ScriptedAnswer, ScriptedReply } from '../../../../src/testing/scripted-model';
 import { modelOfFile } from '../../../models/scripted';
 import { until } from '../../../support/cli';
+import { LONG } from '../../../support/long';
 import { ModelGate } from '../../../support/model-gate';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
 import { BrowserChat } from './browser-chat';
@@ -123,7 +124,7 @@ function open({ events = Infinity, failures = [] as number[] } = {}) {
   return { chat, transport, sizes, errors, located, ends };
 }
 
-test.each([3, 4, 5])(
+test.each(LONG ? [3, 4, 5] : [3])(
   'an answer arrives whole if the host ends each response after %i events',
   async (events) => {
     replies(

@@ -3,6 +3,7 @@ import { modelAgent } from '../../../../src';
 import type { Thread } from '../../../../src/features/thread/client/thread';
 import type { Script, ScriptedReply, ScriptedRequest } from '../../../../src/testing/scripted-model';
 import { modelOfFile } from '../../../models/scripted';
+import { LONG } from '../../../support/long';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
 
 const model = modelOfFile();
@@ -50,10 +51,17 @@ async function fill(id: string, turns: number): Promise<Thread> {
   return thread;
 }
 
-test.each<[string, ScriptedReply, number]>([
-  ['empty', EMPTY, 3],
-  ['filtered', { kind: 'answer', finish: 'content-filter' }, 1],
-])(
+/** A name, the reply to each request for a summary, and the number of those requests in one turn. */
+type FailedSummary = [string, ScriptedReply, number];
+const EMPTY_SUMMARY: FailedSummary = ['empty', EMPTY, 3];
+const FILTERED_SUMMARY: FailedSummary = ['filtered', { kind: 'answer', finish: 'content-filter' }, 1];
+const REFUSED_SUMMARY: FailedSummary = [
+  'refused',
+  { kind: 'error', status: 400, message: 'Invalid prompt' },
+  1,
+];
+
+test.each(LONG ? [EMPTY_SUMMARY, FILTERED_SUMMARY] : [EMPTY_SUMMARY])(
   'a chat that fits continues if its summary is %s, and pays for it only after a pause',
   async (id, reply, calls) => {
     model.becomes(script(reply));
@@ -68,11 +76,7 @@ test.each<[string, ScriptedReply, number]>([
   },
 );
 
-test.each<[string, ScriptedReply, number]>([
-  ['empty', EMPTY, 3],
-  ['filtered', { kind: 'answer', finish: 'content-filter' }, 1],
-  ['refused', { kind: 'error', status: 400, message: 'Invalid prompt' }, 1],
-])(
+test.each([...(LONG ? [EMPTY_SUMMARY] : []), FILTERED_SUMMARY, REFUSED_SUMMARY])(
   'a chat that no longer fits continues with its newest turns if its summary is %s, and stops paying for it',
   async (id, reply, calls) => {
     model.becomes(script(reply));
