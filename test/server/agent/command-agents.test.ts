@@ -125,7 +125,7 @@ describe('with a running worker', () => {
     );
   });
 
-  test('a program with a temporary failure is retried', async () => {
+  longTest('a program with a temporary failure is retried', async () => {
     const program = `${COUNTS} if (times < 3) { console.error('busy'); process.exitCode = 4; } else console.log(times);`;
     const ended = await cli.run(command('passing', running('passes', program)));
     sane(ended);

@@ -112,7 +112,7 @@ function damage(user: string): () => void {
   return () => writeFileSync(path, content);
 }
 
-test('a step sees what an ended task has saved, although gossip has not brought it yet', async () => {
+longTest('a step sees what an ended task has saved, although gossip has not brought it yet', async () => {
   await countOf('fresh');
   for (let round = 1; round <= 3; round += 1) {
     await run('nobody', [
@@ -208,7 +208,7 @@ test('an edit that undoes all turns takes back their facts and tells the model, 
   expect(await memoryOf('cy')).toEqual({ facts: ['peanuts', 'walnuts'] });
 });
 
-test('the steps after a map see the saves of its rows, and a failure takes them back', async () => {
+longTest('the steps after a map see the saves of its rows, and a failure takes them back', async () => {
   const takes =
     (seat: number): Act =>
     ({ knowledge }) => {

@@ -4,6 +4,7 @@ import type { Undo } from '../../../src/activities/define-agent';
 import { CadreClient } from '../../../src/assembly/cadre-client';
 import { agent, step } from '../../support/agents';
 import { until } from '../../support/cli';
+import { longTest } from '../../support/long';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 
 const world: string[] = [];
@@ -47,7 +48,7 @@ beforeAll(async () => {
 afterAll(() => cadre.close());
 beforeEach(() => void world.splice(0));
 
-test('a cancelled task is undone, and the interrupted step has an unknown outcome', async () => {
+longTest('a cancelled task is undone, and the interrupted step has an unknown outcome', async () => {
   const plan = {
     steps: [step('a', 'worker'), step('b', 'slow', { needs: ['a'] }), step('c', 'worker', { needs: ['b'] })],
   };

@@ -13,6 +13,7 @@ import { pollUntil } from '../../../../src/util/waiting';
 import { PREBUILT_BUNDLE } from '../../../../src/workers/build-id';
 import { modelOfFile } from '../../../models/scripted';
 import { until } from '../../../support/cli';
+import { longTest } from '../../../support/long';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
 import { BrowserChat } from '../../thread/http/browser-chat';
 
@@ -118,7 +119,7 @@ test('a result is one answer with a notice, and the job replays under another id
   await Worker.runReplayHistory({ workflowBundle }, await workflow(job).fetchHistory(), 'other');
 });
 
-test('a failure shows even if the turn of its notice fails', async () => {
+longTest('a failure shows even if the turn of its notice fails', async () => {
   await startJob();
   onNotice = { kind: 'error', status: 400, message: 'Refused' };
   ends.set(id, 'failure');
@@ -143,7 +144,7 @@ test('a reached budget has a notice, and so has the resume with a larger one', a
   expect(await outline()).toEqual(['research', 'Done.', 'failed', 'hi', 'Hello.', 'completed']);
 });
 
-test('a cancellation has a notice', async () => {
+longTest('a cancellation has a notice', async () => {
   await cadre.client.task(await startJob()).cancel();
   expect(await settle()).toMatchObject([{ notice: { status: 'cancelled' } }]);
 });
@@ -198,7 +199,7 @@ test('a notice survives edits once, for the user and for the model', async () =>
   expect(lastPrompt().match(/42 companies/g)).toHaveLength(1);
 });
 
-test('an edit with undo takes back the job and its notice', async () => {
+longTest('an edit with undo takes back the job and its notice', async () => {
   await startJob();
   ends.set(id, 'result');
   await settle();

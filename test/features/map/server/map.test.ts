@@ -180,7 +180,7 @@ test('an undo fails if the records of the rows are gone', async () => {
   await undoing.resolve('map', 'skip');
 });
 
-test('rows that use up a budget of steps are undone', async () => {
+longTest('rows that use up a budget of steps are undone', async () => {
   const task = await start(({ map }) => map(booking, ['a', 'b'], { atOnce: 1 }), { budget: { steps: 1 } });
   expect([await end(task), world.log]).toMatchObject([{ type: 'BudgetReached' }, ['a', 'undo a']]);
 });

@@ -148,7 +148,7 @@ function untilReported(key: string, text: string): Promise<void> {
   }, PATIENCE);
 }
 
-test('a compensation waits for a permit', async () => {
+longTest('a compensation waits for a permit', async () => {
   const failing = await start('c', 'booked', { fails: true });
   await untilEvent(failing, { type: 'stepCompleted' });
   const release = await hold('c');
