@@ -3,12 +3,14 @@
  * latest tool results are too long. Results are shortened step by step until the provider accepts the request.
  */
 import type {
+  LanguageModelV3GenerateResult,
   LanguageModelV3Prompt,
   LanguageModelV3ToolResultPart,
   LanguageModelV3Usage,
 } from '@ai-sdk/provider';
 import { CadreError, isCadreError } from '../core/failures';
 import { isRecord } from '../core/json';
+import { describeContextShift, readWindowNote } from './context-window';
 import { splitFiles } from './file-tokens/split-files';
 import { firstCharacters, lastCharacters } from '../core/one-line';
 import { splitReportLine } from '../core/delegation/report-line';
@@ -47,9 +49,19 @@ export class PromptShortener {
   }
 
   /**
-   * Reports if Ollama read only a part of `prompt`. Ollama drops the beginning of a long prompt without an
-   * error.
+   * Returns the error for an answer that has exceeded the context window of the model `name`. Reports text that the
+   * server has dropped during a usable answer.
    */
+  findOverflow(name: string, answer: LanguageModelV3GenerateResult): CadreError | undefined {
+    const { overflow } = readWindowNote(answer.providerMetadata);
+    if (overflow !== undefined)
+      return new CadreError('ModelRefused', `${name}: ${overflow}`, { details: { model: name } });
+    const shift = describeContextShift(answer);
+    if (shift !== undefined) this.onShorten(shift);
+    return undefined;
+  }
+
+  /** Reports if Ollama read only a part of `prompt`, in case its window is unknown, as with a model object. */
   checkRead(name: string, prompt: LanguageModelV3Prompt, { inputTokens }: LanguageModelV3Usage): void {
     const { total = 0 } = inputTokens;
     if (this.warned || total === 0 || !name.startsWith('ollama/')) return;

@@ -9,10 +9,12 @@ import type { IncomingHttpHeaders, IncomingMessage, Server, ServerResponse } fro
 import { setTimeout as wait } from 'node:timers/promises';
 import { buffer } from 'node:stream/consumers';
 import type { LanguageModelV3 } from '@ai-sdk/provider';
+import { inputInvalid } from '../core/failures';
 import { assertNever, isRecord } from '../core/json';
 import { digest } from '../util/digest';
 import { addressOf, listen, writePiece } from './loopback';
 import { anthropicBody, anthropicError, anthropicEvents, parseAnthropic } from './scripted-model/anthropic';
+import { ContextWindow } from './scripted-model/context-window';
 import { imitateModel } from './scripted-model/imitate';
 import { openaiBody, openaiError, openaiEvents, parseOpenai } from './scripted-model/openai';
 import { PromptCache } from './scripted-model/prompt-cache';
@@ -65,6 +67,16 @@ export interface ScriptedModelOptions {
    * reasoning or tool call ids the provider does not accept. Default false.
    */
   readonly strict?: boolean;
+  /**
+   * Context window in tokens of about 4 characters. As llama.cpp does, the server refuses a longer prompt, and cuts
+   * off an answer at the end of the window. It counts the input tokens itself. Default: no limit.
+   */
+  readonly contextWindow?: number;
+  /**
+   * Drops the oldest messages that do not fit into `contextWindow` without an error, as Ollama does. The script
+   * gets the others. Default false.
+   */
+  readonly dropsMessages?: boolean;
 }
 
 /** A call that reached the server. Times are in ms since 1970. */
@@ -141,6 +153,7 @@ export class ScriptedModel {
     private script: Script,
     private readonly key: string | undefined,
     private readonly strict: boolean,
+    private readonly window: ContextWindow | undefined,
   ) {
     // After a long pause of the process, an idle connection would be closed just as a client reuses it.
     server.keepAliveTimeout = 0;
@@ -153,9 +166,13 @@ export class ScriptedModel {
 
   static async start(
     script: Script,
-    { key, port, strict = false }: ScriptedModelOptions = {},
+    { key, port, strict = false, contextWindow, dropsMessages = false }: ScriptedModelOptions = {},
   ): Promise<ScriptedModel> {
-    return new ScriptedModel(await listen(port), script, key, strict);
+    const hasWindow = contextWindow !== undefined || dropsMessages;
+    if (hasWindow && !(Number.isInteger(contextWindow) && Number(contextWindow) > 0))
+      throw inputInvalid('`contextWindow`', 'a number of tokens', contextWindow);
+    const window = contextWindow === undefined ? undefined : new ContextWindow(contextWindow, dropsMessages);
+    return new ScriptedModel(await listen(port), script, key, strict, window);
   }
 
   /**
@@ -201,6 +218,8 @@ export class ScriptedModel {
     response: ServerResponse,
   ): Promise<void> {
     const path = url.split('?')[0] ?? '';
+    const description = this.window?.describe(path);
+    if (description !== undefined) return sendJson(response, 200, JSON.stringify(description));
     const wire = WIRES.find((one) => path.endsWith(one.path));
     if (wire === undefined) return sendJson(response, 404, '{"error":{"message":"Not found"}}');
     const accepted = this.read(wire, headers, sent);
@@ -210,12 +229,15 @@ export class ScriptedModel {
       return sendJson(response, status, error);
     }
     const { request, thinking } = accepted;
+    const rendered = this.window?.render(request);
+    if (rendered !== undefined) return sendJson(response, 200, JSON.stringify(rendered));
     const call = this.remember(request, headers, response);
     const reply = await this.ask(call);
     call.reply = reply;
-    await send(response, reply, request, wire, (answer) =>
-      wholeAnswer(answer, request, this.cache, thinking),
-    );
+    await send(response, reply, request, wire, (answer) => {
+      const whole = wholeAnswer(answer, request, this.cache, thinking);
+      return this.window?.limit(whole, request) ?? whole;
+    });
   }
 
   private read({ format, parse }: Wire, headers: IncomingHttpHeaders, sent: Buffer): Accepted | BadRequest {
@@ -232,12 +254,10 @@ export class ScriptedModel {
       const parsed = parse(body);
       const turn = parsed.messages.filter(({ role }) => role === 'assistant').length + 1;
       const request = { call: this.calls.length + 1, turn, format, ...parsed, bytes: sent.length, body };
-      if (this.strict) {
-        checkItems(body, (id) => this.isOfOtherAccount(id, headers));
-        return { request, thinking: checkStrictly(request, json, headers) };
-      }
-      checkToolResults(request.messages);
-      return { request, thinking: {} };
+      if (this.strict) checkItems(body, (id) => this.isOfOtherAccount(id, headers));
+      else checkToolResults(request.messages);
+      const thinking = this.strict ? checkStrictly(request, json, headers) : {};
+      return { request: this.window?.fit(request) ?? request, thinking };
     } catch (error) {
       if (error instanceof BadRequest) return error;
       if (error instanceof SyntaxError) return new BadRequest(error.message);

@@ -164,6 +164,7 @@ describe('the file of CADRE_PRICES', () => {
       '`long.over`',
     ],
     ['a fee as text', { models: { 'a/b': { ...CHEAP, search: '0.01' } } }, '`search` in `models["a/b"]`'],
+    ['an empty window', { models: { 'a/b': { ...CHEAP, contextWindow: 0 } } }, '`contextWindow`'],
     ['an unknown tier', { models: { 'a/b': { ...CHEAP, tiers: { slow: 1 } } } }, 'got {"slow":1}'],
     ['text that is not JSON', '{', 'Cannot read the prices'],
   ])('is rejected with %s', (_what, content, says) => {

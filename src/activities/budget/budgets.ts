@@ -217,8 +217,12 @@ function priceUnknown(
   model: string,
   { account }: Pick<BudgetLine, 'account'>,
 ): CadreError {
+  // The server may be a proxy for a paid model, so only the user can say that it is free.
+  const hint = model.startsWith('compatible/')
+    ? `. If the server is your own, use the free provider llamacpp, ollama, vllm or lmstudio. Otherwise set CADRE_PRICES to a file with US dollars per million tokens, such as {"models":{"${model}":{"input":0.4,"output":1.2}}}`
+    : '';
   return new CadreError(
     'PriceUnknown',
-    `The budget ${account} limits money, but the price of ${model} is unknown (agent "${name}")`,
+    `The budget ${account} limits money, but the price of ${model} is unknown (agent "${name}")${hint}`,
   );
 }

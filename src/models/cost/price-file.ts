@@ -23,6 +23,8 @@ export interface Price extends Rates {
   readonly search?: number;
   /** Prices of service tiers, as multiples of these prices. Default: the model's built-in multiples. */
   readonly tiers?: Readonly<Record<string, number>>;
+  /** Context window in tokens. Default: the window that a local server reports, or the built-in one. */
+  readonly contextWindow?: number;
 }
 
 /** Price list, as in the file that `CADRE_PRICES` names. */
@@ -88,14 +90,16 @@ const MAXIMUM_RATE = 1_000_000;
 
 function checkPrice(price: unknown, field: string, check: Check): void {
   check(isRecord(price), field, 'an object with `input` and `output`', price);
-  const { long, search, tiers, ...rates } = price as Record<string, unknown>;
+  const { long, search, tiers, contextWindow, ...rates } = price as Record<string, unknown>;
   checkRates(rates, field, check);
   check(search === undefined || isRate(search), `\`search\` in ${field}`, 'US dollars per search', search);
   if (tiers !== undefined) checkTiers(tiers, `\`tiers\` in ${field}`, check);
+  if (contextWindow !== undefined)
+    check(isCount(contextWindow), `\`contextWindow\` in ${field}`, 'a number of tokens', contextWindow);
   if (long === undefined) return;
   check(isRecord(long), `\`long\` in ${field}`, 'an object with `over`, `input` and `output`', long);
   const { over, ...longRates } = long as Record<string, unknown>;
-  check(Number.isInteger(over) && Number(over) > 0, `\`long.over\` in ${field}`, 'a number of tokens', over);
+  check(isCount(over), `\`long.over\` in ${field}`, 'a number of tokens', over);
   checkRates(longRates, `\`long\` in ${field}`, check);
 }
 
@@ -120,6 +124,10 @@ function checkTiers(tiers: unknown, field: string, check: Check): void {
     SERVICE_TIERS.some((known) => known === tier) && isRate(factor);
   const expected = `multiples of the price for ${SERVICE_TIERS.join(', ')}, such as {"flex":0.5}`;
   check(isRecord(tiers) && Object.entries(tiers).every(isTier), field, expected, tiers);
+}
+
+function isCount(value: unknown): boolean {
+  return Number.isInteger(value) && Number(value) > 0;
 }
 
 function isRate(value: unknown): boolean {

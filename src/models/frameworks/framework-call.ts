@@ -5,6 +5,7 @@ import { priceCall } from '../call/price-call';
 import { type OpenModel, type SendContext, receiveAnswer, sendCall } from '../call/send-call';
 import { filterWarnings } from '../call/warnings';
 import { PromptShortener } from '../context-overflow';
+import { noteWindow } from '../context-window';
 import { outputTokensFor } from '../cost/output-tokens';
 import { showToolResults } from '../live-answers';
 
@@ -26,9 +27,15 @@ export async function callForFramework(
       showToolResults(context, prompt);
       const recorded = await context.calls.run({
         ...call,
-        run: async (reserved) =>
-          filterWarnings(await sendCall(model, limitTo(reserved), context, { countPiece }), request),
+        run: async (reserved) => {
+          const sent = limitTo(reserved);
+          const answer = await sendCall(model, sent, context, { countPiece });
+          return filterWarnings(noteWindow(answer, sent, model.listed), request);
+        },
       });
+      // The framework owns the conversation, so it gets the answer with its finish reason.
+      const overflow = shortener.findOverflow(model.name, recorded);
+      if (overflow) context.decide({ type: 'promptShortened', rationale: overflow.message });
       shortener.checkRead(model.name, prompt, recorded.usage);
       return receiveAnswer(recorded, context);
     } catch (error) {

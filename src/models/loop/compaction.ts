@@ -9,7 +9,7 @@
  *    results. Only if that is not enough is the summary tried again during the pause.
  * 6. If that one is empty or refused, a turn leaves out the oldest turns. The thread keeps them for a later summary.
  */
-import type { ModelMessage } from 'ai';
+import type { ModelMessage, ProviderMetadata } from 'ai';
 import { countOf } from '../../core/count-of';
 import { CadreError, type FailureType, isCadreError } from '../../core/failures';
 import { jsonBytes } from '../../core/json';
@@ -17,6 +17,7 @@ import type { Exchange, FailedSummary } from '../../core/thread/records';
 import { takeNewerBlocks } from '../../storage/thread/history-blocks';
 import { asText } from '../../storage/transcript/as-text';
 import { withoutReasoning } from '../../storage/transcript/reasoning';
+import { readWindowNote } from '../context-window';
 import { truncateBytes } from '../cut-bytes';
 import { modelFacts } from '../model-facts';
 import { isRefusedRequest } from '../thread/refused-content';
@@ -95,9 +96,17 @@ export class Compaction {
     return true;
   }
 
-  /** Must run after each step. `tokens`: those of the call and its answer. `results`: the messages of its tools. */
-  noteStep(model: string, tokens: number, results: readonly ModelMessage[]): void {
-    const window = modelFacts(model)?.contextWindow ?? Infinity;
+  /**
+   * Must run after each step. `tokens`: those of the call and its answer. `results`: the messages of its tools.
+   * `metadata`: that of the recorded answer.
+   */
+  noteStep(
+    model: string,
+    tokens: number,
+    results: readonly ModelMessage[],
+    metadata?: ProviderMetadata,
+  ): void {
+    const window = readWindowNote(metadata).contextWindow ?? modelFacts(model)?.contextWindow ?? Infinity;
     const isFull = window < Infinity && tokens + jsonBytes(results) / BYTES_PER_TOKEN >= FULL * window;
     const mayRun = this.transcript.state.unfinished === undefined && !this.isPaused;
     const older = isFull && mayRun ? findOlder(this.transcript, 'lastAnswer') : undefined;

@@ -26,7 +26,9 @@ export const STEP_INSTRUCTIONS = [
   'Say which actions were carried out, so that none is repeated, and which failed. Write at most 1,000 words.',
 ].join('\n');
 
-const CHUNK_MINIMUM_LENGTH = 2000;
+const FIRST_CHUNK_MINIMUM_LENGTH = 2000;
+/** Small enough for a local model with a window of 512 tokens. */
+const CHUNK_MINIMUM_LENGTH = 500;
 
 export interface Summarised {
   readonly instructions: string;
@@ -44,7 +46,7 @@ export async function summarise(
 ): Promise<string> {
   let merged = earlier;
   let rest = text;
-  for (let length = Math.max(Math.ceil(first), CHUNK_MINIMUM_LENGTH); rest !== ''; ) {
+  for (let length = Math.max(Math.ceil(first), FIRST_CHUNK_MINIMUM_LENGTH); rest !== ''; ) {
     const chunk = firstCharacters(rest, length) || rest;
     const prompt = [
       ...(task === undefined ? [] : [untrusted('task', task)]),

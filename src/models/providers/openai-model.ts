@@ -7,8 +7,9 @@ import type {
   LanguageModelV3CallOptions,
   LanguageModelV3StreamPart,
 } from '@ai-sdk/provider';
-import { isRecord } from '../../core/json';
+import { isRecord, valueAt } from '../../core/json';
 import { strictSchema } from '../output/strict-schema';
+import { isLlamaServer } from './local-server';
 
 /** Options with which the caller decides what OpenAI stores. */
 const STORAGE_OPTIONS = ['store', 'previousResponseId', 'conversation'] as const;
@@ -100,6 +101,9 @@ function withOptions(
 /** Addresses of servers that do not support the Responses API. */
 const WITHOUT_RESPONSES = new Set<string>();
 
+/** Error for a server whose Responses API differs from OpenAI's. */
+class UnusableResponses extends Error {}
+
 /** Uses `responses`, and switches to `chat` if the server at `address` supports only Chat Completions. */
 export function withChatFallback(
   responses: LanguageModelV3,
@@ -122,7 +126,13 @@ export function withChatFallback(
     provider: responses.provider,
     modelId: responses.modelId,
     supportedUrls: responses.supportedUrls,
-    doGenerate: (options) => asked((model) => model.doGenerate(options)),
+    doGenerate: (options) =>
+      asked(async (model) => {
+        const answer = await model.doGenerate(options);
+        // llama-server reports a cut-off answer of this API as complete.
+        if (model !== chat && isLlamaServer(answer.response?.headers)) throw new UnusableResponses();
+        return answer;
+      }),
     doStream: (options) =>
       asked(async (model) => {
         const answer = await model.doStream(options);
@@ -133,7 +143,7 @@ export function withChatFallback(
 
 /**
  * Waits for the first event and returns the whole stream. Throws if the server answered with Chat
- * Completions.
+ * Completions, or if the event lacks fields, as those of llama-server do.
  */
 async function afterFirstEvent(
   parts: ReadableStream<LanguageModelV3StreamPart>,
@@ -143,9 +153,9 @@ async function afterFirstEvent(
   for (;;) {
     const { done, value } = await reader.read();
     if (done) break;
-    if (value.type === 'error' && lacksResponses(value.error)) {
+    if (value.type === 'error' && (lacksResponses(value.error) || isInvalidStart(value.error))) {
       await reader.cancel();
-      throw value.error;
+      throw new UnusableResponses();
     }
     first.push(value);
     if (value.type !== 'stream-start' && value.type !== 'raw') break;
@@ -161,6 +171,11 @@ async function afterFirstEvent(
   });
 }
 
+function isInvalidStart(error: unknown): boolean {
+  const isInvalid = valueAt(error, ['name']) === 'AI_TypeValidationError';
+  return isInvalid && valueAt(error, ['value', 'type']) === 'response.created';
+}
+
 /**
  * Matches a Chat Completions response to a Responses API request. Some servers answer all paths in the same
  * way.
@@ -172,6 +187,7 @@ const CHAT = /Chat Completions stream|"object":\s*"chat\.completion/;
  * error type or code.
  */
 function lacksResponses(error: unknown): boolean {
+  if (error instanceof UnusableResponses) return true;
   if (!isRecord(error)) return false;
   const { statusCode, message, data, responseBody } = error;
   if (CHAT.test(`${String(message)} ${String(responseBody)}`)) return true;

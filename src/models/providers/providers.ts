@@ -9,6 +9,7 @@ import { CadreError, isCadreError } from '../../core/failures';
 import { anthropicSdk, compatibleSdk, openaiSdk } from '../ai-sdk';
 import { withReportedTier } from '../cost/service-tier';
 import { reasoningExtractor } from './reasoning-details';
+import { createChatFetch, findServerKind, withServerWindow } from './local-server';
 import { keylessFetch, providerFetch } from './provider-fetch';
 import { withChatFallback, withoutStorage, withStrictSchemas } from './openai-model';
 import { omitUndefined } from '../../core/omit-undefined';
@@ -22,7 +23,7 @@ interface Provider {
   /** Default address. Absent if a variable must set the address. */
   readonly url?: string;
   /** Environment variable that overrides the address. */
-  readonly urlFrom?: string;
+  readonly urlFrom: string;
   /** Environment variable with the API key. Absent for servers without a key. */
   readonly keyFrom?: string;
   /** True if the default address requires a key. Another address may not need one. */
@@ -57,9 +58,10 @@ export const PROVIDERS = {
     keyed: true,
     filesAsImages: true,
   },
-  ollama: { wire: 'openai', url: 'http://127.0.0.1:11434/v1' },
-  vllm: { wire: 'openai', url: 'http://127.0.0.1:8000/v1' },
-  lmstudio: { wire: 'openai', url: 'http://127.0.0.1:1234/v1' },
+  ollama: { wire: 'openai', url: 'http://127.0.0.1:11434/v1', urlFrom: 'OLLAMA_HOST' },
+  llamacpp: { wire: 'openai', url: 'http://127.0.0.1:8080/v1', urlFrom: 'LLAMACPP_BASE_URL' },
+  vllm: { wire: 'openai', url: 'http://127.0.0.1:8000/v1', urlFrom: 'VLLM_BASE_URL' },
+  lmstudio: { wire: 'openai', url: 'http://127.0.0.1:1234/v1', urlFrom: 'LMSTUDIO_BASE_URL' },
   openrouter: {
     wire: 'openai',
     url: 'https://openrouter.ai/api/v1',
@@ -130,18 +132,20 @@ export function createModel(name: string, baseURL: string, apiKey: string | unde
     return createAnthropic({ baseURL, apiKey: apiKey ?? '', fetch: providerFetch })(model);
   }
   const { createOpenAICompatible } = compatibleSdk();
+  const address = { provider: providerName, model, baseURL, apiKey };
   const compatible = createOpenAICompatible({
     name: providerName,
     baseURL,
-    fetch: providerFetch,
+    fetch: createChatFetch(address),
     ...omitUndefined({ apiKey }),
     supportsStructuredOutputs: true,
     includeUsage: true,
     metadataExtractor: withReportedTier(reasoningExtractor, providerName),
     transformRequestBody: (body) => requestBody(body, provider),
   });
-  const chat = compatible.chatModel(model);
-  if (providerName !== 'openai') return chat;
+  const chat = withServerWindow(compatible.chatModel(model), address);
+  // Ollama's Responses API reports a cut-off answer as complete.
+  if (providerName !== 'openai' || findServerKind(address) === 'ollama') return chat;
   const { createOpenAI } = openaiSdk();
   const openai = createOpenAI({
     baseURL,
@@ -209,13 +213,28 @@ function parse(name: string): { readonly provider: keyof typeof PROVIDERS; reado
   );
 }
 
-function readAddress(name: string, { url, urlFrom }: Provider, environment: Environment): string {
-  const address = (urlFrom === undefined ? undefined : environment[urlFrom]) || url;
+function readAddress(name: string, { url, urlFrom, keyFrom }: Provider, environment: Environment): string {
+  const given = environment[urlFrom];
+  const isLocal = keyFrom === undefined;
+  const address = given && url && isLocal ? completeAddress(given, url) : given || url;
   if (address !== undefined && /^https?:$/.test(readProtocol(address))) return address;
   throw new CadreError(
     'ModelUnknown',
     withEnvFileHint(`Expected ${urlFrom} to be the http or https address of the provider "${name}"`),
   );
+}
+
+/** Completes the forms that `OLLAMA_HOST` allows, such as `0.0.0.0`, `:8080` and `https://host`. */
+function completeAddress(given: string, defaultUrl: string): string {
+  const hasProtocol = given.includes('://');
+  const address = hasProtocol ? given : `http://${given.replace(/^:/, '127.0.0.1:')}`;
+  if (!URL.canParse(address)) return address;
+  const url = new URL(address);
+  if (!hasProtocol && !/^[^/]*:\d+(?:\/|$)/.test(given)) url.port = new URL(defaultUrl).port;
+  // The server listens on all interfaces, which not every system accepts as a destination.
+  if (url.hostname === '0.0.0.0' || url.hostname === '[::]') url.hostname = '127.0.0.1';
+  url.pathname = url.pathname.replace(/(?:\/v1)?\/*$/, '/v1');
+  return url.href;
 }
 
 function readProtocol(address: string): string {
@@ -229,7 +248,7 @@ function readApiKey(
 ): string | undefined {
   const key = keyFrom === undefined ? undefined : environment[keyFrom];
   if (key) return key;
-  const elsewhere = urlFrom !== undefined && Boolean(environment[urlFrom]);
+  const elsewhere = Boolean(environment[urlFrom]);
   if (keyed === undefined || (elsewhere && wire === 'openai')) return undefined;
   throw new CadreError(
     'ModelKeyMissing',

@@ -8,7 +8,7 @@ import { decodeText } from '../../storage/text-file';
 import type { ModelFacts } from '../model-facts';
 
 /** Providers that take `text/*` in UTF-8. Their requests stay as they are, so that cassettes keep matching. */
-const TAKES_TEXT = /^(amazon-bedrock|bedrock|compatible|google|lmstudio|ollama|openrouter|vllm)\b/;
+const TAKES_TEXT = /^(amazon-bedrock|bedrock|compatible|google|llamacpp|lmstudio|ollama|openrouter|vllm)\b/;
 
 /** Returns undefined for text and for types that no model reads. */
 export function inputKindOf(mediaType: string): NonNullable<ModelFacts['inputs']>[number] | undefined {

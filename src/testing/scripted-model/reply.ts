@@ -93,7 +93,7 @@ export interface WholeAnswer {
   readonly cacheWrites: CacheUsage['written'];
 }
 
-const CHARACTERS_A_TOKEN = 4;
+export const CHARACTERS_A_TOKEN = 4;
 
 export function wholeAnswer(
   answer: ScriptedAnswer,

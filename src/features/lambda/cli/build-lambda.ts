@@ -64,7 +64,7 @@ function modelWarning(model: string | undefined): string | undefined {
   if (model === undefined)
     return 'The template sets no default model. If your agents need one, set CADRE_MODEL and build again.';
   const isLocal = Object.entries(PROVIDERS).some(
-    ([name, provider]) => model.startsWith(`${name}/`) && !('urlFrom' in provider),
+    ([name, provider]) => model.startsWith(`${name}/`) && !('keyFrom' in provider),
   );
   return isLocal
     ? `${model} runs on this machine, which AWS cannot reach. Use compatible/MODEL with CADRE_MODEL_URL.`
