@@ -13,6 +13,7 @@ import type { StoredFile } from '../core/stored-file';
 import { isRecord, shownJson } from '../core/json';
 import { aiSdk } from './ai-sdk';
 import { type MessageWithFiles, withEmptyFiles } from './file-parts';
+import { convertMessageFiles, convertPart, needsVersion7 } from './providers/convert-files';
 
 /** Context of the functions `instructions` and `prompt`. They cannot call other agents. */
 export type PromptContext = Omit<AgentContext, 'call'>;
@@ -22,6 +23,24 @@ export type Prompt =
   | string
   | readonly (TextPart | ImagePart | FilePart | StoredFile)[]
   | readonly (ModelMessage | MessageWithFiles)[];
+
+/** A prompt of AI SDK 7. Cadre cannot import the types of that version. */
+type Version7Prompt =
+  | readonly (Version7UserPart | StoredFile)[]
+  | readonly {
+      readonly role: 'system' | 'user' | 'assistant' | 'tool';
+      readonly content: string | readonly (Version7UserPart | Version7AnswerPart | StoredFile)[];
+    }[];
+
+type Version7UserPart =
+  | { readonly type: 'text'; readonly text: string }
+  | { readonly type: 'image'; readonly image: string | object }
+  | { readonly type: 'file'; readonly mediaType: string; readonly data: string | object };
+
+type Version7AnswerPart =
+  | { readonly type: 'reasoning'; readonly text: string }
+  | { readonly type: 'tool-call' | 'tool-result'; readonly toolCallId: string; readonly toolName: string }
+  | { readonly type: 'custom' | 'reasoning-file' | 'tool-approval-request' | 'tool-approval-response' };
 
 /** Makes a prompt from the input of a step. */
 export type PromptFunction<Input, Result = Prompt> = (
@@ -46,7 +65,7 @@ export type MessageFunction<Input> = (
      */
     readonly dataParts?: readonly DataPart[];
   },
-) => Prompt | Promise<Prompt>;
+) => Prompt | Version7Prompt | Promise<Prompt | Version7Prompt>;
 
 const ALLOWS_SYSTEM = Symbol.for('cadre.allowsSystem');
 
@@ -109,11 +128,12 @@ export class PromptFunctions<Input> {
     if (!Array.isArray(result) || result.length === 0)
       throw this.invalid('prompt', 'a non-empty string, list of parts or list of messages', result);
     const hasRoles = result.some((one) => isRecord(one) && 'role' in one);
-    for (const [index, one] of result.entries()) {
+    const items: unknown[] = result.map(hasRoles ? convertMessageFiles : convertPart);
+    for (const [index, one] of items.entries()) {
       const expected = hasRoles ? expectedMessage(one, allowsSystem) : expectedPart(one);
       if (expected !== undefined) throw this.invalid('prompt', `${expected} at index ${index}`, one);
     }
-    return hasRoles ? result : [{ role: 'user', content: result }];
+    return (hasRoles ? items : [{ role: 'user', content: items }]) as ModelMessage[];
   }
 
   private invalid(field: string, expected: string, got: unknown): CadreError {
@@ -126,18 +146,27 @@ export class PromptFunctions<Input> {
 
 /** Returns a description of a valid part, or undefined if `part` is one. */
 function expectedPart(part: unknown): string | undefined {
-  const { success } = aiSdk().modelMessageSchema.safeParse(withEmptyFiles({ role: 'user', content: [part] }));
-  return success ? undefined : "a text, image or file part, such as { type: 'text', text },";
+  const isValid = parseMessage({ role: 'user', content: [part] }) !== undefined;
+  return isValid ? undefined : "a text, image or file part, such as { type: 'text', text },";
 }
 
 /** Returns a description of a valid message, or undefined if `message` is one. */
 function expectedMessage(message: unknown, allowsSystem: boolean): string | undefined {
-  const { data } = aiSdk().modelMessageSchema.safeParse(withEmptyFiles(message));
+  const data = parseMessage(message);
   if (data === undefined) return "a message of the AI SDK, such as { role: 'user', content },";
   if (data.role === 'system' && !allowsSystem) return 'no system message (use `instructions`)';
   // The AI SDK would run the approved tools before the first model call, without the rule on untrusted text.
   const approves = Array.isArray(data.content) && data.content.some(({ type }) => APPROVALS.includes(type));
   return approves ? 'no tool approval (a person answers it in the inbox)' : undefined;
+}
+
+/** Validates with the schema of version 6. The loop of version 7 validates the parts that only it accepts. */
+function parseMessage(message: unknown): ModelMessage | undefined {
+  const known =
+    isRecord(message) && Array.isArray(message['content'])
+      ? { ...message, content: message['content'].filter((part) => !needsVersion7(part)) }
+      : message;
+  return aiSdk().modelMessageSchema.safeParse(withEmptyFiles(known)).data;
 }
 
 const APPROVALS: readonly string[] = ['tool-approval-request', 'tool-approval-response'];

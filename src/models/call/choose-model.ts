@@ -1,6 +1,5 @@
 /** Chooses the model of an agent's list that gets a call, and decides when the next one takes over. */
 import type { LanguageModelV3CallOptions, LanguageModelV3GenerateResult } from '@ai-sdk/provider';
-import type { LanguageModel } from 'ai';
 import { isRefusal } from '../../core/breaker/refusal';
 import { failureInfo } from '../../core/failure-info';
 import { isCadreError } from '../../core/failures';
@@ -10,8 +9,7 @@ import { forProviderOf, providerOf } from '../../storage/transcript/reasoning';
 import { isOverflow } from '../context-overflow';
 import type { Candidate } from '../loop/conversation-options';
 import { modelName } from '../providers/model-object';
-import { type ProviderOptions, mergeProviderOptions } from '../providers/provider-options';
-import { REASONING_EFFORTS, effortOptions } from '../providers/reasoning-effort';
+import { withReasoningOption } from '../providers/reasoning-effort';
 
 type Answer = LanguageModelV3GenerateResult;
 
@@ -65,16 +63,12 @@ export function pickError(errors: readonly unknown[]): unknown {
 /** Returns the request for the chosen model: with its options, and without parts that only other providers accept. */
 export function adaptRequest(choice: Choice, given: LanguageModelV3CallOptions): LanguageModelV3CallOptions {
   const { providerOptions: ofFirst, ...rest } = given;
-  const options = withReasoningOption(
-    given,
-    choice.model,
-    choice.index === 0 ? ofFirst : choice.providerOptions,
-  );
-  return {
+  const request: LanguageModelV3CallOptions = {
     ...rest,
     prompt: forProviderOf(choice.name, given.prompt),
-    ...omitUndefined({ providerOptions: options }),
+    ...omitUndefined({ providerOptions: choice.index === 0 ? ofFirst : choice.providerOptions }),
   };
+  return typeof choice.model === 'string' ? withReasoningOption(request, choice.model) : request;
 }
 
 /** Notes the provider in the parts that another one must not get as they are, and why it replaced another model. */
@@ -88,15 +82,4 @@ export function withOrigin(answer: Answer, model: string, because: unknown): Ans
   const fellBack = `${model} answered instead: ${failureInfo(because).message}`;
   const cadre = { ...answer.providerMetadata?.['cadre'], fellBack };
   return { ...answer, content, providerMetadata: { ...answer.providerMetadata, cadre } };
-}
-
-/** Adds the option `reasoning` of AI SDK 7 for a model that is given by its name, and does not know it. */
-function withReasoningOption(
-  params: object,
-  model: LanguageModel,
-  options: ProviderOptions | undefined,
-): ProviderOptions | undefined {
-  const effort = REASONING_EFFORTS.find((one) => one === Reflect.get(params, 'reasoning'));
-  if (effort === undefined || typeof model !== 'string') return options;
-  return mergeProviderOptions(effortOptions(model, effort, true), options);
 }

@@ -3,6 +3,7 @@ import type {
   LanguageModelV3,
   LanguageModelV3CallOptions,
   LanguageModelV3GenerateResult,
+  SharedV3Headers,
 } from '@ai-sdk/provider';
 import type { AgentContext } from '../../activities/agent-context';
 import { omitUndefined } from '../../core/omit-undefined';
@@ -12,6 +13,7 @@ import { billedUsage } from '../cost/billed-usage';
 import { showAnswer, showPieces } from '../live-answers';
 import { modelFailure } from '../model-failure';
 import { logDroppedReasoning } from '../providers/bound-reasoning';
+import { convertRequestFiles } from '../providers/convert-files';
 import { withSupportedEffort } from '../providers/supported-effort';
 import { withTextFiles } from '../providers/text-files';
 import type { OnPiece } from '../streamed';
@@ -25,6 +27,13 @@ export interface OpenModel extends PricedModel {
   readonly model: LanguageModelV3;
   /** True: stream answers to the task's readers. A function gets the pieces instead. `ifRequired`: see `createAsk`. */
   readonly stream: boolean | 'ifRequired' | OnPiece;
+  /** Gets the part of the response that is not recorded. */
+  readonly live?: LiveResponse;
+}
+
+/** Headers can hold cookies and keys. So they bypass the record, and only the attempt that has sent the call has them. */
+export interface LiveResponse {
+  headers?: SharedV3Headers | undefined;
 }
 
 interface SendListeners {
@@ -35,12 +44,11 @@ interface SendListeners {
 
 /** Returns the answer to record. Throws ModelRefused or ModelUnavailable. */
 export async function sendCall(
-  { name, model, stream }: OpenModel,
+  { name, model, stream, live }: OpenModel,
   params: LanguageModelV3CallOptions,
   context: SendContext,
   { countPiece, describe }: SendListeners = {},
 ): Promise<Answer> {
-  const request = withSupportedEffort(withTextFiles(params, model.provider), name, model.provider);
   const send = async (onPiece?: OnPiece | 'ifRequired'): Promise<Answer> => {
     let warnings: Answer['warnings'] | undefined;
     const listen: typeof onPiece =
@@ -52,7 +60,10 @@ export async function sendCall(
           }
         : onPiece;
     try {
+      const readable = withTextFiles(convertRequestFiles(params, model), model.provider);
+      const request = withSupportedEffort(readable, name, model.provider);
       const answer = await createAsk(model, name, listen, context.log)(request);
+      if (live !== undefined) live.headers = answer.response?.headers;
       const noted = params.maxOutputTokens === undefined ? noteMiddlewareLimit(answer) : answer;
       return toRecord({ ...noted, warnings: warnings ?? answer.warnings });
     } catch (error) {
@@ -64,12 +75,17 @@ export async function sendCall(
 }
 
 /** Shows a recorded answer to the task's readers, and returns it in the form of the AI SDK. */
-export function receiveAnswer(recorded: Answer, context: SendContext): Answer {
+export function receiveAnswer(
+  recorded: Answer,
+  context: SendContext,
+  { headers }: LiveResponse = {},
+): Answer {
   const answer = showAnswer(context, recorded);
   logDroppedReasoning(answer, context);
   const timestamp = answer.response?.timestamp;
-  if (timestamp === undefined) return answer;
-  return { ...answer, response: { ...answer.response, timestamp: new Date(timestamp) } };
+  if (timestamp === undefined && headers === undefined) return answer;
+  const date = timestamp === undefined ? undefined : new Date(timestamp);
+  return { ...answer, response: { ...answer.response, ...omitUndefined({ timestamp: date, headers }) } };
 }
 
 /** Returns an answer without headers and bodies. */

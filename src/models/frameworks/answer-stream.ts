@@ -1,5 +1,15 @@
-import type { LanguageModelV3GenerateResult, LanguageModelV3StreamPart } from '@ai-sdk/provider';
+import type {
+  LanguageModelV3GenerateResult,
+  LanguageModelV3StreamPart,
+  LanguageModelV3StreamResult,
+} from '@ai-sdk/provider';
 import { omitUndefined } from '../../core/omit-undefined';
+
+/** Returns a complete answer as the result of `doStream`. */
+export function toStreamResult(answer: LanguageModelV3GenerateResult): LanguageModelV3StreamResult {
+  const headers = answer.response?.headers;
+  return { stream: answerStream(answer), ...(headers && { response: { headers } }) };
+}
 
 /** Returns a complete answer as a stream, with one delta per text. */
 export function answerStream(
@@ -8,7 +18,7 @@ export function answerStream(
   const { content, warnings, response, finishReason, usage, providerMetadata } = answer;
   const parts: LanguageModelV3StreamPart[] = [
     { type: 'stream-start', warnings },
-    { type: 'response-metadata', ...response },
+    toMetadataPart(response),
     ...content.flatMap(toStreamParts),
     { type: 'finish', finishReason, usage, ...omitUndefined({ providerMetadata }) },
   ];
@@ -18,6 +28,13 @@ export function answerStream(
       controller.close();
     },
   });
+}
+
+export function toMetadataPart({
+  headers: _headers,
+  ...metadata
+}: NonNullable<LanguageModelV3GenerateResult['response']> = {}): LanguageModelV3StreamPart {
+  return { type: 'response-metadata', ...metadata };
 }
 
 export function toStreamParts(

@@ -2,16 +2,28 @@
 import type { LanguageModelV3CallOptions, LanguageModelV3GenerateResult } from '@ai-sdk/provider';
 import type { AgentContext } from '../../activities/agent-context';
 import { priceCall } from '../call/price-call';
-import { type OpenModel, type SendContext, receiveAnswer, sendCall } from '../call/send-call';
+import {
+  type LiveResponse,
+  type OpenModel,
+  type SendContext,
+  receiveAnswer,
+  sendCall,
+} from '../call/send-call';
 import { filterWarnings } from '../call/warnings';
 import { PromptShortener } from '../context-overflow';
 import { noteWindow } from '../context-window';
 import { outputTokensFor } from '../cost/output-tokens';
 import { showToolResults } from '../live-answers';
+import { withReasoningOption } from '../providers/reasoning-effort';
+
+interface FrameworkModel extends OpenModel {
+  /** True if the model was given by its name, and not as an object. */
+  readonly isByName?: boolean;
+}
 
 /** `context.calls` guards and records the call. `outputTokens`: the limit for a request that sets none. */
 export async function callForFramework(
-  model: OpenModel,
+  model: FrameworkModel,
   request: LanguageModelV3CallOptions,
   context: SendContext & Pick<AgentContext, 'calls'>,
   outputTokens = outputTokensFor(model.name),
@@ -25,11 +37,14 @@ export async function callForFramework(
       context.signal.throwIfAborted();
       const { call, limitTo, countPiece } = priceCall(model, { ...request, prompt }, outputTokens);
       showToolResults(context, prompt);
+      const live: LiveResponse = {};
       const recorded = await context.calls.run({
         ...call,
         run: async (reserved) => {
-          const sent = limitTo(reserved);
-          const answer = await sendCall(model, sent, context, { countPiece });
+          // The effort is added only here, so that the call keeps the key of its record.
+          const limited = limitTo(reserved);
+          const sent = model.isByName ? withReasoningOption(limited, model.name) : limited;
+          const answer = await sendCall({ ...model, live }, sent, context, { countPiece });
           return filterWarnings(noteWindow(answer, sent, model.listed), request);
         },
       });
@@ -37,7 +52,7 @@ export async function callForFramework(
       const overflow = shortener.findOverflow(model.name, recorded);
       if (overflow) context.decide({ type: 'promptShortened', rationale: overflow.message });
       shortener.checkRead(model.name, prompt, recorded.usage);
-      return receiveAnswer(recorded, context);
+      return receiveAnswer(recorded, context, live);
     } catch (error) {
       shortener.shrink(error, request.prompt);
     }

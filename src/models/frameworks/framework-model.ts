@@ -22,7 +22,7 @@ import { withSdkFiles } from '../providers/sdk-files';
 import { isInsideToolStep } from '../tools/tool-context';
 import { isInsideTool } from '../tools/tool-questions';
 import { openLiveStream } from './live-stream';
-import { answerStream } from './answer-stream';
+import { toStreamResult } from './answer-stream';
 import { callForFramework } from './framework-call';
 import { guardedCalls, requestSignal } from './guarded-calls';
 import type { OpenCalls } from './open-calls';
@@ -58,6 +58,7 @@ export function frameworkModel(
       model: await opened,
       listed: priceOf(name),
       hasMiddleware: hasMiddleware(option ?? name),
+      isByName: typeof model === 'string',
       stream,
     };
     const own = { ...context, calls: stable, signal, ...(isPrivate() && { stream: () => undefined }) };
@@ -84,9 +85,8 @@ export function frameworkModel(
     // If the model cannot be opened, its first call reports the reason.
     supportedUrls: opened.then(({ supportedUrls }) => supportedUrls).catch(() => ({})),
     doGenerate: (options) => answer(options, false),
-    doStream: async (options) => ({
-      stream: isPrivate() ? await streamToTool(options) : answerStream(await answer(options, true)),
-    }),
+    doStream: async (options) =>
+      isPrivate() ? { stream: await streamToTool(options) } : toStreamResult(await answer(options, true)),
   });
 }
 

@@ -5,7 +5,7 @@
 import type { LanguageModelV3GenerateResult, LanguageModelV3StreamPart } from '@ai-sdk/provider';
 import { omitUndefined } from '../../core/omit-undefined';
 import type { OnPiece } from '../streamed';
-import { answerStream, toStreamParts } from './answer-stream';
+import { answerStream, toMetadataPart, toStreamParts } from './answer-stream';
 
 type Answer = LanguageModelV3GenerateResult;
 type Part = LanguageModelV3StreamPart;
@@ -75,7 +75,7 @@ class LiveAnswer {
 
   /** Writes the rest of the recorded answer. Texts end only here, because the record has their final metadata. */
   finish({ content, response, finishReason, usage, providerMetadata }: Answer): void {
-    this.write({ type: 'response-metadata', ...response });
+    this.write(toMetadataPart(response));
     for (const [index, part] of content.entries()) {
       const sent = this.sent[index];
       if (sent === 'whole') continue;

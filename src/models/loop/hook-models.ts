@@ -15,7 +15,7 @@ import type { LanguageModel } from 'ai';
 import { canonicalJson } from '../../core/json';
 import { digest } from '../../util/digest';
 import type { ModelCalls } from '../call/call-model';
-import { answerStream } from '../frameworks/answer-stream';
+import { toStreamResult } from '../frameworks/answer-stream';
 import type { Conversing } from './transcript';
 
 /** The hook that runs: `call`, or the number of its step. */
@@ -56,7 +56,7 @@ export class HookModels {
       // If the hook has returned a wrapper of this model, the wrapper's call is being recorded.
       doGenerate: (request) => (models.isCalling ? main.doGenerate(request) : this.ask(model, request)),
       doStream: async (request) =>
-        models.isCalling ? main.doStream(request) : { stream: answerStream(await this.ask(model, request)) },
+        models.isCalling ? main.doStream(request) : toStreamResult(await this.ask(model, request)),
     };
     this.originals.set(own, model);
     return own;

@@ -70,6 +70,11 @@ export class ToolSlot {
     return this.key !== undefined;
   }
 
+  /** Returns the result that an earlier attempt has recorded, if there is one. */
+  async readResult(): Promise<unknown> {
+    return this.key === undefined ? undefined : (await this.calls.journal.recall(this.key))?.result;
+  }
+
   /** The input as the model sent it, or as a hook has repaired it. */
   get sent(): unknown {
     const { input } = this.call;

@@ -3,10 +3,12 @@ import type { ModelMessage } from 'ai';
 import { CadreError } from '../../core/failures';
 import { omitUndefined } from '../../core/omit-undefined';
 import { toMessages } from '../prompt';
+import { needsVersion7 } from '../providers/convert-files';
 import { keepActiveTools } from '../tools/active-tools';
 import { CHECK_CALL, type CallCheck } from '../tools/sdk-approvals';
 import { isSameList } from './changed-messages';
 import type { LoopSettings } from './conversation-options';
+import { noteDenial } from './denied-calls';
 import type { HookModels } from './hook-models';
 import { checkSdkSettings, refuseField } from './sdk-settings';
 import type { Conversing } from './transcript';
@@ -32,32 +34,44 @@ export async function prepareCall(
 ): Promise<PreparedCall> {
   const { settings: returned, head, isChanged } = await runHook(conversation, options, models, isAnswered);
   const settings = keepActiveTools(returned, conversation.activeTools);
-  if (!conversation.hasOwnLoop)
+  if (conversation.hasOwnLoop) checkParts(conversation.tools.agent, head);
+  else
     checkSdkSettings(conversation.tools.agent, settings, conversation.declaredRights ?? conversation.rights);
   return {
-    settings: { ...settings, ...guardOtherCalls(conversation, settings) },
+    settings: { ...settings, ...checkCalls(conversation, settings) },
     head,
     isChanged: isChanged || Reflect.get(options, CHANGED_PROMPT) === true,
   };
 }
 
-/** `toolApproval` cannot hold back a delegate or a provider's tool, so the agent fails if it tries to. */
-function guardOtherCalls(
-  { delegation, tools, transcript }: Conversing<unknown>,
-  settings: LoopSettings,
-): object {
+/** Without a `ToolLoopAgent`, AI SDK 6 runs the loop. */
+function checkParts(agent: string, messages: readonly ModelMessage[]): void {
+  if (!messages.some(({ content }) => Array.isArray(content) && content.some(needsVersion7))) return;
+  throw refuseField(
+    agent,
+    'prompt',
+    'a reference to an uploaded file, and the parts `custom` and `reasoning-file`, need a ToolLoopAgent of AI SDK 7. Pass one as `agent`',
+  );
+}
+
+/**
+ * Runs `toolApproval` before any call of an answer starts, as the SDK does. It cannot hold back a delegate or a provider's
+ * tool, so the agent fails if it tries to.
+ */
+function checkCalls({ delegation, tools, transcript }: Conversing<unknown>, settings: LoopSettings): object {
   if (!('toolApproval' in settings)) return {};
-  const check: CallCheck = async ({ toolCallId, toolName, providerExecuted }, decide) => {
+  const check: CallCheck = async (toolCall, decide) => {
+    const { toolCallId, toolName, providerExecuted } = toolCall;
     if (providerExecuted && (await decide()).type === 'denied')
       throw refuseField(
         tools.agent,
         'toolApproval',
         `it denies ${toolName}, which the provider runs. Leave that tool out of \`activeTools\``,
       );
-    if (!Object.hasOwn(delegation?.tools ?? {}, toolName)) return;
     const slot = transcript.step?.slots.find(
       ({ call }) => call.toolCallId === toolCallId && call.toolName === toolName,
     );
+    if (!Object.hasOwn(delegation?.tools ?? {}, toolName)) return noteDenial(toolCall, decide, slot);
     // The rule may answer differently once the delegate has done its work.
     if (slot !== undefined && delegation?.makeResumed(slot) !== undefined) return;
     const { type } = await decide();

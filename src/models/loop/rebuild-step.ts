@@ -7,6 +7,7 @@ import { aiSdk } from '../ai-sdk';
 import { keepTypes } from '../tools/tool-names';
 import type { AiTool } from '../tools/tool-types';
 import type { Answer } from './conversation-options';
+import { showDenials } from './denied-calls';
 import { parseShown } from './open-step';
 import { type RunningSdk, runSilentStep } from './silent-step';
 import type { StepTranscript } from './transcript';
@@ -47,6 +48,7 @@ export async function rebuildStep(
     tools: Object.fromEntries(stubs),
     settings: {},
   });
+  showDenials(built.content);
   const [provider = '', ...id] = transcript.modelOf(step.answer).split('/');
   const model = step.model ?? { provider, modelId: id.join('/') };
   const { timestamp = 0, modelId = model.modelId } = answer.response ?? {};

@@ -4,6 +4,7 @@ import { isRecord } from '../../core/json';
 import { hashJson } from '../../util/hash-json';
 import type { AiTool } from '../tools/tool-types';
 import type { Answer } from './conversation-options';
+import { isOfDeniedCall, showDenials } from './denied-calls';
 import type { HookEvents } from './hook-events';
 import type { StepHistory } from './step-history';
 import type { Conversing } from './transcript';
@@ -78,10 +79,12 @@ export class RunListeners {
       // This one reads no record, because the calls of an answer must start together and in their order.
       case 'onToolExecutionStart':
       case 'onToolCallStart':
-        return (event) => this.hasBegun(event.toolCall.toolCallId) || listen(event);
+        return (event) => isOfDeniedCall(event) || this.hasBegun(event.toolCall.toolCallId) || listen(event);
       case 'onToolExecutionEnd':
       case 'onToolCallFinish':
-        return (event) => this.reportInAnswer(`${name} ${event.toolCall.toolCallId}`, () => listen(event));
+        return (event) =>
+          isOfDeniedCall(event) ||
+          this.reportInAnswer(`${name} ${event.toolCall.toolCallId}`, () => listen(event));
       case 'onEnd':
       case 'onFinish':
         return async (event) => {
@@ -95,10 +98,11 @@ export class RunListeners {
     }
   }
 
-  /** Calls `onStepEnd` for the next step of the history. */
+  /** Calls `onStepEnd` for the next step of the history. Must run before any other hook gets the step. */
   async reportStep(step: Answer): Promise<void> {
     const { settings } = this.conversation;
     const { history, isVersion7 } = this.run;
+    showDenials(step.content);
     const listen = ((isVersion7 ? Reflect.get(settings, 'onStepEnd') : undefined) ??
       settings.onStepFinish) as typeof settings.onStepFinish;
     if (listen === undefined) return;

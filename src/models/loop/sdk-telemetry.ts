@@ -3,13 +3,26 @@ import type * as otel from '@opentelemetry/api';
 import type { LanguageModelUsage } from 'ai';
 import { omitUndefined } from '../../core/omit-undefined';
 import type { LoopSettings } from './conversation-options';
+import { isOfDeniedCall } from './denied-calls';
 
 export const GLOBAL_INTEGRATIONS = 'AI_SDK_TELEMETRY_INTEGRATIONS';
 
 type Listener = (event: { readonly callId: string; readonly [field: string]: unknown }) => unknown;
 /** An integration of either version. */
 type Integration = Partial<
-  Record<'onStart' | 'onStepEnd' | 'onStepFinish' | 'onFinish' | 'onEnd' | 'onError' | 'onAbort', Listener>
+  Record<
+    | 'onStart'
+    | 'onStepEnd'
+    | 'onStepFinish'
+    | 'onFinish'
+    | 'onEnd'
+    | 'onError'
+    | 'onAbort'
+    | 'onToolExecutionStart'
+    | 'onToolExecutionEnd'
+    | 'executeTool',
+    Listener
+  >
 >;
 
 interface Run {
@@ -62,6 +75,12 @@ export class SdkTelemetry {
       },
       onStepEnd: reportStep('onStepEnd'),
       onStepFinish: reportStep('onStepFinish'),
+      onToolExecutionStart: (event) => isOfDeniedCall(event) || integration.onToolExecutionStart?.(event),
+      onToolExecutionEnd: (event) => isOfDeniedCall(event) || integration.onToolExecutionEnd?.(event),
+      ...(integration.executeTool && {
+        executeTool: (event) =>
+          isOfDeniedCall(event) ? (event['execute'] as () => unknown)() : integration.executeTool?.(event),
+      }),
       onEnd: async (event) => {
         const usage = await run.readTotal();
         if (usage && open.delete(integration))

@@ -7,6 +7,7 @@ import type {
   LanguageModelV3StreamPart,
 } from '@ai-sdk/provider';
 import { isRecord } from '../../core/json';
+import { warnOnce } from '../../util/warn-of-options';
 import { hasStoredTools, withStrictSchemas, withoutStorage } from './openai-model';
 
 /** A model of `ai` 6 or 7. Its options and results differ between patch versions, so they have no types here. */
@@ -47,6 +48,14 @@ export function hasMiddleware(model: string | object): boolean {
   return MIDDLEWARE in model || /\btype:\s*["'`]generate["'`]/.test(String(Reflect.get(model, 'doGenerate')));
 }
 
+/** Marks the adapter of a model of `ai` 7. */
+const ADAPTER = Symbol.for('cadre.model-adapter');
+
+/** Returns true if a model of `ai` 7 gets the requests of `model`. */
+export function isAdapter(model: LanguageModelV3): boolean {
+  return ADAPTER in model;
+}
+
 /** Returns `model` with the interface of `ai` 6. Returns names unchanged. */
 export function languageModel<Name extends string>(model: Name | ModelObject): Name | LanguageModelV3 {
   return typeof model === 'object' && model.specificationVersion === 'v4'
@@ -56,16 +65,19 @@ export function languageModel<Name extends string>(model: Name | ModelObject): N
 
 /** Returns `model` with JSON schemas converted to a form that its provider accepts, and without stored answers. */
 export function openModelObject(model: ModelObject): LanguageModelV3 {
-  const opened = withStrictSchemas(languageModel<never>(model));
-  return model.provider.endsWith('.responses') ? withoutStorage(opened, hasStoredTools) : opened;
+  const adapted = languageModel<never>(model);
+  const strict = withStrictSchemas(adapted);
+  const opened = model.provider.endsWith('.responses') ? withoutStorage(strict, hasStoredTools) : strict;
+  return isAdapter(adapted) ? Object.assign(opened, { [ADAPTER]: true }) : opened;
 }
 
-function asVersion3(model: ModelObject): LanguageModelV3 {
+function asVersion3(model: ModelObject): LanguageModelV3 & { readonly [ADAPTER]: true } {
   return {
     specificationVersion: 'v3',
     provider: model.provider,
     modelId: model.modelId,
     supportedUrls: model.supportedUrls,
+    [ADAPTER]: true,
     ...(hasMiddleware(model) && { [MIDDLEWARE]: true }),
     doGenerate: async (options) => {
       const answer = (await model.doGenerate(optionsOf(options))) as LanguageModelV3GenerateResult;
@@ -92,8 +104,12 @@ function asVersion3(model: ModelObject): LanguageModelV3 {
   };
 }
 
-/** Returns false for parts that exist only in version 4 of the interface. */
-function isKnown({ type }: { readonly type: string }): boolean {
+/** Returns false for parts that exist only in version 4 of the interface. Warns if the provider needs one again. */
+function isKnown({ type, kind }: { readonly type: string; readonly kind?: unknown }): boolean {
+  if (type === 'custom' && String(kind).endsWith('compaction'))
+    warnOnce(
+      `The provider's compaction has no effect: Cadre does not send the part "${String(kind)}" back. Turn it off, because Cadre summarises long conversations itself`,
+    );
   return !['custom', 'reasoning-file', 'ping'].includes(type);
 }
 
@@ -134,8 +150,10 @@ function partOf(part: Exclude<LanguageModelV3Message['content'], string>[number]
       case 'image-data':
         return { ...one, type: 'file', data: dataOf(one.data) };
       case 'file-url':
-      case 'image-url':
-        return { type: 'file', data: dataOf(new URL(one.url)), mediaType: mediaTypeOf(one) };
+      case 'image-url': {
+        const { url, ...rest } = one;
+        return { ...rest, type: 'file', data: dataOf(new URL(url)), mediaType: mediaTypeOf(one) };
+      }
       case 'file-id':
       case 'image-file-id': {
         const { fileId: reference, ...rest } = one;
@@ -149,8 +167,18 @@ function partOf(part: Exclude<LanguageModelV3Message['content'], string>[number]
   return { ...part, output: { ...part.output, value } };
 }
 
-function mediaTypeOf(part: { readonly type: string; readonly mediaType?: string | undefined }): string {
-  return part.mediaType ?? (part.type.startsWith('image') ? 'image' : 'application/octet-stream');
+function mediaTypeOf(part: {
+  readonly type: string;
+  readonly mediaType?: string | undefined;
+  readonly url?: string;
+}): string {
+  const isPicture = part.type.startsWith('image') || isPictureUrl(part.url);
+  return part.mediaType ?? (isPicture ? 'image' : 'application/octet-stream');
+}
+
+/** AI SDK 7 removes the media type of a URL in a tool's result before it calls a model of version 6. */
+export function isPictureUrl(url: unknown): boolean {
+  return typeof url === 'string' && /^[^?#]*\.(?:png|jpe?g|gif|webp)(?:$|[?#])/i.test(url);
 }
 
 function dataOf(data: string | Uint8Array | URL): unknown {

@@ -1,4 +1,5 @@
-import type { SharedV3ProviderOptions } from '@ai-sdk/provider';
+import type { LanguageModelV3CallOptions, SharedV3ProviderOptions } from '@ai-sdk/provider';
+import { mergeProviderOptions } from './provider-options';
 
 /**
  * Amount of reasoning before a model answers. If a model does not support a value, it gets the nearest
@@ -39,4 +40,15 @@ export function effortOptions(
     default:
       return { openaiCompatible: { reasoningEffort: effort } };
   }
+}
+
+/** Translates the option `reasoning` of AI SDK 7 for a model that is given by its name. Provider options win over it. */
+export function withReasoningOption(
+  request: LanguageModelV3CallOptions,
+  model: string,
+): LanguageModelV3CallOptions {
+  const effort = REASONING_EFFORTS.find((one) => one === Reflect.get(request, 'reasoning'));
+  if (effort === undefined) return request;
+  const providerOptions = mergeProviderOptions(effortOptions(model, effort, true), request.providerOptions);
+  return { ...request, providerOptions: providerOptions ?? {} };
 }

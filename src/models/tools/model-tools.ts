@@ -7,6 +7,7 @@ import { CadreError } from '../../core/failures';
 import { isRecord } from '../../core/json';
 import { aiSdk } from '../ai-sdk';
 import { checkPlainTool } from '../loop/sdk-settings';
+import { convertResultPart } from '../providers/convert-files';
 import { isBrowserTool } from './browser-tool';
 import { flattenTool } from './flatten-tool';
 import { RETURNS_JSON } from './tool-output';
@@ -217,22 +218,11 @@ export function toAiTool(tool: ModelTool | SdkTool | BrowserTool): AiTool {
 /** In AI SDK 7, a description may be a function, and the data of a file is wrapped in an object with its type. */
 function asVersion6(tool: AiTool): AiTool {
   const { description, toModelOutput } = tool as Omit<AiTool, 'description'> & { description?: unknown };
-  const toPart = (part: object): object => {
-    const { type, data, ...rest } = part as { type: string; data?: unknown };
-    if (type !== 'file' || !isRecord(data)) return part;
-    if (data['type'] === 'text') return { type: 'text', text: data['text'] };
-    if (data['type'] === 'url') return { ...rest, type: 'file-url', url: String(data['url']) };
-    if (data['type'] === 'reference') return { type: 'file-id', fileId: data['reference'] };
-    const bytes = data['data'] as string | Uint8Array;
-    const isImage = String(Reflect.get(part, 'mediaType')).startsWith('image');
-    const base64 = typeof bytes === 'string' ? bytes : Buffer.from(bytes).toString('base64');
-    return { ...rest, type: isImage ? 'image-data' : 'file-data', data: base64 };
-  };
   const convert =
     toModelOutput &&
     (async (options: Parameters<typeof toModelOutput>[0]) => {
       const output = await toModelOutput(options);
-      return output.type === 'content' ? { ...output, value: output.value.map(toPart) } : output;
+      return output.type === 'content' ? { ...output, value: output.value.map(convertResultPart) } : output;
     });
   const text: unknown = typeof description === 'function' ? description({ context: undefined }) : description;
   return { ...tool, ...omitUndefined({ description: text, toModelOutput: convert }) } as AiTool;

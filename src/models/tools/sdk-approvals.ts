@@ -21,15 +21,19 @@ export interface ApprovalStatus {
   readonly reason?: string;
 }
 
+/** Runs the rule for one call. Later calls of the function return the same result. */
+export type Decide = () => Promise<ApprovalStatus>;
+
 /** The key of a {@link CallCheck} in the settings. */
 export const CHECK_CALL = Symbol('check call');
 
 /** Runs before any call of an answer starts. Throws if the rule's decision cannot be enforced. */
-export type CallCheck = (call: Asked['toolCall'], decide: () => Promise<ApprovalStatus>) => Promise<void>;
+export type CallCheck = (call: Asked['toolCall'], decide: Decide) => Promise<void>;
 
 export class SdkApprovals {
   /** The calls that have not started yet. */
-  private readonly asked: Asked[] = [];
+  private readonly asked: { readonly toolCall: Asked['toolCall']; readonly decide: Decide | undefined }[] =
+    [];
 
   private constructor(
     private readonly rules: object,
@@ -47,8 +51,8 @@ export class SdkApprovals {
   /** Replaces the agent's setting. */
   get settings(): object {
     const toolApproval = async (asked: Asked): Promise<void> => {
-      this.asked.push(asked);
       const decide = this.readRule(asked.toolCall.toolName, asked);
+      this.asked.push({ toolCall: asked.toolCall, decide });
       if (decide !== undefined) await this.check?.(asked.toolCall, decide);
     };
     return { toolApproval };
@@ -59,15 +63,15 @@ export class SdkApprovals {
   }
 
   /** Returns the function that decides about a call. Undefined if only its tool's `needsApproval` applies. */
-  findRule(name: string, toolCallId: string): (() => Promise<ApprovalStatus>) | undefined {
+  findRule(name: string, toolCallId: string): Decide | undefined {
     const index = this.asked.findIndex(
       ({ toolCall }) => toolCall.toolCallId === toolCallId && toolCall.toolName === name,
     );
     const [asked] = index < 0 ? [] : this.asked.splice(index, 1);
-    return this.readRule(name, asked);
+    return asked === undefined ? this.readRule(name, undefined) : asked.decide;
   }
 
-  private readRule(name: string, asked: Asked | undefined): (() => Promise<ApprovalStatus>) | undefined {
+  private readRule(name: string, asked: Asked | undefined): Decide | undefined {
     const { rules } = this;
     const rule: unknown =
       typeof rules === 'function' || !Object.hasOwn(rules, name) ? undefined : Reflect.get(rules, name);

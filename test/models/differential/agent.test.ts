@@ -11,7 +11,7 @@ import { callTask } from '../../../src/testing/call-task';
 import { crashTest } from '../../../src/testing/crash-test/crash-test';
 import { LONG, cases } from '../../support/long';
 import { listDifferences, toComparable } from './intended';
-import { ALL_FEATURES, PROMPT, type Scenario, makeAgent, scenarios } from './scenario';
+import { ALL_FEATURES, type Scenario, makeAgent, makePrompt, scenarios } from './scenario';
 
 const INTERRUPTIONS = [
   'nothing',
@@ -30,7 +30,8 @@ const APPROVALS = Object.fromEntries(
 
 async function runOnSdk(version: 6 | 7, scenario: Scenario): Promise<Record<string, unknown>> {
   const { agent, trace } = makeAgent(version, scenario);
-  const result = await agent.generate({ prompt: PROMPT });
+  const prompt = makePrompt(version, scenario);
+  const result = await agent.generate({ [typeof prompt === 'string' ? 'prompt' : 'messages']: prompt });
   return { result: result.finishReason === 'stop' ? result.output : NO_ANSWER, ...toComparable(trace) };
 }
 
@@ -43,20 +44,22 @@ function makeTeam(
   // Cadre refuses a changed context for a tool with `compensate`.
   const canBeStep = (name: string): boolean =>
     name !== 'search' && !(scenario.features.includes('context') && (version === 6 || name === 'pay'));
-  const rights = Object.keys(agent.tools).map((name) => [
-    name,
-    {
-      allowWritesAfterUntrusted: true,
-      approval: interruption === 'approvals',
-      ...(interruption === 'tools with compensate' && canBeStep(name) && { compensate: () => undefined }),
-    },
-  ]);
+  const rights = Object.keys(agent.tools)
+    .filter((name) => name !== 'web')
+    .map((name) => [
+      name,
+      {
+        allowWritesAfterUntrusted: true,
+        approval: interruption === 'approvals',
+        ...(interruption === 'tools with compensate' && canBeStep(name) && { compensate: () => undefined }),
+      },
+    ]);
   const desk = modelAgent({
     name: 'desk',
     description: 'Helps',
     agent,
     rights: Object.fromEntries(rights),
-    prompt: () => PROMPT,
+    prompt: () => makePrompt(version, scenario),
     policy: { retry: { maximumAttempts: 20 } },
   });
   const task = defineTask({
@@ -95,7 +98,7 @@ async function runOnCadre(
     throw error;
   });
   const stored = writes.mock.calls.map(([, content]) => Buffer.from(content).toString()).join();
-  expect([stored.includes('Step 1.'), stored.includes('secret-key')]).toEqual([true, false]);
+  expect([stored.includes('Hm.'), stored.includes('secret-key')]).toEqual([true, false]);
   return { result, ...toComparable(trace) };
 }
 
@@ -106,6 +109,14 @@ const EVERYTHING: Scenario = {
     ['pay', 'misspelt', 'shown', 'receipt'],
     ['refund', 'invalid', 'search'],
     ['fails', 'book', 'average'],
+  ],
+};
+
+const FILES: Scenario = {
+  features: ['files', 'listeners', 'context', 'prepareCall'],
+  answers: [
+    ['picture', 'web'],
+    ['book', 'web'],
   ],
 };
 
@@ -120,7 +131,7 @@ describe.each([6, 7] as const)('AI SDK %i', (version) => {
         ];
         expect(listDifferences(expected, got)).toEqual([]);
       });
-      await fc.assert(isSame, { ...cases(12, 150), examples: [[EVERYTHING]], endOnFailure: true });
+      await fc.assert(isSame, { ...cases(12, 150), examples: [[EVERYTHING], [FILES]], endOnFailure: true });
     },
   );
 

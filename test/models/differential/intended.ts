@@ -18,7 +18,10 @@ export function withoutIntended(value: unknown): unknown {
       .replace(/<untrusted .*>$/s, (marked) => withoutMarks(marked));
   // Recorded messages are JSON.
   if (types.isDate(value)) return value.toISOString();
+  if (value instanceof URL) return value.href;
   if (Buffer.isBuffer(value)) return value.toJSON();
+  // Providers take the data of a file in either form.
+  if (types.isUint8Array(value)) return Buffer.from(value).toString('base64');
   // A record keeps only the message of an error.
   if (value instanceof Error) return withoutIntended(value.message);
   if (Array.isArray(value)) return value.map(withoutIntended);
@@ -33,11 +36,18 @@ export function withoutIntended(value: unknown): unknown {
     const isWrapped = 'callId' in value && ['tools', 'activeTools', 'toolChoice'].includes(name);
     // A rebuilt step has the reason for an invalid call only in that call's result.
     const isReason = value['invalid'] === true && name === 'error';
-    return OWN_FIELDS.includes(name) || isNote || isWrapped || isReason || field === undefined
+    // Only the attempt that has sent a call has the headers of its response.
+    const isLive = name === 'headers' && 'timestamp' in value;
+    return OWN_FIELDS.includes(name) || isLive || isNote || isWrapped || isReason || field === undefined
       ? []
       : [[name, withoutIntended(field)]];
   });
   return Object.fromEntries(fields);
+}
+
+/** Hooks get the files of a prompt in the form that both versions accept. */
+function unwrapFile(key: string, value: unknown): unknown {
+  return key === 'data' && isRecord(value) ? (value['data'] ?? value['url'] ?? value) : value;
 }
 
 export function toComparable(trace: Record<string, unknown[]>): Record<string, unknown[]> {
@@ -49,7 +59,10 @@ export function toComparable(trace: Record<string, unknown[]>): Record<string, u
         : UNORDERED.includes(kind)
           ? texts.toSorted()
           : texts;
-      return [kind, kept.map((text): unknown => JSON.parse(text))];
+      return [
+        kind,
+        kept.map((text): unknown => JSON.parse(text, kind === 'requests' ? undefined : unwrapFile)),
+      ];
     }),
   );
 }

@@ -20,7 +20,12 @@ const CALLS = {
   misspelt: ['LOOK', {}],
   search: ['search', { query: 'refund' }],
   refund: ['refund', {}],
+  picture: ['picture', {}],
+  web: ['web', { query: 'cards' }],
 } as const;
+
+const PNG =
+  'iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg==';
 
 interface Kit {
   readonly ai: any;
@@ -47,8 +52,10 @@ const FEATURES = {
   // These two choose the agent's class.
   subclass: () => ({}),
   override: () => ({}),
+  // This one chooses the prompt.
+  files: () => ({}),
   routing: () => ({ headers: { 'x-desk': 'one' }, providerOptions: { shop: { tier: 'low' } } }),
-  activeTools: () => ({ activeTools: ['look', 'pay', 'book', 'search', 'refund'] }),
+  activeTools: () => ({ activeTools: ['look', 'pay', 'book', 'search', 'refund', 'web'] }),
   order: ({ is7 }) => (is7 ? { toolOrder: ['pay', 'look'], toolCallConcurrency: 1, reasoning: 'low' } : {}),
   output: ({ ai }) => ({ output: ai.Output.object({ schema: z.object({ isDone: z.boolean() }) }) }),
   stopWhen: ({ ai, note }) => ({
@@ -96,7 +103,11 @@ const FEATURES = {
   refine: ({ is7 }) =>
     is7 ? { experimental_refineToolInput: { look: ({ limit }: any) => ({ limit: limit + 1 }) } } : {},
   prepareCall: () => ({
-    prepareCall: (call: any) => ({ ...call, prompt: `Today: ${call.prompt}`, temperature: 1 }),
+    prepareCall: (call: any) => ({
+      ...call,
+      ...(call.prompt && { prompt: `Today: ${call.prompt}` }),
+      temperature: 1,
+    }),
   }),
   context: ({ is7 }) => ({
     prepareStep: ({ stepNumber, runtimeContext, experimental_context: context }: any) => {
@@ -142,7 +153,22 @@ export interface Scenario {
 }
 
 export const ALL_FEATURES = Object.keys(FEATURES) as (keyof typeof FEATURES)[];
-export const PROMPT = 'Pay with card 4111.';
+const PROMPT = 'Pay with card 4111.';
+
+/** Returns the prompt of a scenario, with its files in the forms of `version`. */
+export function makePrompt(version: 6 | 7, { features }: Scenario): any {
+  if (!features.includes('files') || features.includes('override')) return PROMPT;
+  const forms =
+    version === 6
+      ? [PNG]
+      : [
+          { type: 'data', data: PNG },
+          { type: 'url', url: new URL(`data:image/png;base64,${PNG}`) },
+          { type: 'reference', reference: { openai: 'file-1' } },
+        ];
+  const files = forms.map((data) => ({ type: 'file', mediaType: 'image/png', data }));
+  return [{ role: 'user', content: [{ type: 'text', text: PROMPT }, ...files] }];
+}
 
 export const scenarios: fc.Arbitrary<Scenario> = fc.record({
   features: fc.subarray(ALL_FEATURES),
@@ -178,17 +204,32 @@ export function makeAgent(
         toolCallId: `${name}-${step}`,
         toolName: CALLS[name][0],
         input: JSON.stringify(CALLS[name][1]),
+        ...(name === 'web' && { providerExecuted: true }),
       }));
-      const text = isAside ? `Rating ${requests}.` : calls.length > 0 ? `Step ${step}.` : '{"isDone":true}';
+      const found = calls
+        .filter(({ providerExecuted }) => providerExecuted)
+        .map(({ toolCallId, toolName }) => ({
+          type: 'tool-result',
+          toolCallId,
+          toolName,
+          result: { hits: 1 },
+        }));
+      const isLast = calls.length === found.length;
+      const text = isAside ? `Rating ${requests}.` : isLast ? '{"isDone":true}' : `Step ${step}.`;
       const source = { type: 'source', sourceType: 'url', id: `s${step}`, url: 'https://example.com/' };
       return {
-        content: [{ type: 'reasoning', text: 'Hm.' }, { type: 'text', text }, source, ...calls],
-        finishReason: { unified: calls.length > 0 ? 'tool-calls' : 'stop', raw: 'end' },
+        content: [{ type: 'reasoning', text: 'Hm.' }, { type: 'text', text }, source, ...calls, ...found],
+        finishReason: { unified: isLast ? 'stop' : 'tool-calls', raw: 'end' },
         usage: {
           inputTokens: { total: 10 * requests, noCache: 10 * requests },
           outputTokens: { total: requests, text: requests },
         },
-        response: { id: `r${requests}`, timestamp: new Date(requests), modelId },
+        response: {
+          id: `r${requests}`,
+          timestamp: new Date(requests),
+          modelId,
+          headers: { 'set-cookie': 'secret-key' },
+        },
         warnings: [{ type: 'other', message: `Warning ${requests}` }],
       };
     },
@@ -231,6 +272,23 @@ export function makeAgent(
     }),
     book: tool(() => ({ booking: 7 })),
     shown: tool(() => ({ hidden: 1 }), { toModelOutput: () => ({ type: 'text', value: 'a short form' }) }),
+    picture: tool(() => PNG, {
+      toModelOutput: ({ output: data }: any) => ({
+        type: 'content',
+        value: [
+          version === 7
+            ? { type: 'file', mediaType: 'image/png', data: { type: 'data', data } }
+            : { type: 'image-data', mediaType: 'image/png', data },
+        ],
+      }),
+    }),
+    web: {
+      type: 'provider',
+      id: 'openai.web_search',
+      args: {},
+      inputSchema: z.object({ query: z.string() }),
+      ...(version === 7 && { isProviderExecuted: true }),
+    },
     fails: tool(() => Promise.reject(new Error('Sold out'))),
     refund: tool(() => 'refunded', {
       description: 'Sends a refund',

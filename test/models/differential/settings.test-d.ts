@@ -2,6 +2,7 @@
 import type * as V6 from 'ai';
 import type * as V7 from 'ai-7' with { 'resolution-mode': 'import' };
 import type { AGENT_SETTINGS, TIMEOUTS, TOOL_FIELDS } from '../../../src/models/loop/sdk-settings';
+import type { MessageFunction } from '../../../src/models/prompt-functions';
 
 type Fields<Union> = Union extends object ? keyof Union : never;
 type None<Names extends never> = Names;
@@ -14,4 +15,14 @@ export type Unclassified = [
   None<Differing<V6.Tool | V7.Tool, typeof TOOL_FIELDS>>,
   // @ts-expect-error -- a new setting fails the check.
   None<Differing<Settings & { added?: true }, typeof AGENT_SETTINGS>>,
+];
+
+// `prompt` may return the messages and parts of version 7, but no unknown part.
+declare const messages: V7.ModelMessage[];
+declare const parts: (V7.TextPart | V7.FilePart | V7.ImagePart)[];
+export const prompts: MessageFunction<string>[] = [
+  () => Promise.resolve(messages),
+  () => parts,
+  // @ts-expect-error -- the part has no text.
+  () => [{ role: 'user', content: [{ type: 'text' }] }],
 ];

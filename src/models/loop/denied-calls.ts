@@ -1,0 +1,65 @@
+/**
+ * Shows hooks a call that `toolApproval` denies as AI SDK 7 does: with an automatic approval response, and without events
+ * of an execution. Nothing here decides whether a call runs. `call-tool.ts` refuses and records it.
+ */
+import { valueAt } from '../../core/json';
+import { omitUndefined } from '../../core/omit-undefined';
+import type { Decide } from '../tools/sdk-approvals';
+import { parseRefusalByRule } from '../tools/tool-approval';
+import type { Answer } from './conversation-options';
+import type { ToolSlot } from './open-step';
+
+type Part = Answer['content'][number];
+
+/** The SDK's objects of the denied calls. Some servers give several calls one id. */
+const DENIED = new WeakSet<object>();
+
+/** Must run before the SDK starts `toolCall`. If an earlier attempt has begun the call, its record counts. */
+export async function noteDenial(
+  toolCall: { readonly toolName: string },
+  decide: Decide,
+  slot: ToolSlot | undefined,
+): Promise<void> {
+  const isDenied = slot?.hasBegun
+    ? readReason(valueAt(await slot.readResult(), ['refusal']), toolCall.toolName) !== undefined
+    : await isDeniedNow(decide);
+  if (isDenied) DENIED.add(toolCall);
+}
+
+async function isDeniedNow(decide: Decide): Promise<boolean> {
+  // The call itself fails with the error of the rule.
+  const status = await decide().catch(() => undefined);
+  return status?.type === 'denied';
+}
+
+/** Returns true for an event about the execution of a denied call. */
+export function isOfDeniedCall(event: object): boolean {
+  return DENIED.has(valueAt(event, ['toolCall']) as object);
+}
+
+/** Replaces the errors of denied calls in `content`. It changes the list, which the SDK's later events share. */
+export function showDenials(content: Part[]): void {
+  const calls = content.filter((part) => part.type === 'tool-call');
+  const requests: object[] = [];
+  const responses: object[] = [];
+  for (const part of content.filter((one) => one.type === 'tool-error')) {
+    const reason = readReason(valueAt(part.error, ['message']), part.toolName);
+    const withId = calls.filter(({ toolCallId }) => toolCallId === part.toolCallId);
+    const toolCall = withId.find(({ input }) => input === part.input) ?? withId[0];
+    if (reason === undefined || toolCall === undefined) continue;
+    const common = { approvalId: part.toolCallId, toolCall };
+    content.splice(content.indexOf(part), 1);
+    requests.push({ type: 'tool-approval-request', ...common, isAutomatic: true });
+    responses.push({
+      type: 'tool-approval-response',
+      ...common,
+      approved: false,
+      ...omitUndefined({ reason: reason === '' ? undefined : reason }),
+    });
+  }
+  content.push(...([...requests, ...responses] as Part[]));
+}
+
+function readReason(message: unknown, tool: string): string | undefined {
+  return typeof message === 'string' ? parseRefusalByRule(message, tool) : undefined;
+}
