@@ -153,6 +153,11 @@ export class PartWriter {
     if (this.begun.has(id)) this.add({ type: 'discard', id });
   }
 
+  /** Takes back the text and the reasoning of a whole answer. */
+  withdraw(id: string): void {
+    this.add({ type: 'discard', id });
+  }
+
   /** Writes a recorded answer. */
   answer(mark: Omit<StreamMark, 'scheduled'>, content: readonly AnswerContent[]): void {
     const { id, isHeld } = mark;

@@ -1,4 +1,5 @@
 /** The `act` of a model agent. It opens the attempt, the transcript and the tools, and passes them to the conversation. */
+import type { ToolSet } from 'ai';
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { AgentContext } from '../activities/agent-context';
 import { readAttemptState } from '../activities/attempt/attempt-state';
@@ -28,6 +29,7 @@ import { Turn } from './thread/turn';
 import { checkActiveTools, keepActiveTools } from './tools/active-tools';
 import { addTools } from './tools/add-tools';
 import { listUsedTools } from './tools/forked-writes';
+import { isReadingTool, isWriteTool, providerToolNames } from './tools/provider-tools';
 import { ToolRun } from './tools/tool-run';
 import type { WorkspaceSettings } from './workspace/options';
 import { Workspace } from './workspace/workspace';
@@ -162,7 +164,7 @@ export async function act<Input, Output>(
   );
   const mayWrite = (tool: string): boolean => {
     const delegate = agent.delegates.get(tool);
-    if (delegate === undefined) return conversation.rights(tool).effect !== 'read';
+    if (delegate === undefined) return isWriteTool(conversation, tool);
     return !delegate.isHandoff && (delegate.background === true || !isReadOnly(delegate.agent));
   };
   const { attempt, transcript } = conversation;
@@ -211,7 +213,9 @@ function isReadOnly(agent: object): boolean {
   const { definition, delegates, per, space } = checked;
   if (per !== undefined || space !== undefined || Reflect.get(definition, 'mcp') !== undefined) return false;
   const rights = ('agent' in definition ? definition.rights : definition.tools) ?? {};
+  const tools = 'agent' in definition ? ((definition.agent.tools ?? {}) as ToolSet) : {};
   return (
+    providerToolNames(tools).every((name) => isReadingTool(tools[name]) || Object.hasOwn(rights, name)) &&
     Object.values(rights).every((tool) => valueAt(tool, ['effect']) === 'read') &&
     [...delegates.values()].every((delegate) => isReadOnly(delegate.agent))
   );

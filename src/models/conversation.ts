@@ -4,8 +4,9 @@
  *
  * 1. An unusable answer is sent back to the model with the reason, at most twice. Then the step fails. If a
  *    person retries the failed step, the answer is sent back again.
- * 2. If an answer was cut off, it is requested again with a higher token limit, or continued if the limit is
- *    fixed.
+ * 2. If an answer was cut off, it is requested again with a higher token limit. If the user has fixed the limit, a
+ *    text ends there in a chat, and is continued elsewhere.
+ * 3. A repair removes no tool that has run.
  */
 import type { ModelMessage } from 'ai';
 import type { AgentContext } from '../activities/agent-context';
@@ -15,14 +16,17 @@ import { joinMessages } from '../storage/transcript/view';
 import { aiSdk } from './ai-sdk';
 import { ModelCalls } from './call/call-model';
 import { ModelOrder } from './call/choose-model';
+import { withdrawAnswer } from './live-answers';
 import { Compaction } from './loop/compaction';
 import { CALLS_TO_FINISH } from './loop/last-call';
 import {
   type Problem,
   REPAIRS_MAXIMUM,
   canRepair,
+  describeWrites,
   invalidAnswerError,
   isBroken,
+  isCutText,
   readAnswer,
   repairText,
 } from './loop/read-answer';
@@ -31,7 +35,13 @@ import type { SummaryRequest } from './loop/summary';
 import type { Conversing, StepTranscript } from './loop/transcript';
 import { toMessages } from './prompt';
 import { Steering } from './steering';
-import { wholeText, withoutOpenCalls } from './tools/provider-tools';
+import {
+  keepFinishedCalls,
+  listProviderWrites,
+  ownCalls,
+  wholeText,
+  withoutOpenCalls,
+} from './tools/provider-tools';
 import { ToolRun } from './tools/tool-run';
 import { RefusedContent } from './thread/refused-content';
 import { closeMessages } from './thread/turn-ending';
@@ -50,7 +60,7 @@ export async function converse<Value>(
   order = new ModelOrder(),
   ending?: AnswerEnding,
 ): Promise<Value> {
-  const { context, transcript, delegation, settings, read, turn } = conversation;
+  const { context, transcript, delegation, read, turn } = conversation;
   const steering = new Steering(context);
   const compaction = new Compaction(conversation, (request) => askForSummary(conversation, order, request));
   const models = new ModelCalls(conversation, order, compaction);
@@ -72,7 +82,7 @@ export async function converse<Value>(
   }
   for (; ; await beginAsking(transcript, steering)) {
     const end = await loop.ask();
-    const { answer, output, isStopped } = end;
+    const { answer, output, isStopped, isLimitFixed } = end;
     const { state, messages } = transcript;
     if (delegation?.handsOver) {
       await saveTurn(conversation, withoutOpenCalls);
@@ -87,25 +97,24 @@ export async function converse<Value>(
         ? wholeText(messages.slice(lastAnswerAt(transcript)))
         : answer.text;
     const text = (state.before ?? '') + added;
-    const fixed = models.fixedLimit !== undefined || settings.maxOutputTokens !== undefined;
     const reason = ending?.findReason(end, text);
     const reading = await readAnswer(answer, {
       text,
-      fixed,
+      fixed: isLimitFixed,
+      isRepeated: added.trim() === state.before?.trim(),
       outputTokens: models.fixedLimit ?? models.outputTokens,
       left: state.left,
       isStopped,
-      endsTurn: reason !== undefined,
+      stopReason: reason,
       read: (last, whole) => read(last, whole, output),
     });
-    if (!('value' in reading))
-      sendBack(conversation, { answer, output }, { ...reading, text, isFixed: fixed, isNew: models.hasSent });
+    if (!('value' in reading)) sendBack(conversation, models, end, { ...reading, text });
     else if (!(await steering.check({ isEnd: true }))) {
       if (ending && reason) {
         ending.reason = reason;
         if (turn) context.decide({ type: 'turnEnded', rationale: STOP_REASONS[reason] });
       }
-      await saveTurn(conversation, reason && closeMessages);
+      await saveTurn(conversation, reason === undefined || reason === 'length' ? undefined : closeMessages);
       if (conversation.isRemembered) await rememberCall(conversation, compaction);
       return reading.value;
     }
@@ -132,27 +141,47 @@ function lastAnswerAt({ messages, state }: StepTranscript): number {
   return Math.max(state.askedAt, messages.findLastIndex((message) => message?.role !== 'assistant') + 1);
 }
 
-/** Asks for a better answer, or throws ModelOutputInvalid. `isNew`: false if all calls came from their records. */
+/** Asks for a better answer, or throws ModelOutputInvalid. */
 function sendBack<Value>(
-  { context, transcript }: Conversing<Value>,
-  { answer, output }: Pick<LoopEnd, 'answer' | 'output'>,
-  reading: Problem & { readonly text: string; readonly isFixed: boolean; readonly isNew: boolean },
+  conversation: Conversing<Value>,
+  models: ModelCalls,
+  { answer, output, isLimitFixed }: LoopEnd,
+  reading: Problem & { readonly text: string },
 ): void {
+  const { context, transcript } = conversation;
   const { state } = transcript;
-  const { problem, final, text, isFixed, isNew } = reading;
+  const { problem, final, text } = reading;
   if (final === true || !canRepair(state)) {
-    if (isNew || state.retries >= context.resolutions) throw invalidAnswerError(reading, state.repairs);
+    if (models.hasSent || state.retries >= context.resolutions)
+      throw invalidAnswerError(reading, state.repairs);
     // The step has failed with this answer before. A person retried it and wants a new one.
     Object.assign(state, { retries: state.retries + 1, repairs: 0, left: state.maxSteps });
   }
   state.repairs += 1;
   context.decide({ type: 'answerSentBack', rationale: `An answer of the model was sent back: ${problem}` });
   const isCut = answer.finishReason === 'length';
-  const continues = isCut && isFixed && output === undefined && answer.text.trim() !== '';
+  const continues = isLimitFixed && output === undefined && isCutText(answer) && final !== true;
   state.before = continues ? text : undefined;
-  if (!continues && isBroken(answer)) transcript.cut(lastAnswerAt(transcript));
-  if (isCut && !isFixed) state.doublings += 1;
-  else transcript.addText(continues ? CONTINUE : repairText(problem), transcript.lastRole !== 'assistant');
+  const writes = listProviderWrites(conversation, transcript.messages.slice(lastAnswerAt(transcript)));
+  if (!continues && isBroken(answer)) removeAnswer(transcript, answer);
+  if (isCut && !continues) withdrawAnswer(context, models.shownId);
+  const raisesLimit = isCut && !isLimitFixed;
+  if (raisesLimit) state.doublings += 1;
+  const endsWithAnswer = transcript.lastRole === 'assistant';
+  // The same question needs no note, but providers refuse a request that ends with an answer.
+  if (raisesLimit && !endsWithAnswer) return;
+  transcript.addText((continues ? CONTINUE : repairText(problem)) + describeWrites(writes), !endsWithAnswer);
+}
+
+/** Removes the last answer, except for the tools that have run. */
+function removeAnswer(transcript: StepTranscript, answer: LoopEnd['answer']): void {
+  // The AI SDK runs no tool of a cut-off answer, but it may have added errors for the invalid calls.
+  const hasOnlyErrors = answer.finishReason === 'length' && ownCalls(answer).length > 0;
+  if (hasOnlyErrors && transcript.lastRole === 'tool') transcript.cut(transcript.messages.length - 1);
+  const start = lastAnswerAt(transcript);
+  const kept = keepFinishedCalls(transcript.messages.slice(start));
+  transcript.cut(start);
+  transcript.add(...kept);
 }
 
 async function saveTurn<Value>(

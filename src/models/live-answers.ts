@@ -81,6 +81,11 @@ export function showAnswer(context: Context, recorded: Answer): Answer {
   return result;
 }
 
+/** Takes back the text of a whole answer, because the next answer replaces it. */
+export function withdrawAnswer(context: Context, id: string | undefined): void {
+  if (id !== undefined) partWriterOf(context)?.withdraw(id);
+}
+
 /**
  * Shows the results in a prompt that no tool has reported: those of delegates, invalid calls, and tools of other
  * frameworks.

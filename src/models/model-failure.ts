@@ -32,15 +32,31 @@ class ProviderError extends Error {
 
 const MESSAGE_MAXIMUM_LENGTH = 500;
 const RETRY_HEADERS: readonly string[] = ['retry-after', 'retry-after-ms'];
+const UNPARSED = 'wrote output that its server could not parse';
+/** Errors for a model's malformed output, from llama.cpp, Ollama, Groq and Gemini. */
+const UNPARSABLE =
+  /^Failed to parse input|model produced output that does not match|^error parsing tool call|\b(?:tool_use|output_parse|json_validate)_failed\b|MALFORMED_FUNCTION_CALL/i;
+
+/** Returns true if a healthy server could not parse the model's output. */
+export function isUnparsable(error: unknown): error is CadreError {
+  return (
+    isCadreError(error) &&
+    error.type === 'ModelOutputInvalid' &&
+    error.message.split(': ')[0]?.endsWith(UNPARSED) === true
+  );
+}
 
 /**
- * Converts the error of a call to `model` (`provider/model`): to ModelRefused if a retry cannot help,
- * otherwise to ModelUnavailable. Returns failures of Cadre and Temporal unchanged.
+ * Converts the error of a call to `model` (`provider/model`): to ModelOutputInvalid if the model caused it, to
+ * ModelRefused if a retry cannot help, otherwise to ModelUnavailable. Returns failures of Cadre and Temporal unchanged.
  */
 export function modelFailure(error: unknown, model: string): unknown {
   if (isCadreError(error) || error instanceof TemporalFailure) return error;
   const cause = providerError(error);
   const said = cause.message === '' ? '' : `: ${cause.message}`;
+  // It has no cause, because that status would count for the breaker, and would make the call look free.
+  if ([cause.message, ...cause.codes].some((text) => UNPARSABLE.test(text)))
+    return new CadreError('ModelOutputInvalid', `${model} ${UNPARSED}${said}`, { details: { model } });
   const unanswered = isUnpaid(cause) ? 'was not asked' : 'gave no answer';
   const answered = cause.status === undefined ? unanswered : `answered ${cause.status}`;
   const final = isMisuse(error) || outcomeOf(cause, Date.now()) === 'final';

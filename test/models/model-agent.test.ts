@@ -2,7 +2,9 @@
 import { z } from 'zod';
 import { ApplicationFailure } from '@temporalio/common';
 import { fixFor } from '../../src/core/failures';
+import { outcomeOf } from '../../src/core/outcome';
 import { modelAgent } from '../../src/models/model-agent';
+import { modelFailure } from '../../src/models/model-failure';
 import type { Script } from '../../src/testing/scripted-model';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { TemporaryFolder } from '../support/temporary-folder';
@@ -121,6 +123,75 @@ describe('the answer of a model', () => {
     });
     expect(model.calls).toHaveLength(1);
   });
+
+  test('that starts again instead of continuing fails at once', async () => {
+    const limited = modelAgent({
+      name: 'limited',
+      model: 'compatible/any',
+      ...described,
+      maxOutputTokens: 9,
+    });
+    await expect(callScripted(model, limited, {}, () => cut)).rejects.toThrow('repeated it instead');
+    expect(model.calls).toHaveLength(2);
+  });
+
+  const book = { description: 'Books', input: z.object({ day: z.string() }), run: jest.fn(() => 'done') };
+  const makeDesk = (more: object = {}) =>
+    modelAgent({ name: 'desk', model: 'compatible/any', ...described, tools: { book }, ...more });
+  const listOffers = () => model.calls.map(({ request }) => request.tools.length);
+  const booking = { name: 'book', input: { day: 'Friday' } };
+  const halfBooking = { name: 'book', input: {} };
+
+  test('after a repair has no tools if it is the last allowed one', async () => {
+    const replies = [{ kind: 'answer', toolCalls: [booking] }, '', 'Booked.'] as const;
+    await callScripted(model, makeDesk({ maxSteps: 3 }), {}, () => replies[model.calls.length - 1] ?? '');
+    expect(listOffers()).toEqual([1, 1, 0]);
+  });
+
+  test.each([
+    ['an invalid call', [halfBooking], {}, [4096, 8192, 16_384], [1, 1, 1]],
+    ['an invalid call at a fixed limit', [halfBooking], { maxOutputTokens: 9 }, [9, 9, 9], [1, 1, 0]],
+    ['a valid and an invalid call', [booking, halfBooking], {}, [4096, 8192, 16_384], [1, 1, 0]],
+    ['a valid call at a fixed limit', [booking], { maxOutputTokens: 9 }, [9, 9, 9], [1, 1, 0]],
+  ])('that was cut off with %s runs no tool', async (_what, toolCalls, more, limits, offers) => {
+    book.run.mockClear();
+    const script: Script = () => (model.calls.length < 3 ? { ...cut, toolCalls } : 'Not booked.');
+    expect((await callScripted(model, makeDesk(more), {}, script)).output).toBe('Not booked.');
+    expect(model.calls.map(({ request }) => request.maxOutputTokens)).toEqual(limits);
+    expect(listOffers()).toEqual(offers);
+    expect(book.run).not.toHaveBeenCalled();
+  });
+
+  const error = { code: 500, message: 'Failed to parse input at pos 22: <tool_call>', type: 'server_error' };
+  test.each([
+    ['a response', { kind: 'raw', status: 500, body: JSON.stringify({ error }) }],
+    [
+      'a stream',
+      { kind: 'raw', contentType: 'text/event-stream', body: `data: ${JSON.stringify({ error })}\n\n` },
+    ],
+  ] as const)(
+    'that the server reports as unparsable in %s gets a repair, and is no outage',
+    async (_where, bad) => {
+      const replies = [bad, { kind: 'answer', toolCalls: [booking] }, bad, bad, 'Booked.'] as const;
+      const { output } = await callScripted(
+        model,
+        makeDesk(),
+        {},
+        () => replies[model.calls.length - 1] ?? '',
+      );
+      expect(output).toBe('Booked.');
+      expect(model.calls[1]?.request.messages.at(-1)?.text).toContain('could not parse');
+      expect(listOffers()).toEqual([1, 1, 1, 1, 0]);
+
+      const failure = await callScripted(model, makeDesk(), {}, () => bad).catch((thrown: unknown) => thrown);
+      expect(failure).toMatchObject({
+        type: 'ModelOutputInvalid',
+        message: expect.stringContaining('at pos 22'),
+      });
+      expect(model.calls).toHaveLength(3);
+      expect(outcomeOf(modelFailure({ ...error, statusCode: 500 }, 'compatible/any'), 0)).toBe('final');
+    },
+  );
 
   test('that is empty is requested again, without two user messages in a row', async () => {
     const agent = modelAgent({ name: 'silent', model: 'compatible/any', ...described });

@@ -46,6 +46,8 @@ export class StepOutput {
   /** Number of resets by kind and id. Text that comes again gets a new block. */
   private readonly resets = new Map<string, number>();
   private readonly answers = new Set<string>();
+  /** The blocks of the latest whole answer, which a repeated answer may replace. */
+  private lastBlocks: Block[] = [];
   private readonly agents = new Set<string>();
   /** Tool calls without a result, by answer and id. */
   private readonly calls = new Map<string, AnswerItem['calls'][number]>();
@@ -127,7 +129,7 @@ export class StepOutput {
       case 'answer':
         return this.addAnswer(item);
       case 'discard':
-        return this.reset(({ id }) => id === item.id);
+        return this.discard(item.id);
       case 'result':
         return this.addResult('output' in item ? { ...item, output: limitValue(item.output) } : item);
       case 'data':
@@ -162,9 +164,12 @@ export class StepOutput {
     const parts = this.reset(
       (block) => block.id === id && block.kind !== 'output' && !answer[block.kind].startsWith(block.text),
     );
+    this.lastBlocks = [];
     for (const kind of ['reasoning', 'text'] as const) {
       const at = this.open.get(`${id}-${kind}`)?.length ?? 0;
       parts.push(...this.addPiece(kind, id, at, answer[kind].slice(at)));
+      const block = this.open.get(`${id}-${kind}`);
+      if (block !== undefined) this.lastBlocks.push(block);
       this.open.delete(`${id}-${kind}`);
     }
     for (const call of answer.calls) {
@@ -180,6 +185,11 @@ export class StepOutput {
     const call = this.calls.get(key);
     this.calls.delete(key);
     return call === undefined ? [] : [{ type: 'toolResult', tool: call.tool, ...result }];
+  }
+
+  private discard(id: string): PartBody[] {
+    if (this.lastBlocks[0]?.id !== id) return this.reset((block) => block.id === id);
+    return [{ type: 'reset', blocks: this.lastBlocks.splice(0).map(({ name }) => name) }];
   }
 
   private reset(isDiscarded: (block: Block) => boolean): PartBody[] {

@@ -25,7 +25,7 @@ export type TextKind = 'text' | 'reasoning';
 export type StreamItem =
   | PieceItem
   | AnswerItem
-  /** The call has failed, so its pieces do not count. */
+  /** The call has failed, so its pieces do not count. After a whole answer: the next one replaces its text and reasoning. */
   | { readonly type: 'discard'; readonly id: string }
   | ToolResultItem
   | DataItem

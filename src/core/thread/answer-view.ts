@@ -151,7 +151,7 @@ export class AnswerView {
       case 'answer':
         return this.addAnswer(step, item);
       case 'discard':
-        return void this.groups.delete(item.id);
+        return this.discard(item.id);
       case 'data':
         return this.addData(step, item);
       case 'update': {
@@ -174,6 +174,13 @@ export class AnswerView {
         );
     }
     return assertNever(item);
+  }
+
+  /** A whole answer keeps its calls, which may have run. It also keeps its group, so that its record does not add it again. */
+  private discard(id: string): void {
+    const group = this.groups.get(id);
+    if (group?.kind !== 'answer') return void this.groups.delete(id);
+    for (const [slot, part] of group.parts) if (isText(part)) group.parts.delete(slot);
   }
 
   /** The step of a tool with `compensate` knows no answer, and reports on a call of its caller. */

@@ -27,6 +27,8 @@ export interface ThreadMessage {
    * `file`: the model answered with a file alone. `silence`: the model had nothing to add to an earlier text or a write.
    */
   readonly stopReason?: 'stopWhen' | 'file' | 'silence';
+  /** Present on the answer of a turn that completed with a text that was cut off at the agent's `maxOutputTokens`. */
+  readonly finishReason?: 'length';
   /** Present on the answer of a turn that the end of a background job has started. Such a turn has no user's message. */
   readonly notice?: Notice;
   /** The message as a chat page shows it. Present only with the option `ui`, and not in turns of earlier releases. */

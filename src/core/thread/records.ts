@@ -189,6 +189,7 @@ export interface Reply {
   /** Present if the page has got other parts, and all of them from this attempt. */
   readonly groups?: readonly StoredGroup[];
   readonly stopReason?: NonNullable<ThreadMessage['stopReason']>;
+  readonly finishReason?: NonNullable<ThreadMessage['finishReason']>;
   /** Present in the reply that an agent leaves for the next one at a handoff. True after a text, a file or a write. */
   readonly hasResponded?: boolean;
 }

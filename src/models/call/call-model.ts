@@ -20,6 +20,7 @@ import type { PlacedCall } from '../../activities/calls/placed-call';
 import { CadreError } from '../../core/failures';
 import { isUnpaid } from '../../core/outcome';
 import { parseRowId } from '../../core/rows';
+import { splitMark } from '../../core/streams/entry';
 import { holdsUntrusted } from '../../util/untrusted';
 import { TIMER_MAXIMUM } from '../../util/waiting';
 import type { DescribeTool } from '../chat-pieces';
@@ -89,6 +90,8 @@ export class ModelCalls {
   latest: string;
   /** The output limit of the latest answer, if the agent, a hook or middleware has set it. */
   fixedLimit: number | undefined;
+  /** Id of the latest answer in the task's stream. Undefined if it is not shown there. */
+  shownId: string | undefined;
   /** Number of messages that the next prompt must have. Undefined if a hook has changed them. */
   viewLength: number | undefined;
   /** Describes the tools of the next call. */
@@ -204,10 +207,9 @@ export class ModelCalls {
     showToolResults(context, request.prompt);
     const run: Call<Answer>['run'] = async (reserved) =>
       filterWarnings(await this.send(model, priced.limitTo(reserved), priced.countPiece), request);
-    const answer = receiveAnswer(
-      await this.guardAndRecord(model, { ...priced.call, run }, request, system),
-      context,
-    );
+    const recorded = await this.guardAndRecord(model, { ...priced.call, run }, request, system);
+    const answer = receiveAnswer(recorded, context);
+    this.shownId = splitMark(recorded).mark?.id;
     this.noteAnswer(answer);
     this.fixedLimit = request.maxOutputTokens ?? readMiddlewareLimit(answer);
     model.shortener.checkRead(model.name, request.prompt, answer.usage);
@@ -271,6 +273,11 @@ export class ModelCalls {
     if (answer.content.some(({ type }) => LOOKED_UP.includes(type)))
       tools.trust.holds('what the provider looked up');
     if (transcript.isKept && calls.length > 0) this.attempt?.handBackAfterProgress();
+  }
+
+  /** True if Cadre must not raise the output limit of the latest call. */
+  get isLimitFixed(): boolean {
+    return this.fixedLimit !== undefined || this.conversation.settings.maxOutputTokens !== undefined;
   }
 
   /** The limit of output tokens for the latest call. */

@@ -24,7 +24,8 @@ export class DelegateEnding implements AnswerEnding {
     const isSilent = answer.finishReason === 'stop' && text.trim() === '' && ownCalls(answer).length === 0;
     const canAskAgain = repairs < REPAIRS_MAXIMUM && left > 0;
     if (!isSilent || canAskAgain) return undefined;
-    const hasWritten = calls.some(({ name, done }) => name && done !== undefined && this.mayWrite(name));
+    // Only a provider can run a tool that the agent has not declared, such as that of a hosted MCP server.
+    const hasWritten = calls.some(({ name, done }) => done !== undefined && (!name || this.mayWrite(name)));
     return hasWritten ? 'silence' : undefined;
   }
 }

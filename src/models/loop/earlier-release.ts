@@ -26,6 +26,8 @@ export interface ConversationImport {
   findTools(answer: string, calls: readonly LanguageModelV3ToolCall[]): ImportedCall[] | undefined;
   /** Returns the number of model calls that are left for a recorded step. A lower `maxSteps` does not end an import halfway. */
   extendSteps(answer: string | undefined, left: number): number;
+  /** Returns true if `answer` is the last imported one, and the model was called again after it. */
+  hasNextAnswer(answer: string | undefined): boolean;
   /** Returns the earlier turns as the model has read them. */
   readEarlierTurns(turn: TurnHooks): Promise<EarlierTurns | undefined>;
 }
@@ -113,7 +115,11 @@ class EarlierRelease implements ConversationImport {
   }
 
   extendSteps(answer: string | undefined, left: number): number {
-    return this.readAfter(answer)?.hasNextAnswer ? Math.max(left, CALLS_TO_FINISH) : left;
+    return this.hasNextAnswer(answer) ? Math.max(left, CALLS_TO_FINISH) : left;
+  }
+
+  hasNextAnswer(answer: string | undefined): boolean {
+    return this.readAfter(answer)?.hasNextAnswer === true;
   }
 
   async readEarlierTurns({ earlier, readSummarised }: TurnHooks): Promise<EarlierTurns | undefined> {

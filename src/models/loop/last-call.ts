@@ -31,13 +31,16 @@ export function lastCallReason(state: LoopState, hasTools: boolean): string | un
  * undefined if the model may still call tools.
  */
 function findCutOff(
-  { answers, left, same, repairs, isTaskFull }: LoopState,
+  { answers, left, same, repairs, brokenAnswers = 0, isTaskFull }: LoopState,
   hasTools: boolean,
 ): CutOff | undefined {
   if (isTaskFull) return 'taskFull';
   if (answers > 0 && left <= 1) return 'maxSteps';
   if ((same?.[1] ?? 0) >= SAME_CALLS_MAXIMUM) return 'sameCalls';
-  return hasTools && repairs === REPAIRS_MAXIMUM ? 'repairs' : undefined;
+  if (!hasTools) return undefined;
+  if (Math.max(repairs, brokenAnswers) >= REPAIRS_MAXIMUM) return 'repairs';
+  // A repair resets `answers`.
+  return left <= 1 && repairs + brokenAnswers > 0 ? 'maxSteps' : undefined;
 }
 
 /** Returns `LoopState.cutOff` after `step`. `state`: the one before its call. */

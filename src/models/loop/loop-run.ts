@@ -11,9 +11,16 @@ import { omitUndefined } from '../../core/omit-undefined';
 import { isQuestionFailure } from '../../core/task/questions';
 import { readAhead } from '../../util/read-ahead';
 import type { ModelCalls } from '../call/call-model';
+import { moreOutputTokens } from '../cost/output-tokens';
 import { mergeProviderOptions } from '../providers/provider-options';
 import type { Steering } from '../steering';
-import { isPaused, listApprovals, providerToolNames, readUnfinished } from '../tools/provider-tools';
+import {
+  isPaused,
+  listApprovals,
+  ownCalls,
+  providerToolNames,
+  readUnfinished,
+} from '../tools/provider-tools';
 import { recordedTool } from '../tools/recorded-tool';
 import { SdkApprovals } from '../tools/sdk-approvals';
 import { checkToolSteps } from '../tools/tool-step';
@@ -354,6 +361,8 @@ export class LoopRun {
     this.latest = step;
     this.takeLatest();
     if (conversation.delegation?.handsOver || listApprovals(step).length > 0) return true;
+    // The SDK would ask the provider to run a call that was cut off.
+    if (step.finishReason === 'length' && state.unfinished && ownCalls(step).length === 0) return true;
     const steps = stops.length === 0 ? [] : await history.readSteps();
     const results = await Promise.all(stops.map(async (stop) => stop({ steps })));
     this.isStopped = history.length >= stepCount || results.some(Boolean);
@@ -384,6 +393,7 @@ export class LoopRun {
     state.same = countSame(state.same, step);
     state.unfinished = readUnfinished(step);
     state.toolsEnded = undefined;
+    this.noteCutCalls(step);
     if (this.conversation.tools.isTaskFull) state.isTaskFull = true;
     const asks = listApprovals(step).length > 0 && !this.conversation.delegation?.handsOver;
     this.continues = (asks || isPaused(step)) && state.left > 0;
@@ -393,6 +403,17 @@ export class LoopRun {
     if (forHooks) this.history.add(step);
     const { inputTokens = 0, outputTokens = 0 } = step.usage;
     this.parts.compaction.noteStep(this.parts.models.latest, inputTokens + outputTokens, messages.slice(1));
+  }
+
+  /** The AI SDK answers cut-off tool calls with errors, and continues. The same limit would cut them off again. */
+  private noteCutCalls(step: Answer): void {
+    const { state } = this.transcript;
+    const { isLimitFixed, outputTokens } = this.parts.models;
+    const calls = ownCalls(step);
+    const isCut = step.finishReason === 'length' && calls.length > 0 && calls.every(({ invalid }) => invalid);
+    if (!isCut) state.brokenAnswers = undefined;
+    else if (!isLimitFixed && moreOutputTokens(outputTokens) > outputTokens) state.doublings += 1;
+    else state.brokenAnswers = (state.brokenAnswers ?? 0) + 1;
   }
 
   /** Returns the steps that have led to the answer, or undefined if another run continues it. */

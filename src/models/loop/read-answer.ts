@@ -2,10 +2,11 @@
 import { countOf } from '../../core/count-of';
 import { CadreError } from '../../core/failures';
 import { oneLine } from '../../core/one-line';
+import type { StopReason } from '../../core/thread/stop-reason';
 import type { LoopState } from '../../storage/transcript/entries';
 import { moreOutputTokens } from '../cost/output-tokens';
 import { REFUSAL } from '../output/refusal';
-import { isPaused, listApprovals, ownCalls } from '../tools/provider-tools';
+import { isPaused, listApprovals, ownCalls, readUnfinished } from '../tools/provider-tools';
 import type { Answer, Conversation } from './conversation-options';
 
 /** Maximum number of times that an answer is sent back. */
@@ -25,19 +26,21 @@ interface Judged<Value> {
   readonly text: string;
   /** True if the agent sets the token limit of an answer. */
   readonly fixed: boolean;
+  /** True if the model was asked to continue a text, and has written it again. */
+  readonly isRepeated: boolean;
   readonly outputTokens: number;
   /** Number of model calls that are left. */
   readonly left: number;
   /** True if the agent's `stopWhen` has ended the loop. */
   readonly isStopped: boolean;
-  /** True if a chat turn may end with this answer, although it has no final text. */
-  readonly endsTurn: boolean;
+  /** Present if a chat turn may end with this answer, although it has no complete final text. */
+  readonly stopReason: StopReason | undefined;
   readonly read: Conversation<Value>['read'];
 }
 
 export async function readAnswer<Value>(
   answer: Answer,
-  { text, fixed, outputTokens, left, isStopped, endsTurn, read }: Judged<Value>,
+  { text, fixed, isRepeated, outputTokens, left, isStopped, stopReason, read }: Judged<Value>,
 ): Promise<{ readonly value: Value } | Problem> {
   const { finishReason, rawFinishReason } = answer;
   if (rawFinishReason === REFUSAL) {
@@ -47,7 +50,12 @@ export async function readAnswer<Value>(
   if (finishReason === 'content-filter') {
     throw new CadreError('ModelRefused', FILTER_REFUSED);
   }
+  if (stopReason === 'length') return { value: text as Value };
   if (finishReason === 'length') {
+    if (isRepeated) {
+      const problem = `The answer was cut off at the ${outputTokens} tokens of \`maxOutputTokens\`, and the model repeated it instead of continuing. Raise this limit or remove it`;
+      return { problem, final: true };
+    }
     if (!fixed && moreOutputTokens(outputTokens) === outputTokens) {
       const problem = `The answer was longer than the maximum of ${outputTokens} tokens. Request a shorter answer, or less reasoning (\`reasoningEffort\`)`;
       return { problem, final: true };
@@ -69,7 +77,7 @@ export async function readAnswer<Value>(
     const problem = `The provider asked for an approval of ${request.toolCall.toolName} when the model's steps (\`maxSteps\`) were used up`;
     return { problem, final: true };
   }
-  if (endsTurn) return { value: (text.trim() === '' ? '' : text) as Value };
+  if (stopReason !== undefined) return { value: (text.trim() === '' ? '' : text) as Value };
   const isAnswer = finishReason !== 'tool-calls' && ownCalls(answer).length === 0;
   if (isAnswer) return read(answer, text);
   const names = [...new Set(answer.toolCalls.map(({ toolName }) => toolName))].join(', ');
@@ -105,6 +113,19 @@ export function canRepair({ repairs, left }: Pick<LoopState, 'repairs' | 'left'>
 
 export function repairText(problem: string): string {
   return `Your last answer was not used: ${problem}. Answer again, from the start, with the answer alone.`;
+}
+
+/** Returns the addition to a repair that names the writes in its answer. Some providers do not show them to the model again. */
+export function describeWrites(tools: readonly string[]): string {
+  return tools.length === 0
+    ? ''
+    : ` These tools have already run, so do not repeat their calls: ${tools.join(', ')}.`;
+}
+
+/** Returns true if the output limit has cut off a text, and no tool call. */
+export function isCutText(answer: Answer): boolean {
+  const hasOpenCalls = ownCalls(answer).length > 0 || readUnfinished(answer) !== undefined;
+  return answer.finishReason === 'length' && answer.text.trim() !== '' && !hasOpenCalls;
 }
 
 /** Returns true if the answer is empty, was cut off or has tool calls without results. No call can build on it. */

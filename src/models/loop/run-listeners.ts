@@ -135,7 +135,7 @@ export class RunListeners {
     const last = steps.at(-1) as Answer;
     const totalUsage = sumUsage(steps);
     const { messages: all, state } = this.conversation.transcript;
-    const messages = all.slice(state.askedAt);
+    const messages = all.slice(state.askedAt).filter(({ role }) => role !== 'user');
     const common = { ...event, steps, totalUsage, stepNumber: last.stepNumber };
     if (!this.run.isVersion7) return { ...common, response: { ...event.response, messages } };
     // In AI SDK 7, each list of a step except its reasoning covers all steps.

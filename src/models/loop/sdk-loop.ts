@@ -8,26 +8,33 @@
 import type { OutputInterface as Output } from 'ai';
 import type { ModelCalls } from '../call/call-model';
 import { isOverflow } from '../context-overflow';
+import { isUnparsable } from '../model-failure';
 import type { Steering } from '../steering';
 import type { RefusedContent } from '../thread/refused-content';
 import type { Compaction } from './compaction';
 import type { Answer } from './conversation-options';
 import { HookEvents } from './hook-events';
 import { LoopRun } from './loop-run';
+import { canRepair, invalidAnswerError } from './read-answer';
 import type { Conversing } from './transcript';
 import type { StopReason } from '../../core/thread/stop-reason';
+
+const UNPARSABLE_REPAIR =
+  'The server could not parse your last answer, so none of it was used. Try again, and write each tool call in the exact format, with valid JSON.';
 
 export interface LoopEnd {
   readonly answer: Answer;
   /** True if the agent's `stopWhen` has ended the loop. */
   readonly isStopped: boolean;
+  /** True if the agent, a hook or middleware has set the output limit of the answer. */
+  readonly isLimitFixed: boolean;
   /** The setting `output`, as `prepareCall` has left it. */
   readonly output: Output | undefined;
 }
 
-/** Decides whether a conversation may end without a final text. */
+/** Decides whether a conversation may end without a complete final text. */
 export interface AnswerEnding {
-  /** The reason why the accepted answer has no final text. */
+  /** The reason why the accepted answer has no complete final text. */
   reason: StopReason | undefined;
   /** Returns undefined if the answer must have a usable text. */
   findReason(end: LoopEnd, text: string): StopReason | undefined;
@@ -56,7 +63,8 @@ export class SdkLoop {
       const run = new LoopRun({ conversation, models, steering, compaction, events, recorded });
       try {
         const answer = await run.generate();
-        if (!run.continues) return { answer, isStopped: run.isStopped, output: run.output };
+        if (run.continues) continue;
+        return { answer, isStopped: run.isStopped, isLimitFixed: models.isLimitFixed, output: run.output };
       } catch (caught) {
         conversation.context.signal.throwIfAborted();
         await this.recover(caught).catch(async (error: unknown) => {
@@ -67,11 +75,24 @@ export class SdkLoop {
     }
   }
 
-  /** Changes the prompt after the provider has refused it. Throws if no change is left to try. */
+  /** Changes the prompt after the provider has refused it or its answer. Throws if no change is left to try. */
   private async recover(error: unknown): Promise<void> {
     this.conversation.tools.throwIfEnded();
-    if (isOverflow(error)) {
+    if (isUnparsable(error)) this.repairUnparsable(error);
+    else if (isOverflow(error)) {
       if (await this.compaction.makeRoom(error)) this.models.forgetShortening();
     } else if (!(await this.refused.hideNext(error))) throw error;
+  }
+
+  /** Asks again after output that the server could not parse. That call has no record, but counts towards `maxSteps`. */
+  private repairUnparsable({ message: problem }: Error): void {
+    const { context, transcript } = this.conversation;
+    const { state } = transcript;
+    const repairs = state.brokenAnswers ?? 0;
+    state.left -= 1;
+    if (!canRepair({ repairs, left: state.left })) throw invalidAnswerError({ problem }, repairs);
+    state.brokenAnswers = repairs + 1;
+    context.decide({ type: 'answerSentBack', rationale: `An answer of the model was sent back: ${problem}` });
+    transcript.addText(UNPARSABLE_REPAIR, transcript.lastRole !== 'assistant');
   }
 }

@@ -116,6 +116,11 @@ export class StepTranscript {
     return this.stored?.id;
   }
 
+  /** True if an earlier release has recorded another answer after the latest one. */
+  get hasLaterAnswer(): boolean {
+    return this.imported?.hasNextAnswer(this.steps.at(-1)?.answer) === true;
+  }
+
   /** Returns the transcript for the summary of `text`. */
   forSummary(text: string, context: AgentContext): StepTranscript {
     return this.forAside(`summary-${digest(text, 12)}`, context);

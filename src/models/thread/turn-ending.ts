@@ -1,10 +1,11 @@
-/** Decides whether a chat turn may complete without a final text. It reads the transcript, so all attempts decide the same. */
+/** Decides whether a chat turn may complete without a complete final text. It reads the transcript, so all attempts decide the same. */
 import type { ModelMessage } from 'ai';
 import type { StopReason } from '../../core/thread/stop-reason';
 import type { Answer } from '../loop/conversation-options';
+import { isCutText } from '../loop/read-answer';
 import type { AnswerEnding, LoopEnd } from '../loop/sdk-loop';
 import type { Conversing } from '../loop/transcript';
-import { ownCalls, withoutOpenCalls } from '../tools/provider-tools';
+import { isSuccess, ownCalls, withoutOpenCalls } from '../tools/provider-tools';
 
 type Part = Exclude<ModelMessage['content'], string>[number];
 
@@ -26,16 +27,19 @@ export class TurnEnding implements AnswerEnding {
     const { messages, view } = this.conversation.transcript;
     return (
       this.hadResponded ||
-      messages.slice(view.opening).some((message) => {
-        const parts = listParts(message);
-        if (message.role === 'assistant') return parts.some((part) => isText(part) || part.type === 'file');
-        return message.role === 'tool' && parts.some((part) => this.isWrite(part));
-      })
+      messages
+        .slice(view.opening)
+        .filter(({ role }) => role === 'assistant' || role === 'tool')
+        .flatMap(listParts)
+        .some((part) => isText(part) || part.type === 'file' || this.isWrite(part))
     );
   }
 
-  findReason({ answer, isStopped, output }: LoopEnd, text: string): StopReason | undefined {
+  findReason({ answer, isStopped, isLimitFixed, output }: LoopEnd, text: string): StopReason | undefined {
     if ((output !== undefined && output.name !== 'text') || answer.finishReason === 'error') return undefined;
+    // An earlier release has continued such a text, and may have called tools since.
+    if (isLimitFixed && isCutText(answer))
+      return this.conversation.transcript.hasLaterAnswer ? undefined : 'length';
     if (ownCalls(answer).length > 0) return isStopped ? 'stopWhen' : undefined;
     if (text.trim() !== '') return undefined;
     if (isStopped) return 'stopWhen';
@@ -54,8 +58,7 @@ export class TurnEnding implements AnswerEnding {
 
   private isWrite(part: Part): boolean {
     if (part.type === 'tool-approval-response') return part.approved;
-    if (part.type !== 'tool-result') return false;
-    return ['text', 'json', 'content'].includes(part.output.type) && this.mayWrite(part.toolName);
+    return part.type === 'tool-result' && isSuccess(part) && this.mayWrite(part.toolName);
   }
 }
 

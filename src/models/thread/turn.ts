@@ -11,6 +11,7 @@ import { readAttemptState } from '../../activities/attempt/attempt-state';
 import { partWriterOf } from '../../activities/part-writer';
 import { CadreError } from '../../core/failures';
 import type { Reply, SentText, StartedTurn } from '../../core/thread/records';
+import { toEndingFields } from '../../core/thread/stop-reason';
 import { ANSWER_STEP } from '../../core/thread/turn';
 import { isTurn, turnOfTask } from '../../core/thread/turn-of-task';
 import { type PagePart, userMessage } from '../../core/thread/user-message';
@@ -128,7 +129,8 @@ export class Turn<Input> {
           messages,
           untrusted: tools.trust.hasRead,
           scheduledAt,
-          ...omitUndefined({ workspace, untrustedOrigin: tools.trust.cause, stopReason: ending?.reason }),
+          ...omitUndefined({ workspace, untrustedOrigin: tools.trust.cause }),
+          ...toEndingFields(ending?.reason),
         };
         const add = (shown: Pick<Reply, 'isOneText' | 'groups'>): Promise<void> =>
           records.addReply(context.idempotencyKey, this.speaker.name, { ...reply, ...shown });

@@ -3,12 +3,74 @@
  * answer. Anthropic may end an answer before these tools have finished, and continues when it gets that answer
  * back with the same tools and without a new user message.
  */
-import type { ModelMessage, StepResult, ToolSet } from 'ai';
+import type { AssistantContent, ModelMessage, StepResult, ToolResultPart, ToolSet } from 'ai';
 import { valueAt } from '../../core/json';
 import type { LoopState } from '../../storage/transcript/entries';
+import type { Conversation } from '../loop/conversation-options';
 
 type Step = StepResult<ToolSet>;
+type AnswerPart = Exclude<AssistantContent, string>[number];
 export type ProviderApproval = Extract<Step['content'][number], { type: 'tool-approval-request' }>;
+
+/** Ids of the providers' tools that only read, such as `openai.file_search` and `anthropic.web_fetch_20250910`. */
+const READING_TOOL =
+  /[._](?:search|fetch)(?:_|$)|\.(?:url_context|google_maps|vertex_rag_store|view_|advisor_)/;
+/** A hosted MCP server chooses the names of its tools. A name with other characters could carry instructions. */
+const PLAIN_NAME = /^[\w.-]{1,64}$/;
+
+/** Returns true for a provider's tool that is known only to read. */
+export function isReadingTool(tool: ToolSet[string] | undefined): boolean {
+  return tool?.type === 'provider' && READING_TOOL.test(tool.id);
+}
+
+/** Returns true if a tool of the agent or of its provider may change the outside world. */
+export function isWriteTool(
+  { rights, settings }: Pick<Conversation<unknown>, 'rights' | 'settings'>,
+  name: string,
+): boolean {
+  return rights(name).effect !== 'read' && !isReadingTool(settings.tools?.[name]);
+}
+
+/** Returns the names of the write tools that the provider has run in `messages`, as the model may read them. */
+export function listProviderWrites(
+  conversation: Pick<Conversation<unknown>, 'rights' | 'settings'>,
+  messages: readonly ModelMessage[],
+): string[] {
+  const names = messages
+    .flatMap(listAnswerParts)
+    .flatMap((part) => (part.type === 'tool-result' && isSuccess(part) ? [part.toolName] : []))
+    .filter((name) => isWriteTool(conversation, name));
+  return [...new Set(names.map((name) => (PLAIN_NAME.test(name) ? name : '(unnamed)')))];
+}
+
+/** Returns true unless a call was refused or has failed. OpenAI reports the error of a hosted MCP tool inside its result. */
+export function isSuccess({ output }: ToolResultPart): boolean {
+  if (output.type !== 'json') return output.type === 'text' || output.type === 'content';
+  return !(valueAt(output.value, ['serverLabel']) && valueAt(output.value, ['error']));
+}
+
+/**
+ * Returns an answer up to the last result of a provider's tool, without open calls. The reasoning and the texts before that
+ * result stay, because providers refuse one without the other.
+ */
+export function keepFinishedCalls(answer: readonly ModelMessage[]): ModelMessage[] {
+  const all = answer.flatMap(listAnswerParts);
+  const ended = all.flatMap((part) => (part.type === 'tool-result' ? [part.toolCallId] : []));
+  const finished = all.slice(0, all.findLastIndex(({ type }) => type === 'tool-result') + 1);
+  const isKept = (part: AnswerPart): boolean => {
+    if (!finished.includes(part)) return false;
+    if (part.type === 'text') return part.text.trim() !== '';
+    return !('toolCallId' in part) || ended.includes(part.toolCallId);
+  };
+  return answer.flatMap((message): ModelMessage[] => {
+    const content = listAnswerParts(message).filter(isKept);
+    return content.length === 0 ? [] : [{ role: 'assistant', content }];
+  });
+}
+
+function listAnswerParts(message: ModelMessage): AnswerPart[] {
+  return message.role === 'assistant' && typeof message.content !== 'string' ? message.content : [];
+}
 
 /** Returns the requests for calls that the provider runs only after an approval. */
 export function listApprovals({ content }: Step): ProviderApproval[] {

@@ -157,6 +157,8 @@ export interface LoopState {
   /** Number of answers since then. */
   answers: number;
   repairs: number;
+  /** Number of answers in a row that the server could not parse, or whose tool calls were cut off at the highest limit. */
+  brokenAnswers?: number | undefined;
   /** Number of times that the limit of output tokens was doubled. */
   doublings: number;
   /** Number of a person's retries that have led to a new answer. */

@@ -18,6 +18,7 @@ import { convertDocuments } from './earlier-documents';
 import { withTodaysEffort } from './earlier-effort';
 import { differInStorage, withoutStoredItems } from './earlier-history';
 import { removeUntrustedRule } from './earlier-instructions';
+import { isEarlierLastCall } from './earlier-last-call';
 import { listBodiesWithoutRole, removeRoleRepairs, sortBallots } from './earlier-roles';
 import { mapTexts, normalizeText, removeGeneratedGoal } from './earlier-texts';
 import { type Exchange, type RecordedReply, type RecordedRequest, fileSchema } from './exchange';
@@ -179,7 +180,12 @@ export class Tape {
     const earlier = [...dropped, ...[request.body, ...dropped].map(removeUntrustedRule)]
       .flatMap((body) => this.findMatches({ ...request, body }))
       .filter(({ revision }) => revision === undefined);
-    return [...earlier, ...found];
+    return [...earlier, ...found, ...(found.length === 0 ? this.findLastCalls(request) : [])];
+  }
+
+  private findLastCalls(request: RecordedRequest): Whole[] {
+    const asked = essentialOf(this.compared(request));
+    return this.whole().filter(({ forms }) => forms.some((form) => isEarlierLastCall(form, asked)));
   }
 
   private findMatches(request: RecordedRequest): Whole[] {

@@ -130,3 +130,49 @@ test('a repair keeps the search, and JSON is read without the text before a paus
   expect((await callScripted(model, agent, 'news?', script)).output).toEqual({ rain: true });
   expect(sent(2).messages[1]?.content.map(({ type }) => type)).toContain('web_search_tool_result');
 });
+
+test.each([
+  ['empty', [], 'end_turn'],
+  ['cut off', [said('It rai'), searching('s2')], 'max_tokens'],
+])('the repair of an answer that is %s keeps the tools that have run', async (_what, rest, reason) => {
+  const script = inOrder(
+    answers([searching('s1'), found('s1'), ...rest], reason),
+    answers([said('It rains.')]),
+  );
+  expect((await callScripted(model, reporter(), 'news?', script)).output).toBe('It rains.');
+  expect(sent(2).messages.map(({ content }) => content.map(({ type }) => type))).toEqual([
+    ['text'],
+    ['server_tool_use', 'web_search_tool_result'],
+    ['text'],
+  ]);
+  expect(JSON.stringify(sent(2))).not.toContain('already run');
+});
+
+test('a repair names the write of a hosted tool, which OpenAI does not get again without storage', async () => {
+  const call = {
+    type: 'mcp_call',
+    id: 'mcp_1',
+    status: 'completed',
+    server_label: 'tracker',
+    name: 'open',
+    arguments: '{}',
+    output: 'T-1',
+  };
+  const body = JSON.stringify({
+    id: 'resp_1',
+    output: [call],
+    usage: { input_tokens: 10, output_tokens: 5 },
+  });
+  const tracker = openai.tools.mcp({ serverLabel: 'tracker', serverUrl: 'http://app.test' });
+  const agent = reporter({ stream: false }, { model: 'openai/gpt-6-luna', tools: { tracker, clock } });
+  await callScripted(
+    model,
+    agent,
+    'Open one.',
+    inOrder(
+      () => ({ kind: 'raw', body }),
+      () => 'Opened.',
+    ),
+  );
+  expect(model.calls[1]?.request.messages.at(-1)?.text).toContain('do not repeat their calls: mcp.open.');
+});

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { isDaily } from '../../../core/budget/account';
 import { CadreError, inputInvalid } from '../../../core/failures';
 import { omitUndefined } from '../../../core/omit-undefined';
-import { STOP_REASONS } from '../../../core/thread/stop-reason';
+import { STOP_REASONS, readStopReason } from '../../../core/thread/stop-reason';
 import { BUDGET_FLAG, BUDGET_HELP, budgetOf } from '../../../cli/options/budget-flag';
 import type { TaskHandle } from '../../../assembly/task-handle';
 import { ChatNotices, RECENT_MESSAGES, formatNoticeLine } from './chat-notices';
@@ -103,7 +103,8 @@ async function chat(agent: string, flags: ChatFlags, output: Output): Promise<nu
       const thread = client.thread(id, options);
       output.line(`  thread  ${id}\n`);
       const earlier = await thread.messages({ limit: RECENT_MESSAGES });
-      for (const { role, text, notice, stopReason } of earlier.slice(-EARLIER_MESSAGES_SHOWN)) {
+      for (const { role, text, notice, ...ending } of earlier.slice(-EARLIER_MESSAGES_SHOWN)) {
+        const stopReason = readStopReason(ending);
         if (notice) output.line(formatNoticeLine(notice));
         const lines = [text, stopReason && `  · ${STOP_REASONS[stopReason]}`].filter(Boolean);
         output.line(role === 'user' ? `> ${text}` : `${lines.join('\n')}\n`);

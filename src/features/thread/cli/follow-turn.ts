@@ -10,7 +10,7 @@ import { writeQuestion } from '../../../cli/commands/answer';
 import { EXIT } from '../../../cli/exit';
 import type { Output } from '../../../cli/output';
 import { type Advise, reportError } from '../../../cli/report-error';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { readStopReason, toEndingFields } from '../../../core/thread/stop-reason';
 import { RECENT_MESSAGES } from './chat-notices';
 import type { Thread } from '../client/thread';
 import type { Keyboard } from './keyboard';
@@ -43,9 +43,9 @@ export async function followTurn(
     }
     const result = await orAborted(turn.result(), signal);
     const messages = await thread.messages({ limit: RECENT_MESSAGES });
-    const { stopReason } = messages.findLast(({ id }) => id === turn.id) ?? {};
-    lines.end(result, stopReason);
-    output.value({ turn: turn.id, status: 'completed', answer: result, ...omitUndefined({ stopReason }) });
+    const reason = readStopReason(messages.findLast(({ id }) => id === turn.id));
+    lines.end(result, reason);
+    output.value({ turn: turn.id, status: 'completed', answer: result, ...toEndingFields(reason) });
     return EXIT.done;
   } catch (error) {
     lines.endLine();

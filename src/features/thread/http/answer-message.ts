@@ -68,6 +68,7 @@ export class AnswerMessages {
     failure,
     notice,
     stopReason,
+    finishReason,
     ui: { usage, at } = {},
   }: ThreadMessage): ChatMetadata {
     const status =
@@ -93,7 +94,7 @@ export class AnswerMessages {
     return {
       ...own,
       status,
-      ...omitUndefined({ stopReason }),
+      ...omitUndefined({ stopReason, finishReason }),
       ...showNotice(notice),
       ...(undone.length === 0 ? {} : { undone }),
     };

@@ -145,7 +145,8 @@ function endRecorded(message: ThreadMessage, answers: AnswerMessages): ChatChunk
 function ending(messageMetadata: ChatMetadata, errorText?: string): ChatChunk[] {
   const reasons = { completed: 'stop', waiting: 'tool-calls', failed: 'error' } as const;
   const { status } = messageMetadata;
-  const finishReason = status in reasons ? reasons[status as keyof typeof reasons] : 'other';
+  const ofStatus = status in reasons ? reasons[status as keyof typeof reasons] : 'other';
+  const finishReason = messageMetadata.finishReason === 'length' ? 'length' : ofStatus;
   const finish: ChatChunk = { type: 'finish', finishReason, messageMetadata };
   // The browser reads nothing after an error, so it comes last.
   return errorText === undefined ? [finish] : [finish, { type: 'error', errorText }];

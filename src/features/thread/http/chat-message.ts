@@ -10,6 +10,8 @@ export interface ChatMetadata {
   readonly status: 'running' | 'waiting' | 'outdated' | 'completed' | 'failed' | 'cancelled';
   /** Present if the turn completed without a final text: at the agent's `stopWhen`, with a file alone, or with nothing to add. */
   readonly stopReason?: 'stopWhen' | 'file' | 'silence';
+  /** Present if the text was cut off at the agent's `maxOutputTokens`. */
+  readonly finishReason?: 'length';
   /** Ids of the tool calls whose effects were undone. Their parts keep their outputs. Absent if there are none. */
   readonly undone?: readonly string[];
   /** True while a running answer waits for a person other than the user, who answers in the inbox. */

@@ -131,7 +131,11 @@ export async function reportAnswer(
       turn,
       text: joinTexts(parts),
       parts: markUndone(parts, undoneCalls),
-      ...omitUndefined({ agent: exchange.at(-1)?.agent, stopReason }),
+      ...omitUndefined({
+        agent: exchange.at(-1)?.agent,
+        stopReason,
+        finishReason: speakers.at(-1)?.reply?.finishReason,
+      }),
     },
     shown: isOneText
       ? undefined

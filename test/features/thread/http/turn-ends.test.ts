@@ -18,7 +18,7 @@ const usage = {
   inputTokens: { total: 1, noCache: 1, cacheRead: 0, cacheWrite: 0 },
   outputTokens: { total: 1, text: 1, reasoning: 0 },
 };
-/** The next answers of all agents. A word is a picture, a text with a full stop, or the end of a tool's name. */
+/** The next answers of all agents. A word is a picture, a text with a full stop, or the end of a tool's name. `...` cuts a text off. */
 let script: string[] = [];
 let lastPrompt: LanguageModelV3Prompt = [];
 const model: LanguageModelV3 = {
@@ -29,14 +29,23 @@ const model: LanguageModelV3 = {
   doStream: () => Promise.reject(new Error('This model does not stream')),
   doGenerate: async ({ prompt, tools = [] }) => {
     lastPrompt = prompt;
-    const content = (script.shift() ?? '').split(' ').map((word): LanguageModelV3Content => {
+    const answer = script.shift() ?? '';
+    const content = answer.split(' ').flatMap((word): LanguageModelV3Content | LanguageModelV3Content[] => {
+      if (word.startsWith('hosted_')) {
+        const call = { toolName: word, toolCallId: word, providerExecuted: true };
+        return [
+          { ...call, type: 'tool-call', input: '{}' },
+          { ...call, type: 'tool-result', result: 'ok' },
+        ];
+      }
       if (word === 'picture')
         return { type: 'file', mediaType: 'image/png', data: new Uint8Array([1, 2, 3]) };
       if (word === '' || word.endsWith('.')) return { type: 'text', text: word || '\n' };
       const toolName = tools.find(({ name }) => name.endsWith(word))?.name ?? word;
       return { type: 'tool-call', toolName, toolCallId: `${word}-${script.length}`, input: '{}' };
     });
-    const unified = content.some(({ type }) => type === 'tool-call') ? 'tool-calls' : 'stop';
+    const hasCalls = content.some((part) => part.type === 'tool-call' && !part.providerExecuted);
+    const unified = answer.endsWith('...') ? 'length' : hasCalls ? 'tool-calls' : 'stop';
     return { content, finishReason: { unified, raw: '' }, usage, warnings: [] };
   },
 };
@@ -49,9 +58,19 @@ const expert = modelAgent({ ...base, name: 'expert' });
 const reader = modelAgent({ ...base, name: 'reader', handoffs: [expert] });
 const writer = modelAgent({ ...base, name: 'writer', tools: { save: tool } });
 
+const write = { type: 'provider', id: 'openai.shell', args: {}, inputSchema } as const;
+const search = { ...write, id: 'openai.web_search' } as const;
+
 function makeDesk(name: string, version: 6 | 7, more: object = {}) {
   const { ToolLoopAgent, hasToolCall, stepCountIs } = loadSdk(version);
-  const tools = { book: tool, look: tool, pay: tool, done: { inputSchema } };
+  const tools = {
+    book: tool,
+    look: tool,
+    pay: tool,
+    done: { inputSchema },
+    hosted_write: write,
+    hosted_search: search,
+  };
   return modelAgent({
     name,
     description: 'For tests',
@@ -82,6 +101,13 @@ beforeAll(async () => {
     makeDesk('six', 6, { agents: [reader, writer], handoffs: [expert] }),
     makeDesk('seven', 7, { stream: false }),
     makeDesk('typed', 6, { output: z.object({ total: z.number() }) }),
+    modelAgent({
+      ...base,
+      input: z.string(),
+      name: 'brief',
+      maxOutputTokens: 9,
+      tools: { book: { ...tool, trusted: true, compensate } },
+    }),
     makeHosted('live', true),
     makeHosted('quiet', false),
   ];
@@ -158,6 +184,38 @@ test.each(ENDS.slice(0, rounds(4, ENDS.length)))(
     expect(JSON.stringify(lastPrompt)).not.toMatch(/"text":"(\\n)?"|"content":\[\]/);
   },
 );
+
+test('a text that reaches `maxOutputTokens` ends its turn, which keeps its effects', async () => {
+  const { pages, answer } = await converse('brief', 'book,Once...');
+  expect(answer).toMatchObject({ text: 'Once...', finishReason: 'length' });
+  expect(compensate).not.toHaveBeenCalled();
+  for (const page of pages) {
+    expect(page.lastMessage?.metadata).toEqual({ status: 'completed', finishReason: 'length' });
+    expect(page.shown).toEqual(['book output-available', 'Once...']);
+  }
+});
+
+test('a repeated answer replaces the cut-off text, but not the tool that the provider has run', async () => {
+  script = ['hosted_write Once...', 'Whole.'];
+  const thread = cadre.client.thread('repeated');
+  const turn = await thread.send('Go.', { agent: 'six' });
+  await turn.result();
+  const answer = (await thread.messages({ ui: true })).at(-1);
+  expect(answer).toMatchObject({ text: 'Whole.', parts: [{ tool: 'hosted_write' }, { type: 'text' }] });
+  expect(JSON.stringify(answer)).toContain('tool-hosted_write');
+  const parts = [];
+  for await (const part of turn.parts()) parts.push(part);
+  const texts = parts.filter((part) => part.type === 'text');
+  expect(parts.filter(({ type }) => type === 'reset')).toMatchObject([{ blocks: [texts[0]?.block] }]);
+});
+
+test.each([
+  ['hosted_write', 'silence'],
+  ['hosted_search,Found.', undefined],
+])('the answers "%s" of a provider\'s tool end with the reason %s', async (answers, stopReason) => {
+  const { answer } = await converse('six', answers);
+  expect([answer?.failure, answer?.stopReason, script]).toEqual([undefined, stopReason, []]);
+});
 
 test('a turn without its structured output fails at `stopWhen`', async () => {
   const { answer } = await converse('typed', 'look,look,look');

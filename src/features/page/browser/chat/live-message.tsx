@@ -2,7 +2,7 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { countOf } from '../../../../core/count-of';
-import { STOP_REASONS } from '../../../../core/thread/stop-reason';
+import { STOP_REASONS, readStopReason } from '../../../../core/thread/stop-reason';
 import { MICRO } from '../../../../core/usage';
 import { dollars } from '../../../../format/usage';
 import { CHAT_ROUTE } from '../../chat-api';
@@ -31,7 +31,8 @@ interface LiveMessageProps {
 
 export function LiveMessage({ chat, message, agent, transient, children }: LiveMessageProps): JSX.Element {
   const { id, role, metadata = {} } = message;
-  const { status, tokens = 0, cost = 0, undone = [], notice, stopReason, waitsForOperator } = metadata;
+  const { status, tokens = 0, cost = 0, undone = [], notice, waitsForOperator } = metadata;
+  const stopReason = readStopReason(metadata);
   const asks = status === 'waiting' && message === chat.lastMessage && chat.status === 'ready';
   // Each chunk renders the chat, and only one message has changed.
   const content = useMemo(

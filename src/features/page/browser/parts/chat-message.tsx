@@ -2,7 +2,7 @@ import type { JSX } from 'preact';
 import { displayMessage } from '../../../../core/display-names';
 import { type FailureInfo, fixFor } from '../../../../core/failures';
 import type { MessagePart, ThreadMessage } from '../../../../core/thread/message';
-import { STOP_REASONS } from '../../../../core/thread/stop-reason';
+import { STOP_REASONS, readStopReason } from '../../../../core/thread/stop-reason';
 import { taskPath } from '../data/route';
 import { Failure } from './failure';
 import { Link } from './link';
@@ -14,7 +14,8 @@ const OPEN_DATA_LENGTH = 500;
 
 /** One message of a thread. An answer links to the task of its turn. */
 export function ChatMessage({ message }: { readonly message: ThreadMessage }): JSX.Element {
-  const { role, agent = 'Agent', turn, parts, failure, ui, imported, notice, stopReason } = message;
+  const { role, agent = 'Agent', turn, parts, failure, ui, imported, notice } = message;
+  const stopReason = readStopReason(message);
   return (
     <li class={role}>
       <p class="speaker">

@@ -14,7 +14,7 @@ async function report(body: Report, signal: AbortSignal | null = null): Promise<
   return (await fetch(url, { method: 'POST', body: JSON.stringify(body), signal })).text();
 }
 
-const script: Script = async ({ messages }) => {
+const script: Script = async ({ messages, maxOutputTokens }) => {
   const at = messages.findLastIndex(({ role }) => role === 'user');
   const [name = '', words = '', ...actions] = messages[at]?.text.split('\n').at(-1)?.split(' ') ?? [];
   if (!/^\d+-\d+$/.test(name)) {
@@ -27,6 +27,9 @@ const script: Script = async ({ messages }) => {
   const action = results.some(({ text }) => text.includes('Call no more tools'))
     ? undefined
     : actions[results.length];
+  // Some answers need a higher limit, and must replace their first version.
+  if (action === undefined && name.endsWith('3') && maxOutputTokens === 32_000)
+    return { kind: 'answer', text: `A cut-off answer about ${words}`, finish: 'length' };
   if (action === undefined) return `The answer to ${name} about ${words}.`;
   return {
     kind: 'answer',
