@@ -197,8 +197,8 @@ test('a text that reaches `maxOutputTokens` ends its turn, which keeps its effec
 
 test('a repeated answer replaces the cut-off text, but not the tool that the provider has run', async () => {
   script = ['hosted_write Once...', 'Whole.'];
-  const thread = cadre.client.thread('repeated');
-  const turn = await thread.send('Go.', { agent: 'six' });
+  const thread = cadre.client.thread('repeated', { agent: 'six' });
+  const turn = await thread.send('Go.');
   await turn.result();
   const answer = (await thread.messages({ ui: true })).at(-1);
   expect(answer).toMatchObject({ text: 'Whole.', parts: [{ tool: 'hosted_write' }, { type: 'text' }] });
