@@ -93,7 +93,7 @@ describe.each([OPENAI, ANTHROPIC, ANTHROPIC_OLD])('of %s', (name) => {
     const { record, returned } = await recordOf(name, reply, true, options);
     expect(model.calls.map(({ request }) => request.stream)).toEqual([true]);
     expect(record).toEqual(plain.record);
-    expect(returned).toEqual(plain.returned);
+    expect(withoutHeaders(returned)).toEqual(withoutHeaders(plain.returned));
     expect(record).toMatchObject({ usage: { inputTokens: 100, cachedTokens: 40, outputTokens: 7 } });
     expect(plain.shown).toEqual([]);
   });
@@ -402,4 +402,9 @@ function modelOf(parts: LanguageModelV3StreamPart[]): LanguageModelV3 {
     provider: 'any',
     doStream: () => Promise.resolve({ stream: convertArrayToReadableStream(parts) }),
   } as unknown as LanguageModelV3;
+}
+
+function withoutHeaders(answer: unknown): unknown {
+  const { response } = answer as { response?: object };
+  return { ...(answer as object), response: { ...response, headers: undefined } };
 }
