@@ -40,6 +40,16 @@ const MONEY = [
     test: { file: 'test/run/delegate-reports.test.ts', title: 'the budget of the task still stops it' },
   },
   {
+    title: 'a repair does not repeat a tool that the provider has run',
+    file: 'src/models/conversation.ts',
+    text: 'transcript.add(...kept);',
+    replacement: '',
+    test: {
+      file: 'test/models/tools/provider-tools.test.ts',
+      title: 'the repair of an answer that is %s keeps the tools that have run',
+    },
+  },
+  {
     title: 'a request that was cut off is not repeated with the same limit',
     file: 'src/models/call/middleware-limit.ts',
     text: 'if (limit === undefined) return answer;',

@@ -43,7 +43,7 @@ import {
 import { priceOf } from '../prices';
 import { openModel } from '../providers/providers';
 import { withSdkFiles } from '../providers/sdk-files';
-import type { OnPiece } from '../streamed';
+import { type OnPiece, isContent } from '../streamed';
 import { ToolRun } from '../tools/tool-run';
 import { chooseBreakerKey } from './breaker-key';
 import {
@@ -74,6 +74,8 @@ interface Try extends ConversationModel {
   readonly because: unknown;
   /** Ends the try, so that the next model gets the call. Absent if there is no other model. */
   readonly abort: ((reason: Error) => void) | undefined;
+  /** Aborts the try if its model hangs. Content restarts it. */
+  readonly hangTimer: NodeJS.Timeout | undefined;
 }
 
 /** Share of a call's time limit after which the next model gets the call. */
@@ -172,7 +174,8 @@ export class ModelCalls {
     this.isCalling = true;
     try {
       const limited = limit === undefined ? request : { ...request, abortSignal: limit.signal };
-      return await this.fit({ ...model, choice, because, abort: limit?.abort }, limited, system);
+      const one = { ...model, choice, because, abort: limit?.abort, hangTimer: limit?.timer };
+      return await this.fit(one, limited, system);
     } finally {
       this.isCalling = false;
       clearTimeout(limit?.timer);
@@ -251,9 +254,13 @@ export class ModelCalls {
   /** 6. Sends the request. This runs only if the call has no record. */
   private async send(model: Try, request: Request, countPiece: OnPiece): Promise<Answer> {
     this.hasSent = true;
+    const onPiece: OnPiece = (part) => {
+      countPiece(part);
+      if (isContent(part)) model.hangTimer?.refresh();
+    };
     const { context, transcript, stream } = this.conversation;
     const answer = withOrigin(
-      await sendCall(model, request, context, { countPiece, describe: this.describeTool }),
+      await sendCall(model, request, context, { countPiece: onPiece, describe: this.describeTool }),
       model.name,
       model.because,
     );
@@ -307,7 +314,8 @@ export class ModelCalls {
     const abort = (reason: Error): void => controller.abort(reason);
     this.attempt?.restartTime();
     const limit = HANGS_AFTER * (this.attempt?.callLimit ?? Infinity);
-    const onHang = (): void => abort(new Error(`The call took longer than ${Math.round(limit / 1000)} s`));
+    const onHang = (): void =>
+      abort(new Error(`The call made no progress for ${Math.round(limit / 1000)} s`));
     const signal = given === undefined ? controller.signal : AbortSignal.any([given, controller.signal]);
     return { signal, abort, timer: limit <= TIMER_MAXIMUM ? setTimeout(onHang, limit) : undefined };
   }

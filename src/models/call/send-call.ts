@@ -7,6 +7,7 @@ import type {
 } from '@ai-sdk/provider';
 import type { AgentContext } from '../../activities/agent-context';
 import { omitUndefined } from '../../core/omit-undefined';
+import { noteContent } from '../../activities/attempt/attempt-state';
 import { createAsk } from '../ask-model';
 import { type DescribeTool, withoutBytes } from '../chat-pieces';
 import { billedUsage } from '../cost/billed-usage';
@@ -16,7 +17,7 @@ import { logDroppedReasoning } from '../providers/bound-reasoning';
 import { convertRequestFiles } from '../providers/convert-files';
 import { withSupportedEffort } from '../providers/supported-effort';
 import { withTextFiles } from '../providers/text-files';
-import type { OnPiece } from '../streamed';
+import { type OnPiece, isContent } from '../streamed';
 import { noteMiddlewareLimit } from './middleware-limit';
 import type { PricedModel } from './price-call';
 
@@ -55,6 +56,7 @@ export async function sendCall(
       typeof onPiece === 'function'
         ? (part) => {
             if (part.type === 'stream-start') warnings = part.warnings;
+            if (isContent(part)) noteContent(context);
             countPiece?.(part);
             onPiece(part);
           }

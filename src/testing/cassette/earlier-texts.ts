@@ -64,6 +64,8 @@ const RULES: readonly Rule[] = [
 
   // Texts of 0.4.0. A recording does not show how a delegate ended, so this rule removes today's report.
   [REPORT_LINES, ''],
+  // Earlier repairs did not name the writes of the provider's tools.
+  [/ These tools have already run, so do not repeat their calls: [^\n]*/g, ''],
 
   // The id of a mark is a hash of its text, which the rules above may have changed.
   [/(?<=<\/?untrusted id=\\*")[0-9a-f]{16}/g, ''],
