@@ -44,7 +44,9 @@ export async function streamed(
       onPiece({ ...part, type: 'text-delta' });
     else if (part.type !== 'tool-call' || part.toolName !== answerTool) onPiece(part);
   }
-  return { ...answer.whole(), ...omitUndefined({ request }) };
+  const whole = answer.whole();
+  const metadata = { ...whole.response, ...omitUndefined({ headers: response?.headers }) };
+  return { ...whole, response: metadata, ...omitUndefined({ request }) };
 }
 
 /** Returns true if `part` adds to the answer. Keep-alives, empty pieces and metadata do not. */

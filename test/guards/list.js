@@ -64,6 +64,26 @@ const MONEY = [
 /** @type {Guard[]} */
 const ACCESS = [
   {
+    title: 'a call that toolApproval denies does not run',
+    file: 'src/models/tools/call-tool.ts',
+    text: 'if (denial !== undefined) return refusalByRule(context, call.name, denial);',
+    replacement: 'if (denial !== undefined) return undefined;',
+    test: {
+      file: 'test/models/differential/values.test.ts',
+      title: 'a denied call does not run, and hooks see it as in the SDK (waits: %s)',
+    },
+  },
+  {
+    title: 'no record has the headers of a response',
+    file: 'src/models/call/send-call.ts',
+    text: 'response: omitUndefined({ id, timestamp, modelId }),',
+    replacement: 'response: { ...response },',
+    test: {
+      file: 'test/models/differential/values.test.ts',
+      title: 'hooks and frameworks get the headers of a response, and no record has them',
+    },
+  },
+  {
     title: 'a delegate that remembers untrusted text asks before a write',
     file: 'src/models/act.ts',
     text: 'if (earlier?.untrusted) ',

@@ -41,6 +41,7 @@ import {
   openModelObject,
 } from '../providers/model-object';
 import { priceOf } from '../prices';
+import { convertRequestFiles } from '../providers/convert-files';
 import { openModel } from '../providers/providers';
 import { withSdkFiles } from '../providers/sdk-files';
 import { type OnPiece, isContent } from '../streamed';
@@ -57,7 +58,7 @@ import {
 } from './choose-model';
 import { readMiddlewareLimit } from './middleware-limit';
 import { priceCall } from './price-call';
-import { type OpenModel, receiveAnswer, sendCall } from './send-call';
+import { type LiveResponse, type OpenModel, receiveAnswer, sendCall } from './send-call';
 import { filterWarnings } from './warnings';
 
 type Answer = LanguageModelV3GenerateResult;
@@ -123,8 +124,9 @@ export class ModelCalls {
       // Another model may be unable to fetch a URL, so the AI SDK must download it.
       supportedUrls: candidates.length === 1 ? raw.supportedUrls : {},
       // A hook may have wrapped this model in its own, whose call is already being recorded.
-      doGenerate: (request) => (this.isCalling ? raw.doGenerate(request) : this.choose(candidates, request)),
-      doStream: (request) => raw.doStream(request),
+      doGenerate: (request) =>
+        this.isCalling ? raw.doGenerate(convertRequestFiles(request, raw)) : this.choose(candidates, request),
+      doStream: (request) => raw.doStream(convertRequestFiles(request, raw)),
     });
   }
 
@@ -208,10 +210,14 @@ export class ModelCalls {
     if (!tools.trust.hasRead && holdsUntrusted(priced.json))
       tools.trust.holds('text of others in its prompt');
     showToolResults(context, request.prompt);
+    const live: LiveResponse = {};
     const run: Call<Answer>['run'] = async (reserved) =>
-      filterWarnings(await this.send(model, priced.limitTo(reserved), priced.countPiece), request);
+      filterWarnings(
+        await this.send({ ...model, live }, priced.limitTo(reserved), priced.countPiece),
+        request,
+      );
     const recorded = await this.guardAndRecord(model, { ...priced.call, run }, request, system);
-    const answer = receiveAnswer(recorded, context);
+    const answer = receiveAnswer(recorded, context, live);
     this.shownId = splitMark(recorded).mark?.id;
     this.noteAnswer(answer);
     this.fixedLimit = request.maxOutputTokens ?? readMiddlewareLimit(answer);

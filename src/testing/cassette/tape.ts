@@ -19,6 +19,7 @@ import { withTodaysEffort } from './earlier-effort';
 import { differInStorage, withoutStoredItems } from './earlier-history';
 import { removeUntrustedRule } from './earlier-instructions';
 import { isEarlierLastCall } from './earlier-last-call';
+import { listBodiesWithoutPictures } from './earlier-pictures';
 import { listBodiesWithoutRole, removeRoleRepairs, sortBallots } from './earlier-roles';
 import { mapTexts, normalizeText, removeGeneratedGoal } from './earlier-texts';
 import { type Exchange, type RecordedReply, type RecordedRequest, fileSchema } from './exchange';
@@ -163,7 +164,17 @@ export class Tape {
   }
 
   private same(request: RecordedRequest): Whole[] {
-    return [...this.findWithEarlierForms(request), ...this.findWithoutRole(request)];
+    return [
+      ...this.findWithEarlierForms(request),
+      ...this.findWithoutRole(request),
+      ...this.findWithoutPictures(request),
+    ];
+  }
+
+  private findWithoutPictures(request: RecordedRequest): Whole[] {
+    return listBodiesWithoutPictures(request.body).flatMap((body) =>
+      this.findWithEarlierForms({ ...request, body }),
+    );
   }
 
   private findWithoutRole(request: RecordedRequest): Whole[] {

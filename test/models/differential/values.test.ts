@@ -53,7 +53,11 @@ describe.each([CLAUDE, GPT])('%s', (model) => {
   ])("gets a tool's picture as a picture (%#)", async (text, data) => {
     const toModelOutput = () => ({ type: 'content', value: [{ type: 'file', mediaType: 'image', data }] });
     const shot = { description: 'Takes a screenshot', inputSchema, execute: () => 'taken', toModelOutput };
+    const prepareStep = (step: any) => ({
+      model: ai.wrapLanguageModel({ model: step.model, middleware: {} }),
+    });
     for (const agent of [
+      makeLoop({ model, tools: { shot }, prepareStep }, { rights: { shot: read } }),
       makePlain({ model, tools: { shot: { ...shot, ...read } } }),
       makeLoop({ model, tools: { shot } }, { rights: { shot: read } }),
       makeFramework({ model, tools: { shot } }),
@@ -181,10 +185,19 @@ test.each([false, true])(
 test('hooks and frameworks get the headers of a response, and no record has them', async () => {
   const ids: unknown[] = [];
   const onStepEnd = ({ response }: any) => void ids.push(response.headers?.['x-request-id']);
-  const agents = [makeFramework({ model: makeModel(), onStepEnd })];
+  const agents = [
+    makeFramework({ model: makeModel(), onStepEnd }),
+    makeLoop({ model: makeModel(), onStepEnd }),
+  ];
   for (const agent of agents) {
     const { stored } = await runTask(agent);
     expect([stored.includes('Fine.'), stored.includes('secret-id')]).toEqual([true, false]);
   }
   expect(ids).toEqual(agents.map(() => 'secret-id'));
+});
+
+test('hooks get the headers of a streamed response', async () => {
+  const onStepEnd = jest.fn();
+  await readSent(makeLoop({ model: GPT, onStepEnd }));
+  expect(onStepEnd.mock.calls[0][0].response.headers['content-type']).toContain('event-stream');
 });
