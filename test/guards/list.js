@@ -13,6 +13,16 @@
 /** @type {Guard[]} */
 const MONEY = [
   {
+    title: 'a retry decides on a summary with the recorded context window',
+    file: 'src/models/loop/compaction.ts',
+    text: 'readWindowNote(metadata).contextWindow ??',
+    replacement: "require('../prices').priceOf(model)?.contextWindow ??",
+    test: {
+      file: 'test/models/transcript/context-window.test.ts',
+      title: 'a retry keeps the window of a recorded answer',
+    },
+  },
+  {
     title: 'an aborted call is settled at once',
     file: 'src/activities/calls/recorded-calls.ts',
     text: "else if (isAborted && call.kind === 'model') {",

@@ -25,10 +25,11 @@ import { holdsUntrusted } from '../../util/untrusted';
 import { TIMER_MAXIMUM } from '../../util/waiting';
 import type { DescribeTool } from '../chat-pieces';
 import { PromptShortener, isOverflow } from '../context-overflow';
+import { noteWindow } from '../context-window';
 import { outputTokensAfter } from '../cost/output-tokens';
 import { withNativeDocuments } from '../file-parts';
 import { isUnsent } from '../frameworks/guarded-calls';
-import { markWhole, showToolResults, warnOfWholeAnswers } from '../live-answers';
+import { markWhole, showToolResults, warnOfWholeAnswers, withdrawAnswer } from '../live-answers';
 import type { Compaction } from '../loop/compaction';
 import type { Candidate } from '../loop/conversation-options';
 import type { Conversing } from '../loop/transcript';
@@ -219,6 +220,15 @@ export class ModelCalls {
     const recorded = await this.guardAndRecord(model, { ...priced.call, run }, request, system);
     const answer = receiveAnswer(recorded, context, live);
     this.shownId = splitMark(recorded).mark?.id;
+    const overflow = model.shortener.findOverflow(model.name, answer);
+    if (overflow !== undefined) {
+      withdrawAnswer(context, this.shownId);
+      transcript.moveOn();
+      // A person has retried the step that this recorded answer has failed, perhaps with a larger window.
+      const isRetried = !this.hasSent && context.resolutions > 0 && !this.compaction.isPossible;
+      if (isRetried) return this.call(model, request, system);
+      throw overflow;
+    }
     this.noteAnswer(answer);
     this.fixedLimit = request.maxOutputTokens ?? readMiddlewareLimit(answer);
     model.shortener.checkRead(model.name, request.prompt, answer.usage);
@@ -265,11 +275,12 @@ export class ModelCalls {
       if (isContent(part)) model.hangTimer?.refresh();
     };
     const { context, transcript, stream } = this.conversation;
-    const answer = withOrigin(
+    const received = withOrigin(
       await sendCall(model, request, context, { countPiece: onPiece, describe: this.describeTool }),
       model.name,
       model.because,
     );
+    const answer = noteWindow(received, request, model.listed);
     const isWhole = model.stream === false && transcript.isKept;
     if (isWhole && stream === undefined && this.conversation.turn)
       warnOfWholeAnswers(context, this.conversation.tools.agent);

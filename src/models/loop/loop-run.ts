@@ -402,7 +402,8 @@ export class LoopRun {
     transcript.finishStep(messages, forHooks);
     if (forHooks) this.history.add(step);
     const { inputTokens = 0, outputTokens = 0 } = step.usage;
-    this.parts.compaction.noteStep(this.parts.models.latest, inputTokens + outputTokens, messages.slice(1));
+    const { compaction, models } = this.parts;
+    compaction.noteStep(models.latest, inputTokens + outputTokens, messages.slice(1), step.providerMetadata);
   }
 
   /** The AI SDK answers cut-off tool calls with errors, and continues. The same limit would cut them off again. */
