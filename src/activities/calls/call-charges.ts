@@ -2,10 +2,16 @@
  * Charges of one attempt's calls. The maximum cost of a call is reserved first, and replaced by the actual
  * cost later.
  */
+import type { MaximumCost } from '../../core/budget/account';
 import type { Amount } from '../../core/usage';
 import type { CallEntry } from '../../storage/call-journal';
 import type { AgentLog } from '../agent-log';
 import type { Charge } from './charge';
+
+export interface CallReservation extends MaximumCost {
+  /** The model without a price, if it is an advisor or a fallback of the call's own model. */
+  readonly unpricedModel?: string;
+}
 
 export class CallCharges {
   /** Accounts of agents that replace the attempt's own agent, by name. */
@@ -22,9 +28,9 @@ export class CallCharges {
   }
 
   async reserve(entry: CallEntry): Promise<void> {
-    const { name, reserves } = entry;
-    if (reserves !== undefined)
-      await this.findCharge(entry)?.reserve(makeReservationId(entry), reserves, name);
+    if (entry.reserves === undefined) return;
+    const { unpricedModel = entry.name, ...cost }: CallReservation = entry.reserves;
+    await this.findCharge(entry)?.reserve(makeReservationId(entry), cost, unpricedModel);
   }
 
   settle(entry: CallEntry, { tokens, microUsd, calls }: Amount): void {

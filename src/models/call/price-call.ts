@@ -1,15 +1,24 @@
 /** Computes the maximum cost of a model call before it is sent, and its actual cost afterwards. */
 import { Buffer } from 'node:buffer';
 import type { LanguageModelV3CallOptions, LanguageModelV3GenerateResult } from '@ai-sdk/provider';
+import type { CallReservation } from '../../activities/calls/call-charges';
 import type { OnAbort, PlacedCall } from '../../activities/calls/placed-call';
 import type { MaximumCost, Shortfall } from '../../core/budget/account';
 import { isRecord, valueAt } from '../../core/json';
-import { MICRO, type ModelUsage } from '../../core/usage';
+import { type Amount, MICRO, type ModelUsage, addUsage } from '../../core/usage';
 import { promptMessage } from '../../storage/transcript/prompt-messages';
 import { chatTrace } from '../chat-trace';
 import type { BilledUsage } from '../cost/billed-usage';
+import {
+  type Advisor,
+  type CallPart,
+  type ListedModel,
+  listAdvisors,
+  listFallbacks,
+  mayBeRerouted,
+  splitUsage,
+} from '../cost/other-models';
 import { limitInKey } from '../cost/output-tokens';
-import type { Price } from '../cost/price-file';
 import { billedSearches, reservedSearches } from '../cost/searches';
 import { type ServiceTier, reportedTier, requestedTier } from '../cost/service-tier';
 import { fileTokens } from '../file-tokens/file-tokens';
@@ -19,11 +28,7 @@ import { cachesForAnHour } from '../providers/prompt-caching';
 import type { OnPiece } from '../streamed';
 import { countOutputBytes, estimateAborted } from './aborted-call';
 
-export interface PricedModel {
-  /** The `provider/model` that is charged. */
-  readonly name: string;
-  /** Its price in the standard tier, if that is known. */
-  readonly listed: Price | undefined;
+export interface PricedModel extends ListedModel {
   /** True if middleware may set an output limit, which Cadre cannot read. */
   readonly hasMiddleware?: boolean;
 }
@@ -51,6 +56,8 @@ export function priceCall(
   const json = JSON.stringify(text);
   const most = estimateMaximumCost(params, name, limit, { json, files });
   const price = priceInTier(name, listed, most.tier);
+  const own = { name, listed };
+  const models = { answering: [own, ...listFallbacks(own, params)], advisors: listAdvisors(own, params) };
   let outputBytes = 0;
   const countPiece: OnPiece = (part) => {
     outputBytes += countOutputBytes(part);
@@ -68,10 +75,10 @@ export function priceCall(
       ...describeRequest(params),
       maxOutputTokens: options.maxOutputTokens ?? limitInKey(name, limit),
     },
-    reserves: { ...reserveFor(most, price), ...(price === undefined ? { unpriced: true } : {}) },
+    reserves: { ...reserveForAll(most, models), ...markUnpriced(models, own) },
     ...(hasMiddleware && { hasOwnLimit: true }),
-    reservesLess: (asked, short) => smallerReservation(asked, short, most, price),
-    usageOf: (answer) => priceAnswer(answer, params, name, most, listed),
+    reservesLess: (asked, short) => smallerReservation(asked, short, most, models),
+    usageOf: (answer) => priceAnswer(answer, params, own, most, models.advisors),
     onAbort: { signal: params.abortSignal, estimate },
     trace: chatTrace(params),
     messages: () => params.prompt.map(promptMessage),
@@ -131,6 +138,38 @@ function estimateMaximumCost(
   };
 }
 
+/** The models that a request names. */
+interface CallModels {
+  /** The requested model, and the fallbacks on the server. */
+  readonly answering: readonly ListedModel[];
+  readonly advisors: readonly Advisor[];
+}
+
+/** Estimate for the output of one consultation. The output limit of a request does not apply to its advisor. */
+const ADVICE_TOKENS = 4096;
+
+/** Returns the cost of an answer by the most expensive model, and of all consultations, each of which reads the prompt. */
+function reserveForAll(most: Maximum, { answering, advisors }: CallModels): Amount {
+  const answers = answering.map(({ name, listed }) => reserveFor(most, priceInTier(name, listed, most.tier)));
+  const dearest = answers.reduce((one, other) => (other.microUsd > one.microUsd ? other : one));
+  const advice = { inputTokens: most.inputTokens, outputTokens: ADVICE_TOKENS };
+  const forAdvice = advisors.reduce(
+    (sum, { listed, uses, forAnHour }) => sum + uses * reserveFor({ ...advice, forAnHour }, listed).microUsd,
+    0,
+  );
+  return { ...dearest, microUsd: dearest.microUsd + forAdvice };
+}
+
+/** A budget with `money` refuses the call unless all its models have a price. */
+function markUnpriced(
+  { answering, advisors }: CallModels,
+  own: ListedModel,
+): Omit<CallReservation, keyof Amount> {
+  const model = [...answering, ...advisors].find(({ listed }) => listed === undefined);
+  if (model === undefined) return {};
+  return model === own ? { unpriced: true } : { unpriced: true, unpricedModel: model.name };
+}
+
 /** Minimum output limit. An answer below it is not worth the cost of the input. */
 const OUTPUT_MINIMUM = 1000;
 /**
@@ -147,9 +186,12 @@ function smallerReservation(
   asked: MaximumCost,
   short: Shortfall,
   most: Maximum,
-  price: Price | undefined,
+  models: CallModels,
 ): MaximumCost | undefined {
-  const cost = { tokens: 1, money: dearestOutput(price) / MICRO }[short.limit as 'tokens' | 'money'];
+  const rates = models.answering.map(({ name, listed }) =>
+    dearestOutput(priceInTier(name, listed, most.tier)),
+  );
+  const cost = { tokens: 1, money: Math.max(...rates) / MICRO }[short.limit as 'tokens' | 'money'];
   if (!cost) return undefined;
   const said = most.outputTokens - most.thought;
   const now = asked.tokens - most.inputTokens - most.thought;
@@ -162,7 +204,7 @@ function smallerReservation(
   const alone = Math.min(OUTPUT_ENOUGH, now - over(0));
   const output = fits >= OUTPUT_ENOUGH || (now <= alone && !short.later) ? fits : alone;
   if (output >= now || output < least) return undefined;
-  return { ...asked, ...reserveFor({ ...most, outputTokens: output + most.thought }, price) };
+  return { ...asked, ...reserveForAll({ ...most, outputTokens: output + most.thought }, models) };
 }
 
 /** Returns `params` with the output limit of the reservation, if that is lower. */
@@ -187,19 +229,37 @@ function thinkingTokens({ providerOptions }: LanguageModelV3CallOptions): number
     : 0;
 }
 
-/** Returns the usage of an answer. Charges the maximum if the provider reports no tokens. */
+/**
+ * Returns the usage of an answer as one row of the requested model. Each part has the price of its own model. Charges
+ * the maximum if the provider reports no tokens.
+ */
 function priceAnswer(
   answer: LanguageModelV3GenerateResult,
   params: LanguageModelV3CallOptions,
-  name: string,
+  own: ListedModel,
   most: Maximum,
-  listed: Price | undefined,
+  advisors: readonly Advisor[],
 ): ModelUsage {
-  const used = { ...countTokens(answer.usage, most), searches: billedSearches(name, params, answer) };
+  const { answering, advising } = splitUsage(own, answer);
   // A server that reports no tier may have ignored the request for one, so no discount is assumed.
   const tier = reportedTier(answer.providerMetadata) ?? (most.tier === 'flex' ? 'standard' : most.tier);
-  const usage = usageOf(name, used, priceInTier(name, listed, tier));
-  return listed === undefined ? withReportedCost(usage, answer) : usage;
+  const answers = answering.map((part) => {
+    const searches = part === answering.at(-1) ? billedSearches(part.name, params, answer) : 0;
+    return pricePart(own, part, { ...countTokens(part.usage, most), searches }, tier);
+  });
+  const forAnHour = advisors.some((advisor) => advisor.forAnHour);
+  const advice = advising.map((part) =>
+    pricePart(own, part, countTokens(part.usage, { ...most, forAnHour }), 'standard'),
+  );
+  const usage = { ...(addUsage(answers, advice)[0] as ModelUsage), calls: 1 };
+  return usage.unpriced || mayBeRerouted(own, params, answer) ? withReportedCost(usage, answer) : usage;
+}
+
+/** A provider may choose a model without a price. It counts like the requested one, so that it is not free in a budget. */
+function pricePart(own: ListedModel, part: CallPart, tokens: Tokens, tier: ServiceTier): ModelUsage {
+  const { name, listed } = part.listed === undefined ? own : part;
+  const usage = usageOf(own.name, tokens, priceInTier(name, listed, tier));
+  return part.listed === undefined ? { ...usage, unpriced: true } : usage;
 }
 
 /** Adds the cost that the AI Gateway reports. It reports 0 if the user's own key pays the model's provider. */
