@@ -2,7 +2,7 @@
  * Finds the content of a thread's earlier turns that a provider refuses, such as an image after a move to a model
  * without images. A provider does not name that content, but a refused request costs nothing. So the request is sent
  * again without one suspect after the other, and the thread keeps the first version that is accepted.
- * If the request is too large, the suspects are its oldest files.
+ * If the request is too large, the suspects are its oldest files. A file is hidden only from the model that refused it.
  */
 import { isCadreError } from '../../core/failures';
 import { valueAt } from '../../core/json';
@@ -10,6 +10,7 @@ import { oneLine } from '../../core/one-line';
 import { isAccountTrouble } from '../../core/outcome';
 import { type StoredFile, filesIn, isStoredFile } from '../../core/stored-file';
 import type { ChatMessage, Exchange } from '../../core/thread/records';
+import { hideFilesFrom, isHiddenFrom } from '../../storage/thread/hidden-files';
 import type { View } from '../../storage/transcript/entries';
 import { isOverflow } from '../context-overflow';
 import type { TurnHooks } from '../loop/conversation-options';
@@ -55,7 +56,9 @@ export class RefusedContent {
     // After its first answer, the provider has accepted the earlier turns. Only their size can still matter.
     if (step > 0 && !isLarge) return false;
     if (this.search?.step !== step) {
-      const list = step > 0 ? hideOldestFiles(exchanges) : listVersions(exchanges, turn, isLarge);
+      const model = transcript.view.earlier?.model;
+      const list =
+        step > 0 ? hideOldestFiles(exchanges, model) : listVersions(exchanges, model, turn, isLarge);
       this.search = { step, view: transcript.view, versions: list };
     }
     const { view, versions } = this.search;
@@ -81,19 +84,23 @@ function isTooLarge(error: unknown): boolean {
 }
 
 /** Yields versions with ever fewer files. Each halves their bytes, which leaves room for the next turns. */
-function* hideOldestFiles(exchanges: readonly Exchange[]): Generator<Version, undefined> {
+function* hideOldestFiles(
+  exchanges: readonly Exchange[],
+  model: string | undefined,
+): Generator<Version, undefined> {
   const kept = exchanges
     .flat()
     .flatMap(({ messages }) => messages)
     .flatMap(({ content }): readonly unknown[] => (typeof content === 'string' ? [] : content))
-    .filter(isStoredFile);
+    .filter(isStoredFile)
+    .filter((file) => !isHiddenFrom(model, file));
   const countBytes = (): number => kept.reduce((sum, { bytes }) => sum + bytes, 0);
   const isHidden = (file: StoredFile): boolean => !kept.includes(file);
   while (kept.length > 0) {
     const half = countBytes() / 2;
     do kept.shift();
     while (kept.length > 1 && countBytes() > half);
-    yield { exchanges: exchanges.map((one) => hideFiles(one, isHidden, 'the request was too large')) };
+    yield { exchanges: exchanges.map((one) => hideFiles(one, model, isHidden, 'the request was too large')) };
   }
 }
 
@@ -103,26 +110,31 @@ function* hideOldestFiles(exchanges: readonly Exchange[]): Generator<Version, un
  */
 function* listVersions(
   exchanges: readonly Exchange[],
+  model: string | undefined,
   { refused, refusedReplaced }: TurnHooks,
   isLarge: boolean,
 ): Generator<Version, undefined> {
   const change = (from: number, to: number, hide: (exchange: Exchange) => Exchange): Version => ({
     exchanges: exchanges.map((exchange, index) => (index >= from && index < to ? hide(exchange) : exchange)),
   });
+  const listFiles = (turns: readonly Exchange[]): StoredFile[] =>
+    filesIn(turns).filter((file) => !isHiddenFrom(model, file));
+  const hideAllFiles = (exchange: Exchange): Exchange => hideFiles(exchange, model, () => true);
   const all = exchanges.length;
   const old = Math.max(0, all - refused);
-  const withoutRefused = change(old, all, (one) => hideFiles(one, () => true));
-  if (filesIn(exchanges.slice(old)).length > 0) yield withoutRefused;
-  if (isLarge) yield* hideOldestFiles(withoutRefused.exchanges);
+  const withoutRefused = change(old, all, hideAllFiles);
+  if (listFiles(exchanges.slice(old)).length > 0) yield withoutRefused;
+  if (isLarge) yield* hideOldestFiles(withoutRefused.exchanges, model);
   else {
     const withFiles = exchanges
       .slice(0, old)
-      .flatMap((one, index) => (filesIn(one).length > 0 ? [index] : []));
+      .flatMap((one, index) => (listFiles([one]).length > 0 ? [index] : []));
     for (const index of withFiles.length > 1 ? withFiles.slice(-GROUPS).toReversed() : [])
-      yield change(index, index + 1, (one) => hideFiles(one, () => true));
-    const kinds = new Set(filesIn(exchanges.slice(0, old)).map(kindOf));
-    for (const kind of kinds) yield change(0, all, (one) => hideFiles(one, (file) => kindOf(file) === kind));
-    if (kinds.size > 1) yield change(0, all, (one) => hideFiles(one, () => true));
+      yield change(index, index + 1, hideAllFiles);
+    const kinds = new Set(listFiles(exchanges.slice(0, old)).map(kindOf));
+    for (const kind of kinds)
+      yield change(0, all, (one) => hideFiles(one, model, (file) => kindOf(file) === kind));
+    if (kinds.size > 1) yield change(0, all, hideAllFiles);
   }
   if (old < all) yield change(old, all, (one) => changeMessages(one, hideUserMessage));
   if (refused + refusedReplaced < 2) return;
@@ -135,19 +147,17 @@ function kindOf({ mediaType }: StoredFile): string {
   return mediaType.replace(/^(image|audio|video|text)\/.*/, '$1');
 }
 
-function hideFiles(exchange: Exchange, isHidden: (file: StoredFile) => boolean, reason?: string): Exchange {
-  const hide = (part: object): object =>
-    isStoredFile(part) && isHidden(part)
-      ? {
-          type: 'text',
-          text: reason
-            ? `[The file ${oneLine(part.name, 100)} is hidden, because ${reason}]`
-            : `[The file ${oneLine(part.name, 100)} is hidden, because the provider refused it]`,
-        }
-      : part;
-  return changeMessages(exchange, (message) =>
-    typeof message.content === 'string' ? message : { ...message, content: message.content.map(hide) },
-  );
+function hideFiles(
+  exchange: Exchange,
+  model: string | undefined,
+  isHidden: (file: StoredFile) => boolean,
+  reason?: string,
+): Exchange {
+  const describe = ({ name }: StoredFile): string =>
+    reason
+      ? `[The file ${oneLine(name, 100)} is hidden, because ${reason}]`
+      : `[The file ${oneLine(name, 100)} is hidden, because the provider refused it]`;
+  return hideFilesFrom(model, exchange, (file) => (isHidden(file) ? describe(file) : undefined));
 }
 
 function hideUserMessage(message: ChatMessage): ChatMessage {

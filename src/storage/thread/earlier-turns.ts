@@ -5,10 +5,11 @@ import { untrusted } from '../../util/untrusted';
 import { asText } from '../transcript/as-text';
 import type { EarlierTurns } from '../transcript/entries';
 import { withOpening } from '../transcript/view';
+import { showFilesTo } from './hidden-files';
 
 /** `exchanges`: the content of the history's blocks. User messages may contain stored files. */
 export function earlierMessages(earlier: EarlierTurns, exchanges: readonly Exchange[]): ModelMessage[] {
-  const messages = joinExchanges(earlier.reader, exchanges);
+  const messages = joinExchanges(earlier.reader, showFilesTo(earlier.model, exchanges));
   const { summary } = earlier.history;
   if (summary === undefined) return messages;
   return withOpening(

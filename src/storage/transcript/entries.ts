@@ -76,6 +76,8 @@ export interface View {
 /** The turns of a thread before the conversation. They stay in the thread's blocks. */
 export interface EarlierTurns {
   readonly reader: string;
+  /** The reader's `provider/model`. Files that it has refused are hidden. Absent in records of earlier releases. */
+  readonly model?: string;
   readonly history: History;
   readonly untrusted?: true;
   /** Present if this turn has summarised them, or left some out because their summary failed. */
