@@ -13,6 +13,7 @@ import { isRecord, parseJson } from '../core/json';
 import { hashJson } from '../util/hash-json';
 import { type Ask, withAnswerTool } from './output/answer-tool';
 import { finished } from './output/finish-reason';
+import { withGrammarSchemas } from './output/grammar-schema';
 import { withValidReasoning } from './providers/bound-reasoning';
 import { withPromptCaching } from './providers/prompt-caching';
 import { restoreDetails, withDetails } from './providers/reasoning-details';
@@ -41,7 +42,7 @@ export function createAsk(
         : streaming(model, name, onPiece, log);
   const complete: Ask = async (params) => {
     const readable = withToolsAsText({ ...params, prompt: wellFormed(params.prompt) }, model.provider);
-    const request = withReasoning(withWholeSchemas(readable));
+    const request = withReasoning(withGrammarSchemas(withWholeSchemas(readable), model.provider));
     return withDetails(finished(await ask(withPromptCaching(request, model.provider, name))));
   };
   return withAnswerTool(model.provider, withFormats(name, withValidReasoning(complete)));

@@ -6,15 +6,15 @@
  * 3. A call never runs twice. If it fails, the model gets the error.
  */
 import type { JSONSchema7 } from '@ai-sdk/provider';
-import type { CallToolResult, ContentBlock } from '@modelcontextprotocol/client';
 import type { AgentContext } from '../../activities/agent-context';
 import { CadreError } from '../../core/failures';
-import { assertNever, canonicalJson, isRecord, jsonBytes } from '../../core/json';
+import { canonicalJson, isRecord, jsonBytes } from '../../core/json';
 import { oneLine } from '../../core/one-line';
 import { aiSdk } from '../ai-sdk';
 import { truncateBytes } from '../cut-bytes';
 import { CONNECTIONS, type McpCaller } from './mcp-connections';
 import { type McpServer, type McpServers, resultBytesOf, timeoutOf } from './mcp-server';
+import { formatResult } from './result-text';
 import { digest } from '../../util/digest';
 import type { AiTool, ToolOptions, ToolRights } from '../tools/tool-types';
 
@@ -233,42 +233,9 @@ async function call(
       { name: tool, arguments: input },
       { signal, timeout, maxTotalTimeout: timeout },
     );
-    return { failed: result.isError === true, text: secrets.hide(textOf(result)) };
+    return { failed: result.isError === true, text: secrets.hide(formatResult(result)) };
   });
   const kept = truncateBytes(text, resultBytesOf(server));
   if (failed) throw new Error(kept);
   return kept;
-}
-
-function textOf({ content, structuredContent }: CallToolResult): string {
-  const texts = content.map(textOfBlock);
-  // Most servers repeat the structured content as a text block.
-  if (structuredContent !== undefined && !texts.some((text) => isJsonOf(text, structuredContent))) {
-    texts.push(JSON.stringify(structuredContent));
-  }
-  return texts.join('\n');
-}
-
-function isJsonOf(text: string, value: unknown): boolean {
-  try {
-    return canonicalJson(JSON.parse(text)) === canonicalJson(value);
-  } catch {
-    return false;
-  }
-}
-
-/** Returns the text of a block, or a short note in place of other content. */
-function textOfBlock(block: ContentBlock): string {
-  switch (block.type) {
-    case 'text':
-      return block.text;
-    case 'image':
-    case 'audio':
-      return `[${block.type} ${block.mimeType}, left out]`;
-    case 'resource_link':
-      return `[${block.name}: ${block.uri}]`;
-    case 'resource':
-      return 'text' in block.resource ? block.resource.text : `[${block.resource.uri}, left out]`;
-  }
-  return assertNever(block);
 }

@@ -20,7 +20,9 @@ import { differInStorage, withoutStoredItems } from './earlier-history';
 import { removeUntrustedRule } from './earlier-instructions';
 import { isEarlierLastCall } from './earlier-last-call';
 import { listBodiesWithoutPictures } from './earlier-pictures';
+import { normalizeResults } from './earlier-results';
 import { listBodiesWithoutRole, removeRoleRepairs, sortBallots } from './earlier-roles';
+import { convertSchemas } from './earlier-schemas';
 import { mapTexts, normalizeText, removeGeneratedGoal } from './earlier-texts';
 import { type Exchange, type RecordedReply, type RecordedRequest, fileSchema } from './exchange';
 import { omitUndefined } from '../../core/omit-undefined';
@@ -246,14 +248,14 @@ async function listForms(request: RecordedRequest): Promise<RecordedRequest[]> {
 
 /**
  * Removes all that depends on budgets and on Cadre's version: the output limit, cache breakpoints, earlier reasoning,
- * lone surrogates and earlier wordings.
+ * lone surrogates, and earlier forms of schemas, results and texts.
  */
 function essentialOf(request: RecordedRequest): RecordedRequest {
   const body = [...LIMITS, ...BREAKPOINTS, ...REASONING].reduce(
     (of: unknown, field) => without(of, field.split('.')),
     request.body,
   );
-  return { ...request, body: mapTexts(wellFormed(body), normalizeText) };
+  return { ...request, body: mapTexts(normalizeResults(convertSchemas(wellFormed(body))), normalizeText) };
 }
 
 const LIMITS = ['max_tokens', 'max_completion_tokens', 'max_output_tokens'] as const;

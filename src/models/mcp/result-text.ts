@@ -1,0 +1,93 @@
+/** Converts the result of an MCP tool to the text that a model gets. It has each thing once, and no binary data. */
+import type { CallToolResult, ContentBlock } from '@modelcontextprotocol/client';
+import { assertNever, canonicalJson, isRecord, parseJson, valueAt } from '../../core/json';
+
+/** Length from which a field that repeats the text is replaced. Shorter values may be equal by chance. */
+const REPEAT_MINIMUM = 100;
+/** Length from which base64 counts as a file. Shorter values may be tokens or cursors that the model must pass on. */
+const BASE64_MINIMUM = 4096;
+
+export function formatResult({ content, structuredContent }: CallToolResult): string {
+  const texts = content.map(formatBlock);
+  // Most servers repeat the structured content as a text block.
+  const hasData = structuredContent !== undefined && !texts.some((text) => isJsonOf(text, structuredContent));
+  const text = texts.join('\n');
+  return removeBase64(hasData ? appendData(text, structuredContent) : text);
+}
+
+/** Appends the part of `data` that `text` does not repeat, as one line of JSON. */
+export function appendData(text: string, data: unknown): string {
+  const compact = removeSpaces(text);
+  if (compact !== '' && repeats(text, compact, data)) return text;
+  const shorten = (value: unknown): unknown => {
+    const shown = removeSpaces(formatValue(value));
+    return shown.length >= REPEAT_MINIMUM && compact.includes(shown) ? '[see above]' : value;
+  };
+  const rest = isRecord(data)
+    ? Object.fromEntries(Object.entries(data).map(([field, value]) => [field, shorten(value)]))
+    : data;
+  const json = JSON.stringify(rest, (_field, value: unknown) =>
+    isBinary(value) ? formatValue(value) : value,
+  );
+  return text === '' ? json : `${text}\n${json}`;
+}
+
+/** Replaces long runs of base64 with a note. Digits, hexadecimal numbers and DNA lack some kinds of characters, and stay. */
+export function removeBase64(text: string): string {
+  return text.replace(/[A-Za-z0-9+/]{64}[A-Za-z0-9+/]*={0,2}/g, (run) => {
+    const isFile = run.length >= BASE64_MINIMUM && [/[G-Z]/, /[g-z]/, /\d/].every((kind) => kind.test(run));
+    return isFile ? `[base64 of ${run.length} characters, left out]` : run;
+  });
+}
+
+/** Returns true if `text` has all of `data`. Servers wrap a result in one field, such as `content` or `result`. */
+function repeats(text: string, compact: string, data: unknown): boolean {
+  if (removeSpaces(formatValue(data)) === compact || isJsonOf(text, data)) return true;
+  // A list becomes one block per item.
+  if (Array.isArray(data)) return removeSpaces(data.map(formatValue).join('')) === compact;
+  const values = isRecord(data) ? Object.values(data) : [];
+  return values.length === 1 && repeats(text, compact, values[0]);
+}
+
+function isJsonOf(text: string, value: unknown): boolean {
+  const parsed = parseJson(text);
+  return parsed !== undefined && canonicalJson(parsed) === canonicalJson(value);
+}
+
+function removeSpaces(text: string): string {
+  return text.replace(/\s+/g, '');
+}
+
+/** Returns the text that a server's block with this value would have. */
+function formatValue(value: unknown): string {
+  if (typeof value === 'string') return value;
+  const isText = valueAt(value, ['type']) === 'text' && hasStrings(value, 'text');
+  return isText || isBinary(value) ? formatBlock(value as ContentBlock) : JSON.stringify(value);
+}
+
+/** Returns true for a block with an image, a sound or a binary resource. */
+function isBinary(value: unknown): boolean {
+  const type = valueAt(value, ['type']);
+  if (type === 'resource') return hasStrings(valueAt(value, ['resource']), 'uri', 'blob');
+  return (type === 'image' || type === 'audio') && hasStrings(value, 'mimeType', 'data');
+}
+
+function hasStrings(value: unknown, ...fields: readonly string[]): boolean {
+  return fields.every((field) => typeof valueAt(value, [field]) === 'string');
+}
+
+/** Returns the text of a block, or a short note in place of other content. */
+function formatBlock(block: ContentBlock): string {
+  switch (block.type) {
+    case 'text':
+      return block.text;
+    case 'image':
+    case 'audio':
+      return `[${block.type} ${block.mimeType}, left out]`;
+    case 'resource_link':
+      return `[${block.name}: ${block.uri}]`;
+    case 'resource':
+      return 'text' in block.resource ? block.resource.text : `[${block.resource.uri}, left out]`;
+  }
+  return assertNever(block);
+}

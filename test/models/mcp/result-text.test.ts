@@ -1,0 +1,60 @@
+import { formatResult } from '../../../src/models/mcp/result-text';
+import { normalizeResults } from '../../../src/testing/cassette/earlier-results';
+import { normalizeText } from '../../../src/testing/cassette/earlier-texts';
+import { untrusted } from '../../../src/util/untrusted';
+
+const NOTE = 'The ferry leaves at nine.\n'.repeat(10);
+const DNA = 'GATTACA'.repeat(1000);
+const BASE64 = Buffer.from(Array.from({ length: 3072 }, (_, index) => index % 251)).toString('base64');
+const LEFT_OUT = '[base64 of 4096 characters, left out]';
+const PICTURE = '[image image/png, left out]';
+const image = { type: 'image', mimeType: 'image/png', data: 'AAAA' };
+
+/** The title, the blocks, the structured content, and the text for the model. */
+const RESULTS: [string, (string | typeof image)[], object, string][] = [
+  ['text that is repeated in a field', [NOTE], { content: NOTE }, NOTE],
+  ['text that ends with JSON', ['a\n{"a":1}'], { content: 'a\n{"a":1}' }, 'a\n{"a":1}'],
+  ['a number that is repeated in a field', ['5'], { result: 5 }, '5'],
+  ['a list with a block per item', ['{ "a": 1 }', 'b'], { result: [{ a: 1 }, 'b'] }, '{ "a": 1 }\nb'],
+  ['a repeated picture', [image], { content: [image] }, PICTURE],
+  ['a summary and its data', ['Two orders'], { ids: [1, 2] }, 'Two orders\n{"ids":[1,2]}'],
+  ['data without text', [], { result: [] }, '{"result":[]}'],
+  ['a short value that equals the text', ['5'], { count: 5, page: 5 }, '5\n{"count":5,"page":5}'],
+  ['a repeated field and another', [NOTE], { body: NOTE, id: 7 }, `${NOTE}\n{"body":"[see above]","id":7}`],
+  ['a picture in the data', ['Found'], { id: 7, scan: image }, `Found\n{"id":7,"scan":"${PICTURE}"}`],
+  ['base64 in the data', ['Found'], { pdf: BASE64 }, `Found\n{"pdf":"${LEFT_OUT}"}`],
+  ['base64 in the text', [BASE64], { content: BASE64 }, LEFT_OUT],
+  ['a long word that is not base64', [DNA], { content: DNA }, DNA],
+];
+
+/** Returns the form in which a cassette compares a result, with marks and without. */
+function compare(text: string): string[] {
+  return [text, untrusted('tool shop_find', text)].map((content) => {
+    const message = normalizeResults({ role: 'tool', content }) as { content: string };
+    return normalizeText(message.content);
+  });
+}
+
+describe.each(RESULTS)('a result with %s', (_title, blocks, structuredContent, expected) => {
+  it('reaches the model once, without binary data', () => {
+    const content = blocks.map((block) =>
+      typeof block === 'string' ? { type: 'text', text: block } : block,
+    );
+    expect(formatResult({ content, structuredContent } as never)).toBe(expected);
+  });
+
+  it('matches its recording of 0.4.0', () => {
+    const texts = blocks.map((block) => (typeof block === 'string' ? block : PICTURE));
+    expect(compare([...texts, JSON.stringify(structuredContent)].join('\n'))).toEqual(compare(expected));
+  });
+});
+
+test('a recording does not match a result with other data', () => {
+  expect(compare('Two orders\n{"ids":[1,2]}')).not.toEqual(compare('Two orders\n{"ids":[1,3]}'));
+});
+
+test('a recording that was cut within a picture matches the result without it', () => {
+  expect(compare(`${PICTURE}\n{"content":[{"data":"AA\n[cut after 60 of 900 bytes]`)).toEqual(
+    compare(PICTURE),
+  );
+});
