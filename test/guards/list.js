@@ -13,6 +13,36 @@
 /** @type {Guard[]} */
 const MONEY = [
   {
+    title: 'an advisor is charged',
+    file: 'src/models/call/price-call.ts',
+    text: 'addUsage(answers, advice)',
+    replacement: 'addUsage(answers)',
+    test: {
+      file: 'test/models/cost/other-models.test.ts',
+      title: 'an advisor costs its own price',
+    },
+  },
+  {
+    title: 'a fallback on the server has its own price',
+    file: 'src/models/call/price-call.ts',
+    text: 'part.listed === undefined ? own : part;',
+    replacement: 'own;',
+    test: {
+      file: 'test/models/cost/other-models.test.ts',
+      title: 'a fallback on the server costs its own price, after a try with %i output tokens',
+    },
+  },
+  {
+    title: 'a budget reserves for an advisor',
+    file: 'src/models/call/price-call.ts',
+    text: 'dearest.microUsd + forAdvice',
+    replacement: 'dearest.microUsd',
+    test: {
+      file: 'test/models/cost/other-models.test.ts',
+      title: 'a budget reserves each consultation, and the most expensive fallback',
+    },
+  },
+  {
     title: 'a retry decides on a summary with the recorded context window',
     file: 'src/models/loop/compaction.ts',
     text: 'readWindowNote(metadata).contextWindow ??',

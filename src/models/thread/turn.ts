@@ -23,6 +23,7 @@ import { withModel } from '../agent-model';
 import { converse } from '../conversation';
 import { withHandedFiles } from '../handed-files';
 import { buildPrompt, toMessages } from '../prompt';
+import { modelName } from '../providers/model-object';
 import { type DataPart, type MessageFunction, PromptFunctions } from '../prompt-functions';
 import type { Conversing } from '../loop/transcript';
 import type { ConversationTrust } from '../tools/trust';
@@ -107,7 +108,12 @@ export class Turn<Input> {
     const ending = await this.openEnding(given, mayWrite);
     const turn: TurnHooks = {
       earlier: hasEarlier
-        ? { reader: this.speaker.name, history, ...omitUndefined({ untrusted }) }
+        ? {
+            reader: this.speaker.name,
+            model: modelName(given.settings.model),
+            history,
+            ...omitUndefined({ untrusted }),
+          }
         : undefined,
       folder: isTurn(context.task) ? transcriptFolder(start.key) : undefined,
       ended: start.state.ended,
