@@ -1,5 +1,5 @@
 /** Lets cassettes of earlier versions match, in which the effort was not yet fitted to the model. */
-import { isRecord } from '../../core/json';
+import { isRecord, valueAt } from '../../core/json';
 import { asEffort, supportedEffort } from '../../models/providers/supported-effort';
 import type { RecordedRequest } from './exchange';
 
@@ -26,4 +26,17 @@ export function withTodaysEffort(request: RecordedRequest): RecordedRequest {
   const { [parent]: before, ...rest } = body;
   const after = correct(before, 'effort');
   return { ...request, body: Object.keys(after).length === 0 ? rest : { ...rest, [parent]: after } };
+}
+
+/** Returns a request without the fields that an effort adds. */
+export function removeEffort(request: RecordedRequest): RecordedRequest {
+  if (!isRecord(request.body)) return request;
+  const { reasoning_effort: _effort, ...body } = request.body;
+  if (valueAt(body, ['thinking', 'type']) === 'disabled') delete body['thinking'];
+  const parent = PARENTS[request.path];
+  if (parent === undefined || !isRecord(body[parent])) return { ...request, body };
+  const { effort: _nested, ...others } = body[parent];
+  if (Object.keys(others).length === 0) delete body[parent];
+  else body[parent] = others;
+  return { ...request, body };
 }

@@ -15,7 +15,7 @@ import { unicodeText } from '../../storage/text-file';
 import { type Difference, firstDifference, likeness } from './difference';
 import { unquoteArguments } from './earlier-arguments';
 import { convertDocuments } from './earlier-documents';
-import { withTodaysEffort } from './earlier-effort';
+import { removeEffort, withTodaysEffort } from './earlier-effort';
 import { differInStorage, withoutStoredItems } from './earlier-history';
 import { removeUntrustedRule } from './earlier-instructions';
 import { isEarlierLastCall } from './earlier-last-call';
@@ -28,7 +28,7 @@ import { type Exchange, type RecordedReply, type RecordedRequest, fileSchema } f
 import { omitUndefined } from '../../core/omit-undefined';
 
 /** The `revision` of new recordings. */
-const REVISION = 1;
+const REVISION = 2;
 
 interface Recording {
   readonly revision?: Exchange['revision'];
@@ -193,7 +193,13 @@ export class Tape {
     const earlier = [...dropped, ...[request.body, ...dropped].map(removeUntrustedRule)]
       .flatMap((body) => this.findMatches({ ...request, body }))
       .filter(({ revision }) => revision === undefined);
-    return [...earlier, ...found, ...(found.length === 0 ? this.findLastCalls(request) : [])];
+    if (found.length > 0) return [...earlier, ...found];
+    return [...earlier, ...this.findLastCalls(request), ...this.findWithoutEffort(request)];
+  }
+
+  /** Versions up to 0.4.0 dropped the option `reasoning` of AI SDK 7 in a call of `context.model`. */
+  private findWithoutEffort(request: RecordedRequest): Whole[] {
+    return this.findMatches(removeEffort(request)).filter(({ revision = 0 }) => revision < 2);
   }
 
   private findLastCalls(request: RecordedRequest): Whole[] {
