@@ -3,6 +3,7 @@ const { tmpdir } = require('node:os');
 const { endWithParent } = require('./scripts/end-with-parent');
 
 const LONG = process.env.CADRE_TEST_LONG === '1';
+const REAL = process.env.CADRE_TEST_REAL === '1';
 
 endWithParent();
 
@@ -16,8 +17,13 @@ module.exports = {
   testEnvironment: '<rootDir>/test/support/jest/environment.ts',
   runtime: '<rootDir>/test/support/jest/runtime.js',
   testMatch: ['<rootDir>/test/**/*.test.ts'],
-  // Files that only `npm run test:long` runs.
-  testPathIgnorePatterns: ['/node_modules/', ...(LONG ? [] : ['\\.long\\.test\\.ts$'])],
+  testPathIgnorePatterns: [
+    '/node_modules/',
+    // Files that only `npm run test:long` runs.
+    ...(LONG ? [] : ['\\.long\\.test\\.ts$']),
+    // These tests can cost money, so only `npm run test:real` runs them, whatever pattern another command gets.
+    ...(REAL ? [] : ['<rootDir>/test/real/']),
+  ],
   testSequencer: '<rootDir>/scripts/test-runner/order.js',
   // Only ends tests that hang. No test may depend on the speed of the machine.
   testTimeout: 120_000,

@@ -15,6 +15,7 @@ const { listSuite } = require('./test-runner/suites');
 const LEFT_OUT_OF_LONG = [
   'the simulation with 100,000 schedules (npm run test:simulation)',
   'the fleet with 2,000 tasks (npm run test:fleet)',
+  'a real model (npm run test:real)',
   'the real stack (npm run test:stack)',
 ];
 const LEFT_OUT = {

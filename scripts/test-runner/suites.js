@@ -11,8 +11,8 @@ const COMMANDS = {
   shipped: 'npm run test:shipped',
   long: 'npm run test:long',
 };
-/** Files that have their own commands: `test:shipped`, `test:simulation` and `test:stack`. */
-const NOT_LONG = /^test\/(shipped\/|simulation\/simulation\.|stack\/)/;
+/** Files that have their own commands: `test:shipped`, `test:real`, `test:simulation` and `test:stack`. */
+const NOT_LONG = /^test\/(shipped\/|real\/|simulation\/simulation\.|stack\/)/;
 /** Files that `npm test` runs although they start a server or a process. */
 const MAIN = /^test\/(smoke\/|replay\/|simulation\/short\.)/;
 /** The ways in which tests start a server, a browser or a process. */

@@ -176,7 +176,7 @@ test('each test file of this repository is in a suite, and each long part too', 
   const others = readdirSync(join(ROOT, 'test'), { recursive: true, encoding: 'utf8' })
     .map((name) => `test/${name}`)
     .filter((file) => file.endsWith('.test.ts') && ![...main, ...system, ...long].includes(file));
-  expect(others.filter((file) => !/^test\/(shipped|stack)\/|node_modules/.test(file))).toEqual([]);
+  expect(others.filter((file) => !/^test\/(shipped|real|stack)\/|node_modules/.test(file))).toEqual([]);
   expect(main.filter((file) => system.includes(file))).toEqual([]);
   expect(main).toEqual(
     expect.arrayContaining(['test/replay/replay.test.ts', 'test/smoke/guarantees.test.ts']),
