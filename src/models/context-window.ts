@@ -10,7 +10,8 @@ import type {
 import { valueAt } from '../core/json';
 import { omitUndefined } from '../core/omit-undefined';
 import { readMiddlewareLimit } from './call/middleware-limit';
-import type { Price } from './cost/price-file';
+import type { ListedModel } from './cost/other-models';
+import { modelFacts } from './model-facts';
 
 /** Finish reasons with which Anthropic and Mistral report a full context. */
 const CONTEXT_FULL = /^(?:model_context_window_exceeded|model_length)$/i;
@@ -30,13 +31,16 @@ interface WindowNote {
 export function noteWindow(
   answer: Answer,
   request: LanguageModelV3CallOptions,
-  price: Price | undefined,
+  { name, listed }: ListedModel,
 ): Answer {
   const { serverWindow } = readWindowNote(answer.providerMetadata);
-  const known = [serverWindow, price?.contextWindow].filter((window) => window !== undefined);
+  const known = [serverWindow, listed?.contextWindow].filter((window) => window !== undefined);
   const contextWindow = known.length === 0 ? undefined : Math.min(...known);
   const limit = request.maxOutputTokens ?? readMiddlewareLimit(answer) ?? Infinity;
-  const overflow = describeOverflow(answer, limit, serverWindow ?? contextWindow);
+  const window = serverWindow ?? contextWindow ?? modelFacts(name)?.contextWindow;
+  // An answer that overflows is discarded, and the provider would run its tools again. A repair keeps them.
+  const hasToolResults = answer.content.some(({ type }) => type === 'tool-result');
+  const overflow = hasToolResults ? undefined : describeOverflow(answer, limit, window);
   if (contextWindow === undefined && overflow === undefined) return answer;
   const cadre = { ...answer.providerMetadata?.['cadre'], ...omitUndefined({ contextWindow, overflow }) };
   return { ...answer, providerMetadata: { ...answer.providerMetadata, cadre } };

@@ -162,8 +162,8 @@ function sendBack<Value>(
   const isCut = answer.finishReason === 'length';
   const continues = isLimitFixed && output === undefined && isCutText(answer) && final !== true;
   state.before = continues ? text : undefined;
-  const writes = listProviderWrites(conversation, transcript.messages.slice(lastAnswerAt(transcript)));
   if (!continues && isBroken(answer)) removeAnswer(transcript, answer);
+  const writes = listProviderWrites(conversation, transcript.messages.slice(lastAnswerAt(transcript)));
   if (isCut && !continues) withdrawAnswer(context, models.shownId);
   const raisesLimit = isCut && !isLimitFixed;
   if (raisesLimit) state.doublings += 1;

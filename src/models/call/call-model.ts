@@ -60,6 +60,7 @@ import {
 import { readMiddlewareLimit } from './middleware-limit';
 import { priceCall } from './price-call';
 import { type LiveResponse, type OpenModel, receiveAnswer, sendCall } from './send-call';
+import { recordUnparsable, throwIfUnparsable } from './unparsable-answer';
 import { filterWarnings } from './warnings';
 
 type Answer = LanguageModelV3GenerateResult;
@@ -252,7 +253,8 @@ export class ModelCalls {
     if (placed === undefined) {
       // Without a transcript, only `calls` can tell whether the call has a record. So the guard runs inside it.
       const unpaid = (error: unknown): boolean => isUnsent(error) || isUnpaid(error);
-      return context.calls.run({ ...call, run: (reserved) => guard(() => call.run(reserved)), unpaid });
+      const run: Call<Answer>['run'] = (reserved) => guard(() => call.run(reserved).catch(recordUnparsable));
+      return throwIfUnparsable(await context.calls.run({ ...call, run, unpaid }), model.name);
     }
     // The entry needs no copy of a prompt that follows from the transcript.
     const { messages: _prompt, ...withoutPrompt } = call;
@@ -280,7 +282,7 @@ export class ModelCalls {
       model.name,
       model.because,
     );
-    const answer = noteWindow(received, request, model.listed);
+    const answer = noteWindow(received, request, model);
     const isWhole = model.stream === false && transcript.isKept;
     if (isWhole && stream === undefined && this.conversation.turn)
       warnOfWholeAnswers(context, this.conversation.tools.agent);

@@ -84,14 +84,19 @@ export class SdkLoop {
     } else if (!(await this.refused.hideNext(error))) throw error;
   }
 
-  /** Asks again after output that the server could not parse. That call has no record, but counts towards `maxSteps`. */
+  /** Asks again after output that the server could not parse. That call counts towards `maxSteps`. */
   private repairUnparsable({ message: problem }: Error): void {
     const { context, transcript } = this.conversation;
     const { state } = transcript;
     const repairs = state.brokenAnswers ?? 0;
     state.left -= 1;
-    if (!canRepair({ repairs, left: state.left })) throw invalidAnswerError({ problem }, repairs);
     state.brokenAnswers = repairs + 1;
+    if (!canRepair({ repairs, left: state.left })) {
+      if (this.models.hasSent || state.retries >= context.resolutions)
+        throw invalidAnswerError({ problem }, repairs);
+      // The step has failed with this recorded output before. A person retried it and wants a new answer.
+      Object.assign(state, { retries: state.retries + 1, brokenAnswers: 1, left: state.maxSteps });
+    }
     context.decide({ type: 'answerSentBack', rationale: `An answer of the model was sent back: ${problem}` });
     transcript.addText(UNPARSABLE_REPAIR, transcript.lastRole !== 'assistant');
   }

@@ -134,6 +134,7 @@ test('a repair keeps the search, and JSON is read without the text before a paus
 test.each([
   ['empty', [], 'end_turn'],
   ['cut off', [said('It rai'), searching('s2')], 'max_tokens'],
+  ['cut off by a full context', [said('It rai')], 'model_context_window_exceeded'],
 ])('the repair of an answer that is %s keeps the tools that have run', async (_what, rest, reason) => {
   const script = inOrder(
     answers([searching('s1'), found('s1'), ...rest], reason),

@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
+import { noteWindow } from '../../../src/models/context-window';
 import { modelAgent } from '../../../src/models/model-agent';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { type CallOptions, callAgent } from '../../../src/testing/call-agent';
@@ -134,4 +135,17 @@ test('text that Ollama drops during an answer is reported', async () => {
   const options = { contextWindow: 700, dropsMessages: true };
   const { decisions } = await run('ollama/small', options, reading(0, LONG_ANSWER));
   expect(decisions).toMatchObject([{ type: 'promptShortened' }]);
+});
+
+test.each([
+  ['compatible/small', true],
+  ['anthropic/claude-haiku-5-5', false],
+])('a short answer of %s that is cut off at 1,024 tokens has filled the context: %s', (name, isFull) => {
+  const answer = {
+    content: [],
+    finishReason: { unified: 'length', raw: 'length' },
+    usage: { inputTokens: { total: 1000 }, outputTokens: { total: 24 } },
+  } as unknown as Parameters<typeof noteWindow>[0];
+  const noted = noteWindow(answer, { prompt: [], maxOutputTokens: 25 }, { name, listed: undefined });
+  expect(noted.providerMetadata?.['cadre']?.['overflow'] !== undefined).toBe(isFull);
 });
