@@ -6,6 +6,8 @@ import { assertNever, canonicalJson, isRecord, parseJson, valueAt } from '../../
 const REPEAT_MINIMUM = 100;
 /** Length from which base64 counts as a file. Shorter values may be tokens or cursors that the model must pass on. */
 const BASE64_MINIMUM = 4096;
+/** Fields that MCP defines for text and binary blocks. */
+const BLOCK_FIELDS = ['type', 'text', 'data', 'mimeType', 'resource', 'annotations', '_meta'];
 
 export function formatResult({ content, structuredContent }: CallToolResult): string {
   const texts = content.map(formatBlock);
@@ -26,9 +28,7 @@ export function appendData(text: string, data: unknown): string {
   const rest = isRecord(data)
     ? Object.fromEntries(Object.entries(data).map(([field, value]) => [field, shorten(value)]))
     : data;
-  const json = JSON.stringify(rest, (_field, value: unknown) =>
-    isBinary(value) ? formatValue(value) : value,
-  );
+  const json = JSON.stringify(rest, (_field, value: unknown) => removeBinary(value));
   return text === '' ? json : `${text}\n${json}`;
 }
 
@@ -61,8 +61,20 @@ function removeSpaces(text: string): string {
 /** Returns the text that a server's block with this value would have. */
 function formatValue(value: unknown): string {
   if (typeof value === 'string') return value;
-  const isText = valueAt(value, ['type']) === 'text' && hasStrings(value, 'text');
-  return isText || isBinary(value) ? formatBlock(value as ContentBlock) : JSON.stringify(value);
+  return isBlock(value) ? formatBlock(value as ContentBlock) : JSON.stringify(value);
+}
+
+/** Returns true for a text or binary block. A record with further fields, such as a message with its id, is data. */
+function isBlock(value: unknown): boolean {
+  if (!isRecord(value) || !Object.keys(value).every((field) => BLOCK_FIELDS.includes(field))) return false;
+  return (value['type'] === 'text' && hasStrings(value, 'text')) || isBinary(value);
+}
+
+/** Replaces a binary block with a note. A record with further fields keeps them. */
+function removeBinary(value: unknown): unknown {
+  if (!isRecord(value) || !isBinary(value)) return value;
+  const note = formatBlock(value as ContentBlock);
+  return isBlock(value) ? note : { ...value, [value['type'] === 'resource' ? 'resource' : 'data']: note };
 }
 
 /** Returns true for a block with an image, a sound or a binary resource. */

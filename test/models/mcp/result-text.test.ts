@@ -22,6 +22,18 @@ const RESULTS: [string, (string | typeof image)[], object, string][] = [
   ['a short value that equals the text', ['5'], { count: 5, page: 5 }, '5\n{"count":5,"page":5}'],
   ['a repeated field and another', [NOTE], { body: NOTE, id: 7 }, `${NOTE}\n{"body":"[see above]","id":7}`],
   ['a picture in the data', ['Found'], { id: 7, scan: image }, `Found\n{"id":7,"scan":"${PICTURE}"}`],
+  [
+    'a record that resembles a text block',
+    ['Hi'],
+    { message: { type: 'text', text: 'Hi', id: 7 } },
+    'Hi\n{"message":{"type":"text","text":"Hi","id":7}}',
+  ],
+  [
+    'a record that resembles a picture',
+    [image],
+    { ...image, id: 7 },
+    `${PICTURE}\n{"type":"image","mimeType":"image/png","data":"${PICTURE}","id":7}`,
+  ],
   ['base64 in the data', ['Found'], { pdf: BASE64 }, `Found\n{"pdf":"${LEFT_OUT}"}`],
   ['base64 in the text', [BASE64], { content: BASE64 }, LEFT_OUT],
   ['a long word that is not base64', [DNA], { content: DNA }, DNA],
