@@ -1,12 +1,13 @@
 /**
  * Removes the constraints that local servers cannot take from JSON schemas. llama.cpp and Ollama compile a schema into
- * a grammar, and fail or crash on most regular expressions. The answer is still validated against the whole schema.
+ * a grammar, and fail or crash on most regular expressions. Validation, if the schema has any, is unchanged.
  */
 import type { LanguageModelV3CallOptions } from '@ai-sdk/provider';
 import { isRecord } from '../../core/json';
 
 /** Providers that get whole schemas. */
-const HOSTED = /^(?:openai|azure|gateway|google|vertex|openrouter|(?:amazon-)?bedrock)|\banthropic\b/;
+const HOSTED =
+  /^(?:openai|azure|gateway|google|vertex|openrouter|(?:amazon-)?bedrock|(?:xai|mistral|groq|deepseek|cohere)\.)|\banthropic\b/;
 /** Escapes such as `\d`, groups such as `(?!`, and lazy quantifiers. */
 const BEYOND_GRAMMARS = /\\[A-Za-z0-9]|[(*+?}]\?/;
 /** Formats whose name tells a model as much as their pattern. */

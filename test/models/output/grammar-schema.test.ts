@@ -1,7 +1,7 @@
 import type { LanguageModelV3CallOptions } from '@ai-sdk/provider';
 import { z } from 'zod';
 import { createAsk } from '../../../src/models/ask-model';
-import { toGrammarSchema } from '../../../src/models/output/grammar-schema';
+import { toGrammarSchema, withGrammarSchemas } from '../../../src/models/output/grammar-schema';
 import { createModel } from '../../../src/models/providers/providers';
 import { ScriptedModel } from '../../../src/testing';
 import { convertSchemas } from '../../../src/testing/cassette/earlier-schemas';
@@ -60,6 +60,10 @@ describe('a request', () => {
     expect(JSON.stringify(today)).not.toContain('"pattern"');
     expect(convertSchemas(await send(name, request, false))).toEqual(today);
     expect(convertSchemas(today)).toEqual(today);
+  });
+
+  it.each(['xai.chat', 'mistral.chat', 'groq.chat'])('to the hosted provider %s is unchanged', (provider) => {
+    expect(withGrammarSchemas(output, provider)).toBe(output);
   });
 
   it.each(['openai/gpt-6-luna', 'anthropic/claude-haiku-5-5'])('to %s has the whole schema', async (name) => {
