@@ -5,6 +5,7 @@
 import { isArrayBuffer } from 'node:util/types';
 import type { LanguageModelV3, LanguageModelV3CallOptions } from '@ai-sdk/provider';
 import { isRecord } from '../../core/json';
+import { holdsUntrusted } from '../../util/untrusted';
 import { aiSdk } from '../ai-sdk';
 import { imageHeader } from '../file-tokens/image-header';
 import { isAdapter, isPictureUrl } from './model-object';
@@ -86,6 +87,8 @@ export function convertPart(part: unknown): unknown {
   const file = readData(part);
   if (file === undefined || file.type === 'reference') return completeMediaType(part);
   if (file.type === 'url') return completeMediaType({ ...part, data: file.url });
+  // Base64 would hide the marks from the rule on untrusted text.
+  if (file.type === 'text' && holdsUntrusted(file.text)) return { type: 'text', text: file.text };
   const data = file.type === 'text' ? Buffer.from(file.text).toString('base64') : file.data;
   return completeMediaType({ ...part, data });
 }
