@@ -6,6 +6,7 @@
  */
 import { isCadreError } from '../../core/failures';
 import { valueAt } from '../../core/json';
+import { omitUndefined } from '../../core/omit-undefined';
 import { oneLine } from '../../core/one-line';
 import { isAccountTrouble } from '../../core/outcome';
 import { type StoredFile, filesIn, isStoredFile } from '../../core/stored-file';
@@ -34,10 +35,16 @@ interface Version {
   readonly dropsSummary?: true;
 }
 
+interface Search {
+  readonly step: number;
+  readonly view: View;
+  /** The model that has refused the request. It may be a fallback, or the choice of a hook. */
+  readonly model: string | undefined;
+  readonly versions: Iterator<Version, undefined>;
+}
+
 export class RefusedContent {
-  private search:
-    | { readonly step: number; readonly view: View; readonly versions: Iterator<Version, undefined> }
-    | undefined;
+  private search: Search | undefined;
 
   constructor(
     private readonly transcript: StepTranscript,
@@ -56,17 +63,23 @@ export class RefusedContent {
     // After its first answer, the provider has accepted the earlier turns. Only their size can still matter.
     if (step > 0 && !isLarge) return false;
     if (this.search?.step !== step) {
-      const model = transcript.view.earlier?.model;
+      const model = findRefuser(error) ?? transcript.view.earlier?.model;
       const list =
         step > 0 ? hideOldestFiles(exchanges, model) : listVersions(exchanges, model, turn, isLarge);
-      this.search = { step, view: transcript.view, versions: list };
+      // A fallback may have refused files in an earlier turn, which this request still had.
+      const isKnown =
+        model !== transcript.view.earlier?.model &&
+        filesIn(exchanges).some((file) => isHiddenFrom(model, file));
+      const versions = isKnown ? startWith({ exchanges }, list) : list;
+      this.search = { step, view: transcript.view, model, versions };
     }
-    const { view, versions } = this.search;
+    const { view, model, versions } = this.search;
     const { value: version } = versions.next();
     if (version === undefined || view.earlier === undefined || view.summary !== undefined) return false;
     const blocks = [await turn.storeTurns(version.exchanges)];
     const history = version.dropsSummary ? { blocks } : { ...view.earlier.history, blocks };
-    await transcript.setView({ ...view, earlier: { ...view.earlier, history, hasHidden: true } });
+    const earlier = { ...view.earlier, ...omitUndefined({ model }), history };
+    await transcript.setView({ ...view, earlier: { ...earlier, hasHidden: true } });
     return true;
   }
 }
@@ -79,8 +92,18 @@ export function isRefusedRequest(error: unknown): boolean {
   );
 }
 
+function findRefuser(error: unknown): string | undefined {
+  const model = isCadreError(error) ? valueAt(error.details, ['model']) : undefined;
+  return typeof model === 'string' ? model : undefined;
+}
+
 function isTooLarge(error: unknown): boolean {
   return isCadreError(error) && (valueAt(error.details, ['status']) === 413 || TOO_LARGE.test(error.message));
+}
+
+function* startWith(first: Version, others: Iterable<Version>): Generator<Version, undefined> {
+  yield first;
+  yield* others;
 }
 
 /** Yields versions with ever fewer files. Each halves their bytes, which leaves room for the next turns. */

@@ -76,7 +76,10 @@ export interface View {
 /** The turns of a thread before the conversation. They stay in the thread's blocks. */
 export interface EarlierTurns {
   readonly reader: string;
-  /** The reader's `provider/model`. Files that it has refused are hidden. Absent in records of earlier releases. */
+  /**
+   * The reader's `provider/model`, or another one that has refused the turn's request. Files that it has refused are
+   * hidden. Absent in records of earlier releases.
+   */
   readonly model?: string;
   readonly history: History;
   readonly untrusted?: true;

@@ -30,15 +30,15 @@ const listPhotos = (model: string, exchanges: readonly Exchange[]): string =>
 async function listVersions(
   statusCode: number,
   message: string,
-  { steps = 0, refused = 0, model = LUNA, exchanges = PHOTOS } = {},
+  { steps = 0, refused = 0, model = LUNA, exchanges = PHOTOS, agentModel = '' } = {},
 ): Promise<Exchange[][]> {
   const versions: Exchange[][] = [];
   const storeTurns = (kept: Exchange[]): number => versions.push(JSON.parse(JSON.stringify(kept)));
   const transcript = {
     exchanges,
     steps: Array(steps),
-    view: { earlier: { model } },
-    setView: () => undefined,
+    view: { earlier: { model: agentModel || model } },
+    setView: ({ earlier }: { earlier: { model: string } }) => expect(earlier.model).toBe(model),
   };
   const content = new RefusedContent(
     transcript as never,
@@ -61,6 +61,13 @@ describe('a file that one model has refused', () => {
     expect(listPhotos(model, exchanges)).toBe('');
     expect(JSON.stringify(readTurns(model, exchanges))).toContain('The file 1 is hidden');
     expect(readTurns(LUNA, exchanges)).toEqual(readTurns(LUNA, PHOTOS));
+  });
+
+  it("still reaches the agent's model if a fallback has refused it, which needs no second search", async () => {
+    const asFallback = { model, agentModel: LUNA };
+    const exchanges = (await listVersions(400, 'Refused', asFallback)).at(-1) ?? [];
+    expect([listPhotos(model, exchanges), listPhotos(LUNA, exchanges)]).toEqual(['', '12345678']);
+    expect(await listVersions(400, 'Refused', { ...asFallback, exchanges })).toEqual([exchanges]);
   });
 
   it('is no suspect for that model again, and stays hidden when another model refuses it', async () => {
