@@ -47,7 +47,7 @@ export function noteWindow(
 }
 
 export function readWindowNote(metadata: SharedV3ProviderMetadata | undefined): WindowNote {
-  return (valueAt(metadata, ['cadre']) ?? {}) as WindowNote;
+  return valueAt(metadata, ['cadre']) ?? {};
 }
 
 function describeOverflow(

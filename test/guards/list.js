@@ -80,6 +80,26 @@ const MONEY = [
     test: { file: 'test/run/delegate-reports.test.ts', title: 'the budget of the task still stops it' },
   },
   {
+    title: 'a full context does not erase a tool that the provider has run',
+    file: 'src/models/context-window.ts',
+    text: 'hasToolResults ? undefined : ',
+    replacement: '',
+    test: {
+      file: 'test/models/tools/provider-tools.test.ts',
+      title: 'the repair of an answer that is %s keeps the tools that have run',
+    },
+  },
+  {
+    title: 'a retry does not pay again for a repaired answer of generate',
+    file: 'src/models/call/call-model.ts',
+    text: '.catch(recordUnparsable)',
+    replacement: '',
+    test: {
+      file: 'test/models/unparsable-answer.test.ts',
+      title: 'a retry gets the repaired answer of `generate` from its record',
+    },
+  },
+  {
     title: 'a repair does not repeat a tool that the provider has run',
     file: 'src/models/conversation.ts',
     text: 'transcript.add(...kept);',

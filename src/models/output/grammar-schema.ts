@@ -49,7 +49,8 @@ export function toGrammarSchema<Schema>(schema: Schema): Schema {
   }
   if (notes.length === 0) return kept as Schema;
   // Cassettes sort the keywords, and must arrive at the same text.
-  const description = [kept['description'] ?? '', ...notes.toSorted()].join(' ').trimStart();
+  const own = typeof kept['description'] === 'string' ? kept['description'] : '';
+  const description = [own, ...notes.toSorted()].join(' ').trimStart();
   return { ...kept, description } as Schema;
 }
 

@@ -60,7 +60,7 @@ export function convertRequestFiles(
 export function convertResultPart(given: object): object {
   const part = unwrapResultPart(given as Part);
   const { type, mediaType, url } = part;
-  const isPicture = mediaType === undefined ? isPictureUrl(url) : String(mediaType).startsWith('image');
+  const isPicture = typeof mediaType === 'string' ? mediaType.startsWith('image') : isPictureUrl(url);
   const pictureType = isPicture ? PICTURE_PARTS[String(type)] : undefined;
   return pictureType === undefined ? part : completeMediaType({ ...part, type: pictureType });
 }

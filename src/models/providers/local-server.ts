@@ -7,7 +7,7 @@
  */
 import { Buffer } from 'node:buffer';
 import type { LanguageModelV3, LanguageModelV3StreamPart, SharedV3ProviderMetadata } from '@ai-sdk/provider';
-import { isRecord, parseJson, valueAt } from '../../core/json';
+import { assertNever, isRecord, parseJson, valueAt } from '../../core/json';
 import { providerFetch } from './provider-fetch';
 
 const KINDS = ['ollama', 'llamacpp', 'vllm', 'lmstudio'] as const;
@@ -105,6 +105,7 @@ async function fetchWindowField(server: Server): Promise<unknown> {
       return valueAt(props, ['default_generation_settings', 'n_ctx']);
     }
   }
+  return assertNever(server.kind);
 }
 
 /** Returns the model's entry in the list at `path`. */

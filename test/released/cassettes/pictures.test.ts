@@ -28,7 +28,7 @@ test.each([
   };
   const exchange = { revision: 1, request: await makeRequest('file-data'), reply };
   const file = { cassette: 1, exchanges: [exchange] };
-  const tape = await Tape.load(await folder.write('cassette.json', JSON.stringify(file)), [], false);
+  const tape = await Tape.load(folder.write('cassette.json', JSON.stringify(file)), [], false);
   expect(tape.take(await makeRequest('image-data', 'Changed'))).toBeUndefined();
   expect(tape.take(await makeRequest('image-data'))).toBeDefined();
 });

@@ -205,8 +205,8 @@ test('a repeated answer replaces the cut-off text, but not the tool that the pro
   expect(JSON.stringify(answer)).toContain('tool-hosted_write');
   const parts = [];
   for await (const part of turn.parts()) parts.push(part);
-  const texts = parts.filter((part) => part.type === 'text');
-  expect(parts.filter(({ type }) => type === 'reset')).toMatchObject([{ blocks: [texts[0]?.block] }]);
+  const [first] = parts.flatMap((part) => (part.type === 'text' ? [part.block] : []));
+  expect(parts.filter(({ type }) => type === 'reset')).toMatchObject([{ blocks: [first] }]);
 });
 
 test.each([
