@@ -124,6 +124,16 @@ const MONEY = [
 /** @type {Guard[]} */
 const ACCESS = [
   {
+    title: 'a text file of AI SDK 7 keeps its untrusted marks',
+    file: 'src/models/providers/convert-files.ts',
+    text: "file.type === 'text' && holdsUntrusted(file.text)",
+    replacement: "file.type === 'text' && holdsUntrusted('')",
+    test: {
+      file: 'test/models/providers/convert-files.test.ts',
+      title: 'a text file of AI SDK 7 keeps its untrusted marks readable',
+    },
+  },
+  {
     title: 'a call that toolApproval denies does not run',
     file: 'src/models/tools/call-tool.ts',
     text: 'if (denial !== undefined) return refusalByRule(context, call.name, denial);',
