@@ -73,7 +73,11 @@ async function importModel(): Promise<string> {
     const { url, stop } = await serveWithOllama(home);
     const program = await installProgram('ollama', 'ollama');
     const env = { HOME: home, OLLAMA_HOST: new URL(url).host };
-    await run(program, ['create', MODEL, '--quantize', QUANTIZATION], { cwd: home, env }).finally(stop);
+    try {
+      await run(program, ['create', MODEL, '--quantize', QUANTIZATION], { cwd: home, env });
+    } finally {
+      await stop();
+    }
   });
 }
 

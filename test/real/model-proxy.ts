@@ -113,8 +113,10 @@ function selectHeaders(headers: readonly (readonly [string, unknown])[]): Record
 
 /** Yields each server-sent event of a stream, or the whole body of another response. */
 async function* splitEvents(answer: Response): AsyncGenerator<string> {
-  if (answer.body === null || !answer.headers.get('content-type')?.includes('event-stream'))
-    return yield await answer.text();
+  if (answer.body === null || !answer.headers.get('content-type')?.includes('event-stream')) {
+    yield await answer.text();
+    return;
+  }
   let rest = '';
   for await (const chunk of answer.body.pipeThrough(new TextDecoderStream())) {
     const events = `${rest}${chunk}`.split(/(?<=\n\r?\n)/);
