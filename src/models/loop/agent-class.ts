@@ -4,24 +4,27 @@
  */
 import { invalid } from '../../activities/agent-fields';
 import { CadreError } from '../../core/failures';
+import { omitUndefined } from '../../core/omit-undefined';
 import { warnOnce } from '../../util/warn-of-options';
 import type { Loop, LoopSettings } from './conversation-options';
-import { CHANGED_PROMPT } from './prepare-call';
+import { CHANGED_PROMPT, type CallOptions } from './prepare-call';
 import { AGENT_SETTINGS } from './sdk-settings';
 
 type AgentClass = new (settings: LoopSettings) => Loop & { readonly settings?: LoopSettings };
+/** The method `prepareCall` of AI SDK 6 returns the instructions as `system`. */
+type MethodResult = CallOptions & { readonly system?: LoopSettings['instructions'] };
 
 // These patterns read source code, also as compilers write it for older targets.
 const CALLS_SUPER = /super\s*\.generate\b|\.generate\.(?:call|apply)\(|["']generate["']/;
 const READS_PRIVATE = /\.#|PrivateField|private_field|__private|\.get\(this\)/;
 const IS_BOUND = /\b_?(?:this|super)\b|\[native code\]/;
 
-/** Returns a function that makes the loop of one run. Throws ConfigInvalid. */
+/** Returns the agent's settings, and a function that makes the loop of one run. Throws ConfigInvalid. */
 export function readAgentClass(
   name: string,
   agent: object,
   settings: LoopSettings,
-): (recorded: LoopSettings) => Loop {
+): { readonly settings: LoopSettings; readonly loop: (recorded: LoopSettings) => Loop } {
   const chain: object[] = [];
   for (let one = Reflect.getPrototypeOf(agent); one !== null; one = Reflect.getPrototypeOf(one))
     chain.push(one);
@@ -32,16 +35,25 @@ export function readAgentClass(
   const owner = `The class ${agent.constructor.name} of agent "${name}"`;
   const refuse = (problem: string): CadreError => new CadreError('ConfigInvalid', `${owner} ${problem}`);
 
-  if (overrides('prepareCall'))
-    throw refuse('overrides the private method `prepareCall`. Use the setting `prepareCall` instead');
+  const makeBase = (recorded: LoopSettings): Loop => new (base.constructor as AgentClass)(recorded);
+  const [prepares, generates] = [overrides('prepareCall'), subclasses.length > 0 && overrides('generate')];
+
+  // The two overrides would run on separate copies, so one would miss the fields that the other has set.
+  if (prepares && generates)
+    throw refuse(
+      'overrides both `generate` and the private method `prepareCall`. Use the setting `prepareCall` instead',
+    );
   if (overrides('stream'))
     warnOnce(`${owner} overrides \`stream\`, which has no effect: Cadre calls \`generate\``);
-  if (subclasses.length === 0 || !overrides('generate'))
-    return (recorded) => new (base.constructor as AgentClass)(recorded);
+  if (!prepares && !generates) return { settings, loop: makeBase };
 
+  const method = prepares ? 'prepareCall' : 'generate';
   const source = subclasses.map((one) => String(one.constructor)).join('\n');
   const overriding = subclasses.filter((one) => Object.hasOwn(one, 'generate'));
-  if (![source, ...overriding.map((one) => String(one.constructor))].every((text) => CALLS_SUPER.test(text)))
+  const callsSuper = [source, ...overriding.map((one) => String(one.constructor))].every((text) =>
+    CALLS_SUPER.test(text),
+  );
+  if (generates && !callsSuper)
     throw refuse(
       'overrides `generate` without calling `super.generate`, so approvals and budgets would not apply. Call it, or use `defineAgent` with `context.model`',
     );
@@ -49,35 +61,61 @@ export function readAgentClass(
   // A derived object has no private fields, and a bound function would use the original settings.
   const needsInstance =
     READS_PRIVATE.test(source) ||
-    Object.hasOwn(agent, 'generate') ||
+    Object.hasOwn(agent, method) ||
     Object.values(agent).some((field) => typeof field === 'function' && IS_BOUND.test(String(field)));
   const Class = agent.constructor as AgentClass;
   if (needsInstance && !passesSettingsOn(Class, settings))
     throw refuse(
-      'overrides `generate` and has #private fields or bound functions, so Cadre must construct it again. Let its constructor take only the settings and pass them to `super`, or use ordinary fields and methods',
+      `overrides \`${method}\` and has #private fields or bound functions, so Cadre must construct it again. Let its constructor take only the settings and pass them to \`super\`, or use ordinary fields and methods`,
     );
-  return (recorded) =>
-    watchOverride(owner, needsInstance ? new Class(recorded) : (Object.create(agent) as Loop), recorded);
+  // A new instance lacks a method that was assigned to the user's instance.
+  if (prepares && Object.hasOwn(agent, method) && !Object.hasOwn(new Class(settings), method))
+    throw refuse(
+      'has no override of `prepareCall`, but its instance has one. Use the setting `prepareCall` instead',
+    );
+  const makeCopy = (given: LoopSettings): Loop =>
+    needsInstance ? new Class(given) : (Object.create(agent) as Loop);
+  if (generates) return { settings, loop: (recorded) => watchOverride(owner, makeCopy(recorded), recorded) };
+  return {
+    settings: { ...settings, prepareCall: (call) => runPrepareCall(makeCopy(settings), settings, call) },
+    loop: makeBase,
+  };
 }
 
 function passesSettingsOn(Class: AgentClass, settings: LoopSettings): boolean {
   const prepareCall: LoopSettings['prepareCall'] = (call) => call;
-  // The value of an option that the constructor keeps for itself is unknown, and may be a limit.
-  let lacksOption = false;
+  const lacking: Record<string, undefined> = {};
   const given = new Proxy(
     { ...settings, prepareCall },
     {
       get(target, field): unknown {
-        lacksOption ||= typeof field === 'string' && !(field in target) && !(field in AGENT_SETTINGS);
+        if (typeof field === 'string' && !(field in target) && !(field in AGENT_SETTINGS))
+          lacking[field] = undefined;
         return Reflect.get(target, field);
       },
     },
   );
+  // The value of a further argument, or of an option that the constructor keeps for itself, is unknown and may be a limit.
   try {
-    return Class.length <= 1 && new Class(given).settings?.prepareCall === prepareCall && !lacksOption;
+    if (Class.length > 1 || new Class(given).settings?.prepareCall !== prepareCall) return false;
+    // If the constructor passes an option on and the settings lack it, the user has not set it.
+    return Object.keys(lacking).every(
+      (field) => field in (new Class({ ...settings, ...lacking }).settings ?? {}),
+    );
   } catch {
     return false;
   }
+}
+
+/** Runs an override of the method `prepareCall` like the setting of that name, so Cadre guards all that it returns. */
+async function runPrepareCall(copy: Loop, settings: LoopSettings, call: CallOptions): Promise<CallOptions> {
+  const { prompt, messages, options, ...current } = call;
+  // The SDK has checked `options` already, and a schema may transform them only once.
+  const value = { ...settings, ...current, prepareCall: settings.prepareCall, callOptionsSchema: undefined };
+  Object.defineProperty(copy, 'settings', { value });
+  const override = Reflect.get(copy, 'prepareCall') as (options: object) => Promise<MethodResult>;
+  const { system, ...prepared } = await override.call(copy, omitUndefined({ prompt, messages, options }));
+  return { ...prepared, ...omitUndefined({ instructions: system }) };
 }
 
 /** Gives `copy` the settings. Its `generate` must run the loop once, and return the answer that is recorded. */

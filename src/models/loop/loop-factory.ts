@@ -113,10 +113,11 @@ export function makeAgentLoop<Input, Output>(
   definition: WrappedAgentDefinition<Input, Output, unknown>,
 ): LoopFactory {
   const { name, agent, rights = {} } = definition;
-  const settings = (agent as unknown as { readonly settings?: LoopSettings }).settings;
-  if (!isRecord(settings) || settings.model === undefined) {
+  const given = (agent as unknown as { readonly settings?: LoopSettings }).settings;
+  if (!isRecord(given) || given.model === undefined) {
     throw invalid(name, 'agent', 'a ToolLoopAgent of AI SDK 6 or 7', typeof agent);
   }
+  const { settings, loop } = readAgentClass(name, agent, given);
   const { tools = {}, model } = settings;
   checkAllRights(
     name,
@@ -140,7 +141,6 @@ export function makeAgentLoop<Input, Output>(
     warnOnce(
       `\`callOptionsSchema\` of the agent "${name}" has no effect: return \`options\` from \`prepare\` of the model agent`,
     );
-  const loop = readAgentClass(name, agent, settings);
   return {
     option: model,
     model: modelName(model),

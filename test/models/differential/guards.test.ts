@@ -75,6 +75,23 @@ describe.each([6, 7] as const)('AI SDK %i', (version) => {
         return super.generate({ ...call, ...this.#more });
       }
     };
+  const withPrepareCall = (Base: any, more: object = {}) =>
+    class extends Base {
+      async prepareCall(call: object) {
+        return { ...(await super.prepareCall(call)), ...more };
+      }
+    };
+  class Logging extends Agent {
+    readonly #log: (() => void) | undefined;
+    constructor(given: any) {
+      super(given);
+      this.#log = given.log;
+    }
+    generate(call: object) {
+      this.#log?.();
+      return super.generate(call);
+    }
+  }
   const withArrow = (Base: any) =>
     class extends Base {
       generate = (call: object) => super.generate(call);
@@ -84,6 +101,11 @@ describe.each([6, 7] as const)('AI SDK %i', (version) => {
     ['a subclass with its own constructor', construct(Fixed)],
     ['a subclass with private fields', construct(withPrivate(Agent))],
     ['a subclass with an arrow function', construct(withArrow(Agent))],
+    ['a subclass with an unused option in a private field', construct(Logging)],
+    [
+      'an override of prepareCall that replaces the model and the tools',
+      construct(withPrepareCall(Fixed, settings)),
+    ],
     ['a tool that is an instance of a class', wrap({ tools: { pay: new Pay() } })],
     [
       'a tool that prepareCall adds',
@@ -118,12 +140,13 @@ describe.each([6, 7] as const)('AI SDK %i', (version) => {
         },
       ),
     ],
+    ['both `generate` and the private method `prepareCall`', construct(withPrepareCall(Logging))],
     [
-      'private method `prepareCall`',
+      'must construct it again',
       construct(
-        class extends Agent {
-          prepareCall(call: object) {
-            return { ...call, ...settings };
+        class extends Logging {
+          constructor(given: object, log: unknown) {
+            super({ ...given, log });
           }
         },
       ),
@@ -145,6 +168,20 @@ describe.each([6, 7] as const)('AI SDK %i', (version) => {
   ])('the refusal names %s', (text, definition) =>
     expect(runWithoutEffect(definition)).rejects.toThrow(text),
   );
+
+  test('an override of prepareCall runs around the setting, and leaves its instance unchanged', async () => {
+    const field = version === 6 ? 'system' : 'instructions';
+    class Brief extends Agent {
+      readonly #rule = 'Be brief.';
+      async prepareCall(call: object) {
+        const prepared = await super.prepareCall(call);
+        return { ...prepared, [field]: `${prepared[field]} ${this.#rule}` };
+      }
+    }
+    const prepareCall = (call: any) => ({ ...call, instructions: `${call.instructions} Be kind.` });
+    const agent = Object.freeze(new Brief({ ...settings, instructions: 'Help.', prepareCall }));
+    expect(await run({ agent, rights: ASKS })).toMatch(/^Help\. Be kind\. Be brief\.\n/);
+  });
 
   test('a subclass that hides the answer fails, so the answer is not shown', async () => {
     class Hiding extends Agent {
