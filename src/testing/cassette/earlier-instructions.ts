@@ -1,9 +1,27 @@
-/** Versions up to 0.3.0 left out the paragraph on untrusted text if `prepareStep` replaced the instructions. */
+/** Versions up to 0.3.0 left out Cadre's paragraphs if `prepareStep` replaced the instructions. */
 import { valueAt } from '../../core/json';
 import { UNTRUSTED_RULE } from '../../util/untrusted';
+import { mapTexts } from './earlier-texts';
+
+/** The starts of the paragraphs on the memory and on the output, as those versions had them. */
+const ADDED = [
+  'You have a memory of this user. Use `remember`',
+  'Answer with JSON alone: ',
+  'It must match this JSON schema:\n',
+];
 
 export function removeUntrustedRule(body: unknown): unknown {
   return removeParagraph(body, UNTRUSTED_RULE);
+}
+
+/** Returns `body` without any of Cadre's paragraphs. */
+export function removeAddedParagraphs(body: unknown): unknown {
+  const added: string[] = [];
+  mapTexts(body ?? null, (text) => {
+    added.push(...text.split('\n\n').filter((one) => ADDED.some((start) => one.startsWith(start))));
+    return text;
+  });
+  return added.reduce(removeParagraph, removeUntrustedRule(body));
 }
 
 /** Removes one of Cadre's paragraphs from a request's body. It is in the text of the instructions, or a separate message. */

@@ -30,7 +30,7 @@ export function removeRoleRepairs(body: unknown): unknown {
   return { ...body, [field]: messages.slice(0, lastAsked + 1) };
 }
 
-function isPartOfAnswer(message: unknown): boolean {
+export function isPartOfAnswer(message: unknown): boolean {
   const type = valueAt(message, ['type']);
   return valueAt(message, ['role']) === 'assistant' || type === 'reasoning' || type === 'item_reference';
 }

@@ -14,12 +14,14 @@ import { wellFormed } from '../../models/providers/well-formed';
 import { unicodeText } from '../../storage/text-file';
 import { type Difference, firstDifference, likeness } from './difference';
 import { unquoteArguments } from './earlier-arguments';
+import { hasPrintedDate, normalizeDates } from './earlier-dates';
 import { convertDocuments } from './earlier-documents';
 import { removeEffort, withTodaysEffort } from './earlier-effort';
 import { differInStorage, withoutStoredItems } from './earlier-history';
-import { removeUntrustedRule } from './earlier-instructions';
+import { removeAddedParagraphs, removeUntrustedRule } from './earlier-instructions';
 import { isEarlierLastCall } from './earlier-last-call';
 import { listBodiesWithoutPictures } from './earlier-pictures';
+import { hasSeparateRepair, removeBrokenAnswers } from './earlier-repairs';
 import { normalizeResults } from './earlier-results';
 import { listBodiesWithoutRole, removeRoleRepairs, sortBallots } from './earlier-roles';
 import { convertSchemas } from './earlier-schemas';
@@ -190,11 +192,24 @@ export class Tape {
     if (found.some(({ taken }) => !taken)) return found;
     // Versions up to 0.3.0 dropped a `reasoning_effort` in `providerOptions`, so their recordings lack it.
     const dropped = request.provider === 'compatible' ? [without(request.body, ['reasoning_effort'])] : [];
-    const earlier = [...dropped, ...[request.body, ...dropped].map(removeUntrustedRule)]
-      .flatMap((body) => this.findMatches({ ...request, body }))
+    const earlier = [request.body, ...dropped]
+      .flatMap((body) => [body, removeUntrustedRule(body), removeAddedParagraphs(body)])
+      .flatMap((body) =>
+        this.findMatches({ ...request, body }, hasPrintedDate(body) ? normalizeDates : undefined),
+      )
       .filter(({ revision }) => revision === undefined);
     if (found.length > 0) return [...earlier, ...found];
-    return [...earlier, ...this.findLastCalls(request), ...this.findWithoutEffort(request)];
+    return [
+      ...earlier,
+      ...this.findLastCalls(request),
+      ...this.findWithoutEffort(request),
+      ...this.findWithoutProviderCalls(request),
+    ];
+  }
+
+  private findWithoutProviderCalls(request: RecordedRequest): Whole[] {
+    if (!hasSeparateRepair(essentialOf(request).body)) return [];
+    return this.findMatches(request, removeBrokenAnswers).filter(({ revision = 0 }) => revision < 2);
   }
 
   /** Versions up to 0.4.0 dropped the option `reasoning` of AI SDK 7 in a call of `context.model`. */
@@ -207,11 +222,13 @@ export class Tape {
     return this.whole().filter(({ forms }) => forms.some((form) => isEarlierLastCall(form, asked)));
   }
 
-  private findMatches(request: RecordedRequest): Whole[] {
-    const asked = essentialOf(this.compared(request));
+  /** `normalize` changes the bodies of the request and of the recordings before they are compared. */
+  private findMatches(request: RecordedRequest, normalize = (body: unknown): unknown => body): Whole[] {
+    const convert = (form: RecordedRequest): RecordedRequest => ({ ...form, body: normalize(form.body) });
+    const asked = convert(essentialOf(this.compared(request)));
     const [whole, withoutItems] = [asked, withoutStoredItems(asked)].map((form) => canonicalJson(form));
     return this.whole().filter((one) =>
-      one.forms.some((form) => {
+      one.forms.map(convert).some((form) => {
         const [comparable, key] = differInStorage(form, asked)
           ? [withoutStoredItems(form), withoutItems]
           : [form, whole];

@@ -1,0 +1,68 @@
+// Requests that earlier releases sent in another form. Each rule applies only to the recordings of those releases.
+import { anthropic } from '@ai-sdk/anthropic';
+import { type Tool, ToolLoopAgent } from 'ai';
+import { modelAgent } from '../../../src';
+import { MEMORY_RULE } from '../../../src/models/memory/user-memory';
+import { JSON_RULE } from '../../../src/models/output/structured';
+import { Tape } from '../../../src/testing/cassette/tape';
+import { UNTRUSTED_RULE } from '../../../src/util/untrusted';
+import { claudeAnswer, found, said, searching } from '../../models/provider-answers';
+import { callScripted, modelOfFile } from '../../models/scripted';
+import { TemporaryFolder } from '../../support/temporary-folder';
+
+const model = modelOfFile();
+const folder = TemporaryFolder.ofEachTest();
+const reply = { status: 200, headers: {}, body: { kind: 'text', text: 'Done.' } };
+
+async function matches(revision: number | undefined, recorded: unknown, asked: unknown): Promise<boolean> {
+  const target = { provider: 'anthropic', method: 'POST', path: '/messages' } as const;
+  const file = { cassette: 1, exchanges: [{ revision, request: { ...target, body: recorded }, reply }] };
+  const tape = await Tape.load(folder.write('cassette.json', JSON.stringify(file)), [], false);
+  return tape.has({ ...target, body: asked });
+}
+
+test('a recording of 0.3.0 matches without the paragraphs that its prepareStep removed', async () => {
+  const asked = { system: `Be brief.\n\n${JSON_RULE}\n\n${MEMORY_RULE}\nIt is empty.\n\n${UNTRUSTED_RULE}` };
+  expect(await matches(undefined, { system: 'Be brief.' }, asked)).toBe(true);
+  expect(await matches(undefined, { system: 'Be kind.' }, asked)).toBe(false);
+  expect(await matches(1, { system: 'Be brief.' }, asked)).toBe(false);
+});
+
+test('a recording of 0.3.0 matches with the JSON text of a date that toModelOutput prints', async () => {
+  const due = (date: string) => ({ messages: [{ role: 'tool', content: `Due ${date}` }] });
+  const recorded = due(new Date(1500).toJSON());
+  expect(await matches(undefined, recorded, due(String(new Date(1500))))).toBe(true);
+  expect(await matches(undefined, recorded, due(String(new Date(2500))))).toBe(false);
+  expect(await matches(1, recorded, due(String(new Date(1500))))).toBe(false);
+});
+
+test.each([
+  ['an empty', 'end_turn'],
+  ['a cut-off', 'max_tokens'],
+])(
+  "a recording of 0.4.0 matches the repair of %s answer without the provider's call",
+  async (_what, reason) => {
+    const tools = { web_search: anthropic.tools.webSearch_20250305() as Tool };
+    const agent = new ToolLoopAgent({ model: 'anthropic/claude-haiku-5-5', tools });
+    const reporter = modelAgent({ name: 'reporter', description: 'Reports', agent });
+    const readRepair = async (
+      question: string,
+      first: Parameters<typeof claudeAnswer>[1],
+    ): Promise<unknown> => {
+      const answers = [[first, reason] as const];
+      await callScripted(model, reporter, question, (request) => {
+        const [content, end] = answers.pop() ?? [[said('It rains.')], 'end_turn'];
+        return claudeAnswer(request, content, end);
+      });
+      return model.calls.at(-1)?.request.body;
+    };
+    // 0.4.0 repaired every such answer as one without a search is repaired today.
+    const recorded = await readRepair('news?', []);
+    const search = [searching('s1'), found('s1')];
+    const asked = await readRepair('news?', search);
+    expect(JSON.stringify(asked)).toContain('server_tool_use');
+    expect(await matches(1, recorded, asked)).toBe(true);
+    expect(await matches(2, recorded, asked)).toBe(false);
+    expect(await matches(1, recorded, await readRepair('weather?', search))).toBe(false);
+  },
+);
