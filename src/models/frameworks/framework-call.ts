@@ -45,7 +45,7 @@ export async function callForFramework(
           const limited = limitTo(reserved);
           const sent = model.isByName ? withReasoningOption(limited, model.name) : limited;
           const answer = await sendCall({ ...model, live }, sent, context, { countPiece });
-          return filterWarnings(noteWindow(answer, sent, model.listed), request);
+          return filterWarnings(noteWindow(answer, sent, model), request);
         },
       });
       // The framework owns the conversation, so it gets the answer with its finish reason.
