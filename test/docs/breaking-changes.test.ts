@@ -22,10 +22,14 @@ test('the changelog and the upgrade notes name the same breaking changes of 0.3.
 test('the lists of breaking changes do not grow', () => {
   expect(readColumn(changelog, 'Breaking', 1)).toHaveLength(19);
   expect(readColumn(upgrading, 'Check your project', 1)).toHaveLength(17);
+  expect(changelog.split('\n### Breaking in 0.4.0\n')[1]?.split('\n#')[0]?.match(/^- /gm)).toHaveLength(6);
 });
 
 test('no later version has such a list', () => {
-  expect(changelog.match(/^#+ .*\b(breaking|removed)\b.*/gim)).toEqual(['### Breaking']);
+  expect(changelog.match(/^#+ .*\b(breaking|removed)\b.*/gim)).toEqual([
+    '### Breaking in 0.4.0',
+    '### Breaking',
+  ]);
   expect(upgrading.match(/^\| if you \|/gm)).toHaveLength(2);
   expect(upgrading.match(/^#+ .*\bbreak(s|ing)?\b/gim)).toHaveLength(1);
 });

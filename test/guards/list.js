@@ -124,6 +124,13 @@ const MONEY = [
 /** @type {Guard[]} */
 const ACCESS = [
   {
+    title: 'an override of prepareCall cannot replace the guarded tools',
+    file: 'src/models/loop/agent-class.ts',
+    text: 'loop: makeBase,',
+    replacement: 'loop: (recorded) => Object.create(agent, { settings: { value: recorded } }),',
+    test: { file: 'test/models/differential/guards.test.ts', title: 'an approval holds for %s' },
+  },
+  {
     title: 'a text file of AI SDK 7 keeps its untrusted marks',
     file: 'src/models/providers/convert-files.ts',
     text: "file.type === 'text' && holdsUntrusted(file.text)",
