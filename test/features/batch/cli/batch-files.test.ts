@@ -41,6 +41,21 @@ test.each(['=1+1', '+1', '-1', '@A1', ' =1', '=1\n2'])(
   },
 );
 
+test.each([
+  ['Late;=2+2;sorry', "Late;'=2+2;sorry"],
+  ['Hi,\r\n =3+3', "Hi,\r\n' =3+3"],
+  ['a;"=1\t@SUM(A1)', `a;'"=1\t'@SUM(A1)`],
+  ['a\n- cmd|x', "a\n'- cmd|x"],
+])('%j has no formula for a spreadsheet that splits at semicolons', async (text, written) => {
+  const csv = await csvOf([], completed(1, text));
+  expect(csv).toBe(`result,error\r\n"${written.replaceAll('"', '""')}",\r\n`);
+});
+
+test('lists, headings, negative numbers and mentions inside a text stay as they are', async () => {
+  const text = 'Plan\n====\n- pay (today)\n+ thank her!\n---\n=> 3; -5; @ada';
+  expect(await csvOf([], completed(1, text))).toBe(`result,error\r\n"${text}",\r\n`);
+});
+
 test('the result of an earlier input is marked', async () => {
   const csv = await csvOf(['new'], { ...completed(1, 'old'), outdated: true });
   expect(csv).toBe('input,result,error,outdated\r\nnew,old,,true\r\n');

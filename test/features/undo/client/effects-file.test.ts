@@ -48,7 +48,7 @@ test('each field of an input has a column, in a private file with a byte-order m
 });
 
 test('a text that a spreadsheet would evaluate or convert gets an apostrophe', async () => {
-  const formulas = ['=1+1', ' =A1', '+49 170 1', '-x', '@SUM(A1)', '\t=1', "'a"];
+  const formulas = ['=1+1', ' =A1', '+49 170 1', '-x', '@SUM(A1)', '\tx', "'a"];
   const values = ['007', '12345678901234567890', 1234567890123, '1.10', '1e5', '1-2', 'MARCH1', '5%', 'TRUE'];
   const plain = ['975', '40.5', 'order 7', 'May I?', true];
   const rows = await write(...[...formulas, ...values, ...plain].map((value) => ({ value })));
@@ -56,6 +56,11 @@ test('a text that a spreadsheet would evaluate or convert gets an apostrophe', a
     ...[...formulas, ...values].map((value) => `'${value}`),
     ...plain.map(String),
   ]);
+});
+
+test('no cell is a formula if a spreadsheet splits at semicolons', async () => {
+  await write({ note: 'Late;=2+2;sorry' }, { note: 'Dear team,\n=3+3\nBye' }, { note: '\t=1' });
+  expect(readFileSync(path, 'utf8')).not.toMatch(/[;\t\n]=/);
 });
 
 test('a file with long texts and control characters can be read again', async () => {

@@ -7,6 +7,12 @@ import { RowSpool } from './row-spool';
 
 /** Matches texts that a spreadsheet would evaluate. */
 export const FORMULA = /^\s*[=+\-@＝＋－＠]|^[\t\r]/;
+/**
+ * Matches a semicolon, tab or line break before a formula. After `+`, `-` or `@`, only a text that can call a function,
+ * a program or another file counts. Lists, negative numbers and mentions therefore stay as they are.
+ */
+const BEFORE_FORMULA =
+  /[;\t\r\n](?=(?:[^\S\t\r\n]|")*(?:[=＝](?![=>])|[+\-@＋－＠][^;\t\r\n]*?(?:[\p{L}\p{N}]\(|![\w$']|[|\t])))/gu;
 const PIECE_LENGTH = 64 * 1024;
 
 /** Joins the inputs and results of a batch into CSV or TSV. Any result can add a column. */
@@ -83,7 +89,9 @@ export class ResultsTable {
 
 export function formatLine(cells: string[], delimiter: string): string {
   // Spreadsheets may also split at other separators.
-  return `${Papa.unparse([cells], { delimiter, quotes: cells.map((cell) => /[,;\t]/.test(cell)) })}\r\n`;
+  const line = Papa.unparse([cells], { delimiter, quotes: cells.map((cell) => /[,;\t]/.test(cell)) });
+  // A spreadsheet that expects semicolons ignores quotes after a comma, so a new cell can start inside a text.
+  return `${delimiter === ',' ? line.replace(BEFORE_FORMULA, "$&'") : line}\r\n`;
 }
 
 function cellOf(value: unknown): string {
