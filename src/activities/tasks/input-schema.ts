@@ -3,7 +3,7 @@ import type { JsonSchema } from '../json-schema';
 import type { Task } from './define-task';
 
 interface ZodNode {
-  readonly _zod: { readonly def: { readonly type: string; readonly in?: ZodNode } };
+  readonly _zod: { readonly def: { readonly type: string; readonly format?: string; readonly in?: ZodNode } };
 }
 
 /**
@@ -31,8 +31,10 @@ function override({
   zodSchema: ZodNode;
   jsonSchema: Record<string, unknown>;
 }): void {
-  const { type, in: first } = zodSchema['_zod'].def;
+  const { type, format, in: first } = zodSchema['_zod'].def;
   if (type === 'date') Object.assign(jsonSchema, { type: 'string', format: 'date-time', 'x-zod': 'date' });
+  // Zod omits the format if the time zone is optional.
+  if (format === 'datetime') jsonSchema['format'] = 'date-time';
   if (type === 'catch') jsonSchema['x-zod'] ??= 'catch';
   if (first?.['_zod'].def.type === 'transform') jsonSchema['x-zod'] = 'preprocess';
 }

@@ -104,27 +104,31 @@ function numberOf(text: string, column: Column): number | undefined {
 }
 
 function dateOf(text: string, column: Column): string | undefined {
-  const { formats, marks } = column.field;
+  const { field } = column;
   const date = readDate(text);
   if (date === undefined) {
     // JavaScript reads these forms without guessing: a year, a month, and the output of `Date.toString`.
-    return marks.includes('date') &&
+    return field.marks.includes('date') &&
       /^\d{4}(-\d\d)?$|[a-z]{3}.* \d{4} .*:\d\d [A-Z]{3}|^[a-z]+ \d{4}$/i.test(text)
       ? text
       : undefined;
   }
-  // Spreadsheets append midnight to plain dates.
-  const fitted = (value: string): string =>
-    formats.includes('date-time') ? value : value.replace(/T00:00:00(\.0+)?Z?$/, '');
   // An ISO text keeps its precision, which the schema may prescribe.
-  if (date.kind === 'certain') return fitted(/^[\d-]{10}T/.test(text) ? text : date.value);
+  if (date.kind === 'certain') return fitMidnight(/^[\d-]{10}T/.test(text) ? text : date.value, field);
   const order = column.dateOrder();
-  if (order !== undefined && order !== 'both') return fitted(date[order]);
+  if (order !== undefined && order !== 'both') return fitMidnight(date[order], field);
   const why =
     order === undefined
       ? 'no other date in the file shows which'
       : 'the file has both orders of day and month';
   throw invalid(text, column, `can mean ${date.dmy} or ${date.mdy}, and ${why}: write one of these`);
+}
+
+/** Adds or removes midnight as the field requires. Spreadsheets do not distinguish it from a plain date. */
+function fitMidnight(value: string, { formats, marks }: Field): string {
+  if (!formats.includes('date-time')) return value.replace(/T00:00:00(\.0+)?Z?$/, '');
+  const acceptsDate = formats.includes('date') || marks.includes('date');
+  return acceptsDate || value.includes('T') ? value : `${value}T00:00:00`;
 }
 
 function invalid(text: string, { name }: Column, problem: string): CadreError {

@@ -113,6 +113,13 @@ test.each<[string, z.ZodType, string[], unknown[]]>([
   ['month names', z.iso.date(), ['4-Mar-2026', 'March 4, 2026'], ['2026-03-04', '2026-03-04']],
   ['times', z.iso.datetime(), ['2026/3/4 12:05 AM UTC'], ['2026-03-04T00:05:00Z']],
   [
+    'dates in a field with a time',
+    z.iso.datetime({ local: true }),
+    ['2026-03-04', '22.11.2026', '2026-03-04 9:30', '2026-03-04T09:30'],
+    ['2026-03-04T00:00:00', '2026-11-22T00:00:00', '2026-03-04T09:30:00', '2026-03-04T09:30'],
+  ],
+  ['dates with an optional time', z.iso.date().or(z.iso.datetime()), ['2026-03-04'], ['2026-03-04']],
+  [
     'Date objects',
     z.coerce.date().optional(),
     ['3/4/2026', '46085', '2026-02-30', '3/4/26'],
