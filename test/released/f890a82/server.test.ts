@@ -166,9 +166,11 @@ test('a finished batch can be read, and --retry-failed runs only its failed step
   expect(site.effects('finished-failed')).toEqual(['write', 'send']);
 });
 
-test('the default id of a batch is unchanged, so the same command continues it', async () => {
+test('a new batch differs only in its default id, which now depends on the team', async () => {
   const batch = await site.hotel.batch({ task: 'letter', rows: rowsOf('unnamed', ['done']) });
-  expect(results.problems('new batch', [batch.id, await collect(batch)])).toEqual([]);
+  expect(results.problems('new batch', [batch.id, await collect(batch)])).toEqual([
+    expect.stringContaining(batch.id),
+  ]);
 });
 
 test('the ledger in the bucket keeps the state of each effect', async () => {

@@ -1,6 +1,7 @@
 /** Finds batches by id or by another name, such as their file. The index outlasts the server's retention. */
 import type { Client } from '@temporalio/client';
 import { type BatchInput, batchRoot } from '../core/batch';
+import { CadreError } from '../../../core/failures';
 import { canonicalJson } from '../../../core/json';
 import { BATCH_MEMO } from '../../../core/names';
 import type { ArtifactStore } from '../../../storage/artifact-store';
@@ -20,6 +21,8 @@ export interface BatchClient {
 
 export interface KnownBatch {
   readonly id: string;
+  /** The team that runs it. */
+  readonly cadre: string;
   /** The input of its last run. */
   readonly input: BatchInput;
   /** `expired`: only the artifact store still has the batch. */
@@ -30,32 +33,59 @@ export function ownerOfBatch({ temporal, cadre }: BatchClient, id: string): Requ
   return { namespace: temporal.options.namespace, cadre, id };
 }
 
+/** Returns the hash of the client's namespace and team. */
+export function hashOwner({ temporal, cadre }: BatchClient): string {
+  return digest(`${temporal.options.namespace}\n${cadre}`, 16);
+}
+
 /** Records cannot be replaced, so each key has a sequence of them, numbered from 1. The last one counts. */
 export class BatchIndex {
   constructor(private readonly client: BatchClient) {}
 
+  /** Returns the batch of any team of the namespace. A start uses `ownById` or `requireOwn`. */
   async byId(id: string): Promise<KnownBatch | undefined> {
     const found = await this.client.temporal.workflow.getHandle(id).describe().catch(unlessNotFound);
     if (found === undefined) {
       const { value } = await this.last(`id ${id}`);
       return value === undefined
         ? undefined
-        : { id, input: JSON.parse(value) as BatchInput, state: 'expired' };
+        : { id, cadre: this.client.cadre, input: JSON.parse(value) as BatchInput, state: 'expired' };
     }
     const input = found.memo?.[BATCH_MEMO] as BatchInput | undefined;
     if (input === undefined) return undefined;
     const { name } = found.status;
-    if (name !== 'RUNNING') return { id, input, state: name === 'COMPLETED' ? 'completed' : 'stopped' };
+    // The time-skipping test server reports the task queue only in the configuration.
+    const cadre = found.raw.executionConfig?.taskQueue?.name ?? found.taskQueue;
+    if (name !== 'RUNNING')
+      return { id, cadre, input, state: name === 'COMPLETED' ? 'completed' : 'stopped' };
     return {
       id,
+      cadre,
       input,
       state: input.undo || found.raw.workflowExtendedInfo?.cancelRequested ? 'stopping' : 'running',
     };
   }
 
+  /** Returns undefined if the batch belongs to another team. */
+  async ownById(id: string): Promise<KnownBatch | undefined> {
+    const known = await this.byId(id);
+    return known?.cadre === this.client.cadre ? known : undefined;
+  }
+
+  /** Returns undefined if no batch has the id. Throws TaskExists if the batch belongs to another team. */
+  async requireOwn(id: string): Promise<KnownBatch | undefined> {
+    const known = await this.byId(id);
+    if (known === undefined || known.cadre === this.client.cadre) return known;
+    throw new CadreError(
+      'TaskExists',
+      `The batch "${id}" belongs to the team "${known.cadre}", not to "${this.client.cadre}": choose another id`,
+    );
+  }
+
+  /** Earlier versions also listed the batches of other teams under a name. */
   async byName(name: string): Promise<KnownBatch | undefined> {
     const { value } = await this.last(`name ${name}`);
-    return value === undefined ? undefined : this.byId(value);
+    return value === undefined ? undefined : this.ownById(value);
   }
 
   async add(id: string, input: BatchInput, names: readonly string[]): Promise<void> {

@@ -1,10 +1,10 @@
 /** Stores the given rows, and finds the batch that they belong to. Starts nothing. */
 import { realpath } from 'node:fs/promises';
-import { type BatchInput, batchId, batchRoot, workKey } from '../core/batch';
+import { type BatchInput, batchId, workKey } from '../core/batch';
 import { failureInfo } from '../../../core/failure-info';
 import { CadreError, inputInvalid } from '../../../core/failures';
 import { legacyRowsOfFile } from './rows';
-import { type BatchClient, type KnownBatch, BatchIndex, ownerOfBatch } from './batch-index';
+import { type BatchClient, type KnownBatch, BatchIndex, hashOwner, ownerOfBatch } from './batch-index';
 import { type BatchOptions, acceptsChanges } from './batch-options';
 import { type GivenRows, sourceOf, storeGiven } from './given-rows';
 import { Upload } from '../../../storage/copies/upload';
@@ -23,8 +23,13 @@ export interface FoundBatch extends GivenRows {
 }
 
 /** Returns the hash of the rows that a batch was given last. */
-export function givenRanges({ ranges, updated }: Pick<BatchInput, 'ranges' | 'updated'>): string {
-  return (updated?.given ?? ranges).artifact;
+export function givenRanges(batch: Pick<BatchInput, 'ranges' | 'firstGiven' | 'updated'>): string {
+  return (batch.updated?.given ?? batch.firstGiven ?? batch.ranges).artifact;
+}
+
+/** Returns the hash of the rows that a batch was given first. */
+function firstRanges({ ranges, firstGiven, updated }: BatchInput): string {
+  return (firstGiven ?? updated?.origin ?? ranges).artifact;
 }
 
 /** `verify`: a further check of the file, which returns warnings or throws. */
@@ -59,19 +64,24 @@ async function findWithUpload(
     if (legacy === undefined || legacy.known?.state === 'completed') throw error;
     return { ...legacy, warnings: [...legacy.warnings, message] };
   }
-  const id = options.id ?? batchId({ ...options, ranges: given.rows.ranges });
+  const work = { ...options, ranges: given.rows.ranges };
+  // This was the default id up to 0.4.0.
+  const contentId = batchId(work);
+  const wantedId = options.id ?? batchId(work, hashOwner(client));
+  let own = await index.requireOwn(wantedId);
+  if (options.id === undefined) own ??= await index.ownById(contentId);
+  const id = own?.id ?? wantedId;
   const file = await nameOfFile(options);
   const found = { ...given, id, names: file };
   const hasSameWork = (one?: KnownBatch): boolean =>
     one !== undefined && workKey(one.input) === workKey(options);
   const hasSameRows = (one?: KnownBatch): boolean =>
     one !== undefined && hasSameWork(one) && givenRanges(one.input) === givenRanges(given.rows);
-  const own = await index.byId(id);
   const ofFile = file[0] === undefined ? undefined : await index.byName(file[0]);
   const continued =
     options.id === undefined && acceptsChanges(options) && hasSameWork(ofFile) ? ofFile : undefined;
-  // An updated batch is also listed under the default id of its new rows.
-  const same = [own, options.id === undefined ? await index.byName(id) : undefined, continued].find(
+  // An updated batch is also listed under the content id of its new rows.
+  const same = [own, options.id === undefined ? await index.byName(contentId) : undefined, continued].find(
     hasSameRows,
   );
   if (same !== undefined) {
@@ -88,13 +98,12 @@ async function findWithUpload(
       id: known.id,
       known,
       update: given,
-      names: options.id === undefined ? [...file, id] : file,
+      names: options.id === undefined ? [...file, contentId] : file,
     };
   }
-  if (
-    own !== undefined &&
-    (own.state !== 'expired' || batchRoot(id, own.input) === batchRoot(id, { ...options, ...given.rows }))
-  ) {
+  const hasSameOrigin =
+    own !== undefined && hasSameWork(own) && firstRanges(own.input) === work.ranges.artifact;
+  if (own !== undefined && (own.state !== 'expired' || hasSameOrigin)) {
     const problem = hasSameWork(own)
       ? 'other rows: continue it with --update (`update` in code), or'
       : `another ${own.input.task === task ? 'context or tenant: pass the same ones, or' : 'task:'}`;
@@ -141,7 +150,7 @@ async function findLegacy(client: BatchClient, options: BatchOptions): Promise<F
     });
   if (given === undefined) return undefined;
   const id = options.id ?? batchId({ ...options, ranges: given.rows.ranges });
-  const known = await new BatchIndex(client).byId(id);
+  const known = await new BatchIndex(client).ownById(id);
   if (
     known?.input.version !== 1 ||
     workKey(known.input) !== workKey(options) ||

@@ -6,10 +6,11 @@ import { startFound } from './start-batch';
 
 /**
  * Runs the failed rows of a batch again, from its stored rows and with its last budget and `atOnce`. A stopped or
- * paused batch also continues. Throws TaskNotFound, and InputInvalid if the batch still runs or is a map.
+ * paused batch also continues. Throws TaskNotFound, TaskExists if it belongs to another team, and InputInvalid if it
+ * still runs or is a map.
  */
 export async function retryBatch(client: BatchClient, id: string): Promise<void> {
-  const known = await new BatchIndex(client).byId(id);
+  const known = await new BatchIndex(client).requireOwn(id);
   if (known === undefined) throw new CadreError('TaskNotFound', `There is no batch "${id}"`);
   const by = known.input.mapped?.by;
   if (by !== undefined)

@@ -13,7 +13,7 @@ import { warnOfIgnored } from '../../../util/warn-of-options';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { livePollers, parseIdentity } from '../../../client/deployment/queue';
 import { BatchHandle } from './batch-handle';
-import { type BatchClient, type KnownBatch, BatchIndex, ownerOfBatch } from './batch-index';
+import { type BatchClient, type KnownBatch, BatchIndex, hashOwner, ownerOfBatch } from './batch-index';
 import { type BatchOptions, checkedOptions } from './batch-options';
 import { isPause, pauseAfter } from './batch-pause';
 import { BatchReader } from './batch-reader';
@@ -23,6 +23,7 @@ import { type FoundBatch, findBatch, givenRanges } from './find-batch';
 import type { TaskView } from './row-meanings';
 import { RowOrder } from './row-order';
 import { refuseLostRows } from './refuse-lost-rows';
+import { storeJson } from './stored-rows';
 import { updateRows } from './update-rows';
 import { scopeOf } from '../../../core/task-scope';
 import { Upload } from '../../../storage/copies/upload';
@@ -85,11 +86,7 @@ export async function startFound(
   const team = context.team ?? (await teamOfWorkers(client));
   const next: NextRun =
     known === undefined
-      ? {
-          kind: 'new',
-          isNeeded: true,
-          input: { version: 2, task: options.task, atOnce: AT_ONCE, ...scopeOf(options), ...found.rows },
-        }
+      ? await firstRun(client, found, options)
       : await nextRun(client, found, known, options, context);
   const wanted = next.isNeeded ? await withOptions(client, id, next.input, options, team) : next.input;
   const outdated = wanted.updated?.changes.outdated
@@ -106,6 +103,8 @@ export async function startFound(
   const isCurrent =
     known === undefined || ((await inputOfRun(temporal, id)) ?? known.input).retries === known.input.retries;
   const isStarted = next.isNeeded && isCurrent && (await startRun(temporal, run, wanted));
+  // Another team may have taken the id since the search.
+  if (next.isNeeded && !isStarted) await new BatchIndex(client).requireOwn(id);
   const input = isStarted ? wanted : await inputOfRun(temporal, id);
   if (
     input === undefined ||
@@ -129,6 +128,24 @@ export async function stopForUpdate(
 ): Promise<void> {
   if (update === undefined || known?.state !== 'running') return;
   await temporal.workflow.getHandle(id).cancel().catch(unlessNotFound);
+}
+
+/** Adds the owner to the ranges. The root derives from their hash, so workers of all versions compute the same root. */
+async function firstRun(
+  client: BatchClient,
+  { id, rows }: BatchToStart,
+  options: BatchOptions,
+): Promise<NextRun> {
+  const input: BatchInput = { version: 2, task: options.task, atOnce: AT_ONCE, ...scopeOf(options), ...rows };
+  const owner = hashOwner(client);
+  const given = await readRanges(client.artifacts, input);
+  const upload = new Upload(client.artifacts);
+  const ranges = await storeJson(
+    upload,
+    given.map((range) => ({ ...range, owner })),
+  );
+  await upload.commit(ownerOfBatch(client, id));
+  return { kind: 'new', isNeeded: true, input: { ...input, ranges, firstGiven: rows.ranges } };
 }
 
 async function nextRun(

@@ -22,6 +22,8 @@ export interface BatchInput extends TaskScope {
   readonly task: string;
   /** The list of {@link RowRange}s, as JSON in the artifact store. */
   readonly ranges: ArtifactReference;
+  /** The ranges of the first start, without their owner. Absent in maps, and in batches of 0.4.0 and earlier. */
+  readonly firstGiven?: ArtifactReference;
   readonly rangeCount: number;
   readonly rowCount: number;
   /** Largest number of rows that run at the same time. */
@@ -102,6 +104,8 @@ export interface RowRange {
   /** Number of its first row, from 1. */
   readonly first: number;
   readonly count: number;
+  /** Hash of the namespace and the team. It makes the hash of the ranges, and so the root, unique to them. */
+  readonly owner?: string;
   /** The generation in which an update last replaced the input, by row. */
   readonly revisions?: Readonly<Record<number, number>>;
   /** Hashes of changed inputs that an update has not applied, by row. */
@@ -250,9 +254,13 @@ export function batchRoot(id: string, batch: BatchWork & Pick<BatchInput, 'range
   return `${id}/${digest(`${workKey(batch)}\n${(batch.updated?.origin ?? batch.ranges).artifact}`).slice(0, 16)}`;
 }
 
-/** Returns the default id of a batch. It is the same for the same task, context, tenant and rows. */
-export function batchId(batch: BatchWork & Pick<BatchInput, 'ranges'>): string {
-  return `${batch.task}-${digest(`${workKey(batch)}\n${batch.ranges.artifact}`).slice(0, 12)}`;
+/**
+ * Returns the default id of a batch. It is the same for the same task, context, tenant, rows and
+ * {@link RowRange.owner}. The ids of 0.4.0 and earlier have no owner.
+ */
+export function batchId(batch: BatchWork & Pick<BatchInput, 'ranges'>, owner?: string): string {
+  const content = `${workKey(batch)}\n${batch.ranges.artifact}`;
+  return `${batch.task}-${digest(owner === undefined ? content : `${content}\n${owner}`).slice(0, 12)}`;
 }
 
 /** Returns the title of a batch in lists. */

@@ -25,7 +25,7 @@ export async function findEvaluation(
 ): Promise<FoundBatch> {
   const index = new BatchIndex(client);
   if (options.id !== undefined) {
-    const known = await index.byId(options.id);
+    const known = await index.requireOwn(options.id);
     if (known !== undefined) checkSame(known, options, given, team);
     return { ...given, id: options.id, names: [], ...(known && { known }) };
   }

@@ -7,11 +7,12 @@ import { ApplicationFailure } from '@temporalio/common';
 import { z } from 'zod';
 import { defineTask } from '../../../../src/activities/tasks/define-task';
 import { step } from '../../../../src/activities/tasks/step';
+import { CadreClient } from '../../../../src/assembly/cadre-client';
 import type { BatchHandle, BatchOptions } from '../../../../src/features/batch/client';
 import { legacyRowsOfFile } from '../../../../src/features/batch/client/rows';
 import { errorOfRun, startRun } from '../../../../src/features/batch/client/batch-workflow';
 import { type RowSource, storeGiven } from '../../../../src/features/batch/client/given-rows';
-import { batchId } from '../../../../src/features/batch/core/batch';
+import { batchId, batchRoot } from '../../../../src/features/batch/core/batch';
 import { taskQueue } from '../../../../src/core/names';
 import { agent } from '../../../support/agents';
 import { until } from '../../../support/cli';
@@ -214,6 +215,47 @@ test('a half-done batch of f890a82 continues with a file that the reader now ref
   await errorOfRun(client.temporal, batchId(old));
   expect(await outcomes(await client.batch({ task: 'pay', rows: file, atOnce: 1 }))).toBe('a1 b1 c1');
   expect(world.effects).toEqual(['a1', 'b1', 'c1']);
+});
+
+describe('two teams on one server and store', () => {
+  /** This team has no worker, so its batches run no row. */
+  const staging = () =>
+    new CadreClient(cadre.client.temporal, { artifacts: cadre.client.artifacts, cadre: 'staging' });
+  const optionsOf = (world: World) => ({ task: 'pay', rows: [{ world: world.id, id: 'a', n: 1 }] });
+
+  test('each team runs the same rows in its own batch', async () => {
+    const world = new World();
+    const other = await staging().batch(optionsOf(world));
+    const own = await cadre.client.batch(optionsOf(world));
+    expect(own.id).not.toBe(other.id);
+    expect(await outcomes(own)).toBe('a1');
+    expect((await cadre.client.batch(optionsOf(world))).id).toBe(own.id);
+    expect(world.effects).toEqual(['a1']);
+  });
+
+  test('only its own team continues a batch with the default id of 0.4.0', async () => {
+    const world = new World();
+    const { client } = cadre;
+    const { rows } = await storeGiven(client.artifacts, { ...optionsOf(world), fromTable: false });
+    const old = { ...rows, version: 2, task: 'pay', atOnce: 1 } as const;
+    const id = batchId(old);
+    await startRun(client.temporal, { workflowId: id, taskQueue: taskQueue(client.cadre) }, old);
+    expect((await staging().batch(optionsOf(world))).id).not.toBe(id);
+    const own = await client.batch(optionsOf(world));
+    expect([own.root, await outcomes(own), world.effects]).toEqual([batchRoot(id, old), 'a1', ['a1']]);
+  });
+
+  test('the id of another team is refused, and each team has its own root', async () => {
+    const world = new World();
+    const options = { ...optionsOf(world), id: world.id };
+    const { root } = await staging().batch(options);
+    const refusal = { type: 'TaskExists', message: expect.stringContaining('the team "staging"') };
+    await expect(cadre.client.batch(options)).rejects.toMatchObject(refusal);
+    await expect(cadre.client.evaluate({ ...options, scorer: () => true })).rejects.toMatchObject(refusal);
+    const own = await cadre.client.batch({ ...options, id: `${world.id}-own` });
+    expect(own.root.split('/')[1]).not.toBe(root.split('/')[1]);
+    await outcomes(own);
+  });
 });
 
 longTest(
