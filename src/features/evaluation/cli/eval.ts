@@ -43,6 +43,7 @@ import { findCommonTeam, isSameTeam } from '../../../core/same-team';
 
 interface EvalFlags extends CommonFlags, ScopeFlags, ScorerFlags {
   readonly task: string;
+  readonly expected?: string;
   readonly min?: number;
   readonly compare?: string;
   readonly cassette?: string;
@@ -71,8 +72,9 @@ export function evalCommand(program: Command, execute: Execute): void {
   withCommonOptions(
     program
       .command('eval')
-      .argument('<file>', 'the rows, as for cadre batch; the task does not get the column "expected"')
+      .argument('<file>', 'the rows, as for cadre batch; the task does not get the right answers')
       .requiredOption('--task <name>', 'a task of the configuration: see cadre tasks')
+      .option('--expected <column>', 'the column with the right answers (default: expected)')
       .option('--min <score>', 'exit with 1 if the score is below this number from 0 to 1', minimum)
       .option('--scorer <scorer>', 'exact (default), fields, or a module that exports a function')
       .option('--field <name>', 'compare this field of the result; can be repeated', collect)
@@ -127,7 +129,7 @@ async function prepare(file: string, flags: EvalFlags): Promise<Prepared> {
   const source = cassette?.mode === 'record' ? randomUUID() : `${cassette?.mode ?? 'live'}.${sourceHash()}`;
   const task = flags.worker ? taskNamed(tasksByName(tasks), flags.task) : tasksByName(tasks).get(flags.task);
   if (task !== undefined) refuseWorkflow(task);
-  const { id, atOnce, min, compare, judge } = flags;
+  const { id, atOnce, min, compare, expected, judge } = flags;
   const names = agents.map(({ name }) => name);
   if (flags.worker && judge !== undefined && !names.includes(judge))
     throw inputInvalid('--judge', `an agent of the configuration (${names.join(', ')})`, judge);
@@ -137,7 +139,7 @@ async function prepare(file: string, flags: EvalFlags): Promise<Prepared> {
     rows: file,
     fileField: task && isFolder(file) ? rowFileField(task) : undefined,
     ...scopeOfFlags(flags),
-    ...omitUndefined({ id, atOnce, budget, min, compare, scorer: await scorerOf(flags) }),
+    ...omitUndefined({ id, atOnce, budget, min, compare, expected, scorer: await scorerOf(flags) }),
   };
   batchOptionsOf(options);
   return { file, options, task, source, cassette, team: flags.worker ? teamHash(agents, tasks) : undefined };

@@ -65,7 +65,7 @@ function checksOf(
   { fromTable }: TableFormat,
   refuse: (problem: string) => never,
 ): Check[] {
-  if (expected === undefined) refuse('it has no field "expected". Add one, or use a function or a judge');
+  if (expected === undefined) refuse('it has no right answer. Add one, or use a function or a judge');
   const columnOf = (field: string): string | undefined => (fromTable ? columns.get(field) : undefined);
   const whole = { path: '', value: expected, column: columnOf('') };
   if (scorer === 'exact' && columns.has('')) return [whole];

@@ -15,31 +15,42 @@ export interface Case {
   readonly columns: ReadonlyMap<string, string>;
 }
 
-/** Returns the rows without their expected values. Each row that is read adds its case to `cases`. */
-export function withoutExpected(source: RowSource, cases: Case[] = []): RowSource {
+/** The default name of the column of right answers. */
+export const EXPECTED_COLUMN = 'expected';
+
+/** Returns the rows without the column `expected`. Each row that is read adds its case to `cases`. */
+export function withoutExpected(
+  source: RowSource,
+  cases: Case[] = [],
+  expected = EXPECTED_COLUMN,
+): RowSource {
   async function* rows(): AsyncGenerator {
     for await (const given of source.rows) {
       const number = cases.length + 1;
       const row: unknown = JSON.parse(lineOf(given, number));
       const entries = isRecord(row) ? Object.entries(row) : [];
-      cases.push(caseOf(entries, () => source.place?.(number) ?? `row ${number}`));
-      yield isRecord(row) ? Object.fromEntries(entries.filter(([name]) => fieldOf(name) === undefined)) : row;
+      cases.push(caseOf(entries, expected, () => source.place?.(number) ?? `row ${number}`));
+      yield isRecord(row)
+        ? Object.fromEntries(entries.filter(([name]) => fieldOf(name, expected) === undefined))
+        : row;
     }
   }
   return { ...source, rows: rows() };
 }
 
 /** Returns '' for the column `expected`, `team` for `expected.team`, and undefined for any other column. */
-function fieldOf(column: string): string | undefined {
-  const [first = '', ...rest] = column.split('.');
-  return folded(first) === 'expected' ? rest.join('.').trim() : undefined;
+function fieldOf(column: string, expected: string): string | undefined {
+  const parts = column.split('.');
+  const { length } = expected.split('.');
+  const isMatch = folded(parts.slice(0, length).join('.')) === folded(expected);
+  return isMatch ? parts.slice(length).join('.').trim() : undefined;
 }
 
-function caseOf(entries: readonly [string, unknown][], place: () => string): Case {
+function caseOf(entries: readonly [string, unknown][], expected: string, place: () => string): Case {
   const columns = new Map<string, string>();
   const values = new Map<string, unknown>();
   for (const [column, value] of entries) {
-    const field = fieldOf(column);
+    const field = fieldOf(column, expected);
     if (field === undefined) continue;
     const [first] = columns.values();
     const other = field === '' ? first : (columns.get(field) ?? columns.get(''));
@@ -56,12 +67,22 @@ function caseOf(entries: readonly [string, unknown][], place: () => string): Cas
   return { columns, expected: isWhole ? values.get('') : Object.fromEntries(values) };
 }
 
+/** Throws InputInvalid if no row has the column `expected`. `columns`: the other columns. */
+export function requireExpected(cases: readonly Case[], expected: string, columns: readonly string[]): void {
+  if (cases.some((one) => one.columns.size > 0)) return;
+  const found = columns.length === 0 ? '' : ` Their columns are: ${oneLine(columns.join(', '), 400)}.`;
+  throw new CadreError(
+    'InputInvalid',
+    `The rows have no column "${oneLine(expected, 80)}".${found} Name the column of right answers with --expected (\`expected\` in code)`,
+  );
+}
+
 /** Returns a warning if the rows have no expected values, but a column such as `expected_answer`. */
 export function warningsOfColumns(cases: readonly Case[], columns: readonly string[]): string[] {
   const similar = columns.find((column) => folded(column).startsWith('expected'));
   if (similar === undefined || cases.some((one) => one.columns.size > 0)) return [];
   return [
-    `The task gets the column "${oneLine(similar, 80)}", and the scorer gets no \`expected\`. If it has the right answers, name it "expected".`,
+    `The task gets the column "${oneLine(similar, 80)}", and the scorer gets no \`expected\`. If it has the right answers, name it with --expected (\`expected\` in code).`,
   ];
 }
 

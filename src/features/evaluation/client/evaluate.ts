@@ -24,7 +24,14 @@ import { type StartContext, startFound } from '../../batch/client/start-batch';
 import { lineOf } from '../../batch/client/stored-rows';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { builtInScorer, findUnknownField } from './built-in-scorers';
-import { type Case, keyOf, warningsOfColumns, withoutExpected } from './cases';
+import {
+  type Case,
+  EXPECTED_COLUMN,
+  keyOf,
+  requireExpected,
+  warningsOfColumns,
+  withoutExpected,
+} from './cases';
 import { type Comparison, compareEvaluations } from './compare-evaluations';
 import { type EvaluationOptions, type Scorer, batchOptionsOf, judgeOf } from './evaluation-options';
 import { findEvaluation, runningTeams } from './find-evaluation';
@@ -100,10 +107,13 @@ class EvaluationRun {
     const upload = new Upload(client.artifacts);
     const earlier = await this.earlier();
     const cases: Case[] = [];
-    const stored = await storeGiven(upload, withoutExpected(await sourceOf(options, upload), cases));
+    const { expected: column = EXPECTED_COLUMN } = options;
+    const stored = await storeGiven(upload, withoutExpected(await sourceOf(options, upload), cases, column));
     const columns = Object.keys((await stored.inputs.at(1)) ?? {});
     const given = { ...stored, warnings: [...stored.warnings, ...warningsOfColumns(cases, columns)] };
     const scorer = options.scorer ?? (cases.some(hasFieldColumns) ? 'fields' : 'exact');
+    const isBuiltIn = typeof scorer !== 'function' && judgeOf(scorer) === undefined;
+    if (isBuiltIn || options.expected !== undefined) requireExpected(cases, column, columns);
     const functions = scoreFunctions(scorer, cases, given);
     await context.check?.(given);
     const found = await findEvaluation(client, batchOptions, given, context.team);
@@ -197,7 +207,7 @@ class EvaluationRun {
     const given = await storeGiven(client.artifacts, { rows, fromTable: false });
     const id = `${evaluation}.${batchId({ task: 'judge', ranges: given.rows.ranges })}`;
     await judgeList(client.artifacts, root).add(id, (other) => other === id);
-    const known = await new BatchIndex(client).byId(id);
+    const known = await new BatchIndex(client).requireOwn(id);
     const { budget } = this.batchOptions;
     const elapsed = Date.now() - this.began;
     const batch = await this.start(

@@ -21,6 +21,8 @@ export type Scorer =
 
 export interface EvaluationOptions
   extends Pick<BatchOptions, 'task' | 'rows' | 'fileField' | 'atOnce' | 'budget' | 'context' | 'tenant'> {
+  /** Name of the column or field with the right answers. The task does not receive it. Default `expected`. */
+  readonly expected?: string;
   /** Default `exact`, or `fields` if the rows have columns such as `expected.team`. */
   readonly scorer?: Scorer;
   /** The lowest score that passes, from 0 to 1. */
@@ -41,6 +43,7 @@ const OPTIONS = {
   budget: true,
   context: true,
   tenant: true,
+  expected: true,
   scorer: true,
   min: true,
   compare: true,
@@ -51,10 +54,12 @@ const OPTIONS = {
 /** Returns the options of the batch. Throws InputInvalid and NameInvalid. */
 export function batchOptionsOf(options: EvaluationOptions): BatchOptions {
   warnOfUnknown('client.evaluate', options, OPTIONS);
-  const { scorer = 'exact', min = 0, compare, task, rows } = options;
+  const { scorer = 'exact', min = 0, compare, expected, task, rows } = options;
   if (typeof min !== 'number' || !(min >= 0 && min <= 1))
     throw inputInvalid('`min`', 'a number from 0 to 1', min);
   if (compare !== undefined) validTaskId(compare);
+  if (expected !== undefined && (typeof expected !== 'string' || expected.trim() === ''))
+    throw inputInvalid('`expected`', 'the name of a column', expected);
   checkScorer(scorer);
   const { fileField, id, atOnce, budget, context, tenant } = options;
   return checkedOptions({ task, rows, ...omitUndefined({ fileField, id, atOnce, budget, context, tenant }) });

@@ -87,6 +87,7 @@ test.each([
   ['--min 90', 'from 0 to 1'],
   ['--judge nobody', 'an agent of the configuration'],
   ['--judge grader --field team', 'one scorer'],
+  ['--expected gold', 'no column "gold"'],
   ['--scorer fuzzy', 'the path of a module'],
 ])('%s is refused before a row runs', async (flags, message) => {
   const { code, stdout, stderr } = await cli.run(args(`cases.csv --task classify ${flags}`));

@@ -5,7 +5,12 @@ import {
   builtInScorer,
   findUnknownField,
 } from '../../../../src/features/evaluation/client/built-in-scorers';
-import { type Case, keyOf, withoutExpected } from '../../../../src/features/evaluation/client/cases';
+import {
+  type Case,
+  keyOf,
+  requireExpected,
+  withoutExpected,
+} from '../../../../src/features/evaluation/client/cases';
 import { compareEvaluations } from '../../../../src/features/evaluation/client/compare-evaluations';
 import {
   type EvaluationOptions,
@@ -21,10 +26,10 @@ const folder = new TemporaryFolder();
 afterAll(() => folder.remove());
 
 /** `given`: the text of a CSV file, or JSON rows. */
-async function read(given: string | unknown[]) {
+async function read(given: string | unknown[], column?: string) {
   const cases: Case[] = [];
   const rows = typeof given === 'string' ? folder.write('cases.csv', given) : given;
-  const source = withoutExpected(await sourceOf({ rows }, NO_STORE), cases);
+  const source = withoutExpected(await sourceOf({ rows }, NO_STORE), cases, column);
   const inputs: unknown[] = [];
   for await (const row of source.rows) inputs.push(row);
   return { cases, inputs, format: formatOf(source) };
@@ -54,6 +59,20 @@ test.each(['expected', 'EXPECTED', ' Expected ', 'Expected.team'])(
     expect(cases[0]?.expected).toEqual(name.includes('.') ? { team: 'b' } : 'b');
   },
 );
+
+test.each([
+  ['best answer', 'Best Answer', 'b'],
+  ['v1.0', 'v1.0', 'b'],
+  ['gold', 'gold.team', { team: 'b' }],
+])('the name %j selects the column %j', async (name, column, expected) => {
+  const { inputs, cases } = await read(`text,${column},expected\na,b,c\n`, name);
+  expect([inputs, cases[0]?.expected]).toEqual([[{ text: 'a', expected: 'c' }], expected]);
+});
+
+test('a missing column of right answers is refused with the names of all columns', async () => {
+  const { cases } = await read('text,gold\na,b\n', 'glod');
+  expect(() => requireExpected(cases, 'glod', ['text', 'gold'])).toThrow(/"glod".*: text, gold.*--expected/);
+});
 
 test.each(['expected,Expected', 'expected.a,expected'])(
   'the columns %s are refused together',
@@ -118,7 +137,7 @@ test('a field is unknown only if no result has it', () => {
 });
 
 test.each<[BuiltInScorer, object, string]>([
-  ['exact', { text: 'a' }, 'no field "expected"'],
+  ['exact', { text: 'a' }, 'no right answer'],
   ['fields', { expected: {} }, 'has no fields'],
   ['fields', { expected: 'a' }, 'must be a JSON object'],
   [{ fields: ['taem'] }, { expected: { team: 'a' } }, 'no field "taem"'],

@@ -124,6 +124,15 @@ test('a wrong `compare` or a row without `expected` costs nothing', async () => 
   expect(paid).toEqual([]);
 });
 
+test('`expected` names the column of right answers, and a wrong name costs nothing', async () => {
+  const rows = [{ text: 'q', 'Best Answer': 'Q' }];
+  await expect(evaluate('', { rows, expected: 'Best', scorer: () => true })).rejects.toThrow(
+    'no column "Best"',
+  );
+  expect(await evaluate('', { rows, expected: 'Best Answer' })).toMatchObject({ score: 1 });
+  expect(seen).toEqual([[{ text: 'q' }, expect.not.stringContaining('Best')]]);
+});
+
 test('a misnamed column of answers causes a warning, because the task gets it', async () => {
   const warnings: string[] = [];
   for (const row of [{ expected_answer: 'S' }, { expected: 'S', 'expected date': 'today' }]) {
