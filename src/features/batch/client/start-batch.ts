@@ -7,6 +7,7 @@ import { failureInfo } from '../../../core/failure-info';
 import { CadreError } from '../../../core/failures';
 import { RETRY_FOLLOWS_SIGNAL, ROW_CHANGED_SIGNAL, taskQueue } from '../../../core/names';
 import { omitUndefined } from '../../../core/omit-undefined';
+import type { ArtifactReference } from '../../../core/stored';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { readRanges } from '../storage/stored-range';
 import { warnOfIgnored } from '../../../util/warn-of-options';
@@ -83,6 +84,8 @@ export async function startFound(
       'TaskExists',
       `The batch "${id}" is a step of the task ${known.input.mapped.by}: choose another id`,
     );
+  // A store that was restored from a backup may have lost the ranges.
+  if (known?.input.firstGiven?.artifact === found.rows.ranges.artifact) await storeOwnedRanges(client, found);
   const team = context.team ?? (await teamOfWorkers(client));
   const next: NextRun =
     known === undefined
@@ -130,22 +133,24 @@ export async function stopForUpdate(
   await temporal.workflow.getHandle(id).cancel().catch(unlessNotFound);
 }
 
+async function firstRun(client: BatchClient, found: BatchToStart, options: BatchOptions): Promise<NextRun> {
+  const { rows } = found;
+  const owned = { ...rows, ranges: await storeOwnedRanges(client, found), firstGiven: rows.ranges };
+  return {
+    kind: 'new',
+    isNeeded: true,
+    input: { version: 2, task: options.task, atOnce: AT_ONCE, ...scopeOf(options), ...owned },
+  };
+}
+
 /** Adds the owner to the ranges. The root derives from their hash, so workers of all versions compute the same root. */
-async function firstRun(
-  client: BatchClient,
-  { id, rows }: BatchToStart,
-  options: BatchOptions,
-): Promise<NextRun> {
-  const input: BatchInput = { version: 2, task: options.task, atOnce: AT_ONCE, ...scopeOf(options), ...rows };
+async function storeOwnedRanges(client: BatchClient, { id, rows }: BatchToStart): Promise<ArtifactReference> {
   const owner = hashOwner(client);
-  const given = await readRanges(client.artifacts, input);
+  const owned = (await readRanges(client.artifacts, rows)).map((range) => ({ ...range, owner }));
   const upload = new Upload(client.artifacts);
-  const ranges = await storeJson(
-    upload,
-    given.map((range) => ({ ...range, owner })),
-  );
+  const ranges = await storeJson(upload, owned);
   await upload.commit(ownerOfBatch(client, id));
-  return { kind: 'new', isNeeded: true, input: { ...input, ranges, firstGiven: rows.ranges } };
+  return ranges;
 }
 
 async function nextRun(

@@ -76,7 +76,7 @@ export class StoredRange {
 
 export async function readRanges(
   artifacts: ArtifactStore,
-  { ranges }: BatchInput,
+  { ranges }: Pick<BatchInput, 'ranges'>,
 ): Promise<readonly RowRange[]> {
   return JSON.parse(Buffer.from(await artifacts.get(ranges)).toString('utf8')) as RowRange[];
 }
