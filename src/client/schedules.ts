@@ -65,7 +65,7 @@ export class Schedules {
   /** Returns a warning for each schedule that needs attention. Never rejects. */
   async warnings(tasks: readonly SchedulableTask[] = []): Promise<string[]> {
     try {
-      return (await this.list(tasks)).flatMap((status) => scheduleWarning(status) ?? []);
+      return (await this.list(tasks)).flatMap((status) => scheduleWarning(status, Date.now()) ?? []);
     } catch (error) {
       // A team without schedules does not need a server that supports them.
       const isNeeded = tasks.some(({ schedule }) => schedule !== undefined);

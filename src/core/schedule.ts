@@ -1,4 +1,5 @@
 import type { Budget } from './budget/budget';
+import { listAffectedStarts } from './daylight-saving';
 import type { TaskScope } from './task-scope';
 
 /** Times at which Temporal starts a task. */
@@ -54,10 +55,18 @@ const REASONS = {
   delete: 'is no longer in the configuration, but is still on the server',
 };
 
-/** Returns the warning for a schedule that differs from the configuration or never starts a task. */
-export function scheduleWarning({ task, state, pending, nextAt }: ScheduleStatus): string | undefined {
+const CLOCK_EFFECTS = { skipped: 'skips its start', repeated: 'may start twice' };
+
+/** Returns the warning for a schedule that differs from the configuration, never starts, or is affected by daylight saving time. */
+export function scheduleWarning(status: ScheduleStatus, now: number): string | undefined {
+  const { task, state, pending, nextAt, cron, timeZone } = status;
   if (pending !== undefined)
     return `The schedule of "${task}" ${REASONS[pending]}. Run \`cadre schedules apply\`.`;
-  if (state !== 'active' || nextAt !== undefined) return undefined;
-  return `The schedule of "${task}" matches no future time. Correct its \`cron\`.`;
+  if (state !== 'active') return undefined;
+  if (nextAt === undefined) return `The schedule of "${task}" matches no future time. Correct its \`cron\`.`;
+  const effects = listAffectedStarts(cron, timeZone, now).map(
+    ({ kind, time }) => `${CLOCK_EFFECTS[kind]} at ${time}`,
+  );
+  if (effects.length === 0) return undefined;
+  return `The schedule of "${task}" ${effects.join(' and ')}, because of daylight saving time in ${timeZone}. Choose another hour, or the time zone UTC.`;
 }

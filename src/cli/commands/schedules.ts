@@ -84,6 +84,6 @@ function write(schedules: readonly ScheduleStatus[], output: Output): void {
       lastTask,
     ]),
   ]);
-  for (const warning of schedules.flatMap((status) => scheduleWarning(status) ?? []))
+  for (const warning of schedules.flatMap((status) => scheduleWarning(status, Date.now()) ?? []))
     output.line(`${output.paint('yellow', '!')} ${warning}`);
 }

@@ -30,7 +30,7 @@ export function Schedules(): JSX.Element {
       {schedules?.length === 0 && <p class="faint">No task has a schedule.</p>}
       {schedules?.map((schedule) => {
         const { task, state, cron, timeZone, nextAt, lastTask, skipped } = schedule;
-        const warning = scheduleWarning(schedule);
+        const warning = scheduleWarning(schedule, Date.now());
         return (
           <div key={task}>
             <h3>

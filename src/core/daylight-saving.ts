@@ -1,0 +1,93 @@
+/** Finds the starts of a cron expression that a change of the clocks skips or repeats. */
+
+export interface AffectedStart {
+  readonly kind: 'skipped' | 'repeated';
+  /** Local date and time, such as `2028-03-12 02:00`. */
+  readonly time: string;
+}
+
+const MINUTE = 60_000;
+const DAY = 24 * 60 * MINUTE;
+const DAYS_AHEAD = 366;
+const MONTHS = ['', 'jan', 'feb', 'mar', 'apr', 'may', 'jun', 'jul', 'aug', 'sep', 'oct', 'nov', 'dec'];
+const WEEKDAYS = ['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat'];
+const SHORTHANDS: Readonly<Record<string, string>> = {
+  '@yearly': '0 0 1 1 *',
+  '@annually': '0 0 1 1 *',
+  '@monthly': '0 0 1 * *',
+  '@weekly': '0 0 * * 0',
+  '@daily': '0 0 * * *',
+  '@midnight': '0 0 * * *',
+};
+
+/** Returns the first affected start of each change in the year after `now`. Hourly schedules lose no day, so they have none. */
+export function listAffectedStarts(cron: string, timeZone: string, now: number): AffectedStart[] {
+  const fields = (SHORTHANDS[cron.trim()] ?? cron).trim().toLowerCase().split(/\s+/);
+  // An expression with seven fields starts with the second.
+  const [minute = '', hour = '', day = '', month = '', weekday, year = '*'] =
+    fields.length === 7 ? fields.slice(1) : fields;
+  if (weekday === undefined) return [];
+  if (Array.from({ length: 24 }).every((_, one) => matchesField(hour, one, 0))) return [];
+  const matches = (local: Date): boolean =>
+    matchesField(minute, local.getUTCMinutes(), 0) &&
+    matchesField(hour, local.getUTCHours(), 0) &&
+    matchesField(day, local.getUTCDate(), 1) &&
+    matchesField(month, local.getUTCMonth() + 1, 1, MONTHS) &&
+    matchesField(year, local.getUTCFullYear(), 2000) &&
+    (matchesField(weekday, local.getUTCDay(), 0, WEEKDAYS) ||
+      (local.getUTCDay() === 0 && /(^|[,-])7(,|$)/.test(weekday)));
+  return listClockChanges(timeZone, now).flatMap(({ before, after }): AffectedStart[] => {
+    const first = Math.min(before, after);
+    const length = Math.abs(after - before) / MINUTE;
+    const start = Array.from({ length }, (_, index) => new Date(first + index * MINUTE)).find(matches);
+    if (start === undefined) return [];
+    const time = start.toISOString().slice(0, 16).replace('T', ' ');
+    return [{ kind: after > before ? 'skipped' : 'repeated', time }];
+  });
+}
+
+/** `field` is a list of values, ranges and steps, such as `1-5,10/2`. `lowest` is the first value of `*`. */
+function matchesField(field: string, value: number, lowest: number, names: readonly string[] = []): boolean {
+  const parse = (text: string): number =>
+    /^\d+$/.test(text) ? Number(text) : names.indexOf(text.slice(0, 3));
+  return field.split(',').some((part) => {
+    const [range = '', step] = part.split('/');
+    const [from = lowest, to] = range === '*' ? [lowest, Infinity] : range.split('-').map(parse);
+    const last = to ?? (step === undefined ? from : Infinity);
+    return value >= from && value <= last && (value - from) % Number(step ?? 1) === 0;
+  });
+}
+
+/** Returns the local times between which the clocks jump, as if they were times in UTC. */
+function listClockChanges(timeZone: string, now: number): { before: number; after: number }[] {
+  const offsetAt = makeOffsetReader(timeZone);
+  const changes: { before: number; after: number }[] = [];
+  const start = now - (now % MINUTE);
+  for (let day = start; day < start + DAYS_AHEAD * DAY; day += DAY) {
+    const offset = offsetAt(day);
+    if (offsetAt(day + DAY) === offset) continue;
+    let [early, late] = [day, day + DAY];
+    while (late - early > MINUTE) {
+      const middle = early + Math.floor((late - early) / MINUTE / 2) * MINUTE;
+      if (offsetAt(middle) === offset) early = middle;
+      else late = middle;
+    }
+    changes.push({ before: late + offset, after: late + offsetAt(late) });
+  }
+  return changes;
+}
+
+/** Returns a function that gives the zone's offset from UTC in ms. */
+function makeOffsetReader(timeZone: string): (time: number) => number {
+  let format: Intl.DateTimeFormat;
+  try {
+    format = new Intl.DateTimeFormat('en', { timeZone, timeZoneName: 'longOffset' });
+  } catch {
+    // An edit with Temporal's own tools can set a zone that this runtime does not know.
+    return () => 0;
+  }
+  return (time) => {
+    const [, sign, hours = 0, minutes = 0] = /GMT([+-])(\d+):(\d+)/.exec(format.format(time)) ?? [];
+    return (sign === '-' ? -1 : 1) * (Number(hours) * 60 + Number(minutes)) * MINUTE;
+  };
+}
