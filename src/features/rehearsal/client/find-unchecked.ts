@@ -31,6 +31,19 @@ export function listUncheckedAgents(calls: readonly Compared[], excuse: Excuse):
   });
 }
 
+/** Returns a warning if changed texts of write tools are excused without a verdict. Such a text can promise anything. */
+export function warnOfUnjudgedWrites(differences: readonly ScoredDifference[], excuse: Excuse): string[] {
+  const unjudged = differences.filter(
+    (one) => one.kind === 'writes' && one.verdict === undefined && excuse(one) !== undefined,
+  );
+  if (unjudged.length === 0) return [];
+  const fields = [...new Set(unjudged.flatMap(({ field }) => field ?? []))].sort().join(', ');
+  const isProse = unjudged.some((one) => excuse(one) === 'prose');
+  return [
+    `No judge has read the changed texts of write tools: ${fields}. To check their meaning, pass \`--judge\` or \`--scorer\`${isProse ? ' instead of `--prose`' : ''}`,
+  ];
+}
+
 /** Returns a warning for each name in `prose` that matches no text of the compared answers. */
 export function listUnusedProse(calls: readonly Compared[], prose: readonly string[] = []): string[] {
   if (calls.length === 0) return [];

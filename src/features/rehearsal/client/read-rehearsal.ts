@@ -7,7 +7,7 @@ import { openBatch } from '../../batch/client/start-batch';
 import { AnswerStore } from './answer-store';
 import type { Difference } from './compare-answers';
 import { type Excuse, type ScoredDifference, makeExcuse } from './excuse-differences';
-import { isUnscored, listUncheckedAgents, listUnusedProse } from './find-unchecked';
+import { isUnscored, listUncheckedAgents, listUnusedProse, warnOfUnjudgedWrites } from './find-unchecked';
 import { countSteps, groupFindings } from './group-findings';
 import { type CallState, readSteps } from './read-steps';
 import type { CallGroup, Differences, Rehearsal, RehearsalComparison } from './rehearsal';
@@ -38,6 +38,7 @@ export async function buildReport(
   const warnings = listUnusedProse(compared, plan.prose);
   if (!plan.hasScorer && repeated.length === 0)
     warnings.push(...suggestExcuses(listDifferences(calls), excuse));
+  if (maxChanged !== undefined) warnings.push(...warnOfUnjudgedWrites(listDifferences(calls), excuse));
   const withLocalSettings = repeated.filter(
     (call) => call.kind === 'compared' && call.usesLocalSettings,
   ).length;

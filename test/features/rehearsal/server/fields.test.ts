@@ -108,7 +108,11 @@ test('a baseline and prose excuse an unchanged team, but not an agent of which n
       { reason: 'order', summary: 'the same calls in another order: customer before order' },
     ],
     problems: ['1 answer of chat differs, and no field or text was compared. Pass `--judge` or `--scorer`'],
-    warnings: [expect.stringContaining('--prose how'), expect.stringContaining('--prose nite')],
+    warnings: [
+      expect.stringContaining('--prose how'),
+      expect.stringContaining('--prose nite'),
+      expect.stringContaining('No judge has read the changed texts of write tools: refund.note.'),
+    ],
   });
   expect(await readRehearsal(cadre.client, report.id)).toEqual(report);
 });
@@ -124,6 +128,7 @@ test('a judge gets each text within the budget, and excuses no number, boolean o
     'refund: total 40 → 975',
   ]);
   expect(report.excused?.flatMap(({ field }) => field ?? [])).toEqual(['refund.note', 'refund.sql']);
+  expect(report.warnings).toBeUndefined();
   expect(judged.map((prompt) => prompt.includes('DELETE FROM'))).toEqual([false, true, false]);
 });
 
