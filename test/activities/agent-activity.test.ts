@@ -3,6 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { ApplicationFailure, CancelledFailure } from '@temporalio/common';
 import { MockActivityEnvironment } from '@temporalio/testing';
+import { DefaultLogger } from '@temporalio/worker';
 import { z } from 'zod';
 import { agentActivity, compensateActivity } from '../../src/activities/agent-activity';
 import type { AgentContext } from '../../src/activities/agent-context';
@@ -530,6 +531,24 @@ describe('a compensation', () => {
     }
     expect(seen).toEqual([true, true]);
   });
+
+  test.each([true, false])(
+    'of a cancelled attempt that returns later causes a warning: %s',
+    async (isUndone) => {
+      const own = { artifacts, ledger: new MemoryLedger() };
+      const warnings: unknown[] = [];
+      const logger = new DefaultLogger('WARN', ({ meta }) => void warnings.push(meta?.['idempotencyKey']));
+      const environment = new MockActivityEnvironment(undefined, { logger });
+      const act = async (): Promise<null> => {
+        environment.cancel();
+        if (isUndone) await run(compensateActivity(booker, own), undo, undoRequest);
+        return null;
+      };
+      const booker: AnyAgent = agent('booker', act, { compensate: async () => undefined });
+      await environment.run(agentActivity(booker, own), ENVELOPE, request()).catch(() => undefined);
+      expect(warnings).toEqual(isUndone ? ['task-1/run-1/a/act'] : []);
+    },
+  );
 
   test('gets the recorded input unchanged if the schema has changed since', async () => {
     const seen: unknown[] = [];

@@ -106,9 +106,17 @@ async function runAttempt<Output, Result>(
   if (storeRetries !== undefined && storeGate !== undefined)
     storeRetries.mayLeave = () =>
       !storeGate.isOpen && (!hasStarted || isModelAgent(agent) || attempt.isRepeatable);
+  const isUndoable = agent.compensate !== undefined || start.undoable === true;
+  const act = async (): Promise<Output> => {
+    const output = await work.act(attempt, onStart);
+    // The task does not wait for an attempt that has timed out or was cancelled, and may have undone its step.
+    const isLate = isUndoable && envelope.kind === 'act' && (scope.signal.aborted || attempt.timeLeft <= 0);
+    if (isLate) await warnIfUndone(scope, actionKey(envelope), dependencies.ledger);
+    return output;
+  };
   const actAndStore = async (): Promise<Result> => {
     permit?.begin();
-    return work.store(attempt, await attempt.withinCallLimit(work.act(attempt, onStart)));
+    return work.store(attempt, await attempt.withinCallLimit(act()));
   };
   // A function is killed at its time limit. An agent that ignores its signal must not keep it running until then.
   const run = (): Promise<Result> =>
@@ -128,7 +136,7 @@ async function runAttempt<Output, Result>(
     // 2. The throttle comes before the breaker, which would count the wait as part of the call.
     if (throttle !== undefined) permit = await throttles?.acquire({ name, throttle }, envelope, attempt);
     // 3. The tombstone comes after both, because the step may have been undone while they answered.
-    await checkTombstone(envelope, agent.compensate !== undefined || start.undoable === true, ledger);
+    await checkTombstone(envelope, isUndoable, ledger);
     // 4. The breaker admits the step, or later each call of a model agent.
     // 5. The agent acts, and its output is stored.
     if (guard === undefined || callGuard !== undefined) return await run();
@@ -203,6 +211,22 @@ async function checkTombstone(envelope: Envelope, undoable: boolean, ledger: Eff
   const action = actionKey(envelope);
   if (envelope.kind === 'undo') return ledger.tombstone(action);
   if (undoable && (await ledger.isTombstoned(action))) throw actionUndone(action);
+}
+
+/** Logs a warning if the action has a tombstone. Never rejects. */
+async function warnIfUndone({ log }: AttemptScope, action: string, ledger: EffectLedger): Promise<void> {
+  try {
+    if (!(await ledger.isTombstoned(action))) return;
+    log.warn(
+      'An attempt returned after its step was undone, so its effect may remain. Look for the effect by its idempotency key',
+      { idempotencyKey: action },
+    );
+  } catch (error) {
+    log.warn('An attempt returned late, and the ledger could not tell whether its step was undone', {
+      idempotencyKey: action,
+      error,
+    });
+  }
 }
 
 /** Returns the idempotency key of the step's `act`, also for its compensation. */
