@@ -19,10 +19,11 @@ import { checkEffectsPath, writeEffects } from './write-effects';
 export interface UndoFlags extends ConfirmFlags {
   readonly out?: string;
   readonly only?: string;
+  readonly wholeRuns?: boolean;
 }
 
 export async function showPreview(flags: UndoFlags, output: Output): Promise<number> {
-  const { only, out, since, until } = flags;
+  const { only, out, since, until, wholeRuns = false } = flags;
   const selection: TaskSelection =
     only === undefined
       ? typedSelection('undo', flags)
@@ -42,7 +43,7 @@ export async function showPreview(flags: UndoFlags, output: Output): Promise<num
   try {
     const { client, config } = session;
     const preview = await (ids
-      ? narrowPreview(client, selection, ids, token)
+      ? narrowPreview(client, selection, ids, { token, wholeRuns })
       : client.previewUndo(selection));
     writeRange(preview.selection, flags, output);
     if (ids?.length === 0) warn(NO_ROWS.message);

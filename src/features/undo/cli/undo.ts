@@ -28,6 +28,7 @@ export function undoCommand(program: Command, execute: Execute): void {
           'with a selection or --only: write a row per effect to this .csv or .tsv file',
         )
         .option('--only <file>', 'narrow a preview to the rows that remain in its file from --out')
+        .option('--whole-runs', 'with --only: take each run that has a row in the file, with all its effects')
         .option('--yes', 'undo it (default: only list what would be undone and what would stay)')
         .option('--token <token>', 'with a selection and --yes: the token that the preview has printed')
         .option(
@@ -38,9 +39,14 @@ export function undoCommand(program: Command, execute: Execute): void {
         .option('--detach', 'start the undo, print its id, and do not wait'),
     ),
   ).action((id: string | undefined, flags: UndoFlags) =>
-    execute(flags, (output) =>
-      id === undefined ? undoBySelection(flags, output) : undoById(id, flags, output),
-    ),
+    execute(flags, async (output) => {
+      if (flags.wholeRuns && flags.only === undefined)
+        throw new CadreError(
+          'InputInvalid',
+          '--whole-runs needs --only. Pass the file with the wrong rows, or leave out --whole-runs',
+        );
+      return id === undefined ? undoBySelection(flags, output) : undoById(id, flags, output);
+    }),
   );
 }
 

@@ -108,7 +108,7 @@ test('exactly the runs with all their rows are kept, and later work is never add
   expect((await client.previewUndo(selection, { only: [] })).runs).toEqual([]);
   const refunds = first.effects.filter(({ tool }) => tool === 'refund');
   const narrowed = await client.previewUndo(selection, { only: idsOf(refunds.slice(1)) });
-  expect(kindsOf(narrowed)).toEqual(['partlyRemoved', 'stayingRowRemoved']);
+  expect(kindsOf(narrowed)).toEqual(['partlyRemoved', 'stayingRowRemoved', 'wholeRunsAvailable']);
   expect(narrowed.left).toMatchObject([
     { id: 'two', reason: 'refused', hasRemovedRows: true },
     { id: 'one', reason: 'refused', hasRemovedRows: true },
@@ -141,6 +141,8 @@ test('unknown ids, another selection and a misspelled or misplaced option are re
     [selection, { only: [...only, ...others] }],
     [selection, { only: id }],
     [selection, { ony: only }],
+    [selection, { wholeRuns: true }],
+    [selection, { only, wholeRuns: 'no' }],
     [{ tenant: 'other' }, { only }],
   ];
   for (const [given, options] of wrong)
@@ -178,6 +180,21 @@ test('a file can be narrowed twice, and the printed command undoes only its runs
   const last = await cli.run(['undo', '--only', fewer, '--no-worker']);
   const command = /cadre (undo .* --yes .*)/.exec(last.stdout)?.[1]?.split(' ') ?? [];
   expect([(await cli.run(command)).code, undone]).toEqual([0, [975]]);
+});
+
+test('a filter for the wrong amount offers whole runs, and those are exactly the runs with a kept row', async () => {
+  const selection = { tenant: 'whole' };
+  await complete('whole', { fine: [40], mixed: [975, 42] });
+  const { effects } = await preview(selection, 2);
+  const only = idsOf(effects.filter(({ input }) => JSON.stringify(input).includes('975')));
+  const narrowed = await client.previewUndo(selection, { only, wholeRuns: true });
+  expect([idsOf(narrowed.runs), kindsOf(narrowed)]).toEqual([['mixed'], ['removedRowsUndone']]);
+  const file = join(cli.folder.path, 'filtered.csv');
+  writeFileSync(file, ['id', ...only].join('\n'));
+  expect((await cli.run(['undo', '--only', file])).stdout).toContain('--whole-runs');
+  const { stdout } = await cli.run(['undo', '--only', file, '--whole-runs', '--no-worker', '--json']);
+  const command = /cadre (undo .* --token \w+)/.exec(stdout)?.[1]?.split(' ') ?? [];
+  expect([(await cli.run(command)).code, undone]).toEqual([0, [42, 975]]);
 });
 
 test('the preview names work that began earlier and acted within the range', async () => {

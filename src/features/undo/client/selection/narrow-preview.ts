@@ -1,4 +1,4 @@
-/** Narrows a preview to the runs whose rows were all kept. It never adds a run. */
+/** Narrows a preview to the runs whose rows were kept. It never adds a run. */
 import type { SelectionSource } from '../../../../client/listing/select-tasks';
 import { countOf } from '../../../../core/count-of';
 import { CadreError, inputInvalid } from '../../../../core/failures';
@@ -31,6 +31,8 @@ import { type UndoClient, UndoRecords } from './undo-records';
 export interface PreviewUndoOptions {
   /** The ids of the `effects` to keep, from an earlier preview of this selection. A run that lacks one of its ids is left out. */
   readonly only?: readonly string[] | undefined;
+  /** With `only`: takes each run that has at least one of its ids there, with all its effects. Default: false. */
+  readonly wholeRuns?: boolean | undefined;
 }
 
 export const NO_ROWS: UndoWarning = { kind: 'noRows', message: 'No row was kept, so nothing is undone' };
@@ -41,11 +43,16 @@ export async function previewUndo(
   given: TaskSelection,
   options: PreviewUndoOptions = {},
 ): Promise<PreviewWithEffects> {
+  const isUnknown = (name: string): boolean => name !== 'only' && name !== 'wholeRuns';
   // An ignored option would undo more than the caller wants.
-  if (typeof options !== 'object' || options === null || Object.keys(options).some((name) => name !== 'only'))
+  if (typeof options !== 'object' || options === null || Object.keys(options).some(isUnknown))
     throw inputInvalid('the options of `previewUndo`', 'an object such as `{ only: ids }`', options);
-  const { only } = options;
-  return only === undefined ? previewSelection(client, given) : narrowPreview(client, given, only);
+  const { only, wholeRuns = false } = options;
+  if (typeof wholeRuns !== 'boolean') throw inputInvalid('`wholeRuns`', 'true or false', wholeRuns);
+  if (only !== undefined) return narrowPreview(client, given, only, { wholeRuns });
+  if (wholeRuns)
+    throw new CadreError('InputInvalid', '`wholeRuns` needs `only`. Pass the ids of the wrong rows there');
+  return previewSelection(client, given);
 }
 
 /** `given` may be empty, because the ids identify their preview. `token` must be that preview's, or of one that narrows it. */
@@ -53,7 +60,7 @@ export async function narrowPreview(
   client: UndoClient,
   given: TaskSelection,
   ids: readonly string[],
-  token?: string,
+  { token, wholeRuns }: { readonly token?: string | undefined; readonly wholeRuns: boolean },
 ): Promise<PreviewWithEffects> {
   const { origin, keys } = parseIds(ids);
   const narrows = token === undefined ? origin : await findFirstToken(client, token, origin);
@@ -66,8 +73,10 @@ export async function narrowPreview(
   refuseUnknown(first, keys);
   // A deleted run has no rows.
   const runs = first.runs.filter(({ rows = [] }) => rows.length > 0);
-  const kept = runs.filter((run) => listRemoved(run, keys).length === 0);
-  const leftOut = runs.filter((run) => listRemoved(run, keys).length > 0);
+  const isKept = (run: RunToUndo): boolean =>
+    wholeRuns ? hasKeptRow(run, keys) : listRemoved(run, keys).length === 0;
+  const kept = runs.filter(isKept);
+  const leftOut = runs.filter((run) => !isKept(run));
   const left = first.left.map(({ rows = [], ...run }) => ({
     ...run,
     rows: rows.filter(([key]) => keys.has(key)),
@@ -82,6 +91,8 @@ export async function narrowPreview(
     warnings: [
       ...(first.warnings ?? []).filter(({ kind }) => RANGE_WARNINGS.includes(kind)),
       ...(keys.size === 0 ? [NO_ROWS] : warnOfRemovals(first, leftOut, keys)),
+      ...offerWholeRuns(leftOut, keys),
+      ...warnOfIncluded(kept, keys),
     ],
   });
   return { ...preview, effects: [...preview.effects, ...rows] };
@@ -160,6 +171,10 @@ function listRemoved({ rows = [] }: SelectedRun, keys: ReadonlySet<string>): Run
   return rows.filter(([key]) => !keys.has(key));
 }
 
+function hasKeptRow({ rows = [] }: SelectedRun, keys: ReadonlySet<string>): boolean {
+  return rows.some(([key]) => keys.has(key));
+}
+
 /** Runs with kept rows come first, because a terminal shows only the start of the list. */
 function listLeftOut(runs: readonly RunToUndo[], keys: ReadonlySet<string>): LeftRun[] {
   const isWhole = (run: RunToUndo): boolean => listRemoved(run, keys).length === run.rows?.length;
@@ -177,7 +192,7 @@ function warnOfRemovals(
   leftOut: readonly RunToUndo[],
   keys: ReadonlySet<string>,
 ): UndoWarning[] {
-  if (leftOut.length === 0) {
+  if (first.runs.every((run) => listRemoved(run, keys).length === 0)) {
     const message = first.left.some((run) => listRemoved(run, keys).length > 0)
       ? 'Nothing was removed from the undo: the removed rows belong to runs that are left alone anyway'
       : 'Nothing was removed, so this undoes as much as the first preview. A filter only hides rows: delete them, and save the file';
@@ -204,9 +219,28 @@ function warnOfRemovals(
       'stayingRowRemoved',
       split.filter((run) => !losesUndoneRow(run)),
       'only because you have removed rows of effects that stay anyway',
-      'To undo a run, keep all its rows. Start again from the full file, and delete only the rows of correct effects',
+      'Keep all rows of a run to undo it',
     ),
   ];
+}
+
+function offerWholeRuns(leftOut: readonly RunToUndo[], keys: ReadonlySet<string>): UndoWarning[] {
+  const { length } = leftOut.filter((run) => hasKeptRow(run, keys));
+  if (length === 0) return [];
+  const message = `To undo every run that has a kept row, add \`--whole-runs\`, or \`wholeRuns: true\` in code. That adds ${countOf(length, 'run')} to the preview`;
+  return [{ kind: 'wholeRunsAvailable', message }];
+}
+
+/** Warns of removed rows that are undone with their run. */
+function warnOfIncluded(kept: readonly RunToUndo[], keys: ReadonlySet<string>): UndoWarning[] {
+  const countIncluded = (run: RunToUndo): number =>
+    listRemoved(run, keys).filter(([, fate]) => isUndone(fate)).length;
+  const runs = kept.filter((run) => countIncluded(run) > 0);
+  if (runs.length === 0) return [];
+  const total = runs.reduce((sum, run) => sum + countIncluded(run), 0);
+  const effects = `${countOf(total, 'effect')} whose ${total === 1 ? 'row' : 'rows'} you have removed`;
+  const message = `The undo includes ${effects}, because it takes whole runs: ${firstFew(runs.map(({ id }) => id))}`;
+  return [{ kind: 'removedRowsUndone', message }];
 }
 
 /** Leaves out each run that has done more work since the first preview. That can affect older turns, so it then starts again. */
