@@ -9,7 +9,9 @@ const MAXIMUM_LENGTH = 200;
 const HOUR = 3_600_000;
 
 /** A number needs a unit, because it would otherwise be in milliseconds. */
-const DURATION_PART = /(\d+(?:\.\d+)? ?[a-z]+)(?:,? (?:and )?)?/gi;
+const DURATION_PART = /((?:\d+(?:\.\d+)?|\.\d+) ?[a-z]+)(?:,? (?:and )?)?/gi;
+/** People write `6M` for six months, and the SDK reads it as six minutes. */
+const AMBIGUOUS_UNIT = /(?<![A-Za-z])M(?![A-Za-z])/;
 /** Seconds, milliseconds, microseconds or nanoseconds since 1970. git adds a zone, which changes nothing. */
 const EPOCH = /^@?(\d{10})(?:\.(\d+)|((?:\d{3}){0,3}))(?: [+-]\d{4})?$/;
 /** Ten digits that may also be a date with an hour. */
@@ -72,6 +74,7 @@ function read(pasted: string, now: number): Reading {
     .trim()
     .replace(/^\w*Date: |[.,]$/gi, '')
     .replace(/^["'“[](.*)["'”\]]$/, '$1')
+    .trim()
     // Go repeats an offset that has no name, and adds its monotonic clock.
     .replace(/ m=[+-][\d.]+$/, '')
     .replace(/(([+-]\d\d)\d\d) \2(?:\d\d)?$/, '$1')
@@ -84,7 +87,13 @@ function read(pasted: string, now: number): Reading {
   if (seconds !== undefined && !DATE_AND_HOUR.test(text))
     return { kind: 'time', time: Number(seconds + toMilliseconds(fraction ?? digits)) };
   const duration = readDuration(text);
-  return Number.isNaN(duration) ? readTimestamp(text, now) : { kind: 'time', time: now - duration };
+  if (Number.isNaN(duration)) return readTimestamp(text, now);
+  if (AMBIGUOUS_UNIT.test(text))
+    return {
+      kind: 'refused',
+      cause: 'M can mean months or minutes. Write days such as 180d, or minutes such as 6m',
+    };
+  return { kind: 'time', time: now - duration };
 }
 
 function toMilliseconds(fraction = ''): string {

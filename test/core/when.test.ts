@@ -135,3 +135,32 @@ test('only a date without a zone is assumed to be in UTC', () => {
   const texts = ['2026-01-05', '2026-01-05 14:00', '2026-01-05 14:00Z', '2h', '1767621600', 'soon'];
   expect(texts.filter((text) => assumesUtc(text, NOW))).toEqual(texts.slice(0, 2));
 });
+
+test('the unit M is refused in any spelling', () => {
+  for (const text of ['6M', '6 M', '6M ago', '6M\r', '6M ', '"6M"', '6M 15d', '1y6M', 'a M ago'])
+    expect(() => parseWhen('--since', text, NOW)).toThrow('months or minutes');
+});
+
+test("spaces, quotes and line ends never change a text's meaning", () => {
+  const readOrRefuse = (text: string): number | 'refused' => {
+    try {
+      return parseWhen('--since', text, NOW);
+    } catch {
+      return 'refused';
+    }
+  };
+  const units = fc.constantFrom('', 'M', ' M', 'm', 'ms', 'MIN', 'h', ' days', 'w', 'y', ' months');
+  const part = fc.tuple(fc.nat(400), units).map((pair) => pair.join(''));
+  const age = fc
+    .tuple(fc.array(part, { minLength: 1, maxLength: 3 }), fc.constantFrom('', ' ago'))
+    .map(([parts, ending]) => parts.join(' ') + ending);
+  const time = fc.constantFrom('now', '.5h', '2026-01-05', '2026-01-05 14:00 +0100', '1767621600', 'soon');
+  const space = fc.constantFrom('', ' ', '  ', '\t', '\r', '\n', '\r\n', '\u00a0');
+  const quote = fc.constantFrom('', '"', "'");
+  fc.assert(
+    fc.property(fc.oneof(age, time), quote, space, space, (text, mark, outer, inner) => {
+      const pasted = outer + mark + inner + text.replaceAll(' ', ` ${inner}`) + inner + mark + outer;
+      expect(readOrRefuse(pasted)).toBe(readOrRefuse(text));
+    }),
+  );
+});

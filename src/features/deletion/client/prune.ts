@@ -3,7 +3,6 @@ import { dirname } from 'node:path/posix';
 import { failureInfo } from '../../../core/failure-info';
 import { inputInvalid } from '../../../core/failures';
 import { BATCH_WORKFLOW, SAGA_WORKFLOW, TASK_WORKFLOW } from '../../../core/names';
-import { msToNumber } from '../../../core/sdk-time';
 import { threadKey, threadWorkflowId } from '../../../core/thread/turn';
 import { isTurn } from '../../../core/thread/turn-of-task';
 import { type DeletingStore, OWNERS_FOLDER, canDelete } from '../../../storage/owner-folder';
@@ -32,6 +31,8 @@ import { RehearsalRecords } from '../../rehearsal/client/rehearsal-records';
 import { parseWhen } from '../../../core/when';
 
 const AT_ONCE = 16;
+/** A number without a unit may be an age or a time, whatever spaces and quotes surround it. */
+const BARE_NUMBER = /^[^\p{L}\d@]*\d+(?:\.\d+)?[^\p{L}\d]*$/u;
 
 export async function prune(client: BatchClient, options: PruneOptions): Promise<PruneReport> {
   warnOfUnknown('client.prune', options, {
@@ -57,18 +58,9 @@ export async function prune(client: BatchClient, options: PruneOptions): Promise
 /** Returns the time before which activity counts as old. Throws InputInvalid. */
 function readCutoff({ olderThan }: PruneOptions, now: number): number {
   const option = '--older-than (`olderThan` in code)';
-  // `6M` would be read as six minutes, and delete almost everything.
-  if (/\d ?M$/.test(String(olderThan)))
-    throw inputInvalid(option, 'days such as "180d" for months, or "6m" for minutes', olderThan);
   let cutoff = Number.NaN;
-  try {
-    // A text without a unit would count as milliseconds.
-    if (typeof olderThan === 'number' || /[a-z]$/i.test(olderThan)) cutoff = now - msToNumber(olderThan);
-  } catch {
-    // It may be a time, or a duration in several parts.
-  }
-  // Digits alone may be an age or a time.
-  if (Number.isNaN(cutoff) && typeof olderThan === 'string' && /[^\d\s.]|\..*\./.test(olderThan))
+  if (typeof olderThan === 'number') cutoff = now - olderThan;
+  if (typeof olderThan === 'string' && !BARE_NUMBER.test(olderThan))
     cutoff = parseWhen(option, olderThan, now);
   if (cutoff >= 0 && cutoff <= now) return cutoff;
   throw inputInvalid(option, 'a duration such as "30d" or "12h", or a time in the past', olderThan);

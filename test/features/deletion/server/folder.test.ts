@@ -68,7 +68,7 @@ test('prune lists, then deletes a fork before its original, and expired data onl
   expect(await stage.records()).toEqual([]);
 });
 
-test.each(['30', 'soon', '-1d', '1767621600', '2999-01-01', '6M'])(
+test.each(['30', 'soon', '-1d', '1767621600', '"1767621600"', '2999-01-01', '6M', '6M ago'])(
   'prune rejects the age %s',
   async (olderThan) => {
     await expect(stage.client.prune({ olderThan: olderThan as '1d', remove: true })).rejects.toMatchObject({
