@@ -1,9 +1,12 @@
 import type { Client } from '@temporalio/client';
-import { taskQueue } from '../../../core/names';
+import { BATCH_WORKFLOW, forkId, taskQueue } from '../../../core/names';
 import { type Run, listRuns } from '../../../client/workflow-runs';
 
 /** A server answers about 10 searches per second, so one search has up to this many conditions. */
 const CONDITIONS_MAXIMUM = 32;
+
+/** Number of resumes and of forks whose ids a search names. The earlier ones of a chain may have expired. */
+const CHAIN_LENGTH = 4;
 
 /** Returns the id without the endings of rows, resumes and forks. */
 export function baseId(id: string): string {
@@ -19,6 +22,7 @@ interface Search {
 export class Catalog {
   private whole: Promise<{ byStart: Run[]; byBase: Map<string, Run[]> }> | undefined;
   private readonly families = new Map<string, Promise<Run[]>>();
+  private readonly exact = new Map<string, Promise<Run[]>>();
   private readonly spans: { readonly from: number; readonly to: number; readonly found: Promise<Run[]> }[] =
     [];
   /** The search that starts when the one before it has ended. Until then, it takes further conditions. */
@@ -33,7 +37,25 @@ export class Catalog {
     return (await this.load()).byStart;
   }
 
-  /** Returns the runs of `id` and of its rows, resumes and forks. */
+  /** Returns the runs of a workflow that has no rows, resumes or forks. */
+  runsOf(id: string): Promise<Run[]> {
+    return this.searchIds([id]);
+  }
+
+  /** Like {@link relatives}, but searches by prefix only if the task has a resume or a fork, or is a batch. */
+  async relativesOfTask(id: string): Promise<Run[]> {
+    if (this.whole || baseId(id) !== id) return this.relatives(id);
+    const numbers = Array.from({ length: CHAIN_LENGTH }, (_, index) => index + 1);
+    const chains = numbers.flatMap((number) => [id + '.resume'.repeat(number), forkId(id, number)]);
+    const runs = await this.searchIds([id, ...chains]);
+    const isAlone = runs.every((run) => run.id === id && run.type !== BATCH_WORKFLOW);
+    return isAlone ? runs : this.relatives(id);
+  }
+
+  /**
+   * Returns the runs of `id` and of its rows, resumes and forks. It searches by prefix, for which PostgreSQL may read
+   * all runs of the team.
+   */
   async relatives(id: string): Promise<Run[]> {
     const base = baseId(id);
     const found = this.whole ? ((await this.whole).byBase.get(base) ?? []) : await this.searchFamily(base);
@@ -43,6 +65,17 @@ export class Catalog {
   async startedBetween(from: number, to: number): Promise<Run[]> {
     const byStart = this.whole ? (await this.whole).byStart : await this.searchSpan(from, to);
     return byStart.slice(firstFrom(byStart, from), firstFrom(byStart, to + 1));
+  }
+
+  private async searchIds(ids: readonly string[]): Promise<Run[]> {
+    if (this.whole) {
+      const { byBase } = await this.whole;
+      return ids.flatMap((id) => byBase.get(baseId(id))?.filter((run) => run.id === id) ?? []);
+    }
+    const condition = `WorkflowId IN (${ids.map((id) => JSON.stringify(id)).join(', ')})`;
+    const found = this.exact.get(condition) ?? this.search(condition);
+    this.exact.set(condition, found);
+    return (await found).filter((run) => ids.includes(run.id));
   }
 
   private searchFamily(base: string): Promise<Run[]> {

@@ -297,18 +297,31 @@ class Survey {
     }
   }
 
-  private async read(id: string, { mayStop, isIndexed }: Lineage): Promise<ListedFamily> {
+  private async read(id: string, lineage: Lineage, isMapped = false): Promise<ListedFamily> {
     const { temporal, cadre, artifacts } = this.client;
+    const { mayStop } = lineage;
     this.visited.add(id);
     const task = { namespace: temporal.options.namespace, cadre, id };
     this.stored.set(id, canDelete(artifacts) ? await readStoredTask(artifacts, task) : NOTHING_STORED);
-    const listed = await this.surveyor.catalog.relatives(id);
-    return {
-      ...(await readFamily(temporal, cadre, id, listed, mayStop)),
-      listed,
-      mayStop,
-      isIndexed: canDelete(artifacts) && (this.thread?.begun.get(id)?.isIndexed ?? isIndexed),
-    };
+    const isIndexed = canDelete(artifacts) && (this.thread?.begun.get(id)?.isIndexed ?? lineage.isIndexed);
+    const listed = await (isMapped ? this.surveyor.catalog.relatives(id) : this.listFamily(id, isIndexed));
+    return { ...(await readFamily(temporal, cadre, id, listed, mayStop)), listed, mayStop, isIndexed };
+  }
+
+  /** Searches by exact ids if an index shows that the task has no forks and is not a batch. */
+  private async listFamily(id: string, isIndexed: boolean): Promise<Run[]> {
+    const { catalog } = this.surveyor;
+    const isTarget = id === this.workflowId;
+    if (isTarget && this.target.threadKey !== undefined) return catalog.runsOf(id);
+    const hasIndex = isTarget ? await this.isIndexedTask(id) : isIndexed;
+    const hasForks = this.entriesOf(id).some(({ kind }) => kind === 'fork');
+    return hasIndex && !hasForks ? catalog.relativesOfTask(id) : catalog.relatives(id);
+  }
+
+  /** The rows of a batch also write an index under its id. */
+  private async isIndexedTask(id: string): Promise<boolean> {
+    if (this.stored.get(id)?.index === undefined) return false;
+    return (await new BatchIndex(this.client).recordsOf(id)).length === 0;
   }
 
   /** Adds a family with its `parts` (rows or turns), its forks and its children. */
@@ -346,7 +359,7 @@ class Survey {
       this.entriesOf(family.id).some((entry) => entry.kind === 'map' && entry.id === id);
     // A task that an agent has started does not end with its parent.
     const mayStop = family.mayStop && (isMapped || family.children.has(id));
-    const child = await this.read(id, { ...family, mayStop });
+    const child = await this.read(id, { ...family, mayStop }, isMapped);
     const owner = parseRowId(family.id)?.batch ?? family.id;
     if ([...child.parents].every((parent) => parent === owner))
       return this.add(child, isMapped ? await this.addBatch(child, family.unfinished.length > 0) : []);
@@ -619,7 +632,7 @@ class Survey {
     const runIds = (await findRuns(this.client.temporal, id).catch(unlessNotFound)) ?? [];
     if (runIds.length === 0 && !this.interrupted) return;
     // The history of a workflow that has started again does not name its earlier runs.
-    const listed = (await this.surveyor.catalog.relatives(id)).map(({ runId }) => runId);
+    const listed = (await this.surveyor.catalog.runsOf(id)).map(({ runId }) => runId);
     for (const runId of new Set([...listed, ...runIds])) this.found.accounts.push({ id, runId });
   }
 
