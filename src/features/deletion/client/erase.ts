@@ -114,7 +114,9 @@ class Erasing {
     let threads = await this.readThreads();
     this.chooseTenants(threads);
     threads = this.select(threads);
-    const memories = await mapConcurrently(this.listMemories(), AT_ONCE, async (memory) => ({
+    const tenants = this.listMemoryTenants();
+    const named = inTenants(this.options.memories ?? [], tenants);
+    const memories = await mapConcurrently(named, AT_ONCE, async (memory) => ({
       ...memory,
       wasEmpty: await isEmptyMemory(client, memory),
     }));
@@ -127,6 +129,7 @@ class Erasing {
     const reason = 'they belong to another tenant, or to none';
     const spared =
       this.spared.size === 0 ? [] : [{ what: 'records', reason, names: [...this.spared] } as const];
+    const unsearched = this.options.tenant === undefined ? describeUnsearched(tenants) : [];
     const others = this.deletions.length === 0 ? await describeOtherTeams(client) : undefined;
     return {
       owner,
@@ -134,7 +137,12 @@ class Erasing {
       memories: memories.filter((memory) => !this.failed.has(formatMemory(memory))),
       otherMemories: await findOtherMemories(client, this.scopes, memories),
       failed: [...this.failed.values()],
-      kept: [...spared, ...(others === undefined ? [] : [{ ...NOT_COVERED, reason: others }]), NOT_COVERED],
+      kept: [
+        ...spared,
+        ...unsearched,
+        ...(others === undefined ? [] : [{ ...NOT_COVERED, reason: others }]),
+        NOT_COVERED,
+      ],
     };
   }
 
@@ -155,10 +163,9 @@ class Erasing {
     for (const one of tenant === undefined ? threads.flatMap(tenantsOf) : [tenant]) this.tenants.add(one);
     if (this.tenants.size === 0) this.tenants.add(undefined);
     if (this.tenants.size === 1 || allTenants) return;
-    const names = [...this.tenants].map((one) => (one === undefined ? 'none' : `"${one}"`)).sort();
     throw new CadreError(
       'InputInvalid',
-      `The threads of ${JSON.stringify(owner)} have several tenants: ${names.join(', ')}. Name one with --tenant, or add --all-tenants (\`tenant\` or \`allTenants\` in code)`,
+      `The threads of ${JSON.stringify(owner)} have several tenants: ${formatTenants([...this.tenants])}. Name one with --tenant, or add --all-tenants (\`tenant\` or \`allTenants\` in code)`,
       { details: { field: 'tenant' } },
     );
   }
@@ -176,10 +183,20 @@ class Erasing {
     });
   }
 
-  private listMemories(): MemoryName[] {
-    const { memories = [], tenant } = this.options;
-    const used = tenant === undefined ? this.scopes.map((scope) => scope.tenant) : [];
-    return inTenants(memories, [...new Set([...this.tenants, ...used])]);
+  /** Returns the tenants in which memories without a `tenant` are searched. Throws InputInvalid if they are unknown. */
+  private listMemoryTenants(): (string | undefined)[] {
+    const { owner, memories = [], tenant, allTenants } = this.options;
+    if (memories.every((memory) => memory.tenant !== undefined)) return [];
+    if (tenant !== undefined) return [tenant];
+    const tenants = [...new Set([...this.tenants, ...this.scopes.map((scope) => scope.tenant)])];
+    // The user's threads may have been deleted or pruned, and nothing else lists the tenants of a memory.
+    if (allTenants && tenants.every((one) => one === undefined))
+      throw new CadreError(
+        'InputInvalid',
+        `The memories of ${JSON.stringify(owner)} cannot be found in all tenants, because no thread of this owner names a tenant. Nothing was deleted. Replace --all-tenants by --tenant NAME (\`allTenants\` and \`tenant\` in code), or omit it for memories without a tenant`,
+        { details: { field: 'tenant' } },
+      );
+    return tenants;
   }
 
   private async deleteMemories(memories: readonly MemoryName[]): Promise<void> {
@@ -229,6 +246,18 @@ class Erasing {
       return undefined;
     }
   }
+}
+
+function formatTenants(tenants: readonly (string | undefined)[]): string {
+  const names = tenants.map((one) => (one === undefined ? 'none' : `"${one}"`));
+  return names.sort().join(', ');
+}
+
+/** Names the tenants that were inferred from threads. The user may have memories in others. */
+function describeUnsearched(searched: readonly (string | undefined)[]): KeptData[] {
+  if (searched.length === 0) return [];
+  const reason = `memories in other tenants were not searched (searched tenants: ${formatTenants(searched)})`;
+  return [{ what: 'records', reason, names: [] }];
 }
 
 /** Returns none for a thread that goes in any case: its deletion has begun, or only the index has it. */

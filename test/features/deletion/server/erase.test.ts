@@ -348,6 +348,35 @@ test('a preview lists a named memory, and deletes nothing', async () => {
   expect(await erase('pia', { memories: [memory] })).toMatchObject(listed);
 });
 
+test('an erasure refuses to search all tenants if no thread names one, and reports those that it searched', async () => {
+  await client.knowledge
+    .per('user.id', 'una', { tenant: 'a' })
+    .change((all) => all.set('facts').add('FACT-una'));
+  await chat('una').append(said('UNA-CHAT'));
+  const memories = [{ field: 'user.id', id: 'una' }];
+  const refused = { type: 'InputInvalid', message: expect.stringContaining('--tenant NAME') };
+  await expect(erase('una', { memories, allTenants: true })).rejects.toMatchObject(refused);
+
+  const { threads, kept } = await erase('una', { memories });
+  expect(threads).toMatchObject([{ id: 'una/one' }]);
+  expect(kept[0]?.reason).toContain('searched tenants: none');
+  await expect(erase('una', { memories, allTenants: true })).rejects.toMatchObject(refused);
+  expect((await erase('una', { memories, tenant: 'a' })).memories).toMatchObject([{ wasEmpty: false }]);
+});
+
+test('the restore procedure ends and deletes an open turn that its thread has lost', async () => {
+  const backup = new Map(store.contents);
+  const turn = await leaveAtApproval(chat('rita'), 'refund RITA-LOST');
+  store.contents.clear();
+  for (const [name, content] of backup) store.contents.set(name, content);
+
+  await expect(client.delete(turn, { ledger })).rejects.toThrow('has not ended');
+  await client.task(turn).cancel();
+  await until(async () => (await describeRun(client.temporal, turn))?.endedAt !== undefined, 100_000);
+  await client.delete(turn, { ledger });
+  await until(async () => (await find('RITA-')).length === 0, 100_000);
+});
+
 test('an owner in two tenants must be named, and only named memories go', async () => {
   const context = { user: { id: 'kim' }, org: 7 };
   const remember = (field: string, id: string | number, tenant: string) =>
@@ -405,7 +434,8 @@ test("an erasure spares a thread that another owner has won, and reads no other 
   const pages = await Promise.all(list.mock.results.map(({ value }) => value));
   expect(JSON.stringify(pages)).not.toContain(other);
   expect(JSON.stringify(list.mock.calls)).not.toContain('StartTime');
-  expect(list.mock.calls.every(([{ query }]) => query?.includes('WorkflowId = '))).toBe(true);
+  expect(JSON.stringify(list.mock.calls)).not.toContain('STARTS_WITH');
+  expect(list.mock.calls.every(([{ query }]) => query?.includes('WorkflowId IN '))).toBe(true);
   expect(await winner.messages()).toHaveLength(1);
   expect(await client.threads({ owner: 'max' })).toHaveLength(2);
   expect(await erase('lee')).toMatchObject({ threads: [], failed: [] });
