@@ -129,7 +129,7 @@ test.each([
       const answer = await recordOf(name, reply, true, tools);
       await cassette.close();
       process.env[variable] = address;
-      return answer;
+      return { ...answer, returned: withoutHeaders(answer.returned) };
     };
     const recorded = await through('record');
     expect(model.calls).toHaveLength(1);
