@@ -2,8 +2,9 @@
  * Keeps the records of unfinished conversations in memory, so that a worker which continues one reads only the new
  * records. Records never change. A journal checks its first entry in the store before it uses the others.
  */
+import { scaleToHeap } from '../util/scale-to-heap';
 
-const MAXIMUM_BYTES = 64 * 1024 * 1024;
+const MAXIMUM_BYTES = scaleToHeap(64 * 1024 * 1024);
 /** Time in ms after which a conversation is dropped. Deleted data must not stay in memory. */
 const KEPT_FOR = 10 * 60 * 1000;
 /** Approximate memory that a record needs in addition to its content. */

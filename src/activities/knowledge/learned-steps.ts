@@ -9,13 +9,14 @@ import type { ArtifactStore } from '../../storage/artifact-store';
 import { usesEarlierLayout } from '../../storage/owner-folder';
 import { load, store } from '../../storage/stored-values';
 import { mapConcurrently } from '../../util/map-concurrently';
+import { scaleToHeap } from '../../util/scale-to-heap';
 
 export const READS_AT_ONCE = 16;
 /** The steps that a step lists, and the changes in a chunk. A cold read needs one round trip for each such block. */
 const BLOCK = 16;
 /** A longer list is an artifact, which all steps of a parallel round share. */
 export const LIST_INLINE_BYTES = 4096;
-const CACHE_MAXIMUM_BYTES = 64 * 1024 * 1024;
+const CACHE_MAXIMUM_BYTES = scaleToHeap(64 * 1024 * 1024);
 
 /** The artifacts that this process has read or written last, by task and hash. */
 const cache = new Map<string, { readonly value: unknown; readonly bytes: number }>();

@@ -1,10 +1,11 @@
 /** Keeps suspended functions between passes. Replaying each pass from the start would take quadratic time. */
 import { randomUUID } from 'node:crypto';
 import { CadreError } from '../../core/failures';
+import { scaleToHeap } from '../../util/scale-to-heap';
 import type { TaskFunction } from './task-function';
 
 const FUNCTIONS = 1000;
-const BYTES_MAXIMUM = 128 * 1024 * 1024;
+const BYTES_MAXIMUM = scaleToHeap(128 * 1024 * 1024);
 
 export class FunctionCache {
   /** The oldest entry comes first. */
