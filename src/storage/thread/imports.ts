@@ -5,6 +5,7 @@
  * 2. Any client that finds this claim last finishes the import before it reads or claims. All write the same entries.
  */
 import { randomUUID } from 'node:crypto';
+import { toDeniedFailure } from '../../core/store-outage';
 import type { ThreadMessage } from '../../core/thread/message';
 import type { EndedTurn, Exchange, HistoryBlock, SentText, ThreadState } from '../../core/thread/records';
 import { mapConcurrently } from '../../util/map-concurrently';
@@ -46,7 +47,12 @@ export class Imports {
   }
 
   async discard(id: string): Promise<void> {
-    await this.artifacts.removeRecord?.(this.nameOf(id));
+    try {
+      await this.artifacts.removeRecord?.(this.nameOf(id));
+    } catch (error) {
+      // Only deletions need the right to delete in a thread's folder. The record then stays until the thread is deleted.
+      if (toDeniedFailure(error) === undefined) throw error;
+    }
   }
 
   /** Writes the entries that the claim's import still lacks. Does nothing for other claims. */
