@@ -1,4 +1,4 @@
-import { findVersionProblem } from '../util/peer-version';
+import { findVersionProblem, formatInstall } from '../util/peer-version';
 
 /**
  * Returns the module that `load` imports, or the command to install it if it is missing or unsupported.
@@ -18,6 +18,10 @@ export async function optionalPackage<Module>(
   } catch (error) {
     const code = (error as NodeJS.ErrnoException | undefined)?.code;
     if (code !== 'MODULE_NOT_FOUND' && code !== 'ERR_MODULE_NOT_FOUND') throw error;
-    return { kind: 'skipped', problem: `requires the package ${name}: npm install ${name}`, passing: true };
+    return {
+      kind: 'skipped',
+      problem: `requires the package ${name}: ${formatInstall(name)}`,
+      passing: true,
+    };
   }
 }

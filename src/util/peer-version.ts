@@ -42,7 +42,13 @@ export function findVersionProblem(name: string): string | undefined {
   const { version } =
     requireManifest(name) ?? findManifest(name, __dirname) ?? findManifest(name, process.cwd()) ?? {};
   if (version === undefined || isInRange(version, range)) return undefined;
-  return `requires version ${range} of the package ${name}, found ${version}: npm install "${name}@${range}"`;
+  return `requires version ${range} of the package ${name}, found ${version}: ${formatInstall(name)}`;
+}
+
+/** Returns the command that installs a supported version of a package. */
+export function formatInstall(name: string): string {
+  const range = PEER_RANGES[name];
+  return range === undefined ? `npm install ${name}` : `npm install "${name}@${range}"`;
 }
 
 function isInRange(version: string, range: Range): boolean {

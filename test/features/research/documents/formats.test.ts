@@ -165,7 +165,7 @@ describe('a package that is not installed', () => {
     const missing = () => Promise.reject(Object.assign(new Error('Cannot find it'), { code }));
     expect(await optionalPackage('unpdf', missing)).toEqual({
       kind: 'skipped',
-      problem: 'requires the package unpdf: npm install unpdf',
+      problem: 'requires the package unpdf: npm install "unpdf@^1.7.0"',
       passing: true,
     });
   });
