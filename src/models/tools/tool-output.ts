@@ -2,17 +2,22 @@
 import { failureInfo } from '../../core/failure-info';
 import { CadreError } from '../../core/failures';
 import { valueAt } from '../../core/json';
+import { RESULT_TOO_DEEP, isResultTooDeep } from '../../core/tool-result-depth';
 import { asJson } from '../prompt-functions';
 import type { AiTool, ModelOutput, RecordedOutput } from './tool-types';
 
 /** Marks a tool with `run`. Its result must be JSON, while the AI SDK converts that of its own tools. */
 export const RETURNS_JSON = Symbol.for('cadre.returnsJson');
 
-/** Does not throw the errors of `toModelOutput`: the tool has run, so it needs its record. */
+/**
+ * Throws if the result is nested too deeply. Does not throw the errors of `toModelOutput`: the tool has run, so it
+ * needs its record.
+ */
 export async function recordOutput(
   tool: AiTool,
   call: { readonly toolCallId: string; readonly input: unknown; readonly output: unknown },
 ): Promise<RecordedOutput> {
+  if (isResultTooDeep(call.output)) throw new Error(RESULT_TOO_DEEP);
   if (RETURNS_JSON in tool) return { output: call.output ?? null };
   const { output, isExact } = copyOutput(call.output);
   if (tool.toModelOutput === undefined) return { output };

@@ -4,6 +4,7 @@ import { isRecord, parseJson, valueAt } from '../../../core/json';
 import { omitUndefined } from '../../../core/omit-undefined';
 import type { StoredFile } from '../../../core/stored-file';
 import type { SentText } from '../../../core/thread/records';
+import { RESULT_TOO_DEEP, isResultTooDeep } from '../../../core/tool-result-depth';
 import { type ChatFiles, type FileAddress, parseFilePath } from './file-route';
 import { type PageContent, readPageContent } from './page-content';
 import { type BodyLimits, readBody } from './read-body';
@@ -97,7 +98,7 @@ function parsePost(body: Fields, last: unknown, files: ChatFiles | undefined): C
   }
   const chatId = checkId(body['id'], '`id`');
   const id = checkId(last['id'], "the message's `id`");
-  const parts = last['parts'].filter(isRecord).map(failIfTooLarge);
+  const parts = last['parts'].filter(isRecord).map(failIfTooLarge).map(failIfTooDeep);
   if (body['trigger'] === 'reconnect') {
     const showsWait = valueAt(last, ['metadata', 'waitsForOperator']) === true;
     return { chatId, type: 'reconnect', turn: id, parts, showsWait };
@@ -141,7 +142,10 @@ function parseCheck({ id, sent, isLast }: Fields): ChatRequest {
     return { ...common, type: 'jobApproval', approval: readApprovalResponse(approval) };
   if (!Array.isArray(parts))
     return { ...common, type: 'sentMessage', id: checkId(message, '`sent.message`') };
-  return { ...common, ...readContinuation(checkId(answer, '`sent.answer`'), parts.filter(isRecord)) };
+  return {
+    ...common,
+    ...readContinuation(checkId(answer, '`sent.answer`'), parts.filter(isRecord).map(failIfTooDeep)),
+  };
 }
 
 /** Turns the result of a browser tool into an error if {@link readBody} has dropped it. */
@@ -150,6 +154,12 @@ function failIfTooLarge(part: Fields): Fields {
   return typeof omittedBytes === 'number' && providerExecuted !== true
     ? { ...part, ...makeSizeError(omittedBytes) }
     : part;
+}
+
+/** Turns the result of a browser tool into an error if it is nested too deeply, so that the turn continues. */
+function failIfTooDeep(part: Fields): Fields {
+  if (part['state'] !== 'output-available' || !isResultTooDeep(part['output'])) return part;
+  return { ...part, state: 'output-error', output: undefined, errorText: RESULT_TOO_DEEP };
 }
 
 function chatIdOf(url: string): string {
