@@ -1,4 +1,5 @@
 import { orLostServer } from '../client/connection/lost-server';
+import { ServerError } from '../client/connection/server-error';
 import { TaskFailedError, readRecordedMessage } from '../client/task/task-failed-error';
 import { type Shortfall, readShortfall } from '../core/budget/account';
 import { type FailureType, fixFor, isCadreError } from '../core/failures';
@@ -59,6 +60,7 @@ export function reportError(
   };
   const fix =
     advise?.({ ...names, type: cause.type ?? type }) ??
+    (error instanceof ServerError ? error.fix : undefined) ??
     fixFor(cause.type ?? type, names) ??
     fixFor(type, names);
   output.line(`${output.paint('red', '✗')} ${displayMessage(message)}`);

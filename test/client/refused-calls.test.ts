@@ -3,8 +3,10 @@
 import { type AddressInfo } from 'node:net';
 import { type Http2Server, createServer } from 'node:http2';
 import { setTimeout as delay } from 'node:timers/promises';
+import { google, temporal } from '@temporalio/proto';
 import { connect } from '../../src/client/connection/connection';
 import { GRPC_STATUS, hasStatus } from '../../src/client/connection/grpc-status';
+import { orLostServer } from '../../src/client/connection/lost-server';
 import { longTest } from '../support/long';
 
 const UNAVAILABLE = 14;
@@ -43,6 +45,54 @@ test.each([GRPC_STATUS.unauthenticated, GRPC_STATUS.permissionDenied])(
     });
   },
 );
+
+test.each([GRPC_STATUS.unauthenticated, GRPC_STATUS.permissionDenied])(
+  'a request that is rejected with status %s after connecting is AccessDenied, and keeps its status',
+  async (status) => {
+    const client = await open();
+    statuses = [status];
+    const error = await client.workflow.getHandle('one').describe().catch(orLostServer);
+    await client.connection.close();
+    expect(error).toMatchObject({ type: 'AccessDenied', retryable: true, cause: { code: status } });
+  },
+);
+
+describe('a status "resource exhausted"', () => {
+  const { ResourceExhaustedCause: Cause } = temporal.api.enums.v1;
+  const refusal = (details: string, cause?: temporal.api.enums.v1.ResourceExhaustedCause): Error => {
+    const value = temporal.api.errordetails.v1.ResourceExhaustedFailure.encode({
+      cause: cause ?? null,
+    }).finish();
+    const type_url = 'type.googleapis.com/temporal.api.errordetails.v1.ResourceExhaustedFailure';
+    const status = google.rpc.Status.encode({ details: [{ type_url, value }] }).finish();
+    const metadata = { get: () => (cause === undefined ? [] : [status]) };
+    return Object.assign(new Error(details), { code: GRPC_STATUS.resourceExhausted, details, metadata });
+  };
+
+  test.each([Cause.RESOURCE_EXHAUSTED_CAUSE_APS_LIMIT, undefined])(
+    'with the cause %s is a limit',
+    (cause) => {
+      expect(orLostServer(refusal('Any text', cause))).toMatchObject({
+        type: 'ServerUnreachable',
+        fix: expect.stringContaining('raise the limits') as string,
+      });
+    },
+  );
+
+  test('is no limit of the server for a busy workflow or a large message', () => {
+    const busy = refusal('Busy', Cause.RESOURCE_EXHAUSTED_CAUSE_BUSY_WORKFLOW);
+    for (const error of [busy, refusal('grpc: received message larger than max (5 vs. 4)')])
+      expect(orLostServer(error)).toBe(error);
+  });
+});
+
+test('an unusable client certificate is named, with its settings', async () => {
+  const tls = { clientCertPair: { crt: Buffer.from('no'), key: Buffer.from('no') } };
+  await expect(connect({ address, namespace: 'default', configured: true, tls }, 200)).rejects.toMatchObject({
+    type: 'ServerUnreachable',
+    fix: expect.stringContaining('TEMPORAL_TLS_CLIENT_CERT_PATH') as string,
+  });
+});
 
 test('closing a client ends a call that is being retried', async () => {
   const client = await open();

@@ -6,9 +6,11 @@ import {
   makeGrpcRetryInterceptor,
 } from '@temporalio/client';
 import { CadreError } from '../../core/failures';
-import { GRPC_STATUS, hasStatus } from './grpc-status';
+import { GRPC_STATUS } from './grpc-status';
+import { isRejected, orLostServer } from './lost-server';
 import { LOOPBACK, type ProxyConnection, proxyTo } from './proxy';
-import { isLimitStatus, startsWithFallback } from './server-limits';
+import { ServerError } from './server-error';
+import { isLimitStatus, isOverLimit, startsWithFallback } from './server-limits';
 import { type TemporalConfig, readTemporalConfig } from './temporal-config';
 import { omitUndefined } from '../../core/omit-undefined';
 import type { TemporalExtensions, TemporalPlugin } from '../../storage/temporal-extensions';
@@ -103,32 +105,74 @@ export function findConnectionSettings(client: Client): ResolvedConnection {
  * AccessDenied if the server rejects the credentials.
  */
 export async function connect(to: ResolvedConnection, timeout = 5000): Promise<Client> {
-  const { address, namespace, tls, apiKey, metadata, plugins } = to;
   let connection: Connection | undefined;
   try {
     connection = Connection.lazy({
-      address,
+      ...toConnectionOptions(to),
       connectTimeout: timeout,
       interceptors: [repeatFailedCalls, endClosedCalls],
-      ...omitUndefined({ tls, apiKey, metadata, plugins }),
-      channelArgs: {
-        'grpc.max_receive_message_length': RECEIVED_MAXIMUM_BYTES,
-        // A proxy cannot reach the ports of this machine.
-        ...(LOOPBACK.test(address) ? { 'grpc.enable_http_proxy': 0 } : {}),
-      },
     });
     await connection.ensureConnected();
     connectionSettings.set(connection.options, to);
-    return new Client({ connection, namespace });
+    return new Client({ connection, namespace: to.namespace });
   } catch (cause) {
     // Without this, the channel would keep trying to connect.
     await connection?.close();
-    if (hasStatus(cause, GRPC_STATUS.unauthenticated) || hasStatus(cause, GRPC_STATUS.permissionDenied)) {
-      throw new CadreError('AccessDenied', `The Temporal server at ${address} rejects the credentials`, {
-        cause,
-      });
-    }
-    throw new CadreError('ServerUnreachable', `No Temporal server answers at ${address}`, { cause });
+    throw await explainFailure(to, cause);
+  }
+}
+
+function toConnectionOptions({
+  address,
+  tls,
+  apiKey,
+  metadata,
+  plugins,
+}: ResolvedConnection): ConnectionOptions {
+  return {
+    address,
+    ...omitUndefined({ tls, apiKey, metadata, plugins }),
+    channelArgs: {
+      'grpc.max_receive_message_length': RECEIVED_MAXIMUM_BYTES,
+      // A proxy cannot reach the ports of this machine.
+      ...(LOOPBACK.test(address) ? { 'grpc.enable_http_proxy': 0 } : {}),
+    },
+  };
+}
+
+async function explainFailure(to: ResolvedConnection, cause: unknown): Promise<unknown> {
+  const { address } = to;
+  if (isRejected(cause))
+    return new CadreError('AccessDenied', `The Temporal server at ${address} rejects the credentials`, {
+      cause,
+    });
+  if (isOverLimit(cause)) return orLostServer(cause);
+  const message = `No Temporal server answers at ${address}`;
+  const problem = to.tls ? await findTlsProblem(to) : undefined;
+  if (problem === undefined) return new CadreError('ServerUnreachable', message, { cause });
+  return new ServerError('ServerUnreachable', `${message}, because TLS failed: ${problem}`, {
+    cause,
+    fix: TLS_FIX,
+  });
+}
+
+const TLS_FIX =
+  "Check the client certificate (TEMPORAL_TLS_CLIENT_CERT_PATH, TEMPORAL_TLS_CLIENT_KEY_PATH) and the server's CA and name (TEMPORAL_TLS_SERVER_CA_CERT_PATH, TEMPORAL_TLS_SERVER_NAME). For a server without TLS, set TEMPORAL_TLS=false.";
+/** Time limit in ms for the call that finds the problem. */
+const PROBE_TIME_LIMIT = 2000;
+
+/** Waiting for a connection only reports its deadline. A call without retries reports why the handshake has failed. */
+async function findTlsProblem(to: ResolvedConnection): Promise<string | undefined> {
+  let probe: Connection | undefined;
+  try {
+    const opened = (probe = Connection.lazy({ ...toConnectionOptions(to), interceptors: [] }));
+    await opened.withDeadline(Date.now() + PROBE_TIME_LIMIT, () => opened.workflowService.getSystemInfo({}));
+    return undefined;
+  } catch (error) {
+    const reason = error instanceof Error ? error.message : String(error);
+    return /certificate|\b(SSL|TLS|PEM)\b/i.test(reason) ? reason.replace(/\s+/g, ' ').trim() : undefined;
+  } finally {
+    await probe?.close();
   }
 }
 

@@ -1,22 +1,50 @@
-/** If the Temporal server does not answer, replaces the SDK's error with ServerUnreachable. */
-import { CadreError, isCadreError } from '../../core/failures';
+/** Classifies the errors of requests to Temporal: a lost server, a limit, or rejected credentials. */
+import { isCadreError } from '../../core/failures';
 import { GRPC_STATUS, hasStatus } from './grpc-status';
+import { ServerError } from './server-error';
 import { isOverLimit } from './server-limits';
 import { decodingError } from '../extensions/unreadable-payload';
 
+const LIMIT_FIX = 'Send fewer requests at once, or raise the limits of the namespace.';
+/** The errors of a worker's native code have no `code`. Their text has the status, by name or by description. */
+const NATIVE_ERRORS: readonly string[] = ['TransportError', 'UnexpectedError'];
+const NATIVE_REJECTION =
+  /\b(code|status): '?(Unauthenticated|PermissionDenied|The request does not have valid authentication|The caller does not have permission)/;
+
 /**
- * Returns ServerUnreachable if `error` means that no server answers or accepts the request, the typed error for a payload that cannot be
- * decoded, and `error` otherwise.
+ * Returns ServerUnreachable if `error` means that no server answers or that it is at a limit, AccessDenied if it
+ * rejects the credentials, the typed error for a payload that cannot be decoded, and `error` otherwise.
  */
 export function orLostServer(error: unknown): unknown {
   if (isCadreError(error)) return error;
-  if (!isLost(error) && !isOverLimit(error)) return decodingError(error) ?? error;
-  const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error;
+  const cause = unwrap(error);
   const reason = cause instanceof Error ? cause.message : String(cause);
-  const message = isLost(error)
-    ? `Lost the Temporal server: ${reason}`
-    : `The Temporal server is at a limit: ${reason}. Try again, or raise \`frontend.namespaceCount\` or the server's rate limit`;
-  return new CadreError('ServerUnreachable', message, { cause: error });
+  if (isLost(error))
+    return new ServerError('ServerUnreachable', `Lost the Temporal server: ${reason}`, { cause: error });
+  if (isOverLimit(error)) {
+    const message = `The Temporal server is at a limit: ${reason}. Try again, or raise \`frontend.namespaceCount\` or the server's rate limit`;
+    return new ServerError('ServerUnreachable', message, { cause: error, fix: LIMIT_FIX });
+  }
+  // The cause is gRPC's error, as in the SDK's own error, so that `error.cause.code` is the status.
+  if (isRejected(error))
+    return new ServerError('AccessDenied', `The Temporal server rejects the credentials: ${reason}`, {
+      cause,
+    });
+  return decodingError(error) ?? error;
+}
+
+/** The SDK wraps some errors of gRPC. */
+function unwrap(error: unknown): unknown {
+  return error instanceof Error && error.cause instanceof Error ? error.cause : error;
+}
+
+/** Returns true if the server has rejected the key or the certificate, or if they lack a permission. */
+export function isRejected(error: unknown): boolean {
+  const cause = unwrap(error);
+  if (!(error instanceof Error) || !(cause instanceof Error)) return false;
+  if (NATIVE_ERRORS.includes(error.name)) return NATIVE_REJECTION.test(`${error.message} ${cause.message}`);
+  const statuses = [GRPC_STATUS.unauthenticated, GRPC_STATUS.permissionDenied];
+  return 'metadata' in cause && statuses.some((status) => hasStatus(error, status));
 }
 
 function isLost(error: unknown): boolean {

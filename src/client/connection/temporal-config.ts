@@ -120,11 +120,19 @@ function readTls(inFile: unknown, environment: Environment): ConnectionOptions['
   if (settings['disabled'] === true) return false;
   const ca = readData(settings, 'server_ca_cert');
   const [crt, key] = [readData(settings, 'client_cert'), readData(settings, 'client_key')];
+  if (crt !== undefined && key === undefined) throw incompletePair('certificate', 'key');
+  if (crt === undefined && key !== undefined) throw incompletePair('key', 'cert');
   const name = textOf(settings['server_name']);
   return {
     ...omitUndefined({ serverNameOverride: name, serverRootCACertificate: ca }),
     ...(crt === undefined || key === undefined ? {} : { clientCertPair: { crt, key } }),
   };
+}
+
+function incompletePair(given: string, missing: 'cert' | 'key'): Error {
+  return new Error(
+    `Expected a client certificate and its key, got only the ${given}. Set TEMPORAL_TLS_CLIENT_${missing.toUpperCase()}_PATH or the profile's client_${missing}_path, or remove the ${given}`,
+  );
 }
 
 /** Returns the data in `NAME_data`, or the content of the file in `NAME_path`. */

@@ -68,6 +68,14 @@ test('a file together with its content is rejected', () => {
   );
 });
 
+test.each([
+  ['CERT', 'KEY'],
+  ['KEY', 'CERT'],
+])('a client %s without its %s is rejected', (given, missing) => {
+  const environment = { [`TEMPORAL_TLS_CLIENT_${given}_DATA`]: 'a', TEMPORAL_CONFIG_FILE: 'none' };
+  expect(() => readTemporalConfig(undefined, environment)).toThrow(`Set TEMPORAL_TLS_CLIENT_${missing}_PATH`);
+});
+
 describe('a file of environment variables', () => {
   const read = (variables: Record<string, string>, file = FILE): unknown =>
     readTemporalConfig(undefined, {
