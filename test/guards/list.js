@@ -260,6 +260,33 @@ const ERASURE = [
     },
   },
   {
+    title: 'an age in months is not read as minutes',
+    file: 'src/core/when.ts',
+    text: 'if (AMBIGUOUS_UNIT.test(text))',
+    replacement: 'if (false)',
+    test: { file: 'test/core/when.test.ts', title: 'the unit M is refused in any spelling' },
+  },
+  {
+    title: 'an erasure does not claim tenants that it cannot search',
+    file: 'src/features/deletion/client/erase.ts',
+    text: 'if (allTenants && tenants.every((one) => one === undefined))',
+    replacement: 'if (false)',
+    test: {
+      file: 'test/features/deletion/server/erase.test.ts',
+      title: 'an erasure refuses to search all tenants if no thread names one, and reports those that it searched',
+    },
+  },
+  {
+    title: 'a deletion finds all resumes and forks of a chain with gaps',
+    file: 'src/features/deletion/client/catalog.ts',
+    text: 'return isAlone ? runs : this.relatives(id);',
+    replacement: 'return runs;',
+    test: {
+      file: 'test/features/deletion/catalog.test.ts',
+      title: 'expired resumes and forks do not hide the later ones',
+    },
+  },
+  {
     title: 'the preview of an erasure deletes no memory',
     file: 'src/features/deletion/client/erase.ts',
     text: 'if (this.options.preview) return;',
