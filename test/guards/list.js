@@ -311,6 +311,16 @@ const ERASURE = [
 /** @type {Guard[]} */
 const EFFECTS = [
   {
+    title: 'a team never adopts the batch of another team',
+    file: 'src/features/batch/client/batch-index.ts',
+    text: 'known?.cadre === this.client.cadre ? known : undefined',
+    replacement: 'known',
+    test: {
+      file: 'test/features/batch/server/batch-update.test.ts',
+      title: 'only its own team continues a batch with the default id of 0.4.0',
+    },
+  },
+  {
     title: 'a delegate that remembers forgets an undone turn',
     file: 'src/features/thread/worker/delegate-histories.ts',
     text: 'if (undone.includes(link.turn)) ',
