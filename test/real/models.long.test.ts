@@ -34,7 +34,7 @@ describe.each(listTargets())('$name', ({ model, isLocal, start, rewrite }) => {
   }
 
   /** Checks that Cadre has counted the answered calls of `tasks` exactly as the server has. */
-  async function expectSameTokens(...tasks: TaskHandle[]): Promise<void> {
+  async function expectSameTokens(...tasks: TaskHandle<unknown>[]): Promise<void> {
     const costs = await Promise.all(tasks.map(async (task) => (await task.cost()).total));
     const answered = proxy.calls.filter(({ status }) => status === 200);
     const reported = answered.map(({ events }) => countTokens(events));
@@ -154,7 +154,7 @@ describe.each(listTargets())('$name', ({ model, isLocal, start, rewrite }) => {
       const thread = client.thread('long', { agent: 'talker' });
       // The sentence has five tokens, so five turns exceed the window.
       const padding = 'The sky is blue. '.repeat(Math.ceil(CONTEXT_WINDOW / 25)).trim();
-      const turns: TaskHandle[] = [];
+      const turns: TaskHandle<unknown>[] = [];
       for (const country of ['France', 'Italy', 'Spain', 'Japan', 'Egypt', 'Peru']) {
         const turn = await thread.send(`${padding} What is the capital of ${country}?`);
         turns.push(turn);
@@ -217,14 +217,14 @@ function countWords({ request }: ModelCall): number {
   );
 }
 
-async function readFirstText(task: TaskHandle): Promise<string> {
+async function readFirstText(task: TaskHandle<unknown>): Promise<string> {
   for await (const part of task.parts())
     if (part.type === 'text' && part.text.trim() !== '') return part.text;
   throw new Error(`The task has ended without streaming text: ${JSON.stringify(await task.result())}`);
 }
 
 /** Returns the streamed text that no `reset` has discarded. */
-async function readShownText(task: TaskHandle): Promise<string> {
+async function readShownText(task: TaskHandle<unknown>): Promise<string> {
   let shown: { readonly block: string; readonly text: string }[] = [];
   for await (const part of task.parts()) {
     if (part.type === 'text') shown.push(part);

@@ -179,7 +179,9 @@ describe.each([6, 7] as const)('AI SDK %i', (version) => {
       }
     }
     const prepareCall = (call: any) => ({ ...call, instructions: `${call.instructions} Be kind.` });
-    const agent = Object.freeze(new Brief({ ...settings, instructions: 'Help.', prepareCall }));
+    const agent = Object.freeze(
+      Reflect.construct(Brief, [{ ...settings, instructions: 'Help.', prepareCall }]),
+    );
     expect(await run({ agent, rights: ASKS })).toMatch(/^Help\. Be kind\. Be brief\.\n/);
   });
 
