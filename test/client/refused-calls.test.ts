@@ -6,7 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { google, temporal } from '@temporalio/proto';
 import { connect } from '../../src/client/connection/connection';
 import { GRPC_STATUS, hasStatus } from '../../src/client/connection/grpc-status';
-import { orLostServer } from '../../src/client/connection/lost-server';
+import { explainTransportError, orLostServer } from '../../src/client/connection/lost-server';
 import { longTest } from '../support/long';
 
 const UNAVAILABLE = 14;
@@ -92,6 +92,15 @@ test('an unusable client certificate is named, with its settings', async () => {
     type: 'ServerUnreachable',
     fix: expect.stringContaining('TEMPORAL_TLS_CLIENT_CERT_PATH') as string,
   });
+});
+
+test("a worker's failed poll is AccessDenied only if the server rejects the credentials", async () => {
+  const client = await open();
+  const failed = Object.assign(new Error('Jwt is expired'), { name: 'TransportError' });
+  expect(await explainTransportError(failed, client)).toBe(failed);
+  statuses = [GRPC_STATUS.unauthenticated];
+  expect(await explainTransportError(failed, client)).toMatchObject({ type: 'AccessDenied' });
+  await client.connection.close();
 });
 
 test('closing a client ends a call that is being retried', async () => {

@@ -1,6 +1,7 @@
 import { setFlagsFromString } from 'node:v8';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { NativeConnection } from '@temporalio/worker';
+import { explainTransportError } from '../../client/connection/lost-server';
 import { CadreError } from '../../core/failures';
 import { MAIN, taskQueue } from '../../core/names';
 import { ROLES, type Role } from '../../core/roles';
@@ -139,6 +140,8 @@ export async function openWorker<Result>(
     );
     warnOfOtherBuilds(await livePollers(temporal, taskQueue(cadre)), taskQueue(cadre), output);
     return await run({ worker, at, temporal });
+  } catch (error) {
+    throw await explainTransportError(error, temporal);
   } finally {
     await connection.close();
     await temporal.connection.close();

@@ -1,4 +1,5 @@
 /** Classifies the errors of requests to Temporal: a lost server, a limit, or rejected credentials. */
+import type { Client } from '@temporalio/client';
 import { isCadreError } from '../../core/failures';
 import { GRPC_STATUS, hasStatus } from './grpc-status';
 import { ServerError } from './server-error';
@@ -45,6 +46,22 @@ export function isRejected(error: unknown): boolean {
   if (NATIVE_ERRORS.includes(error.name)) return NATIVE_REJECTION.test(`${error.message} ${cause.message}`);
   const statuses = [GRPC_STATUS.unauthenticated, GRPC_STATUS.permissionDenied];
   return 'metadata' in cause && statuses.some((status) => hasStatus(error, status));
+}
+
+/** Time limit in ms for the request of {@link explainTransportError}. */
+const CHECK_TIME_LIMIT = 2000;
+
+/** A worker's failed poll has no status. Returns AccessDenied if the server also rejects `client`, otherwise `error`. */
+export async function explainTransportError(error: unknown, client: Client): Promise<unknown> {
+  if (!(error instanceof Error) || error.name !== 'TransportError') return error;
+  const { namespace } = client.options;
+  const describe = (): Promise<unknown> => client.workflowService.describeNamespace({ namespace });
+  try {
+    await client.withDeadline(Date.now() + CHECK_TIME_LIMIT, describe);
+    return error;
+  } catch (refusal) {
+    return isRejected(refusal) ? orLostServer(refusal) : error;
+  }
 }
 
 function isLost(error: unknown): boolean {
