@@ -10,14 +10,14 @@ import type { AiTool, ModelOutput, RecordedOutput } from './tool-types';
 export const RETURNS_JSON = Symbol.for('cadre.returnsJson');
 
 /**
- * Throws if the result is nested too deeply. Does not throw the errors of `toModelOutput`: the tool has run, so it
- * needs its record.
+ * Never throws for a result that is nested too deeply, or for an error of `toModelOutput`. The tool has run, so it
+ * needs its record. If its step failed, even a task that completes would undo the call.
  */
 export async function recordOutput(
   tool: AiTool,
   call: { readonly toolCallId: string; readonly input: unknown; readonly output: unknown },
 ): Promise<RecordedOutput> {
-  if (isResultTooDeep(call.output)) throw new Error(RESULT_TOO_DEEP);
+  if (isResultTooDeep(call.output)) return { error: RESULT_TOO_DEEP };
   if (RETURNS_JSON in tool) return { output: call.output ?? null };
   const { output, isExact } = copyOutput(call.output);
   if (tool.toModelOutput === undefined) return { output };

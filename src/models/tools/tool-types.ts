@@ -77,6 +77,8 @@ export type ModelOutput = Awaited<ReturnType<NonNullable<AiTool['toModelOutput']
 
 export interface RecordedOutput {
   readonly output?: unknown;
+  /** Message of the error that the tool threw, or the reason why its result was refused. */
+  readonly error?: string;
   /** The result of the tool's `toModelOutput`. Records of earlier releases have none. */
   readonly modelOutput?: ModelOutput;
   /** The message of its error, if `output` differs from the value that it needs. */
@@ -109,8 +111,6 @@ export type ToolStepOutput = RecordedOutput &
 
 /** Record of a tool call. */
 export interface Ran extends SourceField, RecordedOutput {
-  /** Message of the error that the tool threw. */
-  readonly error?: string;
   /** Message for the model if a person refused the call. */
   readonly refusal?: string;
   /** Present if the call may run, and does so as a step. */
