@@ -3,6 +3,7 @@
 import { type AddressInfo } from 'node:net';
 import { type Http2Server, createServer } from 'node:http2';
 import { setTimeout as delay } from 'node:timers/promises';
+import { ServiceError } from '@temporalio/client';
 import { google, temporal } from '@temporalio/proto';
 import { connect } from '../../src/client/connection/connection';
 import { GRPC_STATUS, hasStatus } from '../../src/client/connection/grpc-status';
@@ -54,6 +55,7 @@ test.each([GRPC_STATUS.unauthenticated, GRPC_STATUS.permissionDenied])(
     const error = await client.workflow.getHandle('one').describe().catch(orLostServer);
     await client.connection.close();
     expect(error).toMatchObject({ type: 'AccessDenied', retryable: true, cause: { code: status } });
+    expect(error).toBeInstanceOf(ServiceError);
   },
 );
 

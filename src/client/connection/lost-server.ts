@@ -24,13 +24,13 @@ export function orLostServer(error: unknown): unknown {
     return new ServerError('ServerUnreachable', `Lost the Temporal server: ${reason}`, { cause: error });
   if (isOverLimit(error)) {
     const message = `The Temporal server is at a limit: ${reason}. Try again, or raise \`frontend.namespaceCount\` or the server's rate limit`;
-    return new ServerError('ServerUnreachable', message, { cause: error, fix: LIMIT_FIX });
+    return new ServerError('ServerUnreachable', message, { cause: error, fix: LIMIT_FIX }).replacing(error);
   }
   // The cause is gRPC's error, as in the SDK's own error, so that `error.cause.code` is the status.
-  if (isRejected(error))
-    return new ServerError('AccessDenied', `The Temporal server rejects the credentials: ${reason}`, {
-      cause,
-    });
+  if (isRejected(error)) {
+    const message = `The Temporal server rejects the credentials: ${reason}`;
+    return new ServerError('AccessDenied', message, { cause }).replacing(error);
+  }
   return decodingError(error) ?? error;
 }
 

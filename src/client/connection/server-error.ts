@@ -1,5 +1,8 @@
 import { CadreError } from '../../core/failures';
 
+/** The mark by which `instanceof` recognises a `ServiceError` of Temporal's SDK. */
+const SERVICE_ERROR = Symbol.for('__temporal_isServiceError');
+
 /** The error of a request to Temporal, with the remedy for its cause. One failure type has several causes. */
 export class ServerError extends CadreError {
   readonly #remedy: string | undefined;
@@ -11,6 +14,12 @@ export class ServerError extends CadreError {
   ) {
     super(type, message, { cause });
     this.#remedy = fix;
+  }
+
+  /** Returns this error. Programs that catch `original` as a `ServiceError` also catch this one. */
+  replacing(original: unknown): this {
+    const isServiceError = original instanceof Error && Reflect.get(original, SERVICE_ERROR) === true;
+    return isServiceError ? Object.defineProperty(this, SERVICE_ERROR, { value: true }) : this;
   }
 
   /** A step must not fail for good, and be undone, while an operator replaces a key. */

@@ -230,7 +230,7 @@ function thinkingTokens({ providerOptions }: LanguageModelV3CallOptions): number
 }
 
 /**
- * Returns the usage of an answer as one row of the requested model. Each part has the price of its own model. Charges
+ * Returns the usage of an answer as one row of the requested model. Each part has its model's price. Charges
  * the maximum if the provider reports no tokens.
  */
 function priceAnswer(
