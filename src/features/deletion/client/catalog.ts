@@ -42,12 +42,17 @@ export class Catalog {
     return this.searchIds([id]);
   }
 
-  /** Like {@link relatives}, but searches by prefix only if the task has a resume or a fork, or is a batch. */
-  async relativesOfTask(id: string): Promise<Run[]> {
+  /**
+   * Like {@link relatives}, but searches by prefix only if the task has a resume or a fork, is a batch, or has
+   * expired. `hasCompleted`: the store shows that the task has completed, so its expiry needs no such search.
+   */
+  async relativesOfTask(id: string, hasCompleted = false): Promise<Run[]> {
     if (this.whole || baseId(id) !== id) return this.relatives(id);
     const numbers = Array.from({ length: CHAIN_LENGTH }, (_, index) => index + 1);
     const chains = numbers.flatMap((number) => [id + '.resume'.repeat(number), forkId(id, number)]);
     const runs = await this.searchIds([id, ...chains]);
+    // Any number of resumes may have expired with the task, and a later one may still have its history.
+    if (runs.length === 0 && !hasCompleted) return this.relatives(id);
     const isAlone = runs.every((run) => run.id === id && run.type !== BATCH_WORKFLOW);
     return isAlone ? runs : this.relatives(id);
   }

@@ -315,7 +315,8 @@ class Survey {
     if (isTarget && this.target.threadKey !== undefined) return catalog.runsOf(id);
     const hasIndex = isTarget ? await this.isIndexedTask(id) : isIndexed;
     const hasForks = this.entriesOf(id).some(({ kind }) => kind === 'fork');
-    return hasIndex && !hasForks ? catalog.relativesOfTask(id) : catalog.relatives(id);
+    if (!hasIndex || hasForks) return catalog.relatives(id);
+    return catalog.relativesOfTask(id, this.thread?.completed.has(id));
   }
 
   /** The rows of a batch also write an index under its id. */

@@ -1,4 +1,5 @@
 /** Finds the turns and jobs of a thread in its records. */
+import { turnHookId } from '../../../core/hook-names';
 import { jobOfTask } from '../../../core/thread/job';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { Claims } from '../../../storage/thread/claims';
@@ -16,6 +17,8 @@ export interface ThreadParts {
   readonly jobs: readonly string[];
   /** The turns and jobs that have begun, and whether they list their data in an index. */
   readonly begun: ReadonlyMap<string, { readonly isIndexed: boolean }>;
+  /** The turns that ended with an answer, and the workflows of `onTurnEnd`. They need no resume. */
+  readonly completed: ReadonlySet<string>;
   readonly hasEndedTurns: boolean;
 }
 
@@ -51,11 +54,13 @@ export async function readThreadParts(
     const origin = begun.get(turn);
     if (origin !== undefined) begun.set(id, origin);
   }
+  const answered = entries.filter(({ outcome }) => 'output' in outcome).map(({ turn }) => turn);
   return {
     turns: [...turns],
     tasks: [...sent, ...jobs.map(({ id }) => id)],
     jobs: jobs.map(({ id }) => id),
     begun,
+    completed: new Set([...answered, ...sent.map((turn) => turnHookId(turn))]),
     hasEndedTurns: entries.length > imported.size,
   };
 }
