@@ -370,6 +370,10 @@ test('the restore procedure ends and deletes an open turn that its thread has lo
   store.contents.clear();
   for (const [name, content] of backup) store.contents.set(name, content);
 
+  await until(async () => {
+    for await (const { id } of client.list({ since: '1h', limit: 10_000 })) if (id === turn) return true;
+    return false;
+  }, 100_000);
   await expect(client.delete(turn, { ledger })).rejects.toThrow('has not ended');
   await client.task(turn).cancel();
   await until(async () => (await describeRun(client.temporal, turn))?.endedAt !== undefined, 100_000);
