@@ -69,7 +69,7 @@ async function findWithUpload(
   const contentId = batchId(work);
   const wantedId = options.id ?? batchId(work, hashOwner(client));
   let own = await index.requireOwn(wantedId);
-  if (options.id === undefined) own ??= await index.ownById(contentId);
+  if (options.id === undefined) own ??= await findByContentId(client, contentId);
   const id = own?.id ?? wantedId;
   const file = await nameOfFile(options);
   const found = { ...given, id, names: file };
@@ -118,6 +118,19 @@ async function findWithUpload(
   if (ofFile === undefined) return found;
   const warning = `An earlier batch of this file exists: ${ofFile.id}${ofFile.state === 'running' ? ', which still runs' : ''}. This new batch runs all rows again. To keep the earlier results, stop it with \`cadre cancel ${id}\` and use --update --id ${ofFile.id} instead.`;
   return { ...found, earlier: ofFile.id, warnings: [warning, ...given.warnings] };
+}
+
+/** Returns the team's batch with a default id of 0.4.0. Throws TaskExists if two teams may have run it. */
+async function findByContentId(client: BatchClient, id: string): Promise<KnownBatch | undefined> {
+  const index = new BatchIndex(client);
+  const known = await index.byId(id);
+  if (known === undefined || known.cadre === client.cadre) return known;
+  if ((await index.recordsOf(id)).length === 0) return undefined;
+  // Either our batch expired before the other team took its id, or 0.4.0 listed the other team's batch as ours.
+  throw new CadreError(
+    'TaskExists',
+    `The team "${client.cadre}" may have run these rows as the batch "${id}", which now belongs to the team "${known.cadre}". To run all rows, choose another id (--id)`,
+  );
 }
 
 function checkUpdate({ id, input, state }: KnownBatch, { rows }: GivenRows): void {

@@ -9,6 +9,7 @@ import { defineTask } from '../../../../src/activities/tasks/define-task';
 import { step } from '../../../../src/activities/tasks/step';
 import { CadreClient } from '../../../../src/assembly/cadre-client';
 import type { BatchHandle, BatchOptions } from '../../../../src/features/batch/client';
+import { BatchIndex } from '../../../../src/features/batch/client/batch-index';
 import { legacyRowsOfFile } from '../../../../src/features/batch/client/rows';
 import { errorOfRun, startRun } from '../../../../src/features/batch/client/batch-workflow';
 import { type RowSource, storeGiven } from '../../../../src/features/batch/client/given-rows';
@@ -243,6 +244,17 @@ describe('two teams on one server and store', () => {
     expect((await staging().batch(optionsOf(world))).id).not.toBe(id);
     const own = await client.batch(optionsOf(world));
     expect([own.root, await outcomes(own), world.effects]).toEqual([batchRoot(id, old), 'a1', ['a1']]);
+  });
+
+  test('rows do not run again if another team has taken the id of their expired batch', async () => {
+    const world = new World();
+    const { client } = cadre;
+    const { rows } = await storeGiven(client.artifacts, { ...optionsOf(world), fromTable: false });
+    const old = { ...rows, version: 2, task: 'pay', atOnce: 1 } as const;
+    const id = batchId(old);
+    await new BatchIndex(client).add(id, old, []);
+    await startRun(client.temporal, { workflowId: id, taskQueue: taskQueue('staging') }, old);
+    await expect(client.batch(optionsOf(world))).rejects.toThrow('may have run these rows');
   });
 
   test('the id of another team is refused, and each team has its own root', async () => {
