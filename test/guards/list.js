@@ -386,6 +386,16 @@ const EFFECTS = [
     test: { file: 'test/run/replacement.test.ts', title: 'asks a person, who answers %s' },
   },
   {
+    title: 'a completed task keeps the effect of a tool whose result is too deep',
+    file: 'src/models/tools/tool-output.ts',
+    text: 'return { error: RESULT_TOO_DEEP };',
+    replacement: 'throw new Error(RESULT_TOO_DEEP);',
+    test: {
+      file: 'test/models/tools/deep-results.test.ts',
+      title: 'a task that has %s after a booking with a deep result has the effects %j',
+    },
+  },
+  {
     title: 'the output of a replacement matches the called agent',
     file: 'src/activities/agent-activity.ts',
     text: 'if (called === undefined) return parsed;',
