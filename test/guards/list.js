@@ -273,7 +273,8 @@ const ERASURE = [
     replacement: 'if (false)',
     test: {
       file: 'test/features/deletion/server/erase.test.ts',
-      title: 'an erasure refuses to search all tenants if no thread names one, and reports those that it searched',
+      title:
+        'an erasure refuses to search all tenants if no thread names one, and reports those that it searched',
     },
   },
   {

@@ -6,6 +6,12 @@ import { assertNever, canonicalJson, isRecord, parseJson, valueAt } from '../../
 const REPEAT_MINIMUM = 100;
 /** Length from which base64 counts as a file. Shorter values may be tokens or cursors that the model must pass on. */
 const BASE64_MINIMUM = 4096;
+/**
+ * One run, or lines of 76 characters as mail and the command `base64` write them. JSON escapes their line ends. More
+ * lines per match would overflow the stack.
+ */
+const BASE64 =
+  /(?:(?:[A-Za-z0-9+/]{76}(?:\r?\n|(?:\\r)?\\n)){50,10000}|[A-Za-z0-9+/]{64})[A-Za-z0-9+/]*={0,2}/g;
 /** Fields that MCP defines for text and binary blocks. */
 const BLOCK_FIELDS = ['type', 'text', 'data', 'mimeType', 'resource', 'annotations', '_meta'];
 
@@ -34,7 +40,7 @@ export function appendData(text: string, data: unknown): string {
 
 /** Replaces long runs of base64 with a note. Digits, hexadecimal numbers and DNA lack some kinds of characters, and stay. */
 export function removeBase64(text: string): string {
-  return text.replace(/[A-Za-z0-9+/]{64}[A-Za-z0-9+/]*={0,2}/g, (run) => {
+  return text.replace(BASE64, (run) => {
     const isFile = run.length >= BASE64_MINIMUM && [/[G-Z]/, /[g-z]/, /\d/].every((kind) => kind.test(run));
     return isFile ? `[base64 of ${run.length} characters, left out]` : run;
   });

@@ -6,6 +6,7 @@ import { untrusted } from '../../../src/util/untrusted';
 const NOTE = 'The ferry leaves at nine.\n'.repeat(10);
 const DNA = 'GATTACA'.repeat(1000);
 const BASE64 = Buffer.from(Array.from({ length: 3072 }, (_, index) => index % 251)).toString('base64');
+const LINES = BASE64.replace(/.{76}/g, '$&\n');
 const LEFT_OUT = '[base64 of 4096 characters, left out]';
 const PICTURE = '[image image/png, left out]';
 const image = { type: 'image', mimeType: 'image/png', data: 'AAAA' };
@@ -36,6 +37,13 @@ const RESULTS: [string, (string | typeof image)[], object, string][] = [
   ],
   ['base64 in the data', ['Found'], { pdf: BASE64 }, `Found\n{"pdf":"${LEFT_OUT}"}`],
   ['base64 in the text', [BASE64], { content: BASE64 }, LEFT_OUT],
+  ['base64 in lines', [LINES], { content: LINES }, '[base64 of 4149 characters, left out]'],
+  [
+    'base64 in lines of data',
+    ['Found'],
+    { pdf: LINES },
+    'Found\n{"pdf":"[base64 of 4202 characters, left out]"}',
+  ],
   ['a long word that is not base64', [DNA], { content: DNA }, DNA],
 ];
 
