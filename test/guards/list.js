@@ -288,6 +288,26 @@ const ERASURE = [
     },
   },
   {
+    title: 'a deletion finds the late resumes of an expired task',
+    file: 'src/features/deletion/client/catalog.ts',
+    text: 'if (runs.length === 0 && !hasCompleted)',
+    replacement: 'if (false)',
+    test: {
+      file: 'test/features/deletion/catalog.test.ts',
+      title: 'an expired task is searched by prefix unless it has completed',
+    },
+  },
+  {
+    title: 'a batch does not run again after another team has taken its id',
+    file: 'src/features/batch/client/find-batch.ts',
+    text: 'if ((await index.recordsOf(id)).length === 0) return undefined;',
+    replacement: 'if (true) return undefined;',
+    test: {
+      file: 'test/features/batch/server/batch-update.test.ts',
+      title: 'rows do not run again if another team has taken the id of their expired batch',
+    },
+  },
+  {
     title: 'the preview of an erasure deletes no memory',
     file: 'src/features/deletion/client/erase.ts',
     text: 'if (this.options.preview) return;',
