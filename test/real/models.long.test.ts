@@ -162,7 +162,7 @@ describe.each(listTargets())('$name', ({ model, isLocal, start, rewrite }) => {
         const [last] = proxy.calls.slice(-1) as [ModelCall];
         expect(countTokens(last.events).inputTokens).toBeGreaterThanOrEqual(countWords(last));
       }
-      const log = (await Promise.all(turns.map(logOf))).flat();
+      const log = (await Promise.all(turns.map((turn) => logOf(turn as TaskHandle)))).flat();
       expect(JSON.stringify(log.filter(({ type }) => type === 'decisionsRecorded'))).toContain(
         'threadSummarised',
       );

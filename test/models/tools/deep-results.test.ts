@@ -1,3 +1,4 @@
+import { ApplicationFailure } from '@temporalio/common';
 import { z } from 'zod';
 import { defineTask, defineTeam, modelAgent } from '../../../src';
 import { FunctionCache } from '../../../src/activities/run/function-cache';
