@@ -8,6 +8,7 @@
  * 5. If a summary fails, the conversation continues without it, and summaries pause. An overflow then shortens tool
  *    results. Only if that is not enough is the summary tried again during the pause.
  * 6. If that one is empty or refused, a turn leaves out the oldest turns. The thread keeps them for a later summary.
+ * 7. The earlier turns are measured after `prepareCall` and `prepareStep`, which may drop most of them.
  */
 import type { ModelMessage, ProviderMetadata } from 'ai';
 import { countOf } from '../../core/count-of';
@@ -22,7 +23,7 @@ import { truncateBytes } from '../cut-bytes';
 import { modelFacts } from '../model-facts';
 import { isRefusedRequest } from '../thread/refused-content';
 import { findFirstKept } from './changed-messages';
-import { KEPT, type Older, findOlder, sizeOf } from './older-messages';
+import { KEPT, type Older, findOlder, sizeOf, sizeWithContents } from './older-messages';
 import { isRefusedAnswer } from './read-answer';
 import {
   type Route,
@@ -40,6 +41,8 @@ const WORTH = 0.1;
 const BYTES_PER_TOKEN = 4;
 /** Size from which earlier turns are summarised even if the model could read them. About 60,000 tokens. */
 const HISTORY_MAXIMUM_BYTES = 256 * 1024;
+/** Stored size from which earlier turns are summarised whatever the hooks drop. At twice this size, a thread drops turns. */
+const STORED_MAXIMUM_BYTES = 2 * 1024 * 1024;
 const TASK_BYTES = 2048;
 /** The pause after the first, the second and each later failure in a row: a number of turns, or of answers in a step. */
 const PAUSES = [4, 16, 32] as const;
@@ -55,6 +58,9 @@ const LEFT_OUT = '[Some earlier turns are left out here, because the conversatio
 
 type Cause = 'nearly filled' | 'exceeded';
 
+/** Ends a run before its first call, because the earlier turns are still too long after the agent's hooks. */
+export const TURNS_TOO_LONG = new Error('The earlier turns need a summary');
+
 export class Compaction {
   /** The model and the options for the provider, as the agent's `prepareCall` has set them. */
   route: Route;
@@ -62,6 +68,8 @@ export class Compaction {
   changed: { readonly messages: readonly ModelMessage[]; readonly length: number } | undefined;
   private readonly transcript: StepTranscript;
   private due: Older | undefined;
+  /** True if the stored turns are too long, and the hooks have not yet shown how much of them the model reads. */
+  private awaitsHooks = false;
   /** The error of a summary that has failed since the model's last answer. */
   private error: CadreError | undefined;
 
@@ -91,9 +99,27 @@ export class Compaction {
   async beginTurn(): Promise<boolean> {
     const { exchanges, view } = this.transcript;
     if (exchanges.length === 0 || view.earlier?.isSummarised) return false;
-    if (!this.conversation.turn?.hasOverflowed && sizeOf(exchanges) <= HISTORY_MAXIMUM_BYTES) return false;
-    await this.runUnlessPaused('turns', 'nearly filled');
+    const { turn, settings } = this.conversation;
+    const bytes = sizeOf(exchanges);
+    if (!turn?.hasOverflowed && bytes <= STORED_MAXIMUM_BYTES) {
+      if (bytes <= HISTORY_MAXIMUM_BYTES) return false;
+      this.awaitsHooks = settings.prepareStep !== undefined || settings.prepareCall !== undefined;
+      if (this.awaitsHooks) return false;
+    }
+    await this.shortenTurns();
     return true;
+  }
+
+  /** Must run after the hooks of each step. Returns true, at most once, if {@link shortenTurns} must precede the call. */
+  checkPreparedTurns(): boolean {
+    if (!this.awaitsHooks) return false;
+    this.awaitsHooks = false;
+    if (this.changed === undefined) return true;
+    return sizeWithContents(this.changed.messages) - sizeOf(this.transcript.messages) > HISTORY_MAXIMUM_BYTES;
+  }
+
+  async shortenTurns(): Promise<void> {
+    await this.runUnlessPaused('turns', 'nearly filled');
   }
 
   /**

@@ -27,7 +27,7 @@ import { checkToolSteps } from '../tools/tool-step';
 import { describeTool } from '../tools/tool-traits';
 import type { AiTool } from '../tools/tool-types';
 import { isSameList } from './changed-messages';
-import type { Compaction } from './compaction';
+import { type Compaction, TURNS_TOO_LONG } from './compaction';
 import type { Answer, Loop, LoopSettings } from './conversation-options';
 import type { HookEvents } from './hook-events';
 import { HookModels } from './hook-models';
@@ -275,6 +275,8 @@ export class LoopRun {
     compaction.changed = this.hasChangedMessages
       ? { messages, length: transcript.messages.length }
       : undefined;
+    // A recorded answer was made with the turns as they are.
+    if (compaction.checkPreparedTurns() && this.parts.recorded === undefined) throw TURNS_TOO_LONG;
     if (call.search !== undefined) {
       const active = prepared.activeTools ?? call.settings.activeTools ?? Object.keys(call.offered ?? {});
       const toolsContext: unknown = Reflect.get({ ...step, ...prepared }, 'toolsContext');
@@ -430,8 +432,9 @@ export class LoopRun {
     return steps?.slice(-this.transcript.state.answers);
   }
 
-  /** Returns false for an error with which the step only waits, or moves to another worker. */
+  /** Returns false for an error with which the step only waits, starts again, or moves to another worker. */
   isFailure(error: unknown): boolean {
+    if (error === TURNS_TOO_LONG) return false;
     const waits =
       isCadreError(error) && (isQuestionFailure(error) || isRefusal(error) || isHandedBack(error));
     return !waits && !this.conversation.context.signal.aborted;

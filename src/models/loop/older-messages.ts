@@ -1,5 +1,6 @@
 /** Finds the part of a conversation that a summary replaces. */
-import { jsonBytes } from '../../core/json';
+import type { ModelMessage } from 'ai';
+import { jsonBytes, valueAt } from '../../core/json';
 import { filesIn } from '../../core/stored-file';
 import type { TranscriptMessage } from '../../storage/transcript/entries';
 import type { StepTranscript } from './transcript';
@@ -54,6 +55,24 @@ function listCuts(messages: readonly TranscriptMessage[], start: number): number
 
 export function sizeOf(value: unknown): number {
   return filesIn(value).reduce((total, { bytes }) => total + bytes / FILE_RATIO, jsonBytes(value));
+}
+
+/** Like {@link sizeOf}, for messages whose files have their contents. */
+export function sizeWithContents(messages: readonly ModelMessage[]): number {
+  const parts = messages.flatMap(({ content }): unknown[] => [content].flat());
+  return sum(parts.map((part) => (isFilePart(part) ? countBytes(part) / FILE_RATIO : sizeOf(part))));
+}
+
+function isFilePart(part: unknown): boolean {
+  const type = valueAt(part, ['type']);
+  return type === 'file' || type === 'image';
+}
+
+/** Counts the texts and the binary data in a value. */
+function countBytes(value: unknown): number {
+  if (typeof value === 'string') return value.length;
+  if (ArrayBuffer.isView(value)) return value.byteLength;
+  return typeof value === 'object' && value !== null ? sum(Object.values(value).map(countBytes)) : 0;
 }
 
 function sum(sizes: readonly number[]): number {

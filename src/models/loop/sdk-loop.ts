@@ -11,7 +11,7 @@ import { isOverflow } from '../context-overflow';
 import { isUnparsable } from '../model-failure';
 import type { Steering } from '../steering';
 import type { RefusedContent } from '../thread/refused-content';
-import type { Compaction } from './compaction';
+import { type Compaction, TURNS_TOO_LONG } from './compaction';
 import type { Answer } from './conversation-options';
 import { HookEvents } from './hook-events';
 import { LoopRun } from './loop-run';
@@ -75,10 +75,11 @@ export class SdkLoop {
     }
   }
 
-  /** Changes the prompt after the provider has refused it or its answer. Throws if no change is left to try. */
+  /** Changes the prompt if it is too long, or the provider has refused it or its answer. Throws if no change is left to try. */
   private async recover(error: unknown): Promise<void> {
     this.conversation.tools.throwIfEnded();
-    if (isUnparsable(error)) this.repairUnparsable(error);
+    if (error === TURNS_TOO_LONG) await this.compaction.shortenTurns();
+    else if (isUnparsable(error)) this.repairUnparsable(error);
     else if (isOverflow(error)) {
       if (await this.compaction.makeRoom(error)) this.models.forgetShortening();
     } else if (!(await this.refused.hideNext(error))) throw error;

@@ -1,9 +1,12 @@
 // Summaries of a thread that fail, and those that a regeneration finds again.
+// oxlint-disable typescript/no-explicit-any -- the settings of the two versions have no common type.
+import { z } from 'zod';
 import { modelAgent } from '../../../../src';
 import type { Thread } from '../../../../src/features/thread/client/thread';
 import type { Script, ScriptedReply, ScriptedRequest } from '../../../../src/testing/scripted-model';
 import { modelOfFile } from '../../../models/scripted';
 import { LONG } from '../../../support/long';
+import { loadSdk } from '../../../support/sdk-versions';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
 
 const model = modelOfFile();
@@ -13,6 +16,28 @@ const desk = modelAgent({
   model: 'openai/gpt-6-luna',
   instructions: 'Help.',
 });
+const pay = jest.fn(() => 'Paid.');
+const onError = jest.fn();
+/** These agents drop the earlier turns, unless the user's message is "all". */
+const forgetful = ([6, 7] as const).map((version) =>
+  modelAgent({
+    name: `forgetful${version}`,
+    description: 'Helps',
+    agent: new (loadSdk(version).ToolLoopAgent)({
+      model: 'openai/gpt-6-luna',
+      tools: {
+        read: { inputSchema: z.object({}), execute: () => 'A page.' },
+        pay: { inputSchema: z.object({}), execute: pay },
+      },
+      onError,
+      prepareStep: ({ messages }: any) => {
+        const at = messages.findLastIndex(({ role }: any) => role === 'user');
+        return { messages: messages.slice(JSON.stringify(messages[at]).includes('"all"') ? 0 : at) };
+      },
+    } as any),
+    rights: { read: { effect: 'read' }, pay: { effect: 'write' } },
+  }),
+);
 const EMPTY: ScriptedReply = { kind: 'answer', reasoning: 'Hm.' };
 const TOO_LONG: ScriptedReply = {
   kind: 'error',
@@ -23,7 +48,7 @@ const isSummary = ({ system }: ScriptedRequest): boolean => system.startsWith('S
 
 let cadre: ServerCadre;
 beforeAll(async () => {
-  cadre = await startServerCadre([desk]);
+  cadre = await startServerCadre([desk, ...forgetful]);
 });
 afterAll(() => cadre.close());
 
@@ -44,8 +69,8 @@ async function say(thread: Thread, text: string, options = {}): Promise<[string,
   return [answer, model.calls.filter(({ request }) => isSummary(request)).length];
 }
 
-async function fill(id: string, turns: number): Promise<Thread> {
-  const thread = cadre.client.thread(id, { agent: 'desk' });
+async function fill(id: string, turns: number, agent = 'desk'): Promise<Thread> {
+  const thread = cadre.client.thread(id, { agent });
   for (let n = 0; n < turns; n += 1)
     await say(thread, `${n === 0 ? 'The code is 4471' : n} ${'x'.repeat(60_000)}`);
   return thread;
@@ -116,4 +141,33 @@ test('a regeneration and an edit reuse the summary of the turns that stay', asyn
   expect(await say(thread, 'other', { replaces: 'm2' })).toEqual(['code is 4471', 0]);
   expect(model.calls.at(-1)?.request.messages[0]?.text).toMatch(/^Summary/);
   expect((await thread.cost()).total.calls).toBe(9);
+});
+
+test.each([6, 7])('the earlier turns are measured after `prepareStep` of AI SDK %i', async (version) => {
+  model.becomes(script('The code is 4471'));
+  const thread = await fill(`measured${version}`, 5, `forgetful${version}`);
+  expect(await say(thread, 'one')).toEqual(['forgotten', 0]);
+  expect(await say(thread, 'all')).toEqual(['code is 4471', 1]);
+  expect(model.calls).toHaveLength(2);
+  expect(onError).not.toHaveBeenCalled();
+});
+
+test('a write tool asks for approval although `prepareStep` has dropped the untrusted text', async () => {
+  model.becomes(({ messages }) =>
+    messages.length > 1
+      ? 'Done.'
+      : { kind: 'answer', toolCalls: [{ name: messages[0]?.text ?? '', input: {} }] },
+  );
+  const thread = cadre.client.thread('dropped', { agent: 'forgetful6' });
+  await say(thread, 'read');
+  const turn = await thread.send('pay');
+  let hasAsked = false;
+  for await (const { type } of turn.parts()) {
+    hasAsked = type === 'question';
+    if (hasAsked) break;
+  }
+  expect(hasAsked).toBe(true);
+  expect(JSON.stringify(model.calls.at(-1)?.request.body)).not.toContain('A page.');
+  expect(pay).not.toHaveBeenCalled();
+  await turn.cancel();
 });
