@@ -100,10 +100,17 @@ export class PromptFunctions<Input> {
     });
   }
 
-  /** Returns the first messages of the conversation. Throws ConfigInvalid for an invalid result. */
-  messages(make: MessageFunction<Input>, dataParts: readonly DataPart[] = []): Promise<ModelMessage[]> {
+  /**
+   * Returns the first messages of the conversation. Throws ConfigInvalid for an invalid result.
+   * `mayBeEmpty`: true if the user's message has no text. An empty result then gives no messages.
+   */
+  messages(
+    make: MessageFunction<Input>,
+    dataParts: readonly DataPart[] = [],
+    { mayBeEmpty = false } = {},
+  ): Promise<ModelMessage[]> {
     return this.firstResult('prompt', make, { dataParts }, (result) =>
-      this.readMessages(result, ALLOWS_SYSTEM in make),
+      mayBeEmpty && isEmpty(result) ? [] : this.readMessages(result, ALLOWS_SYSTEM in make),
     );
   }
 
@@ -142,6 +149,10 @@ export class PromptFunctions<Input> {
       `Expected \`${field}\` of agent "${this.agent}" to return ${expected}, got ${shownJson(got)}`,
     );
   }
+}
+
+function isEmpty(result: unknown): boolean {
+  return typeof result === 'string' ? result.trim() === '' : Array.isArray(result) && result.length === 0;
 }
 
 /** Returns a description of a valid part, or undefined if `part` is one. */

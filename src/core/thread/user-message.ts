@@ -12,6 +12,19 @@ export function userMessage(
   return { id, role: 'user', turn, text, parts: [...said, ...files], ...(ui && { ui }) };
 }
 
+/** The model reads this instead of a message that has only data parts. Providers refuse an empty message. */
+export const WITHOUT_TEXT = '[The user sent a message without text.]';
+
+/** Returns the content of a user's message for the model. It never has data parts. */
+export function toModelContent(sent: SentText): ThreadMessage['parts'] {
+  const { parts } = userMessage('', sent);
+  return parts.length > 0 ? parts : [{ type: 'text', text: WITHOUT_TEXT }];
+}
+
+export function isDataPart({ type }: PagePart): boolean {
+  return type.startsWith('data-');
+}
+
 /** Returns the parts of a user's message in the order of its page. The parts of stored files have no `url`. */
 export function listPageParts({ ui, parts }: ThreadMessage): readonly PagePart[] {
   return (

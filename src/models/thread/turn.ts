@@ -14,7 +14,7 @@ import type { Reply, SentText, StartedTurn } from '../../core/thread/records';
 import { toEndingFields } from '../../core/thread/stop-reason';
 import { ANSWER_STEP } from '../../core/thread/turn';
 import { isTurn, turnOfTask } from '../../core/thread/turn-of-task';
-import { type PagePart, userMessage } from '../../core/thread/user-message';
+import { type PagePart, isDataPart, toModelContent } from '../../core/thread/user-message';
 import { writeBlock } from '../../storage/thread/history-blocks';
 import { takeOpenedTurn } from '../../storage/thread/opened-turns';
 import { TurnRecords, transcriptFolder } from '../../storage/thread/thread-store';
@@ -84,9 +84,7 @@ export class Turn<Input> {
   }
 
   private get dataParts(): DataPart[] {
-    return (this.sent.ui?.parts ?? []).filter((part): part is PagePart & DataPart =>
-      part.type.startsWith('data-'),
-    );
+    return (this.sent.ui?.parts ?? []).filter((part): part is PagePart & DataPart => isDataPart(part));
   }
 
   /**
@@ -208,8 +206,11 @@ export class Turn<Input> {
     const { input, start, sent } = this;
     // The agent's schema, or the overrides of a fork, may have changed the text.
     const text = typeof input === 'string' && !start.keepsInput ? input : sent.text;
-    if (prompt === undefined || start.keepsInput) return [fromUser(userMessage('', { ...sent, text }).parts)];
-    const made = await new PromptFunctions(name, input, this.context).messages(prompt, this.dataParts);
+    const asSent = [fromUser(toModelContent({ ...sent, text }))];
+    if (prompt === undefined || start.keepsInput) return asSent;
+    const functions = new PromptFunctions(name, input, this.context);
+    const made = await functions.messages(prompt, this.dataParts, { mayBeEmpty: text.trim() === '' });
+    if (made.length === 0) return asSent;
     if (sent.files.length === 0) return made;
     const last = made.at(-1);
     return last?.role === 'user'

@@ -34,6 +34,7 @@ import { type ThreadClient, checkLimit, validId } from './thread-client';
 import { Upload } from '../../../storage/copies/upload';
 import { omitUndefined } from '../../../core/omit-undefined';
 import type { SentText } from '../../../core/thread/records';
+import { isDataPart } from '../../../core/thread/user-message';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { appendMessages } from './append-messages';
 import { readImported } from './read-imported';
@@ -490,7 +491,7 @@ export class Thread<Answer = string> {
       throw inputInvalid('`answerId`', "neither the id of the user's message nor that of a turn", answerId);
     if ((typeof undo !== 'boolean' && undo !== 'all') || (undo && replaces === undefined))
       throw inputInvalid('`undo`', "false, or true or 'all' together with `replaces`", undo);
-    checkMessage(text, files);
+    checkMessage(text, files, ui);
     const stored = ((await storeFiles(upload, files)) as unknown[]).map((file, index) => {
       if (isStoredFile(file)) return file;
       throw inputInvalid(`\`files[${index}]\``, 'a File, a Blob or a stored file', file);
@@ -540,10 +541,11 @@ function tooManyWait(count: number): CadreError {
   return new CadreError('MessageRefused', message, { details: { field: 'waiting' } });
 }
 
-function checkMessage(text: unknown, files: unknown): void {
+function checkMessage(text: unknown, files: unknown, ui: SentText['ui']): void {
   if (!Array.isArray(files) || files.length > FILES_MAXIMUM)
     throw inputInvalid('`files`', `a list of up to ${FILES_MAXIMUM} files`, files);
-  if (typeof text !== 'string' || (text.trim() === '' && files.length === 0))
+  const needsText = files.length === 0 && !ui?.parts?.some(isDataPart);
+  if (typeof text !== 'string' || (needsText && text.trim() === ''))
     throw inputInvalid('the message', 'a text that is not empty', text);
   if (text.length <= TEXT_MAXIMUM_BYTES && jsonBytes(text) - 2 <= TEXT_MAXIMUM_BYTES) return;
   throw new CadreError(

@@ -3,7 +3,7 @@ import { jsonBytes, valueAt } from '../../../core/json';
 import { omitUndefined } from '../../../core/omit-undefined';
 import type { SentText } from '../../../core/thread/records';
 import { hashOf } from '../../../core/thread/turn';
-import { type PagePart, withoutReserved } from '../../../core/thread/user-message';
+import { type PagePart, isDataPart, withoutReserved } from '../../../core/thread/user-message';
 import { type ChatFiles, type FileAddress, parseFileLink } from './file-route';
 import { Refusal } from './refusal';
 
@@ -33,7 +33,7 @@ type Fields = Readonly<Record<string, unknown>>;
 
 /** Limit of `thread.send`. */
 const FILES_MAXIMUM = 20;
-const UI_MAXIMUM_BYTES = 64 * 1024;
+const METADATA_MAXIMUM_BYTES = 64 * 1024;
 /** Much deeper values overflow the stack of their readers. */
 const UI_MAXIMUM_DEPTH = 64;
 
@@ -79,20 +79,21 @@ export function readPageContent(
   if (sources.length > FILES_MAXIMUM)
     throw new Refusal(413, `Expected a message with up to ${FILES_MAXIMUM} files.`);
   const text = texts.join('\n');
-  if (text.trim() === '' && sources.length === 0)
-    throw new Refusal(400, 'The message is empty. Send a text or a file.');
+  if (text.trim() === '' && sources.length === 0 && !parts.some(isDataPart))
+    throw new Refusal(400, 'The message is empty. Send a text, a file or a data part.');
   return { text, sources, ui: makeUi(parts, withoutReserved(metadata)) };
 }
 
 function makeUi(parts: readonly PagePart[], metadata: unknown): SentText['ui'] {
   const isPlain = parts.length === 1 && parts[0]?.type === 'text';
   if (isPlain && metadata === undefined) return undefined;
-  // The text has its own limit.
-  const bytes = jsonBytes([metadata, ...parts.map(({ text: _text, ...rest }) => rest)]);
-  if (bytes > UI_MAXIMUM_BYTES)
+  // The text has its own limit, and `maxMessageBytes` limits the data parts.
+  const described = parts.filter((part) => !isDataPart(part)).map(({ text: _text, ...rest }) => rest);
+  const bytes = jsonBytes([metadata, ...described]);
+  if (bytes > METADATA_MAXIMUM_BYTES)
     throw new Refusal(
       413,
-      `Expected metadata and data parts of up to ${UI_MAXIMUM_BYTES} bytes, got ${bytes}. Send large data as a file.`,
+      `Expected metadata and file names of up to ${METADATA_MAXIMUM_BYTES} bytes, got ${bytes}. Send large data as a data part or a file.`,
     );
   return omitUndefined({ parts: isPlain ? undefined : parts, metadata });
 }

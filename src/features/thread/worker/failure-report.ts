@@ -7,6 +7,7 @@ import type { Step } from '../../../core/task/plan';
 import { type TaskState, actorOf, stepState } from '../../../core/task/state';
 import { type MessagePart, joinTexts, markUndone } from '../../../core/thread/message';
 import type { ChatMessage } from '../../../core/thread/records';
+import { WITHOUT_TEXT } from '../../../core/thread/user-message';
 import { RESULT_BYTES, truncateBytes } from '../../../models/cut-bytes';
 import { isRefusedAnswer } from '../../../models/loop/read-answer';
 import { HIDDEN_MESSAGE } from '../../../models/thread/refused-content';
@@ -82,6 +83,7 @@ export function reportLoss(
 /** Returns the user's messages. The next turn hides them if a provider refuses them again. */
 function askedIn({ sent, said }: EndedTask, overflowed: boolean): ChatMessage['content'] {
   const texts = [sent, ...said].map(({ text }) => text).filter((text) => text.trim() !== '');
+  if (texts.length === 0 && sent.files.length === 0) return WITHOUT_TEXT;
   if (overflowed) {
     const names = sent.files.map(({ name }) => `[file ${oneLine(name, 100)}]`);
     return [...texts.map((text) => truncate(text, OVERFLOWED_TEXT_LENGTH)), ...names].join('\n');

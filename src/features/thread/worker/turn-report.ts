@@ -15,7 +15,7 @@ import type {
   TurnOutcome,
 } from '../../../core/thread/records';
 import { ANSWER_STEP } from '../../../core/thread/turn';
-import { userMessage } from '../../../core/thread/user-message';
+import { toModelContent } from '../../../core/thread/user-message';
 import { RESULT_BYTES, truncateBytes } from '../../../models/cut-bytes';
 import { earlierParts } from '../../../models/thread/earlier-parts';
 import { load } from '../../../storage/stored-values';
@@ -104,7 +104,7 @@ export async function reportAnswer(
       exchange.push({ agent, messages: reply.messages });
       continue;
     }
-    const asked = exchange.length === 0 ? [{ role: 'user', content: userMessage(turn, sent).parts }] : [];
+    const asked = exchange.length === 0 ? [{ role: 'user', content: toModelContent(sent) }] : [];
     const short = truncateBytes(text, RESULT_BYTES).trim() || '(no text)';
     const content = isTrusted ? short : untrusted(`agent ${agent}`, short);
     exchange.push({ agent, messages: [...asked, { role: 'assistant', content }] });

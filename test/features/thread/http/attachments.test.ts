@@ -191,6 +191,16 @@ test('a listed name with a private address is refused', async () => {
   expect(await send([linked(`${origin}/blob`)])).toMatch(/^400.*address that is not allowed/);
 });
 
+test('a data part may stand alone, has only the limit of the message, and does not reach the model', async () => {
+  const pasted = (length: number) => ({ type: 'data-pasted', data: 'x'.repeat(length) });
+  expect(await send([pasted(110_000)])).toMatch(/^413.*100000/);
+  expect(await send([pasted(70_000)])).toMatch(/^200/);
+  await reloadAndRegenerate();
+  expect((await history())[0]?.parts).toEqual([pasted(70_000)]);
+  expect(lastPrompt()).toContain('a message without text');
+  expect(lastPrompt()).not.toContain('xxx');
+});
+
 test('metadata has limits, and wrong options are named', async () => {
   expect(await send([text], { metadata: 'x'.repeat(70_000) })).toMatch(/^413.*65536/);
   expect(await send([text], { metadata: JSON.parse('['.repeat(99) + ']'.repeat(99)) })).toMatch(

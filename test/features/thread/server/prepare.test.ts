@@ -92,6 +92,20 @@ test('each message gets its model, and `prompt` reads its data parts', async () 
   expect(JSON.parse(model.calls[1]?.request.messages.at(-1)?.text ?? '')).toEqual([part]);
 });
 
+test('an agent with `prompt` answers a data part alone, and a file alone', async () => {
+  const chat = openChat();
+  const part = { type: 'data-link', data: '/cart' };
+  await chat.sendMessage({ parts: [part as never] });
+  await chat.sendMessage({
+    parts: [{ type: 'file', mediaType: 'text/plain', url: `data:text/plain;base64,${btoa('A note')}` }],
+  });
+  expect(chat.error).toBeUndefined();
+  expect(model.calls.map(({ request }) => request.messages.at(-1)?.text)).toEqual([
+    JSON.stringify([part]),
+    expect.stringContaining('A note'),
+  ]);
+});
+
 test.each(['pay', 'rent'])(
   'the approved tool %s does not run if it has become inactive, and no recorded call is repeated',
   async (name) => {
