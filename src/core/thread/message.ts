@@ -1,6 +1,7 @@
 /** The transcript of a thread, as `thread.messages()` returns it. */
 import type { FailureInfo } from '../failures';
 import type { StoredFile } from '../stored-file';
+import type { TaskContext } from '../task-scope';
 import type { ModelUsage } from '../usage';
 import type { Notice } from './job';
 
@@ -40,6 +41,8 @@ export interface ThreadMessage {
     /** The usage of an answer's turn, and its end in ms since 1970. */
     readonly usage?: readonly ModelUsage[];
     readonly at?: number;
+    /** The context of an answer's turn, if it has one. */
+    readonly context?: TaskContext;
     /** @internal Present in an entry of the transcript if the parts have a separate record. */
     readonly hasParts?: true;
     /** @internal Present in an entry if the parts are those of the message, with a `step-start` at these indexes. */

@@ -3,32 +3,18 @@ import { isRecord } from '../../../core/json';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { type UiCall, type UiPart, isCall, toolNameOf } from '../../../core/streams/ui-part';
 import { readBrowserError } from '../../../core/thread/browser-calls';
+import { type EndedAnswer, toEndedAnswer } from '../../../core/thread/ended-answer';
 import { toUiParts } from '../../../core/thread/finish-answer';
 import { type ThreadMessage, UNFINISHED_TOOL } from '../../../core/thread/message';
-import { MICRO, type ModelUsage } from '../../../core/usage';
 import type { ChatMessage, ChatMetadata } from './chat-message';
 
 /** The options of `chatHandler` that decide what a page learns about an answer. */
 export interface AnswerOptions {
   /**
    * Returns more metadata for an answer that has ended. It runs each time that the answer is sent or loaded, and cannot
-   * override Cadre's fields. Turns of earlier releases have no `usage`, `cost` and `at`. Default: none.
+   * override Cadre's fields. Turns of earlier releases have no `usage`, `cost`, `at` and `context`. Default: none.
    */
-  readonly messageMetadata?: (answer: {
-    readonly turn: string;
-    readonly status: 'completed' | 'failed' | 'cancelled';
-    readonly agent?: string;
-    /** The tokens of all model calls in the turn, including those of delegates. */
-    readonly usage?: {
-      readonly inputTokens: number;
-      readonly outputTokens: number;
-      readonly totalTokens: number;
-    };
-    /** In US dollars. */
-    readonly cost?: number;
-    /** The end of the turn, in ms since 1970. */
-    readonly at?: number;
-  }) => object | undefined;
+  readonly messageMetadata?: (answer: EndedAnswer) => object | undefined;
   /**
    * Returns the text that the page gets for a failed turn, or for a failed call of `tool`. `type` is the type of the
    * failure, or `ToolFailed`. Default, also for undefined: a general text, because `message` may contain internals.
@@ -61,26 +47,13 @@ export class AnswerMessages {
     return { id: answer.id, role: 'assistant', parts, metadata: this.makeMetadata(answer) } as ChatMessage;
   }
 
-  makeMetadata({
-    turn,
-    agent,
-    parts,
-    failure,
-    notice,
-    stopReason,
-    finishReason,
-    ui: { usage, at } = {},
-  }: ThreadMessage): ChatMetadata {
-    const status =
-      failure === undefined ? 'completed' : failure.type === 'Cancelled' ? 'cancelled' : 'failed';
+  makeMetadata(answer: ThreadMessage): ChatMetadata {
+    const { parts, notice, stopReason, finishReason } = answer;
+    const ended = toEndedAnswer(answer);
+    const { status } = ended;
     const undone = parts.flatMap((part) => (part.type === 'tool' && part.undone ? [part.toolCallId] : []));
     const given = this.guard(() => {
-      const made = this.options.messageMetadata?.({
-        turn,
-        status,
-        ...omitUndefined({ agent, at }),
-        ...(usage && addUp(usage)),
-      });
+      const made = this.options.messageMetadata?.(ended);
       if (made instanceof Promise)
         throw new TypeError('Expected `messageMetadata` to return an object, got a promise');
       return JSON.parse(JSON.stringify(made ?? {})) as unknown;
@@ -150,18 +123,6 @@ export function listParts({ parts, ui }: ThreadMessage): readonly UiPart[] {
   return ui === undefined || parts.length === 0
     ? toUiParts(parts)
     : [{ type: 'step-start' }, ...toUiParts(parts)];
-}
-
-function addUp(
-  rows: readonly ModelUsage[],
-): Pick<Parameters<NonNullable<AnswerOptions['messageMetadata']>>[0], 'usage' | 'cost'> {
-  const sum = (field: 'inputTokens' | 'outputTokens' | 'microUsd'): number =>
-    rows.reduce((all, row) => all + row[field], 0);
-  const [inputTokens, outputTokens] = [sum('inputTokens'), sum('outputTokens')];
-  return {
-    usage: { inputTokens, outputTokens, totalTokens: inputTokens + outputTokens },
-    cost: sum('microUsd') / MICRO,
-  };
 }
 
 /** The page gets neither the result of a job nor the cause of its failure. The agent decides what the user learns. */

@@ -84,7 +84,12 @@ export async function endTurn(
       report.exchange,
     ),
   ]);
-  const ui = { usage: addUsage(...usageByAgent(task).values()), at: Date.now(), ...shown };
+  const ui = {
+    usage: addUsage(...usageByAgent(task).values()),
+    at: Date.now(),
+    ...omitUndefined({ context: start.task.context }),
+    ...shown,
+  };
   const { notice } = sent;
   const messages = [
     ...(notice ? said : [sent, ...said]).map((one) => userMessage(turn, one)),

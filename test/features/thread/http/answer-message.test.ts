@@ -1,5 +1,5 @@
 import type { ThreadMessage } from '../../../../src/client';
-import { AnswerMessages } from '../../../../src/features/thread/http/answer-message';
+import { AnswerMessages, type AnswerOptions } from '../../../../src/features/thread/http/answer-message';
 
 const usage = {
   model: 'a/b',
@@ -35,6 +35,14 @@ test("the developer's metadata has the usage, and overrides none of Cadre's fiel
     at: 9,
   });
   expect(answers.toMessage(earlier).metadata).toEqual({ turn: 't', status: 'failed' });
+});
+
+test('`messageMetadata` gets the context, and a spread of its argument does not send it to the page', () => {
+  const context = { trace: 'SECRET' } as never;
+  const show = (messageMetadata: NonNullable<AnswerOptions['messageMetadata']>) =>
+    new AnswerMessages({ messageMetadata }, jest.fn()).toMessage({ ...answer, ui: { context } }).metadata;
+  expect(show((ended) => ({ own: ended.context }))).toEqual({ own: context, status: 'failed' });
+  expect(show((ended) => ({ ...ended }))).toEqual({ turn: 't', status: 'failed' });
 });
 
 test('`errorText` chooses the texts for a tool and for the turn', () => {
