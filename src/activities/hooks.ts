@@ -1,6 +1,7 @@
 /** The hooks of a configuration, and their arguments. */
 import type { ScopeFields } from '../core/task-scope';
 import type { Resolution } from '../core/task/compensation-stack';
+import type { EndedAnswer } from '../core/thread/ended-answer';
 
 /** Hooks run as activities with retries. A task never waits for them, and their failure never fails it. */
 export interface Hooks {
@@ -9,7 +10,11 @@ export interface Hooks {
   /** Called when a task or a batch has ended. It is not called for the rows of a batch. */
   readonly onEnd?: (event: EndEvent) => unknown;
   /** Called with the messages of a chat's turn after they are stored, however the turn has ended. */
-  readonly onTurnEnd?: (event: TurnEndEvent) => unknown;
+  readonly onTurnEnd?: {
+    // The parameter of a method is bivariant, so a hook can name its own type of messages.
+    // `Readonly` makes the compiler compare the fields, and not the type arguments, whose roles differ.
+    hook(event: Readonly<TurnEndEvent>): unknown;
+  }['hook'];
 }
 
 export interface HookEvent extends ScopeFields {
@@ -65,19 +70,23 @@ export interface EndEvent extends HookEvent {
   readonly outcome: EndOutcome;
 }
 
-/** The argument of `onTurnEnd`. */
-export interface TurnEndEvent extends HookEvent {
-  readonly thread: string;
-  /** Position of the turn in its thread, from 1. Calls can arrive in any order, so let the higher number win. */
-  readonly number: number;
-  readonly status: 'completed' | 'failed' | 'cancelled';
-  /** The turn's `UIMessage`s, as `chat.messages` returns them with default options. The answer is the last one. */
-  readonly messages: readonly {
+/** The argument of `onTurnEnd`. `Message` is the `UIMessage` type of your page, and is not checked at run time. */
+export interface TurnEndEvent<
+  Message = {
     readonly id: string;
     readonly role: 'user' | 'assistant';
     readonly parts: readonly { readonly type: string; readonly [field: string]: unknown }[];
     readonly metadata?: unknown;
-  }[];
+  },
+> extends HookEvent {
+  readonly thread: string;
+  /** Position of the turn in its thread, from 1. Calls can arrive in any order, so let the higher number win. */
+  readonly number: number;
+  readonly status: 'completed' | 'failed' | 'cancelled';
+  /** The turn's `UIMessage`s. The answer is the last one. Attachments have links if the handler has `files`. */
+  readonly messages: readonly (Message & { readonly role: 'user' | 'assistant' })[];
+  /** The argument that the handler's `messageMetadata` gets for this turn. Cadre always sets it. */
+  readonly answer?: EndedAnswer;
   /** Ids of the messages that an edit or a regeneration has replaced. `messages` may use some again, so apply this first. */
   readonly replaced: readonly string[];
   /** The tokens of all model calls in the turn, including those of delegates. */

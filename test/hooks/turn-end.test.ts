@@ -129,6 +129,7 @@ test('gets the messages that a page gets, and the ids that an edit replaces', as
     number: 2,
     status: 'completed',
     messages: before.slice(0, 2),
+    answer: expect.objectContaining({ turn: task, status: 'completed' }),
     replaced: [],
     usage: {
       inputTokens: expect.any(Number),
@@ -139,6 +140,7 @@ test('gets the messages that a page gets, and the ids that an edit replaces', as
     idempotencyKey: expect.any(String),
   });
   expect(first?.usage.totalTokens).toBeGreaterThan(0);
+  expect(first?.answer?.context).toEqual(scope.context);
   expect(first?.messages[1]?.parts).toContainEqual(expect.objectContaining({ output: 'found' }));
   expect(edit).toMatchObject({ number: 4, messages: edited, replaced: before.map(({ id }) => id) });
   expect(last?.replaced).toEqual(['old', ...edited.map(({ id }) => id)]);

@@ -43,6 +43,8 @@ export interface ThreadMessage {
     readonly at?: number;
     /** The context of an answer's turn, if it has one. */
     readonly context?: TaskContext;
+    /** @internal The start of the links to the files of a user's message, for `onTurnEnd`. */
+    readonly filesUrl?: string;
     /** @internal Present in an entry of the transcript if the parts have a separate record. */
     readonly hasParts?: true;
     /** @internal Present in an entry if the parts are those of the message, with a `step-start` at these indexes. */

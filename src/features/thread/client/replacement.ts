@@ -89,8 +89,8 @@ export async function chooseReplacement(
 }
 
 export function hasSameContent(first: SentText, later: SentText): boolean {
-  const isSame =
-    first.text === later.text &&
-    canonicalJson([first.files, first.ui]) === canonicalJson([later.files, later.ui]);
+  // `filesUrl` comes from the handler, which may have changed before a request is repeated.
+  const format = ({ files, ui: { filesUrl: _url, ...ui } = {} }: SentText) => canonicalJson([files, ui]);
+  const isSame = first.text === later.text && format(first) === format(later);
   return isSame && (first.replaces === undefined || first.undo === later.undo);
 }

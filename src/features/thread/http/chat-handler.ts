@@ -30,7 +30,14 @@ import { checkRequest } from './check-request';
 import { findRunning } from './compare-page';
 import { resumeFrom, watchThread, withMoreSignal } from './follow-thread';
 import { type ChunkSource, eventStream } from './event-stream';
-import { type ChatFiles, type FileLinker, checkFilesOption, linkFiles, serveFile } from './file-route';
+import {
+  type ChatFiles,
+  type FileLinker,
+  checkFilesOption,
+  formatFilesUrl,
+  linkFiles,
+  serveFile,
+} from './file-route';
 import { loadFiles } from './load-files';
 import { toPageMessage } from './page-message';
 import { Refusal } from './refusal';
@@ -213,8 +220,10 @@ export function createChatHandler(
       });
       const { cadre } = reader.client;
       const onDelay = (error: unknown): void => onError(addTeamHint(error, cadre));
+      const filesUrl = files && loaded.length > 0 ? formatFilesUrl(files, asked.chatId) : undefined;
       const message = {
         ...asked,
+        ui: filesUrl === undefined ? asked.ui : { ...asked.ui, filesUrl },
         onDelay,
         files: loaded,
         undo: (replaces !== undefined && undo) || false,

@@ -53,7 +53,16 @@ export function linkFiles(files: ChatFiles, chatId: string | undefined): FileLin
       'the `id` of `useChat`, because the handler has `files`',
       chatId,
     );
-  return ({ turn, index }) => `${prefixOf(files)}${encodeURIComponent(chatId)}/files/${turn}/${index}`;
+  return linkBelow(formatFilesUrl(files, chatId));
+}
+
+/** Returns the start of the links to a chat's files. */
+export function formatFilesUrl(files: ChatFiles, chatId: string): string {
+  return `${prefixOf(files)}${encodeURIComponent(chatId)}/files`;
+}
+
+export function linkBelow(filesUrl: string): FileLinker {
+  return ({ turn, index }) => `${filesUrl}/${turn}/${index}`;
 }
 
 /** Returns undefined unless `url` is a link to the route. */

@@ -11,6 +11,7 @@ import { CadreError } from '../../../core/failures';
 import { HOOK_ACTIVITIES, turnHookId } from '../../../core/hook-names';
 import type { HookRequest, TurnEndCall } from '../../../core/hook-request';
 import { type TaskScope, scopeFields } from '../../../core/task-scope';
+import { toEndedAnswer } from '../../../core/thread/ended-answer';
 import type { ThreadMessage } from '../../../core/thread/message';
 import type { EndedTurn, SentText } from '../../../core/thread/records';
 import type { ArtifactStore } from '../../../storage/artifact-store';
@@ -54,7 +55,8 @@ async function readEvent(
     transcript.entry(number).read(),
     new TurnRecords(artifacts, task).message.read(),
   ]);
-  if (entry?.turn !== task || sent === undefined) return undefined;
+  const answer = entry?.messages.at(-1);
+  if (entry?.turn !== task || sent === undefined || answer === undefined) return undefined;
   const conversation = new Conversation(artifacts, key);
   const [stored, replaced, scope] = await Promise.all([
     conversation.withShownParts(entry.messages),
@@ -68,6 +70,7 @@ async function readEvent(
     number,
     status: statusOf(entry),
     messages: messages as TurnEndEvent['messages'],
+    answer: toEndedAnswer(answer),
     replaced: show(replaced).map(({ id }) => id),
     usage: usageOf(entry),
     ...scopeFields(scope),
