@@ -2,6 +2,7 @@
 import { CadreError } from '../../../core/failures';
 import { Upload } from '../../../storage/copies/upload';
 import { Imports } from '../../../storage/thread/imports';
+import { readMessageIds } from '../../../storage/thread/message-ids';
 import { Transcript } from '../../../storage/thread/thread-store';
 import { pollFor } from '../../../util/waiting';
 import { warnOnce } from '../../../util/warn-of-options';
@@ -34,8 +35,7 @@ export async function appendMessages(
     const queued = await queue.openAfterDeletion();
     const { ended } = await transcript.state(queued.ended);
     // Replaced messages count too, so that a repetition does not bring them back.
-    const entries = await transcript.readEntries(0, ended);
-    const known = new Set(entries.flatMap((entry) => entry.messages.map(({ id }) => id)));
+    const known = await readMessageIds(artifacts, { key, epoch: queued.last?.epoch, ended });
     const missing = messages.filter(({ id }) => !known.has(id));
     if (missing.length > 0 && queued.turns.length > 0) {
       await waitUntilIdle(queue);
@@ -52,6 +52,7 @@ export async function appendMessages(
     }
     const claim = await queue.write(queued, async ({ store, claims, register }) => {
       await register({ thread, owner, tenant, turn: last, upload });
+      await known.save(store);
       const imported = { id: await new Imports(store, key).stage(turns), turns: turns.length };
       const won = await claims.add(queued.last, () => ({ items: [], ended, imported }));
       if (won.imported?.id === imported.id) return won;
