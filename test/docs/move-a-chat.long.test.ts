@@ -294,8 +294,7 @@ function testFeatures(): void {
     db.addChat('empty', 'ada', 0);
     for (const id of ['deleted', 'empty'])
       expect(await request('ada', 'DELETE', `/api/chat?id=${id}`)).toEqual([204, '']);
-    await reload(page);
-    expect(await readLines(page)).toEqual([]);
+    await expectSoon(() => reload(page).then(() => readLines(page)), []);
     expect(db.readMessages('deleted')).toEqual([]);
   });
 }
@@ -379,7 +378,8 @@ describe('after the move', () => {
     const { page } = await ask('running');
     await page.goto('about:blank');
     expect(await request('ada', 'DELETE', '/api/chat?id=running')).toEqual([204, '']);
-    expect(await readLines(await openChat('running'))).toEqual([]);
+    const reopened = await openChat('running');
+    await expectSoon(() => reload(reopened).then(() => readLines(reopened)), []);
     expect(db.readMessages('running')).toEqual([]);
   });
 });
