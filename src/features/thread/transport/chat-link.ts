@@ -1,5 +1,5 @@
 /**
- * The requests of one chat on one page.
+ * The requests of one view of a chat.
  *
  * 1. They reach the handler in the order of the user's clicks, and each is repeated until it is accepted or refused.
  * 2. A followed chat reads one stream at a time. A new request closes the open stream, which is resumed afterwards.
@@ -12,7 +12,13 @@ import {
   isRefusal,
   readStatusCode,
 } from './connection';
-import { type FollowedChat, type PageMessage, changeMessages, readMessages } from './followed-chat';
+import {
+  type FollowedChat,
+  type PageMessage,
+  changeMessages,
+  readMessages,
+  resumeChat,
+} from './followed-chat';
 import { Follower, type FollowerOptions } from './follower';
 import { readPosition } from './merge-messages';
 import { Outline } from './outline';
@@ -58,7 +64,22 @@ export class ChatLink {
   /** True if a stream has asked the page to watch before the app called `follow`. */
   private hasMore = false;
 
-  constructor(private readonly chatId: string) {}
+  constructor(
+    private readonly chatId: string,
+    private readonly onAnswerEnd: () => void,
+  ) {}
+
+  /** The view that is followed. */
+  get chat(): FollowedChat | undefined {
+    return this.follower?.chat;
+  }
+
+  /** Compares an idle view with the thread, and resumes the running answer. */
+  catchUp(): void {
+    if (this.follower === undefined || this.open.size > 0) return;
+    this.follower.left = undefined;
+    this.follower.watch();
+  }
 
   follow(
     options: ChatTransportOptions,
@@ -204,7 +225,7 @@ export class ChatLink {
     this.stopping = this.answered;
     await stopping;
     // A turn that waits for the page has no open stream that would report its end.
-    if (this.open.size === 0) void this.follower?.chat.resumeStream();
+    if (this.open.size === 0 && this.follower) resumeChat(this.follower.chat);
     else if (memory.stopped.length > 1) this.follower?.watch();
   }
 
@@ -284,6 +305,7 @@ export class ChatLink {
     else if (exchange.turn !== undefined && chunk.type === 'error') memory.unread.delete(exchange.turn);
     else if (exchange.turn !== undefined && chunk.type === 'finish' && readStatus(chunk) !== 'outdated')
       memory.finish(exchange.turn, readStatus(chunk) === 'waiting');
+    if (chunk.type === 'finish' && !/waiting|outdated/.test(readStatus(chunk))) this.onAnswerEnd();
     return event === undefined;
   }
 
@@ -330,7 +352,7 @@ export class ChatLink {
       const { follower, mustResume } = this;
       if (this.open.size > 0 || follower === undefined) return;
       this.mustResume = false;
-      if (mustResume) void follower.chat.resumeStream();
+      if (mustResume) resumeChat(follower.chat);
       else if (follower.isBehind || follower.refused?.isShown === false) follower.watch();
     });
   }

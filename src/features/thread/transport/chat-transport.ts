@@ -1,5 +1,5 @@
 /** The transport of `useChat` for the chat handler. `chat-link.ts` sends its requests, and `follower.ts` updates the page. */
-import { ChatLink } from './chat-link';
+import { ChatViews } from './chat-views';
 import type { ChatTransportOptions, RequestOptions } from './connection';
 import type { FollowedChat, PageMessage } from './followed-chat';
 import type { ChatJob } from './protocol';
@@ -41,7 +41,7 @@ export interface ChatTransport {
 const OPTIONS = ['api', 'headers', 'body', 'credentials', 'fetch'];
 
 /** Transports of one handler share their chats, because a component may create a transport in each render. */
-const linksByApi = new Map<string | undefined, Map<string, ChatLink>>();
+const chatsByApi = new Map<string | undefined, Map<string, ChatViews>>();
 
 /**
  * Returns a transport for `useChat`. It sends only the last message, repeats a lost request, and reconnects if a stream ends early. One
@@ -59,23 +59,23 @@ export function chatTransport(options: ChatTransportOptions = {}): ChatTransport
     throw new TypeError(
       `Expected the options of chatTransport to be ${OPTIONS.join(', ')}, got \`${unknown}\`. Remove it`,
     );
-  const links = linksByApi.get(options.api) ?? new Map<string, ChatLink>();
+  const chats = chatsByApi.get(options.api) ?? new Map<string, ChatViews>();
   // A server that renders pages must not keep an entry for each of them.
-  if ('window' in globalThis) linksByApi.set(options.api, links);
+  if ('window' in globalThis) chatsByApi.set(options.api, chats);
 
-  function findLink(chatId: string): ChatLink {
-    const link = links.get(chatId) ?? new ChatLink(chatId);
-    links.set(chatId, link);
-    return link;
+  function findViews(chatId: string): ChatViews {
+    const views = chats.get(chatId) ?? new ChatViews(chatId);
+    chats.set(chatId, views);
+    return views;
   }
 
   return {
     resumeStreamIsReplay: true,
-    sendMessages: (sent) => findLink(sent.chatId).send(options, sent),
-    reconnectToStream: (call) => findLink(call.chatId).resume(options, call),
+    sendMessages: (sent) => findViews(sent.chatId).send(options, sent),
+    reconnectToStream: (call) => findViews(call.chatId).resume(options, call),
     follow: (chat, { onJobs, onWaiting } = {}) =>
-      findLink(chat.id).follow(options, chat, { onJobs, onWaiting }),
-    respond: (chatId, approval) => findLink(chatId).respond(options, approval),
-    cancel: (chatId) => findLink(chatId).cancel(options),
+      findViews(chat.id).follow(options, chat, { onJobs, onWaiting }),
+    respond: (chatId, approval) => findViews(chatId).respond(options, approval),
+    cancel: (chatId) => findViews(chatId).cancel(options),
   };
 }

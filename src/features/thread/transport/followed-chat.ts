@@ -23,3 +23,9 @@ export function readMessages(chat: FollowedChat): PageMessage[] {
   chat.setMessages?.((current) => (messages = current));
   return messages;
 }
+
+/** Resumes the chat. The SDK passes `metadata` to the transport, which then knows the view that asks. */
+export function resumeChat(chat: FollowedChat): void {
+  const resumable: { resumeStream(options: { readonly metadata: unknown }): Promise<void> } = chat;
+  void resumable.resumeStream({ metadata: chat });
+}

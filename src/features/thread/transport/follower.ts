@@ -6,7 +6,13 @@
  * 3. `useChat` can change only its last message. So waiting messages stay outside it, and no event changes it during a stream.
  */
 import type { Connection } from './connection';
-import { type FollowedChat, type PageMessage, changeMessages, readMessages } from './followed-chat';
+import {
+  type FollowedChat,
+  type PageMessage,
+  changeMessages,
+  readMessages,
+  resumeChat,
+} from './followed-chat';
 import { mergeMessages, preferOwn, readMetadata } from './merge-messages';
 import type { PageMemory } from './page-memory';
 import type { ChatJob, ThreadEvent } from './protocol';
@@ -187,14 +193,14 @@ export class Follower {
     const hasMoved = this.apply(event);
     const { running, isAsking, messages } = event;
     if (running !== undefined) {
-      if (!isAsking && running !== this.left) void chat.resumeStream();
+      if (!isAsking && running !== this.left) resumeChat(chat);
     } else if (this.refused?.isShown === false) {
       this.refused.isShown = true;
       this.raised = this.refused;
-      void chat.resumeStream();
+      resumeChat(chat);
     } else if (hasMoved && !this.keepsError) {
       // The stream of a failed answer sets the error, as on a page that was just loaded.
-      if (readMetadata(messages.at(-1)).status === 'failed') void chat.resumeStream();
+      if (readMetadata(messages.at(-1)).status === 'failed') resumeChat(chat);
       else (chat as { clearError?: () => void }).clearError?.();
     }
     this.keepsError = false;

@@ -101,6 +101,8 @@ async function open(access: Partial<ChatAccess> = { approver: 'ada' }, first: Ch
     texts,
     shows,
     cancel: () => transport.cancel(id),
+    transport,
+    handler,
     focus: () => window.dispatchEvent(new Event('focus')),
   };
 }
@@ -214,4 +216,25 @@ test('the eleventh waiting message is refused, and returns to the page with its 
   release?.();
   await until(() => texts().at(-1) === 'N10' && chat.status === 'error');
   expect([texts().length, seen.waiting]).toEqual([3, []]);
+});
+
+test('two views that share a transport both get a running answer, and each can send', async () => {
+  const { chat, transport, handler, shows } = await openHeld();
+  const second = new BrowserChat(handler, {
+    id,
+    transport,
+    messages: await handler.messages({ thread: id }),
+  });
+  void second.resumeStream();
+  stops.push(transport.follow(second));
+  await until(() => second.lastMessage?.metadata?.status === 'running');
+  release?.();
+  await shows('Re: hold');
+  await until(() => second.status === 'ready');
+  await second.sendMessage({ text: 'Two' });
+  await shows('Re: Two');
+  await chat.sendMessage({ text: 'Three' });
+  await until(() => second.messages.length === 6);
+  const texts = ['hold', 'Re: hold', 'Two', 'Re: Two', 'Three', 'Re: Three'];
+  expect([chat.messages.map(textOf), second.messages.map(textOf)]).toEqual([texts, texts]);
 });
