@@ -20,7 +20,7 @@ import {
   resumeChat,
 } from './followed-chat';
 import { Follower, type FollowerOptions } from './follower';
-import { readPosition } from './merge-messages';
+import { isSentAgain, readPosition } from './merge-messages';
 import { Outline } from './outline';
 import { PageMemory, makeId } from './page-memory';
 import { postOnce } from './post-once';
@@ -110,11 +110,12 @@ export class ChatLink {
 
   async send(
     options: ChatTransportOptions,
-    { messages, trigger, messageId, ...call }: Sent,
+    { messages, trigger: given, messageId, ...call }: Sent,
   ): Promise<ReadableStream> {
     const { memory, follower } = this;
     const last = messages.at(-1);
     const message = last?.role === 'assistant' ? undefined : last;
+    const trigger = messageId === undefined && isSentAgain(messages) ? 'regenerate-message' : given;
     const replaces = trigger === 'regenerate-message' || (message !== undefined && messageId !== undefined);
     const outline = new Outline(message || replaces ? [] : last?.parts);
     const fields = {

@@ -15,6 +15,14 @@ export function hasEnded(message: PageMessage): boolean {
   return message.role === 'assistant' && ENDS.includes(readMetadata(message).status);
 }
 
+/** Returns true if the last message repeats the one whose answer has just failed or was stopped. */
+export function isSentAgain(messages: readonly PageMessage[]): boolean {
+  const { status } = readMetadata(messages.at(-2));
+  const last = messages.at(-1);
+  const isRepeated = last?.role === 'user' && last.id === messages.at(-3)?.id;
+  return isRepeated && (status === 'failed' || status === 'cancelled');
+}
+
 /** Returns the marks of the last `length` ended answers. */
 export function readPosition(messages: readonly PageMessage[], length: number): string[] {
   return messages

@@ -154,6 +154,15 @@ test('a later message does not send the earlier ones again', async () => {
   expect(sizes[1]).toBeLessThan(300);
 });
 
+test('a message that is sent again after its failure gets a new answer', async () => {
+  replies({ kind: 'error', status: 400, message: 'Invalid request' }, 'Now it works.');
+  const { chat, ends } = open();
+  await chat.sendMessage({ text: 'Go' });
+  await chat.sendMessage(chat.messages[0]);
+  await ends('completed');
+  expect([chat.messages.length, chat.shown, chat.error]).toEqual([2, ['Now it works.'], undefined]);
+});
+
 test('a refused reconnect is an error, and another chat cannot read the turn', async () => {
   replies('A secret.');
   const { chat } = open({ events: 1, failures: [403, 403] });
