@@ -52,5 +52,7 @@ async function translateEvent(ids: AnswerIds, event: PageEvent): Promise<PageEve
     event.running === undefined ? undefined : ids.read(event.running),
     Promise.all(event.gone.map(async (one) => ({ ...one, turn: await ids.read(one.turn) }))),
   ]);
-  return { ...event, gone, ...omitUndefined({ running }) };
+  const waitingTurns =
+    event.waitingTurns && (await Promise.all(event.waitingTurns.map((turn) => ids.read(turn))));
+  return { ...event, gone, ...omitUndefined({ running, waitingTurns }) };
 }

@@ -48,15 +48,17 @@ export async function comparePage(
     turn === running || later.some((message) => message.turn === turn);
   const mayAsk =
     running !== undefined && ended === undefined && shown.length > 0 && !unread.includes(running);
+  const behind = later.slice(cut).filter(({ role }) => role === 'user');
   const [changed, added, waiting, gone, asked] = await Promise.all([
     reader.show(agreed.filter((message) => isKnown(message) && !position.includes(markOf(message)))),
     reader.show(later.slice(0, cut)),
-    reader.show(later.slice(cut).filter(({ role }) => role === 'user')),
+    reader.show(behind),
     Promise.all(unread.filter((turn) => !isInThread(turn)).map((turn) => explainGone(reader, turn))),
     mayAsk ? listOpenQuestions(thread.handleOf(running)) : [],
   ]);
   const isAsking = asked.some(({ hash }) => shown.includes(hash));
-  const place = omitUndefined({ after: agreed.at(-1)?.id, running });
+  const waitingTurns = behind.length > 0 ? behind.map(({ turn }) => turn) : undefined;
+  const place = omitUndefined({ after: agreed.at(-1)?.id, running, waitingTurns });
   return {
     event: { type: 'thread', ...place, changed, messages: added, waiting, gone, isAsking },
     turns: turns.map(({ id }) => id),

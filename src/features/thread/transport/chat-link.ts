@@ -206,17 +206,18 @@ export class ChatLink {
     await connection.begin(postOnce(connection, { trigger: 'job-approval', approval }, { approval }));
   }
 
-  /** Stops the turn that the page shows, and withdraws the messages that it has sent. */
+  /** Stops the turn that the page shows, and withdraws the messages that it has sent or shows as waiting. */
   async cancel(options: ChatTransportOptions): Promise<void> {
     const { memory, follower } = this;
     const readLastSent = (): string | undefined =>
       follower && readMessages(follower.chat).findLast(({ role }) => role === 'user')?.id;
     const atClick = { running: memory.running, hasCompared: follower?.hasCompared, last: readLastSent() };
+    const waiting = follower?.listShownWaiting() ?? [];
     const stopping = this.inOrder(async () => {
       const own = [...memory.unread].flatMap(([turn, message]) => (message ? [turn] : []));
       // A page that was just loaded shows a message, but learns its turn only from the first response.
       const learned = !atClick.hasCompared && atClick.last === readLastSent() ? memory.running : undefined;
-      const stopped = [...new Set([atClick.running ?? learned ?? [], own].flat())];
+      const stopped = [...new Set([atClick.running ?? learned ?? [], waiting, own].flat())];
       // A page that knows nothing of the thread, such as a list of chats, stops all its turns.
       if (stopped.length === 0 && follower?.hasCompared) return;
       const connection = this.connect(options, { chatId: this.chatId }, 0, { stopped });

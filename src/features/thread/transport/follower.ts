@@ -50,6 +50,8 @@ export class Follower {
   private raised: { readonly error: unknown } | undefined;
   private waiting: readonly PageMessage[] = [];
   private reported = '';
+  /** The last event whose waiting messages were reported. */
+  private queue: Pick<ThreadEvent, 'waiting' | 'waitingTurns'> = { waiting: [] };
   private watching: Connection | undefined;
   private readonly closed = new AbortController();
 
@@ -124,6 +126,7 @@ export class Follower {
     const noteSeen = (): void => memory.noteSeen(event.running ?? event.messages.at(-1)?.id ?? event.after);
     if (browser.requestAnimationFrame) browser.requestAnimationFrame(noteSeen);
     else noteSeen();
+    this.queue = event;
     this.reportWaiting(event.waiting);
     return hasMoved;
   }
@@ -145,6 +148,13 @@ export class Follower {
     if (ids === this.reported) return;
     this.reported = ids;
     onWaiting?.(waiting);
+  }
+
+  /** Returns the turns of the stored messages that `onWaiting` got last. */
+  listShownWaiting(): string[] {
+    const { waiting, waitingTurns = [] } = this.queue;
+    const shown = this.options.onWaiting ? this.reported.split('\n') : [];
+    return waiting.flatMap(({ id }, index) => (shown.includes(id) ? (waitingTurns[index] ?? []) : []));
   }
 
   /** Throws the refusal for which this follower has resumed the chat. */
@@ -188,6 +198,7 @@ export class Follower {
     const { chat, isBusy } = this.options;
     if (isBusy() || this.isBehind) {
       this.isBehind = true;
+      this.queue = event;
       return this.reportWaiting([...event.messages.filter(({ role }) => role === 'user'), ...event.waiting]);
     }
     const hasMoved = this.apply(event);

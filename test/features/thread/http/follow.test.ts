@@ -164,15 +164,16 @@ test('messages wait behind an answer and a question that they have not seen, on 
   expect([effects, seen.waiting, seen.words, seen.errors]).toEqual([['pay'], [], [1, 2], []]);
 });
 
-test("Stop withdraws only its page's messages, and a message right after it is answered", async () => {
+test('Stop withdraws the messages that its page shows as waiting, and a message right after it is answered', async () => {
   const { chat, seen, texts, shows, cancel } = await openHeld();
   await (await open()).chat.sendMessage({ text: 'Theirs' });
   await chat.sendMessage({ text: 'Mine' });
+  await until(() => seen.waiting.length === 2);
   void cancel();
   await chat.sendMessage({ text: 'Next' });
   release?.();
   await shows('Re: Next');
-  expect(texts().slice(2)).toEqual(['Theirs', 'Re: Theirs', 'Next', 'Re: Next']);
+  expect(texts().slice(2)).toEqual(['Next', 'Re: Next']);
   expect([chat.messages[1]?.metadata?.status, seen.errors, seen.waiting]).toEqual(['cancelled', [], []]);
 });
 

@@ -95,7 +95,8 @@ export const OPERATIONS = {
     isPossible: ({ showsStop }) => showsStop,
     run(page, life) {
       const unfinished = page.chat.messages.slice(page.chat.messages.findLastIndex(hasEnded) + 1);
-      for (const name of [...unfinished.map(readName), ...page.sent]) life.stopped.add(name);
+      for (const name of [...[...unfinished, ...page.waiting].map(readName), ...page.sent])
+        life.stopped.add(name);
       page.stop();
     },
   },
