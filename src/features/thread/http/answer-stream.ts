@@ -24,8 +24,9 @@ import { type AnswerMessages, listParts, showNotice } from './answer-message';
 import type { Approver } from './approvals';
 import { askPage } from './ask-page';
 import type { ChatChunk, ChatMessage, ChatMetadata } from './chat-message';
+import { readEarlierCalls } from './earlier-calls';
 import { type Chunk, toChunk } from './event-stream';
-import { MessageWriter } from './message-writer';
+import { MessageWriter, mayRunInBrowser } from './message-writer';
 import { OperatorWait } from './operator-wait';
 import { TransientParts } from './transient-parts';
 import { UndoProgress } from './undo-progress';
@@ -100,6 +101,7 @@ export async function* streamAnswer(answer: OpenAnswer, signal: AbortSignal): As
       if (event.type === 'question') questions.set(event.step, event);
     }
     if (!isLive) continue;
+    if (view.parts.some(mayRunInBrowser)) writer.earlier ??= await readEarlierCalls(answer.thread, turn.id);
     if (!writer.update(view.parts)) return yield OUTDATED;
     yield [
       ...opening.splice(0),

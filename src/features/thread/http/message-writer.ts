@@ -41,6 +41,13 @@ export interface WriterOptions {
   readonly showError: (call: UiCall) => string;
 }
 
+export interface EarlierCalls {
+  /** The call ids of the earlier answers. */
+  readonly ids: ReadonlySet<string>;
+  /** Distinguishes the ids of this answer. It is a number, because handlers up to 0.4.0 remove only digits from an id. */
+  readonly turnNumber: number;
+}
+
 /** Ends the id of a second part for a call. The page gets one if it could not answer the first. */
 const COPY_SUFFIX = '#again';
 const REUSE_SUFFIX = /#reused-\d+$/;
@@ -51,9 +58,17 @@ export function toOriginalId(pageId: string): string {
   return id.endsWith(COPY_SUFFIX) ? id.slice(0, -COPY_SUFFIX.length) : id;
 }
 
+export function mayRunInBrowser(part: UiPart): boolean {
+  if (!isCall(part)) return false;
+  // A call that is known only from its approval has no traits.
+  return part.waitsFor === 'browser' || (Boolean(part.approval) && !part.mayAsk && !hasEnded(part));
+}
+
 export class MessageWriter {
   /** The user's responses that the page showed at its request, by the id of the approval. */
   readonly responses = new Map<unknown, boolean>();
+  /** Must be set before the page gets a call that it may run. */
+  earlier: EarlierCalls | undefined;
   private readonly chunks: object[] = [];
   private readonly shown = new Map<string, Shown>();
   private step = 0;
@@ -276,12 +291,12 @@ export class MessageWriter {
   }
 
   private addCall(key: string, call: UiCall): Shown {
-    // A call that is known only from its approval has no traits.
-    const mayRunInBrowser = call.waitsFor === 'browser' || (call.approval && !call.mayAsk && !hasEnded(call));
     const isTaken = ({ part, step }: Shown): boolean =>
-      mayRunInBrowser || step === this.step || !hasEnded(part as UiCall);
+      mayRunInBrowser(call) || step === this.step || !hasEnded(part as UiCall);
     let id = call.toolCallId;
-    if (this.listCalls(id).some(isTaken)) id += `#reused-${this.shown.size}`;
+    if (mayRunInBrowser(call) && this.earlier?.ids.has(toOriginalId(id)))
+      id += `#reused-${this.earlier.turnNumber}${this.shown.size}`;
+    else if (this.listCalls(id).some(isTaken)) id += `#reused-${this.shown.size}`;
     const shown = { part: call, step: this.step, state: 'input-streaming', id };
     this.shown.set(key, shown);
     return shown;

@@ -163,6 +163,20 @@ test('a message that is sent again after its failure gets a new answer', async (
   expect([chat.messages.length, chat.shown, chat.error]).toEqual([2, ['Now it works.'], undefined]);
 });
 
+test('a browser call gets its own id if an earlier answer has the same one', async () => {
+  const call: ScriptedAnswer = {
+    kind: 'answer',
+    toolCalls: [{ id: 'call_0', name: 'locate', input: { n: 0 } }],
+  };
+  replies(call, 'One.', call, 'Two.', call, 'Three.');
+  const { chat, located, errors, ends } = open();
+  for (const text of ['A', 'B', 'C']) {
+    await chat.sendMessage({ text });
+    await ends('completed');
+  }
+  expect([new Set(located).size, located[0], errors]).toEqual([3, 'call_0', []]);
+});
+
 test('a refused reconnect is an error, and another chat cannot read the turn', async () => {
   replies('A secret.');
   const { chat } = open({ events: 1, failures: [403, 403] });
