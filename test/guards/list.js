@@ -124,6 +124,16 @@ const MONEY = [
 /** @type {Guard[]} */
 const ACCESS = [
   {
+    title: 'a chat stays untrusted if prepareStep drops the untrusted text',
+    file: 'src/models/thread/turn.ts',
+    text: 'if (untrusted) tools.trust.readsAgent(',
+    replacement: 'if (false) tools.trust.readsAgent(',
+    test: {
+      file: 'test/features/thread/server/summaries.test.ts',
+      title: 'a write tool asks for approval although `prepareStep` has dropped the untrusted text',
+    },
+  },
+  {
     title: 'an override of prepareCall cannot replace the guarded tools',
     file: 'src/models/loop/agent-class.ts',
     text: 'loop: makeBase,',
