@@ -24,7 +24,7 @@ import type { ModelAgentDefinition, WrappedAgentDefinition } from './model-defin
 import { structured } from './output/structured';
 import { runPrepare } from './prepare';
 import { buildEarlierPrompt, buildPrompt } from './prompt';
-import { PromptFunctions } from './prompt-functions';
+import { type AcceptedPrompt, PromptFunctions } from './prompt-functions';
 import { Turn } from './thread/turn';
 import { checkActiveTools, keepActiveTools } from './tools/active-tools';
 import { addTools } from './tools/add-tools';
@@ -40,8 +40,8 @@ import { readEarlierCalls, withEarlierCalls } from './delegation/earlier-calls';
 /** A model agent after the checks of its options. */
 export interface CheckedAgent<Input, Output> {
   readonly definition:
-    | ModelAgentDefinition<Input, Output, unknown, unknown>
-    | WrappedAgentDefinition<Input, Output, unknown>;
+    | ModelAgentDefinition<Input, Output, unknown, unknown, AcceptedPrompt>
+    | WrappedAgentDefinition<Input, Output, unknown, AcceptedPrompt>;
   readonly factory: LoopFactory;
   readonly delegates: Delegates;
   readonly jobs: JobTools;

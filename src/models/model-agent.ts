@@ -13,7 +13,7 @@ import { act, markChecked } from './act';
 import type { AnyTools } from './tools/model-tools';
 import { modelName } from './providers/model-object';
 import { modelPolicy, perCallLimits } from './policy';
-import { allowSystemMessages } from './prompt-functions';
+import { type AcceptedPrompt, allowSystemMessages } from './prompt-functions';
 import { withModel } from './agent-model';
 import { isAgent, readDelegates } from './delegation/delegates';
 import type { OutputOf } from '../activities/tasks/step';
@@ -72,8 +72,8 @@ export function modelAgent<
   Given = unknown,
 >(
   definition: (
-    | ModelAgentDefinition<Input, Output, Tools, Handoff>
-    | WrappedAgentDefinition<Input, Output, Handoff>
+    | ModelAgentDefinition<Input, Output, Tools, Handoff, AcceptedPrompt>
+    | WrappedAgentDefinition<Input, Output, Handoff, AcceptedPrompt>
   ) &
     WorkspaceField<Input> & {
       readonly name: Name;
@@ -107,7 +107,7 @@ export function modelAgent<
   const Handoffs extends readonly Handoff[] = [],
   Given = unknown,
 >(
-  definition: ModelAgentDefinition<Input, Output, Tools, Handoff> & {
+  definition: ModelAgentDefinition<Input, Output, Tools, Handoff, AcceptedPrompt> & {
     readonly name: Name;
     readonly input?: StandardSchemaV1<Given, Input>;
     readonly handoffs?: Handoffs;
@@ -127,7 +127,7 @@ export function modelAgent<
   const Handoffs extends readonly Handoff[] = [],
   Given = unknown,
 >(
-  definition: WrappedAgentDefinition<Input, Output, Handoff> & {
+  definition: WrappedAgentDefinition<Input, Output, Handoff, AcceptedPrompt> & {
     readonly name: Name;
     readonly input?: StandardSchemaV1<Given, Input>;
     readonly handoffs?: Handoffs;
@@ -144,8 +144,8 @@ export function modelAgent<
   Tools = Record<string, never>,
 >(
   definition: (
-    | (ModelAgentDefinition<Input, Output, Tools, Handoff> & { readonly agent?: undefined })
-    | (WrappedAgentDefinition<Input, Output, Handoff> & {
+    | (ModelAgentDefinition<Input, Output, Tools, Handoff, AcceptedPrompt> & { readonly agent?: undefined })
+    | (WrappedAgentDefinition<Input, Output, Handoff, AcceptedPrompt> & {
         readonly model?: undefined;
         readonly tools?: undefined;
       })
@@ -154,8 +154,8 @@ export function modelAgent<
 ): Agent<Input, Output> & { readonly name: Name };
 export function modelAgent<Input, Output, Name extends string>(
   definition: (
-    | ModelAgentDefinition<Input, Output, unknown, Handoff>
-    | WrappedAgentDefinition<Input, Output, Handoff>
+    | ModelAgentDefinition<Input, Output, unknown, Handoff, AcceptedPrompt>
+    | WrappedAgentDefinition<Input, Output, Handoff, AcceptedPrompt>
   ) &
     Partial<WorkspaceField<Input>> & {
       readonly name: Name;
@@ -243,8 +243,8 @@ export function modelAgent<Input, Output, Name extends string>(
 /** Returns the tools that ask a person before each call. */
 function listAskingTools<Input, Output>(
   definition:
-    | ModelAgentDefinition<Input, Output, unknown, Handoff>
-    | WrappedAgentDefinition<Input, Output, Handoff>,
+    | ModelAgentDefinition<Input, Output, unknown, Handoff, AcceptedPrompt>
+    | WrappedAgentDefinition<Input, Output, Handoff, AcceptedPrompt>,
 ): string[] {
   const tools = ('agent' in definition ? definition.rights : definition.tools) ?? {};
   return Object.entries(tools).flatMap(([name, tool]) =>
@@ -271,7 +271,7 @@ function readSettings<Input, Output>({
   reasoningEffort,
   providerOptions,
   tools,
-}: ModelAgentDefinition<Input, Output, unknown, Handoff>): (string | number | undefined)[] {
+}: ModelAgentDefinition<Input, Output, unknown, Handoff, AcceptedPrompt>): (string | number | undefined)[] {
   const effort = reasoningEffort === undefined ? [] : [reasoningEffort];
   const options = providerOptions === undefined ? [] : [canonicalJson(providerOptions)];
   const text = typeof instructions === 'string' ? instructions : undefined;
@@ -281,8 +281,8 @@ function readSettings<Input, Output>({
 /** Returns the source code of the prompt functions and the approval rules, each with its name. */
 function readPromptFunctions<Input, Output>(
   definition:
-    | ModelAgentDefinition<Input, Output, unknown, Handoff>
-    | WrappedAgentDefinition<Input, Output, Handoff>,
+    | ModelAgentDefinition<Input, Output, unknown, Handoff, AcceptedPrompt>
+    | WrappedAgentDefinition<Input, Output, Handoff, AcceptedPrompt>,
 ): string[] {
   const { instructions, prompt } = definition;
   const rights: [string, ToolRights][] =

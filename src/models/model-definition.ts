@@ -5,7 +5,7 @@ import type { Delegate } from './delegation/delegates';
 import type { Model } from './loop/conversation-options';
 import type { McpServers } from './mcp/mcp-server';
 import type { PreparedSettings } from './prepare';
-import type { MessageFunction, PromptFunction } from './prompt-functions';
+import type { MessageFunction, Prompt, PromptFunction } from './prompt-functions';
 import type { ProviderOptions } from './providers/provider-options';
 import type { ReasoningEffort } from './providers/reasoning-effort';
 import type { ModelTools } from './tools/model-tools';
@@ -15,7 +15,7 @@ import type { WorkspaceOption } from './workspace/options';
 import type { Task } from '../activities/tasks/define-task';
 
 /** Fields that both kinds of model agents have in addition to those of `defineAgent`. */
-interface Common<Input, Output, Handoff>
+interface Common<Input, Output, Handoff, Prompted>
   extends Omit<AgentDefinition<Input, Output>, 'input' | 'output' | 'act' | 'agents' | 'memory'> {
   readonly memory?: AgentMemory & {
     /**
@@ -43,7 +43,7 @@ interface Common<Input, Output, Handoff>
    * goal, the step's instruction and the input as JSON. In a thread, it returns only the new message, and gets
    * the data parts of the user's message as `dataParts`.
    */
-  readonly prompt?: MessageFunction<NoInfer<Input>>;
+  readonly prompt?: MessageFunction<NoInfer<Input>, Prompted>;
   /**
    * Returns the settings for one request, such as the model that a user has picked. It runs in every attempt and in
    * rehearsals. Its result is not recorded, so it can contain an API key. Default: the agent's settings apply.
@@ -76,8 +76,8 @@ interface Common<Input, Output, Handoff>
  * Options of {@link modelAgent}. The default policy is 5 minutes and 5 attempts for each call of a model or a tool, and
  * the circuit breaker of the model. A limit in `policy` applies to the whole step.
  */
-export interface ModelAgentDefinition<Input, Output, Tools, Handoff = AnyAgent>
-  extends Common<Input, Output, Handoff> {
+export interface ModelAgentDefinition<Input, Output, Tools, Handoff = AnyAgent, Prompted = Prompt>
+  extends Common<Input, Output, Handoff, Prompted> {
   /**
    * `provider/model`, or a model object of the AI SDK. In a list, the next model continues the conversation if one is
    * down, out of credit, or refused by its breaker. Default: the model from `prepare`, or CADRE_MODEL.
@@ -107,8 +107,8 @@ export interface ModelAgentDefinition<Input, Output, Tools, Handoff = AnyAgent>
 }
 
 /** Options of {@link modelAgent} for an existing agent of the AI SDK. */
-export interface WrappedAgentDefinition<Input, Output, Handoff = AnyAgent>
-  extends Common<Input, Output, Handoff> {
+export interface WrappedAgentDefinition<Input, Output, Handoff = AnyAgent, Prompted = Prompt>
+  extends Common<Input, Output, Handoff, Prompted> {
   /**
    * `ToolLoopAgent` of AI SDK 6 or 7. It keeps its model, instructions, tools, output and hooks. Its calls are recorded,
    * and its `maxRetries` becomes 0. The answer must be text, or match the agent's output. If its model is a

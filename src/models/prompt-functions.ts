@@ -24,6 +24,9 @@ export type Prompt =
   | readonly (TextPart | ImagePart | FilePart | StoredFile)[]
   | readonly (ModelMessage | MessageWithFiles)[];
 
+/** The results of `prompt` that `modelAgent` accepts. Programs also read the exported options, so those keep {@link Prompt}. */
+export type AcceptedPrompt = Prompt | Version7Prompt;
+
 /** A prompt of AI SDK 7. Cadre cannot import the types of that version. */
 type Version7Prompt =
   | readonly (Version7UserPart | StoredFile)[]
@@ -56,7 +59,7 @@ export interface DataPart {
 }
 
 /** The function `prompt` of a model agent. */
-export type MessageFunction<Input> = (
+export type MessageFunction<Input, Result = AcceptedPrompt> = (
   input: Input,
   context: PromptContext & {
     /**
@@ -65,7 +68,7 @@ export type MessageFunction<Input> = (
      */
     readonly dataParts?: readonly DataPart[];
   },
-) => Prompt | Version7Prompt | Promise<Prompt | Version7Prompt>;
+) => Result | Promise<Result>;
 
 const ALLOWS_SYSTEM = Symbol.for('cadre.allowsSystem');
 

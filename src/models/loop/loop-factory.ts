@@ -27,6 +27,7 @@ import type { Candidate, Conversation, LoopSettings, Model } from './conversatio
 import { createOwnLoop } from './own-loop';
 import { checkSdkSettings } from './sdk-settings';
 import type { ModelAgentDefinition, WrappedAgentDefinition } from '../model-definition';
+import type { AcceptedPrompt } from '../prompt-functions';
 import type { AiTool, ToolRights } from '../tools/tool-types';
 
 const OUTPUT_TOKENS_RANGE = [1, 1_000_000] as const;
@@ -49,7 +50,7 @@ export interface LoopFactory {
 }
 
 export function makeModelLoop<Input, Output>(
-  definition: ModelAgentDefinition<Input, Output, unknown, unknown>,
+  definition: ModelAgentDefinition<Input, Output, unknown, unknown, AcceptedPrompt>,
 ): LoopFactory {
   const { name, model, instructions, temperature, maxOutputTokens, reasoningEffort } = definition;
   const tools = (definition.tools ?? {}) as AnyTools;
@@ -110,7 +111,7 @@ export function makeModelLoop<Input, Output>(
 
 /** Creates the loop from the settings of `agent`, so that its calls can be recorded. */
 export function makeAgentLoop<Input, Output>(
-  definition: WrappedAgentDefinition<Input, Output, unknown>,
+  definition: WrappedAgentDefinition<Input, Output, unknown, AcceptedPrompt>,
 ): LoopFactory {
   const { name, agent, rights = {} } = definition;
   const given = (agent as unknown as { readonly settings?: LoopSettings }).settings;

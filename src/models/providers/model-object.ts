@@ -12,8 +12,7 @@ import { hasStoredTools, withStrictSchemas, withoutStorage } from './openai-mode
 
 /** A model of `ai` 6 or 7. Its options and results differ between patch versions, so they have no types here. */
 export interface ModelObject {
-  /** The SDK's type `LanguageModel` includes `v2`. Cadre refuses such a model at run time. */
-  readonly specificationVersion: 'v2' | 'v3' | 'v4';
+  readonly specificationVersion: 'v3' | 'v4';
   readonly provider: string;
   readonly modelId: string;
   readonly supportedUrls: LanguageModelV3['supportedUrls'];
@@ -26,9 +25,7 @@ export interface ModelObject {
 /** Description of the values that {@link isModelObject} accepts, for error messages. */
 export const MODEL_OBJECTS = 'a model of AI SDK 6 or 7';
 
-export function isModelObject(
-  model: unknown,
-): model is ModelObject & { readonly specificationVersion: 'v3' | 'v4' } {
+export function isModelObject(model: unknown): model is ModelObject {
   return (
     isRecord(model) && (model['specificationVersion'] === 'v3' || model['specificationVersion'] === 'v4')
   );

@@ -1,6 +1,7 @@
 // The compiler names each setting or tool field that the AI SDK has, and that `sdk-settings.ts` does not classify.
 import type * as V6 from 'ai';
 import type * as V7 from 'ai-7' with { 'resolution-mode': 'import' };
+import { modelAgent } from '../../../src';
 import type { AGENT_SETTINGS, TIMEOUTS, TOOL_FIELDS } from '../../../src/models/loop/sdk-settings';
 import type { MessageFunction } from '../../../src/models/prompt-functions';
 
@@ -26,3 +27,9 @@ export const prompts: MessageFunction<string>[] = [
   // @ts-expect-error -- the part has no text.
   () => [{ role: 'user', content: [{ type: 'text' }] }],
 ];
+export const agent = modelAgent({
+  name: 'desk',
+  description: 'Helps',
+  instructions: 'Help.',
+  prompt: () => messages,
+});

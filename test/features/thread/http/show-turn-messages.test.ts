@@ -1,4 +1,4 @@
-import type { LanguageModel, UIMessage } from 'ai';
+import type { UIMessage } from 'ai';
 import { type TurnEndEvent, defineTeam, modelAgent } from '../../../../src';
 import { showTurnMessages } from '../../../../src/features/thread/http/show-turn-messages';
 
@@ -9,13 +9,13 @@ test('`onTurnEnd` gets an attachment with the link that its handler has recorded
   expect(message).toEqual({ id: 'm', role: 'user', parts: [{ ...file, url: '/api/chat/c/files/t/0' }] });
 });
 
-test("a team needs no cast for the SDK's types of models and messages", () => {
+test("a team needs no cast for the SDK's type of messages", () => {
   type ShopMessage = UIMessage<
     { trace: string },
     { order: number },
     { find: { input: string; output: number } }
   >;
-  const define = (model: LanguageModel, save: (messages: readonly ShopMessage[]) => void) =>
+  const define = (model: string, save: (messages: readonly ShopMessage[]) => void) =>
     defineTeam({
       agents: [
         modelAgent({
