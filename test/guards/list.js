@@ -343,6 +343,16 @@ const ERASURE = [
 const EFFECTS = [
   {
     title: 'a team never adopts the batch of another team',
+    file: 'src/features/batch/client/find-batch.ts',
+    text: 'if (known === undefined || known.cadre === client.cadre) return known;',
+    replacement: 'if (true) return known;',
+    test: {
+      file: 'test/features/batch/server/batch-update.test.ts',
+      title: 'only its own team continues a batch with the default id of 0.4.0',
+    },
+  },
+  {
+    title: 'a team never adopts a batch of another team that its index lists',
     file: 'src/features/batch/client/batch-index.ts',
     text: 'known?.cadre === this.client.cadre ? known : undefined',
     replacement: 'known',

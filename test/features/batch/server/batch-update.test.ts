@@ -244,6 +244,10 @@ describe('two teams on one server and store', () => {
     expect((await staging().batch(optionsOf(world))).id).not.toBe(id);
     const own = await client.batch(optionsOf(world));
     expect([own.root, await outcomes(own), world.effects]).toEqual([batchRoot(id, old), 'a1', ['a1']]);
+    // Version 0.4.0 also listed the batch of another team under the name of a file.
+    const index = new BatchIndex(staging());
+    await index.add(id, old, ['rows.csv']);
+    expect(await index.byName('rows.csv')).toBeUndefined();
   });
 
   test('rows do not run again if another team has taken the id of their expired batch', async () => {
