@@ -92,6 +92,10 @@ async function main() {
         throw ApplicationFailure.nonRetryable('cannot', 'Broken');
       }),
     },
+    {
+      ...agent('wedged', () => Promise.reject(ApplicationFailure.nonRetryable('no reply', 'Broken'))),
+      ...undoing(() => Promise.reject(ApplicationFailure.nonRetryable('cannot', 'Broken'))),
+    },
     agent('skilled', () => 7, {}, ['count']),
     {
       ...agent('lost', () => Promise.reject(ApplicationFailure.nonRetryable('no reply', 'Broken'))),
@@ -471,6 +475,7 @@ async function main() {
       await recordTurn(client, temporal);
       await recordDirectTurns(client, temporal);
       await recordTurnUndo(client, temporal);
+      await recordStoppedUndo(client, temporal);
       await recordSelectionUndo(client, temporal);
       await recordSaves(client, temporal);
       await recordBatch(client, temporal);
@@ -1161,6 +1166,18 @@ async function recordTurn(client, temporal) {
   const turn = await thread.send('two');
   await turn.result();
   write('turn', await temporal.workflow.getHandle(turn.id).fetchHistory());
+}
+
+/** Records a stopped turn that leaves its thread while a compensation waits for a person. */
+async function recordStoppedUndo(client, temporal) {
+  if (isRecorded('turn-left')) return;
+  const turn = await client.thread('left', { agent: 'wedged' }).send('one');
+  for await (const { type } of turn.events({ follow: true })) if (type === 'compensationFailed') break;
+  await turn.cancel();
+  await (await client.thread('left', { agent: 'echo' }).send('two')).result();
+  await turn.resolve('answer', 'skip');
+  await Promise.allSettled([turn.result()]);
+  write('turn-left', await temporal.workflow.getHandle(turn.id).fetchHistory());
 }
 
 /** Records the undo of a turn, which notifies the thread at its start and at its end. */

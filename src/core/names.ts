@@ -76,6 +76,8 @@ export const PROBE_ACTIVITY = 'cadre.probe';
 /** Memos of a turn's task: its place in the thread, and the store's error while a permission is missing. */
 export const TURN_MEMO = 'cadreTurn';
 export const DENIED_MEMO = 'denied';
+/** Memo of a stopped turn that has ended in its thread, although its task still undoes steps. */
+export const LEFT_THREAD_MEMO = 'cadreLeftThread';
 /** The workflow type that starts the waiting turns of a thread, and its signal. */
 export const NEXT_TURN_WORKFLOW = 'cadreNextTurn';
 export const THREAD_CHANGED_SIGNAL = 'threadChanged';

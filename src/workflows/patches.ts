@@ -71,6 +71,8 @@ const PATCHES = {
 
   /** A replaced agent shares its keys and is not undone, and an agent that has delegated is not replaced. */
   'separates-agents': 'unreleased',
+  /** A stopped turn blocks its thread until all its compensations have ended. */
+  'stopped-turn-leaves': 'unreleased',
 } as const satisfies Record<string, Release>;
 
 /** Calls Temporal's `patched`. It records a marker and returns true, except in the replay of a history without one. */

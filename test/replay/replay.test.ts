@@ -142,6 +142,7 @@ test('there is a recording for every kind of workflow', () => {
       'turn',
       'turn-cancelled',
       'turn-direct',
+      'turn-left',
       'turn-undone',
       'typed-undone',
       'undo-selection',
@@ -168,6 +169,7 @@ test.each([
   ['vote-limit-restarts', 'vote-default-limit.json'],
   ['refuse-conflicting-writes', 'agent-conflict.json'],
   ['announce-undo', 'turn-undone.json'],
+  ['stopped-turn-leaves', 'turn-left.json'],
 ])('the patch %s is in %s', (id, file) => {
   const marker = Buffer.from(JSON.stringify({ id, deprecated: false })).toString('base64');
   expect(readFileSync(join(FOLDER, file), 'utf8').includes(marker)).toBe(true);

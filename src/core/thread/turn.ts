@@ -21,6 +21,8 @@ export const QUEUE_MAXIMUM = 100;
 
 /** First and longest time in ms between two checks of the undo that an edit waits for. */
 export const UNDO_CHECK_INTERVALS = [200, 3000] as const;
+/** Time in ms for which a thread waits for the undo of one turn, after an edit or a Stop. */
+export const UNDO_WAIT = 2 * 60_000;
 
 /** A message in the queue of a thread. Its text and files are in the artifact store. */
 export interface QueuedTurn extends TaskScope {

@@ -1,10 +1,18 @@
-/** Reports the undo of a turn whose own task has ended, so that the history and the model learn of it. */
+/** Reports the undo of a turn that has ended in its thread, so that the history and the model learn of it. */
 import { proxyLocalActivities, workflowInfo } from '@temporalio/workflow';
 import { TURN_UNDONE_ACTIVITY } from '../../core/names';
 import type { TaskState } from '../../core/task/state';
 import type { TurnUndone } from '../../core/thread/turn';
 import { isTurn } from '../../core/thread/turn-of-task';
 import { patched } from '../patches';
+
+export const { [TURN_UNDONE_ACTIVITY]: reportUndo } = proxyLocalActivities<{
+  [TURN_UNDONE_ACTIVITY]: TurnUndone;
+}>({
+  startToCloseTimeout: '1 minute',
+  retry: { initialInterval: 100, maximumInterval: '30 seconds' },
+  localRetryThreshold: '1 second',
+});
 
 /** Returns true if the task resumes a turn that has steps to undo. The turn's entry cannot show that undo. */
 export function undoesResumedTurn({ root, stack = [], compensations = [] }: TaskState): boolean {
@@ -20,10 +28,5 @@ export async function notifyThread(
 ): Promise<void> {
   const [turn = ''] = root.split('/');
   if (!isTurn(turn) || (isStart && !patched('announce-undo'))) return;
-  const { [TURN_UNDONE_ACTIVITY]: notify } = proxyLocalActivities<{ [TURN_UNDONE_ACTIVITY]: TurnUndone }>({
-    startToCloseTimeout: '1 minute',
-    retry: { initialInterval: 100, maximumInterval: '30 seconds' },
-    localRetryThreshold: '1 second',
-  });
-  await notify({ turn, compensations, savesUndone, isStart });
+  await reportUndo({ turn, compensations, savesUndone, isStart });
 }

@@ -153,7 +153,8 @@ export class TaskRun {
     const reason = isOverdue ? timeLimitReached(this.state) : error;
     const isAnnounced = undoesResumedTurn(this.state);
     if (isAnnounced) await CancellationScope.nonCancellable(() => notifyThread(this.state, true));
-    await unwind(this.task, this.humanInput, failureInfo(reason));
+    const undo = unwind(this.task, this.humanInput, failureInfo(reason));
+    await (this.turn?.watchUndo(undo, reason) ?? undo);
     const keepsLock = savesUnderLock(this.state);
     if (this.state.locked && !keepsLock) await giveLockBack(this.task);
     if (this.savesItself()) await saveFailed(this.task, this.humanInput, failureInfo(reason));

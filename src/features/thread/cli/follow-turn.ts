@@ -26,7 +26,9 @@ export async function followTurn(
   advise: Advise,
 ): Promise<number> {
   const lines = new TurnLines(output);
+  let isStopped = false;
   const cancel = (): void => {
+    isStopped = true;
     // A second Ctrl-C ends the chat, also if the undo takes long.
     keyboard.onInterrupt = () => process.kill(process.pid, 'SIGINT');
     turn.cancel().catch((error: unknown) => reportError(error, output));
@@ -40,6 +42,12 @@ export async function followTurn(
       keyboard.onInterrupt = undefined;
       if (!(await answer(turn, part, keyboard, output))) return EXIT.interrupted;
       keyboard.onInterrupt = cancel;
+    }
+    if (isStopped && (await hasFailedCompensation(turn, signal))) {
+      lines.endLine();
+      output.line(`Stopped, but a call was not undone. Run \`cadre show ${turn.id}\` to see the choices.\n`);
+      output.value({ turn: turn.id, status: 'cancelled', undo: 'running' });
+      return EXIT.done;
     }
     const result = await orAborted(turn.result(), signal);
     const messages = await thread.messages({ limit: RECENT_MESSAGES });
@@ -62,6 +70,16 @@ export async function followTurn(
   } finally {
     keyboard.onInterrupt = undefined;
   }
+}
+
+/** Waits until the task ends, or one of its compensations needs a person. */
+async function hasFailedCompensation(turn: TaskHandle<unknown>, signal: AbortSignal): Promise<boolean> {
+  for await (const { type } of turn.events({ follow: true, signal })) {
+    if (type !== 'compensationFailed') continue;
+    const { state } = await turn.describe();
+    if (state.phase.kind === 'needsAttention') return true;
+  }
+  return false;
 }
 
 /** Returns false if the input ends before the question has an answer. */

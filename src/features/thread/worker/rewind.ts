@@ -7,6 +7,7 @@
  * 4. The notices of jobs stay, unless their jobs are undone.
  */
 import { unlessNotFound } from '../../../client/connection/grpc-status';
+import { LEFT_THREAD_MEMO } from '../../../core/names';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { NEW_THREAD, type SentText, type ThreadState } from '../../../core/thread/records';
 import { appendExchange } from '../../../storage/thread/history-blocks';
@@ -87,6 +88,8 @@ export async function rewind(
 async function isEnding(turn: string | undefined, { temporal }: TurnDependencies): Promise<boolean> {
   const task =
     turn === undefined ? undefined : await temporal.workflow.getHandle(turn).describe().catch(unlessNotFound);
+  // A stopped turn that has left early may wait for a person for days.
+  if (task?.memo?.[LEFT_THREAD_MEMO]) return false;
   return task?.status.name === 'RUNNING';
 }
 

@@ -6,17 +6,17 @@
  *    waits.
  */
 import type { WorkflowExecutionDescription } from '@temporalio/client';
+import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { describeResumes, undoStatusOf } from '../../../client/task/undo-status';
 import { failureInfo } from '../../../core/failure-info';
-import { NEEDS_ATTENTION } from '../../../core/names';
+import { LEFT_THREAD_MEMO, NEEDS_ATTENTION } from '../../../core/names';
 import type { EndedTurn, ThreadState, UndoRequest } from '../../../core/thread/records';
+import { UNDO_WAIT } from '../../../core/thread/turn';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { checkEffectsUndo, undo } from '../../undo/client/undo';
 import type { TurnDependencies } from './dependencies';
 
-/** Time in ms for which an edit waits for the undo of one turn. */
-const UNDO_WAIT = 2 * 60_000;
 const READS_AT_ONCE = 8;
 
 /** Starts or continues to undo `replaced`. Returns the undo that runs, or undefined once all have ended. */
@@ -47,12 +47,23 @@ export async function continueRequest(
   dependencies: TurnDependencies,
 ): Promise<WorkflowExecutionDescription | undefined> {
   for (const turn of await withoutUndone(turns, dependencies)) {
+    const own = await findOwnUndo(turn, dependencies);
+    if (own !== undefined) return own;
     // An undo can outlive the history of its turn, so a refusal does not mean that none runs.
     await tryRequest(undo(dependencies, turn));
     const last = (await describeResumes(dependencies.temporal, turn)).at(-1);
     if (last?.status.name === 'RUNNING' && undoStatusOf(last)) return last;
   }
   return undefined;
+}
+
+/** Returns the task of a stopped turn that has left its thread, and still undoes its steps. */
+async function findOwnUndo(
+  turn: string,
+  { temporal }: TurnDependencies,
+): Promise<WorkflowExecutionDescription | undefined> {
+  const task = await temporal.workflow.getHandle(turn).describe().catch(unlessNotFound);
+  return task?.status.name === 'RUNNING' && task.memo?.[LEFT_THREAD_MEMO] ? task : undefined;
 }
 
 async function listUndoable(
@@ -63,9 +74,10 @@ async function listUndoable(
     entries.map(({ turn }) => turn),
     dependencies,
   );
-  const accepted = await mapConcurrently(turns, READS_AT_ONCE, (turn) =>
-    tryRequest(checkEffectsUndo(dependencies, turn)),
-  );
+  const accepted = await mapConcurrently(turns, READS_AT_ONCE, async (turn) => {
+    if (await findOwnUndo(turn, dependencies)) return true;
+    return tryRequest(checkEffectsUndo(dependencies, turn));
+  });
   return turns.filter((_, index) => accepted[index]);
 }
 

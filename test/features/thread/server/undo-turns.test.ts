@@ -153,25 +153,70 @@ test('the model and the messages show the progress of a slow undo', async () => 
   expect([await listMarked(), await readNote()]).toEqual([['hall', 'band'], ['undone hall']]);
 });
 
-test.each(['fail', 'pay'])(
-  'a chat shows the undone calls of a turn whose undo waits, after %s',
-  async (last) => {
-    obstacles.set('hall', isDown);
-    const turn = await thread().send(`book:hall book:band ${last}:now`);
-    if (last === 'pay') {
-      for await (const { type } of turn.parts()) if (type === 'question') break;
-      await turn.cancel();
-    }
-    const resolve = await findParked(turn.id);
-    const chat = new BrowserChat(handler(), { id });
-    const resumed = chat.resumeStream();
-    await until(() => chat.lastMessage?.metadata?.undone?.length === 1);
-    obstacles.clear();
-    await resolve('retry');
-    await resumed;
-    expect(chat.lastMessage?.metadata?.undone).toHaveLength(2);
-  },
-);
+test('a chat shows the undone calls of a failed turn whose undo waits', async () => {
+  obstacles.set('hall', isDown);
+  const turn = await thread().send('book:hall book:band fail:now');
+  const resolve = await findParked(turn.id);
+  const chat = new BrowserChat(handler(), { id });
+  const resumed = chat.resumeStream();
+  await until(() => chat.lastMessage?.metadata?.undone?.length === 1);
+  obstacles.clear();
+  await resolve('retry');
+  await resumed;
+  expect(chat.lastMessage?.metadata?.undone).toHaveLength(2);
+});
+
+/** Sends a message, and stops its turn after these calls. */
+async function stopAfter(calls: string) {
+  const turn = await thread().send(`${calls} pay:now`);
+  for await (const { type } of turn.parts()) if (type === 'question') break;
+  await turn.cancel();
+  return turn;
+}
+
+test('a chat continues if a compensation fails after Stop, and the model reads each change once', async () => {
+  obstacles.set('hall', isDown);
+  const turn = await stopAfter('book:hall book:band');
+  expect(await readNote()).toEqual(['undone band', 'pending hall']);
+  expect([await listMarked(), await readNote()]).toEqual([['band'], []]);
+  expect((await handler().messages({ thread: id }))[1]?.metadata).toEqual({
+    status: 'cancelled',
+    undone: [expect.any(String)],
+  });
+  obstacles.clear();
+  await (await findParked(turn.id))('retry');
+  await expect(turn.result()).rejects.toMatchObject({ type: 'Cancelled' });
+  expect([await listMarked(), await readNote()]).toEqual([['hall', 'band'], ['undone hall']]);
+  expect(effects).toEqual(['hall', 'band', 'cancel band', 'cancel hall']);
+});
+
+test('Stop ends the wait for the compensation of a failed turn, and a skipped one stays', async () => {
+  obstacles.set('hall', isDown);
+  const turn = await thread().send('book:hall fail:now');
+  const resolve = await findParked(turn.id);
+  const chat = new BrowserChat(handler(), { id });
+  const resumed = chat.resumeStream();
+  await until(() => chat.lastMessage?.metadata?.waitsForOperator === true);
+  await turn.cancel();
+  await resumed;
+  expect([chat.lastMessage?.metadata?.status, await readNote()]).toEqual(['failed', ['pending hall']]);
+  await resolve('skip');
+  await expect(turn.result()).rejects.toThrow('broken');
+  expect([await listMarked(), await readNote()]).toEqual([[], ['stays hall']]);
+});
+
+test('an edit undoes older turns only after the undo of a stopped turn', async () => {
+  const older = await say('book:hall', { id: 'edited' });
+  obstacles.set('band', isDown);
+  const stopped = await stopAfter('book:band');
+  expect(await readNote({ replaces: 'edited', undo: 'all' })).toEqual(['pending hall', 'pending band']);
+  obstacles.clear();
+  await (await findParked(stopped.id))('retry');
+  await until(() => effects.includes('cancel hall'));
+  await (await older.undo()).result();
+  expect(effects).toEqual(['hall', 'band', 'cancel band', 'cancel hall']);
+  expect(await readNote()).toEqual(['undone band', 'undone hall']);
+});
 
 test('a turn that has only changed files can be undone, after the later turns that have changed files', async () => {
   const idle = await say('Hello');
