@@ -11,6 +11,14 @@ import { UserMessage, WaitingMessage } from './user-message';
 
 const transport = chatTransport();
 
+const WAITS = {
+  operator: 'Our staff will check this first.',
+  provider: 'A service that we use is busy. We keep trying.',
+  breaker: 'A service that we use is down. We keep trying.',
+  budget: 'Other answers must finish first.',
+  worker: 'The assistant is not available right now. Your message is saved.',
+};
+
 export function Conversation({
   id,
   history,
@@ -39,6 +47,7 @@ export function Conversation({
   const { messages, status, error, sendMessage, regenerate, addToolApprovalResponse } = chat;
   const last = messages.at(-1);
   const answer = last?.metadata?.status;
+  const waitsFor = answer === 'running' && last?.metadata?.waitsFor;
   const isConnected = status === 'submitted' || status === 'streaming';
   const isRunning = isConnected || answer === 'running';
   const isOpen = isRunning || answer === 'waiting' || waiting.length > 0;
@@ -65,7 +74,7 @@ export function Conversation({
             ),
           )}
           {error && answer !== 'failed' && <p className="notice">{error.message}</p>}
-          {last?.metadata?.waitsForOperator && <p className="notice">Our staff will check this first.</p>}
+          {waitsFor && <p className="notice">{WAITS[waitsFor]}</p>}
           {waiting.map((message) => (
             <WaitingMessage key={message.id} message={message} />
           ))}

@@ -475,6 +475,7 @@ export class Attempt {
     const wait = nextRetryDelay(waited, left, this.start.handedBack?.held);
     const refused = wait === undefined ? deferForBudget(reached, this.kept(), waited) : undefined;
     if (refused !== undefined) this.end(refused);
+    if (wait !== undefined) this.heartbeat.noteBudgetWait(wait);
     return wait;
   }
 

@@ -20,6 +20,8 @@ const DEFAULT_INTERVAL = 2000;
 const INTERVAL_PER_ATTEMPT = 10;
 /** With a longer interval, the default timeout would not outlast a stall of 10 s. */
 const DEFAULT_INTERVAL_MAXIMUM = 4000;
+/** Time in ms in which a call that has waited asks its budget again. */
+const BUDGET_ANSWER_TIME = 1500;
 
 /** Attempts of this process that send regular heartbeats. */
 const beating = new Set<Heartbeat>();
@@ -32,6 +34,8 @@ interface HeartbeatDetails {
   /** Present if this attempt or an earlier one has made a recorded call. */
   readonly called?: true;
   readonly recorded?: Recorded;
+  /** Present while a call waits for its budget. A chat shows that. */
+  readonly waitsForBudget?: true;
   /** Last recorded call, and the usage of all known calls so far. */
   readonly lastCall?: { readonly call: string; readonly usage: readonly ModelUsage[] };
 }
@@ -43,6 +47,7 @@ export class Heartbeat {
   /** True if the records have changed since the last heartbeat. */
   private hasUnsentRecords = false;
   private timer: NodeJS.Timeout | undefined;
+  private budgetTimer: NodeJS.Timeout | undefined;
 
   /** Sends heartbeats until {@link stop}. `last`: details of the previous attempt. */
   constructor(
@@ -105,7 +110,24 @@ export class Heartbeat {
     if (this.hasUnsentRecords) this.send();
   }
 
+  /** Reports that a call waits `wait` ms for its budget. The report ends unless the call then waits again. */
+  noteBudgetWait(wait: number): void {
+    if (!beating.has(this)) return;
+    clearTimeout(this.budgetTimer);
+    this.budgetTimer = setTimeout(() => this.endBudgetWait(), wait + BUDGET_ANSWER_TIME);
+    if (this.details.waitsForBudget) return;
+    this.details = { ...this.details, waitsForBudget: true };
+    this.send();
+  }
+
+  private endBudgetWait(): void {
+    const { waitsForBudget: _ended, ...rest } = this.details;
+    this.details = rest;
+    this.send();
+  }
+
   stop(): void {
+    clearTimeout(this.budgetTimer);
     beating.delete(this);
     clearInterval(this.timer);
   }

@@ -38,7 +38,7 @@ export function throttleRefusal(key: string, hasAnswered: boolean): Pick<Refusal
   return { breaker: `${THROTTLE}${key}`, why: hasAnswered ? 'paced' : 'failing' };
 }
 
-function isThrottle({ breaker, why }: Pick<Refusal, 'breaker' | 'why'>): boolean {
+export function isThrottle({ breaker, why }: Pick<Refusal, 'breaker' | 'why'>): boolean {
   return (why === 'paced' || why === 'failing') && breaker.startsWith(THROTTLE);
 }
 
@@ -115,7 +115,7 @@ export const REFUSAL_WORDS = {
   setAside: 'the rest of it is reserved for other calls',
 } as const satisfies Record<RefusalCause, string>;
 
-function isStore({ breaker, why }: Pick<Refusal, 'breaker' | 'why'>): boolean {
+export function isStore({ breaker, why }: Pick<Refusal, 'breaker' | 'why'>): boolean {
   return why === 'paced' && Object.values<string>(STORES).includes(breaker);
 }
 

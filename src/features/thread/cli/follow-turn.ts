@@ -11,14 +11,20 @@ import { EXIT } from '../../../cli/exit';
 import type { Output } from '../../../cli/output';
 import { type Advise, reportError } from '../../../cli/report-error';
 import { readStopReason, toEndingFields } from '../../../core/thread/stop-reason';
+import { WAIT_REASONS, type WaitReason } from '../../../core/thread/wait-reason';
+import { pause } from '../../../util/waiting';
+import type { TurnHandle } from '../client/turn-handle';
 import { RECENT_MESSAGES } from './chat-notices';
 import type { Thread } from '../client/thread';
 import type { Keyboard } from './keyboard';
 import { TurnLines } from './turn-lines';
 
+/** Interval in ms between two checks of why the turn waits. */
+const WAIT_INTERVAL = 3000;
+
 /** Returns an exit code. `EXIT.interrupted`: the turn continues without this command. */
 export async function followTurn(
-  thread: Pick<Thread, 'messages'>,
+  thread: Pick<Thread, 'messages' | 'handleOf'>,
   turn: TaskHandle<unknown>,
   keyboard: Keyboard,
   output: Output,
@@ -33,6 +39,11 @@ export async function followTurn(
     keyboard.onInterrupt = () => process.kill(process.pid, 'SIGINT');
     turn.cancel().catch((error: unknown) => reportError(error, output));
   };
+  const ended = new AbortController();
+  void watchWaits(thread.handleOf(turn.id), ended.signal, (waitsFor) => {
+    output.value({ turn: turn.id, waitsFor });
+    if (waitsFor !== null) lines.note(`${WAIT_REASONS[waitsFor]}.`);
+  });
   try {
     keyboard.onInterrupt = cancel;
     for await (const part of turn.parts({ signal })) {
@@ -68,6 +79,7 @@ export async function followTurn(
     output.value({ turn: turn.id, status: 'cancelled' });
     return EXIT.done;
   } finally {
+    ended.abort();
     keyboard.onInterrupt = undefined;
   }
 }
@@ -80,6 +92,23 @@ async function hasFailedCompensation(turn: TaskHandle<unknown>, signal: AbortSig
     if (state.phase.kind === 'needsAttention') return true;
   }
   return false;
+}
+
+async function watchWaits(
+  turn: TurnHandle<unknown>,
+  signal: AbortSignal,
+  onChange: (reason: WaitReason | null) => void,
+): Promise<void> {
+  let shown: WaitReason | null = null;
+  for (;;) {
+    await pause(WAIT_INTERVAL, signal);
+    if (signal.aborted) return;
+    // The reader of the parts reports an outage.
+    const reason = await turn.readWait().catch(() => undefined);
+    if (reason === undefined || reason === shown || signal.aborted) continue;
+    shown = reason;
+    onChange(reason);
+  }
 }
 
 /** Returns false if the input ends before the question has an answer. */

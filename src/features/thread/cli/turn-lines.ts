@@ -71,7 +71,7 @@ export class TurnLines {
     this.isInLine = !text.endsWith('\n');
   }
 
-  private note(text: string): void {
+  note(text: string): void {
     this.endLine();
     this.output.line(this.output.paint('dim', `  · ${text}`));
   }

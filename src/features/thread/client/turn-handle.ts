@@ -16,8 +16,10 @@ import { reportLostServer } from '../../../client/connection/lost-server';
 import { withNoWorkerWarning } from '../../../client/deployment/warn-of-no-worker';
 import { TaskFailedError } from '../../../client/task/task-failed-error';
 import { TaskHandle } from '../../../assembly/task-handle';
+import type { WaitReason } from '../../../core/thread/wait-reason';
 import { type LostTask, findLostTask } from './lost-task';
 import type { ThreadQueue } from './thread-queue';
+import { WaitReader } from './wait-reader';
 import { pause } from '../../../util/waiting';
 
 const POLL_MINIMUM = 25;
@@ -54,6 +56,7 @@ export class TurnHandle<Answer> extends TaskHandle<Answer> {
   readonly #artifacts: ArtifactStore;
   readonly #queue: ThreadQueue;
   readonly #records: TurnRecords;
+  readonly #waits: WaitReader;
   #hasTask: boolean;
   #hasBegun = false;
   /** True once the log has shown the end of the task. */
@@ -66,6 +69,7 @@ export class TurnHandle<Answer> extends TaskHandle<Answer> {
     this.#temporal = temporal;
     this.#artifacts = artifacts;
     this.#queue = queue;
+    this.#waits = new WaitReader(temporal, queue, id);
     this.#records = new TurnRecords(artifacts, id);
   }
 
@@ -98,6 +102,11 @@ export class TurnHandle<Answer> extends TaskHandle<Answer> {
     const start = await this.#records.start.read();
     if (start?.kind === 'withdrawn' && start.refusal?.type === 'InputInvalid')
       throw new CadreError('InputInvalid', start.refusal.message, { details: { field: 'files' } });
+  }
+
+  /** @internal Returns the reason why the turn does not continue, or null. */
+  readWait(): Promise<WaitReason | null> {
+    return this.#waits.read();
   }
 
   async #readOutcome(start: TurnStart | undefined): Promise<TurnOutcome | undefined> {

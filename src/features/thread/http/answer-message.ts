@@ -60,6 +60,7 @@ export class AnswerMessages {
     });
     const {
       undone: _undone,
+      waitsFor: _reason,
       waitsForOperator: _waits,
       notice: _notice,
       ...own

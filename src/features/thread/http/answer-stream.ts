@@ -20,6 +20,7 @@ import type { TurnStart } from '../../../core/thread/records';
 import { ANSWER_STEP } from '../../../core/thread/turn';
 import { TurnRecords } from '../../../storage/thread/thread-store';
 import type { PageState } from '../transport/protocol';
+import type { WaitReason } from '../../../core/thread/wait-reason';
 import { type AnswerMessages, listParts, showNotice } from './answer-message';
 import type { Approver } from './approvals';
 import { askPage } from './ask-page';
@@ -30,6 +31,7 @@ import { MessageWriter, mayRunInBrowser } from './message-writer';
 import { OperatorWait } from './operator-wait';
 import { TransientParts } from './transient-parts';
 import { UndoProgress } from './undo-progress';
+import { WaitReporter } from './wait-reporter';
 
 /** The caller of the handler. */
 export interface Reader {
@@ -51,8 +53,10 @@ export interface OpenAnswer extends Reader {
   readonly turn: TaskHandle<unknown>;
   /** State of the browser: it has no answer, replaces its answer, or continues these parts. */
   readonly start: 'new' | 'resume' | readonly UiPart[];
-  /** True if the metadata on the page says that the answer waits for an operator. */
-  readonly showsWait?: boolean;
+  /** The wait in the metadata on the page. */
+  readonly shownWait?: WaitReason | null;
+  /** Resolves when a worker has accepted the message. Throws Refusal. */
+  readonly waitForAcceptance?: () => Promise<void>;
 }
 
 export const OUTDATED = ending({ status: 'outdated' }, 'The answer has changed. Reload the page to see it.');
@@ -63,7 +67,26 @@ const SEARCH_LIMITS = [1, 200, Infinity];
 const POLL_MINIMUM = 50;
 const POLL_MAXIMUM = 2000;
 
-export async function* streamAnswer(answer: OpenAnswer, signal: AbortSignal): AsyncGenerator<Chunk[]> {
+export function streamAnswer(answer: OpenAnswer, signal: AbortSignal): AsyncGenerator<Chunk[]> {
+  const { thread, turn, page, shownWait = null } = answer;
+  const operator = new OperatorWait(turn, shownWait === 'operator', page !== undefined && !answer.readOnly);
+  const handle = thread.handleOf(turn.id);
+  const waits = new WaitReporter({
+    read: () => handle.readWait(),
+    operator,
+    shown: shownWait,
+    isResumed: answer.start === 'resume' || shownWait !== null,
+    start: beginning(turn.id),
+  });
+  return waits.addTo(streamParts(answer, operator, signal));
+}
+
+async function* streamParts(
+  answer: OpenAnswer,
+  operator: OperatorWait,
+  signal: AbortSignal,
+): AsyncGenerator<Chunk[]> {
+  await answer.waitForAcceptance?.();
   const { turn, approver, start, answers, page } = answer;
   const view = new AnswerView(approver);
   const options = { approves: approver !== undefined, showError: answers.showError };
@@ -77,7 +100,6 @@ export async function* streamAnswer(answer: OpenAnswer, signal: AbortSignal): As
   const undo = new UndoProgress(answer.thread, turn.id);
   /** The last question of each step. */
   const questions = new Map<string, AskedEvent>();
-  const operator = new OperatorWait(turn, answer.showsWait === true, page !== undefined && !answer.readOnly);
   let isLive = start === 'new';
   /** The record that leads to the turn's entry. It is read while the worker writes that entry. */
   let started: Promise<TurnStart | undefined> | undefined;
@@ -113,13 +135,15 @@ export async function* streamAnswer(answer: OpenAnswer, signal: AbortSignal): As
       if (!(await askPage(answer, question, view, writer))) continue;
       writer.endTexts();
       const asked = page ? [toChunk({ type: 'asked', hashes: [question.hash] })] : [];
-      return yield [...asked, ...writer.take(), ...operator.end(), ...ending({ status: 'waiting' })];
+      return yield [...asked, ...writer.take(), ...ending({ status: 'waiting' })];
     }
     yield await operator.update(questions.size > 0);
     questions.clear();
   }
   signal.throwIfAborted();
-  yield operator.end();
+  // A Stop ends the events, and with them the questions.
+  operator.isWaiting = false;
+  yield await operator.update(false);
   // A turn that was cancelled before its start is not in the transcript.
   const recorded =
     (await readNewAnswer(turn.store, turn.id, await started)) ?? (yield* waitForAnswer(answer, undo, signal));

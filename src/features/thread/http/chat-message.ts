@@ -14,7 +14,16 @@ export interface ChatMetadata {
   readonly finishReason?: 'length';
   /** Ids of the tool calls whose effects were undone. Their parts keep their outputs. Absent if there are none. */
   readonly undone?: readonly string[];
-  /** True while a running answer waits for a person other than the user, who answers in the inbox. */
+  /**
+   * The reason why a running answer does not continue. Null after a wait has ended.
+   * - `operator`: a person other than the user must answer in the inbox.
+   * - `provider`: a model's provider or another service has failed, or is at its rate limit.
+   * - `breaker`: a circuit breaker refuses calls.
+   * - `budget`: other calls have reserved the rest of a budget.
+   * - `worker`: no worker can take the turn.
+   */
+  readonly waitsFor?: 'operator' | 'provider' | 'breaker' | 'budget' | 'worker' | null;
+  /** True while `waitsFor` is `operator`. */
   readonly waitsForOperator?: boolean;
   /** Present if the end of a background job has started this answer, and not a message of the user. */
   readonly notice?: Pick<Notice, 'job' | 'name' | 'status'>;

@@ -5,6 +5,7 @@ import { omitUndefined } from '../../../core/omit-undefined';
 import type { StoredFile } from '../../../core/stored-file';
 import type { SentText } from '../../../core/thread/records';
 import { RESULT_TOO_DEEP, isResultTooDeep } from '../../../core/tool-result-depth';
+import { type WaitReason, isWaitReason } from '../../../core/thread/wait-reason';
 import { type ChatFiles, type FileAddress, parseFilePath } from './file-route';
 import { type PageContent, readPageContent } from './page-content';
 import { type BodyLimits, readBody } from './read-body';
@@ -100,8 +101,7 @@ function parsePost(body: Fields, last: unknown, files: ChatFiles | undefined): C
   const id = checkId(last['id'], "the message's `id`");
   const parts = last['parts'].filter(isRecord).map(failIfTooLarge).map(failIfTooDeep);
   if (body['trigger'] === 'reconnect') {
-    const showsWait = valueAt(last, ['metadata', 'waitsForOperator']) === true;
-    return { chatId, type: 'reconnect', turn: id, parts, showsWait };
+    return { chatId, type: 'reconnect', turn: id, parts, shownWait: readShownWait(last) };
   }
   // Only the answer to a notice follows another answer.
   if (last['role'] === 'assistant' && body['trigger'] === 'regenerate-message')
@@ -179,4 +179,11 @@ function decodeChatId(id: string): string {
 function checkId(value: unknown, field: string): string {
   if (typeof value === 'string' && value !== '' && value.length <= ID_MAXIMUM_LENGTH) return value;
   throw new Refusal(400, `Expected ${field} to be a string of 1 to ${ID_MAXIMUM_LENGTH} characters.`);
+}
+
+function readShownWait(message: unknown): WaitReason | null {
+  // Pages of earlier releases send only this field.
+  if (valueAt(message, ['metadata', 'waitsForOperator']) === true) return 'operator';
+  const reason = valueAt(message, ['metadata', 'waitsFor']);
+  return isWaitReason(reason) ? reason : null;
 }

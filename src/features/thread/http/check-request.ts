@@ -59,7 +59,7 @@ async function checkAnswer(
   if (open.some(({ hash, step }) => approval?.id === `${hash}:${step}`)) throw notAccepted();
   if (turn && open.length > 0 && (await hasUnstoredAnswer(turn, parts.map(withOriginalId), approval?.id)))
     throw notAccepted();
-  return reconnect(reader, { type: 'reconnect', turn: id, parts, showsWait: false });
+  return reconnect(reader, { type: 'reconnect', turn: id, parts, shownWait: null });
 }
 
 function notAccepted(): Refusal {

@@ -1,6 +1,7 @@
 /** Continues a turn with the approval or the outputs that a page has added to its answer. */
 import { isRecord } from '../../../core/json';
 import { type UiPart, isText } from '../../../core/streams/ui-part';
+import type { WaitReason } from '../../../core/thread/wait-reason';
 import { OUTDATED, type Reader, streamAnswer } from './answer-stream';
 import { answerApproval } from './approvals';
 import { answerBrowserCalls } from './browser-calls';
@@ -21,7 +22,7 @@ export interface Continuation {
 /** The transport of `cadre/chat` asks for the rest of an answer whose response has ended early. */
 export interface Reconnect extends Pick<Continuation, 'turn' | 'parts'> {
   readonly type: 'reconnect';
-  readonly showsWait: boolean;
+  readonly shownWait: WaitReason | null;
 }
 
 const REASON_MAXIMUM_LENGTH = 500;
@@ -81,11 +82,11 @@ export async function continueAnswer(
 
 export async function reconnect(
   reader: Reader,
-  { turn: id, parts, showsWait }: Reconnect,
+  { turn: id, parts, shownWait }: Reconnect,
 ): Promise<ChunkSource> {
   const turn = await reader.thread.findTurn(id);
   if (turn === undefined) return () => [OUTDATED];
-  return (signal) => streamAnswer({ ...reader, turn, start: parts.filter(isUiPart), showsWait }, signal);
+  return (signal) => streamAnswer({ ...reader, turn, start: parts.filter(isUiPart), shownWait }, signal);
 }
 
 export function withOriginalId(part: Fields): Fields {

@@ -102,8 +102,10 @@ export async function* streamAccepted(
   { files }: Pick<SentMessage, 'files'>,
   signal: AbortSignal,
 ): AsyncGenerator<Chunk[]> {
-  if (files.length > 0) await turn.accepted(signal).catch(rethrowForUser);
-  yield* streamAnswer({ ...reader, turn, start: 'new' }, signal);
+  async function waitForAcceptance(): Promise<void> {
+    if (files.length > 0) await turn.accepted(signal).catch(rethrowForUser);
+  }
+  yield* streamAnswer({ ...reader, turn, start: 'new', waitForAcceptance }, signal);
 }
 
 /** Waits while the first turn is one that the page has stopped or refused, unless it has a new question. */

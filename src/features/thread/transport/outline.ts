@@ -25,6 +25,7 @@ export function makeSizeError(bytes: number): Record<string, unknown> {
 export class Outline {
   /** The id of the answer. Undefined until a stream has started. */
   id: string | undefined;
+  waitsFor: string | null = null;
   waitsForOperator = false;
   private readonly parts: Part[];
   private readonly texts = new Map<unknown, Part>();
@@ -59,6 +60,8 @@ export class Outline {
   add(chunk: Chunk): void {
     const { type, id, messageMetadata = {} } = chunk;
     this.waitsForOperator = (messageMetadata as Partial<Outline>).waitsForOperator ?? this.waitsForOperator;
+    const { waitsFor } = messageMetadata as Partial<Outline>;
+    if (waitsFor !== undefined) this.waitsFor = waitsFor;
     if (type === 'start') this.id = String(chunk['messageId']);
     else if (type === 'start-step') this.parts.push({ type: 'step-start' });
     else if (/^(text|reasoning)-/.test(type)) this.addText(chunk);

@@ -235,7 +235,11 @@ test('a wait for an operator shows in the metadata, and the worker logs it once 
   const turn = cadre.client.task(first.chat.lastMessage?.id ?? '');
   await turn.answer('answer', 'yes', { hash: (await turn.question('answer')).hash });
   await Promise.all([first.ends('completed'), second.ends('completed')]);
-  expect(first.chat.lastMessage?.metadata).toEqual({ status: 'completed', waitsForOperator: false });
+  expect(first.chat.lastMessage?.metadata).toEqual({
+    status: 'completed',
+    waitsFor: null,
+    waitsForOperator: false,
+  });
   expect(logged('waits for an operator')).toEqual([
     expect.stringMatching(/tool file.*`trusted: true`.*cadre inbox.*approvesAfterUntrusted/),
   ]);

@@ -50,7 +50,7 @@ export function Conversation({
   }, [chat]);
 
   const { id, messages, lastMessage: last, error } = chat;
-  const { status, waitsForOperator = false } = last?.metadata ?? {};
+  const { status, waitsFor, waitsForOperator = false } = last?.metadata ?? {};
   const isBusy = chat.status === 'submitted' || chat.status === 'streaming';
   const isOpen = isBusy || status === 'waiting' || status === 'running' || waiting.length > 0;
   const canSend =
@@ -121,7 +121,7 @@ export function Conversation({
               );
             })}
           </ol>
-          {isBusy && (last?.role === 'user' || last?.parts.length === 0) && <Sending />}
+          {isBusy && !waitsFor && (last?.role === 'user' || last?.parts.length === 0) && <Sending />}
           {waiting.map((message) => (
             <p key={message.id} class="faint" role="status">
               Waiting for its turn: {visibleText(readText(message))}

@@ -3,6 +3,7 @@ import type { ComponentChildren, JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { countOf } from '../../../../core/count-of';
 import { STOP_REASONS, readStopReason } from '../../../../core/thread/stop-reason';
+import { WAIT_REASONS } from '../../../../core/thread/wait-reason';
 import { MICRO } from '../../../../core/usage';
 import { dollars } from '../../../../format/usage';
 import { CHAT_ROUTE } from '../../chat-api';
@@ -31,7 +32,7 @@ interface LiveMessageProps {
 
 export function LiveMessage({ chat, message, agent, transient, children }: LiveMessageProps): JSX.Element {
   const { id, role, metadata = {} } = message;
-  const { status, tokens = 0, cost = 0, undone = [], notice, waitsForOperator } = metadata;
+  const { status, tokens = 0, cost = 0, undone = [], notice, waitsFor } = metadata;
   const stopReason = readStopReason(metadata);
   const asks = status === 'waiting' && message === chat.lastMessage && chat.status === 'ready';
   // Each chunk renders the chat, and only one message has changed.
@@ -74,6 +75,11 @@ export function LiveMessage({ chat, message, agent, transient, children }: LiveM
           note="transient, not stored"
         />
       ))}
+      {status === 'running' && waitsFor && (
+        <p class="faint" role="status">
+          {WAIT_REASONS[waitsFor]}.
+        </p>
+      )}
       {stopReason && <p class="faint">{STOP_REASONS[stopReason]}.</p>}
       {status === 'failed' && <RecordedFailure id={chat.id} turn={id} />}
       {mayLackContext(chat, message) && (
@@ -84,7 +90,7 @@ export function LiveMessage({ chat, message, agent, transient, children }: LiveM
       )}
       {role === 'assistant' && (
         <p class="speaker">
-          {status === 'running' && <ThreadBadge state={waitsForOperator ? 'waiting' : 'running'} />}
+          {status === 'running' && <ThreadBadge state={waitsFor === 'operator' ? 'waiting' : 'running'} />}
           {status === 'cancelled' && <span class="warning">Stopped</span>}
           {tokens > 0 && (
             <span>

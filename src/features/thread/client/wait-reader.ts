@@ -1,0 +1,131 @@
+/** Finds out why a turn does not continue. Retries and missing workers leave no event in its history. */
+import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
+import { temporal } from '@temporalio/proto';
+import { unlessNotFound } from '../../../client/connection/grpc-status';
+import { isGone, livePollers } from '../../../client/deployment/queue';
+import { decodeArrayFromPayloads } from '../../../client/extensions/sdk-payloads';
+import { contextOfPending } from '../../../client/task/pending-steps';
+import { describeTask } from '../../../client/task/task-description';
+import type { FailureType } from '../../../core/failures';
+import { valueAt } from '../../../core/json';
+import { tsToMs } from '../../../core/sdk-time';
+import { openQuestions } from '../../../core/task/details';
+import { type TaskState, isUnwinding } from '../../../core/task/state';
+import { type WaitReason, classifyRefusal } from '../../../core/thread/wait-reason';
+import { isRunning } from './thread-client';
+import type { ThreadQueue } from './thread-queue';
+
+type Workflow = WorkflowExecutionDescription;
+type Activity = temporal.api.workflow.v1.IPendingActivityInfo;
+
+const { PENDING_ACTIVITY_STATE_SCHEDULED } = temporal.api.enums.v1.PendingActivityState;
+const { TIMEOUT_TYPE_HEARTBEAT } = temporal.api.enums.v1.TimeoutType;
+
+/** Time in ms after which due work waits for a worker, if none polls. */
+const UNPOLLED_LIMIT = 2000;
+/** The same if workers poll. They may be full, run another version, or have died on another machine. */
+const POLLED_LIMIT = 15_000;
+/** Time in ms in which a live worker sends a heartbeat by default. */
+const HEARTBEAT_LIMIT = 5000;
+/** From this attempt on, a workflow task fails on the workers that it gets. */
+const STUCK_ATTEMPT = 3;
+
+const RETRY_REASONS: Readonly<Record<string, WaitReason>> = {
+  ModelUnavailable: 'provider',
+  ToolsUnavailable: 'provider',
+  NoWorker: 'worker',
+  WorkerLost: 'worker',
+  ArtifactsUnavailable: 'worker',
+  LedgerUnavailable: 'worker',
+} satisfies Partial<Record<FailureType, WaitReason>>;
+
+export class WaitReader {
+  private known: { readonly position: string; readonly state: TaskState } | undefined;
+
+  constructor(
+    private readonly client: Client,
+    private readonly queue: ThreadQueue,
+    private readonly turn: string,
+  ) {}
+
+  /** Returns null if the turn works, has ended, or has asked a question, which may be for the user. Needs no worker. */
+  async read(): Promise<WaitReason | null> {
+    const task = (await this.findRunning(this.turn)) ?? (await this.findTurnAhead());
+    if (task !== undefined) return this.explain(task);
+    const starter = await this.findRunning(this.queue.workflowId);
+    return starter !== undefined && (await this.lacksWorker(starter)) ? 'worker' : null;
+  }
+
+  private async findRunning(id: string): Promise<Workflow | undefined> {
+    const workflow = await this.client.workflow.getHandle(id).describe().catch(unlessNotFound);
+    return workflow !== undefined && isRunning(workflow) ? workflow : undefined;
+  }
+
+  private async findTurnAhead(): Promise<Workflow | undefined> {
+    const [first, ...queued] = (await this.queue.read()).turns;
+    return first !== undefined && queued.includes(this.turn) ? this.findRunning(first) : undefined;
+  }
+
+  private async explain(task: Workflow): Promise<WaitReason | null> {
+    if (await this.lacksWorker(task)) return 'worker';
+    const state = await this.readState(task);
+    if (openQuestions(state).some(({ kind }) => kind === 'parked')) return 'operator';
+    const refused = Object.values(state.steps).find((step) => step.kind === 'refused');
+    if (refused !== undefined && !isUnwinding(state)) return classifyRefusal(refused);
+    for (const activity of task.raw.pendingActivities ?? []) {
+      const reason = isScheduled(activity)
+        ? explainRetry(activity, state)
+        : await this.explainAttempt(task, activity);
+      if (reason !== null) return reason;
+    }
+    return null;
+  }
+
+  /** Reads the history only if it has grown. */
+  private async readState({ workflowId, runId, historyLength }: Workflow): Promise<TaskState> {
+    const position = `${runId}/${historyLength}`;
+    if (this.known?.position === position) return this.known.state;
+    const { state } = await describeTask(this.client, workflowId);
+    this.known = { position, state };
+    return state;
+  }
+
+  private async lacksWorker({ raw, taskQueue }: Workflow): Promise<boolean> {
+    const { pendingWorkflowTask, pendingActivities } = raw;
+    if ((pendingWorkflowTask?.attempt ?? 0) >= STUCK_ATTEMPT) return true;
+    const due = [pendingWorkflowTask, ...(pendingActivities ?? []).filter(isScheduled)];
+    const waited = Math.max(...due.map((work) => measureAge(work?.scheduledTime)));
+    if (waited < UNPOLLED_LIMIT) return false;
+    return waited >= POLLED_LIMIT || (await livePollers(this.client, taskQueue)).length === 0;
+  }
+
+  private async explainAttempt(task: Workflow, activity: Activity): Promise<WaitReason | null> {
+    const { lastHeartbeatTime, lastStartedTime, lastWorkerIdentity, heartbeatDetails } = activity;
+    const isSilent = measureAge(lastHeartbeatTime ?? lastStartedTime) > HEARTBEAT_LIMIT;
+    // The worker has died, and the server has not noticed it yet.
+    if (isSilent && isGone(lastWorkerIdentity ?? '')) return 'worker';
+    const [details] = await decodeArrayFromPayloads(
+      this.client.options.loadedDataConverter,
+      heartbeatDetails?.payloads ?? [],
+      contextOfPending(this.client, task.workflowId, activity),
+    );
+    return valueAt(details, ['waitsForBudget']) === true ? 'budget' : null;
+  }
+}
+
+function explainRetry({ lastFailure }: Activity, state: TaskState): WaitReason | null {
+  if (!lastFailure) return null;
+  if (lastFailure.timeoutFailureInfo?.timeoutType === TIMEOUT_TYPE_HEARTBEAT) return 'worker';
+  const reason = RETRY_REASONS[lastFailure.applicationFailureInfo?.type ?? ''];
+  // A compensation fails with the error of the service that it calls.
+  return reason ?? (isUnwinding(state) ? 'provider' : null);
+}
+
+function isScheduled({ state }: Activity): boolean {
+  return state === PENDING_ACTIVITY_STATE_SCHEDULED;
+}
+
+/** Returns the ms since `time`. They are negative for a retry that is not due yet. */
+function measureAge(time: Activity['scheduledTime']): number {
+  return time ? Date.now() - tsToMs(time) : 0;
+}
