@@ -31,6 +31,7 @@ import {
 } from '../core/names';
 import type { RowAddress, TaskState } from '../core/task/state';
 import type { HumanDecision } from '../core/task/human-input';
+import { DISMISS_UPDATE } from '../core/thread/dismissal';
 import type { TaskMessage } from '../core/delegation/types';
 
 /** Result of the query `state`. */
@@ -60,6 +61,9 @@ export const answerUpdate = defineUpdate<HumanAnswer, [HumanAnswer]>(ANSWER_UPDA
  * wait for a resolution.
  */
 export const resolveUpdate = defineUpdate<HumanDecision, [HumanDecision]>(RESOLVE_UPDATE);
+
+/** Ends a turn that waits only for approvals or browser calls. Otherwise it is rejected as `NotAsked`, or returns false. */
+export const dismissUpdate = defineUpdate<boolean>(DISMISS_UPDATE);
 
 /** Notifies a `lock` that its holder has ended. Signals from other senders are ignored. */
 export const releaseSignal = defineSignal<[LockRelease]>(RELEASE_SIGNAL);

@@ -136,6 +136,7 @@ export class TaskOutput {
       case 'voteDecided':
         return this.change(event.step, 'completed');
       case 'stepResolved':
+        if (event.dismissed) return this.change(event.step, 'cancelled');
         return event.how === 'skip' ? this.change(event.step, 'completed') : [];
       case 'stepFailed':
       case 'stepParked':

@@ -7,6 +7,7 @@ import { isRecord } from '../../core/json';
 import { PERSON } from '../../core/names';
 import type { Step } from '../../core/task/plan';
 import { type TaskState, actorOf, policyOf, rootOfStep, stepState } from '../../core/task/state';
+import { isDismissed } from '../../core/thread/dismissal';
 import { CallJournal, isWrite } from '../../storage/call-journal';
 import type { CallStore } from '../../storage/call-places';
 import { mapConcurrently } from '../../util/map-concurrently';
@@ -57,7 +58,7 @@ async function listStaying(state: TaskState, step: Step, name: string, calls: Ca
   const now = stepState(state, step.id);
   const isCurrent = name === actorOf(state, step);
   if (isCurrent && now.kind === 'waiting') return [];
-  if (isCurrent && now.kind === 'completed' && policyOf(state, name)?.perCall === undefined)
+  if (isCurrent && now.kind === 'completed' && !now.dismissed && policyOf(state, name)?.perCall === undefined)
     return now.skipped === undefined ? [{ step: step.id, kind: 'step', name, fate: 'stays' }] : [];
   const journal = await openJournalOf(state, step, calls, name);
   const writes = journal.begun.filter(isWrite);
@@ -84,7 +85,7 @@ function fateOfMemoryCall(
 ): Effect['fate'] {
   if (tool !== 'remember' && tool !== 'forget') return 'stays';
   const hasFailed = ['failed', 'compensated', 'cancelled'].includes(state.phase.kind);
-  if (hasFailed || !isCurrent || isDiscarded(state, step)) return 'undone';
+  if (hasFailed || !isCurrent || isDiscarded(state, step) || isDismissed(state, step)) return 'undone';
   if (tool === 'forget') return 'stays';
   if (state.takenBack && state.savesUndone) return state.savesUndone === 'all' ? 'undone' : 'stays';
   return state.saves?.some(({ target }) => userOfTarget(target) !== undefined) ? 'undoable' : 'stays';

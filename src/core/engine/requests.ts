@@ -141,7 +141,7 @@ export function stepToUndo(state: TaskState, { step, agent }: StackEntry, reason
   const planned = planStep(state, step) ?? { id: step, agent, instruction: '' };
   const now = stepState(state, step);
   const outcome =
-    agentOf(state, planned) === agent && now.kind === 'completed'
+    agentOf(state, planned) === agent && now.kind === 'completed' && !now.dismissed
       ? { outcome: 'completed' as const, output: now.output }
       : { outcome: 'unknown' as const };
   return { planned, undoes: { agent, ...omitUndefined({ input: planned.input }), ...outcome, reason } };

@@ -236,6 +236,8 @@ export type TaskEvent =
       readonly how: Resolution;
       readonly note: string;
       readonly inBulk?: true;
+      /** @internal Present if the dismissal of a turn skips the step, which is not parked. */
+      readonly dismissed?: true;
     }
   | { readonly type: 'stepCancelled'; readonly step: string; readonly usage?: readonly ModelUsage[] }
   /** The breaker of the step's agent refused the call. The step waits and uses no attempt. */

@@ -28,6 +28,7 @@ import {
   PASS_ACTIVITY,
   QUEUE_SIGNAL,
 } from '../names';
+import { DISMISS_UPDATE, dismissalEvents } from '../thread/dismissal';
 import { afterLastTimeout } from '../missed-retries';
 import { type AgentStep, stepNeeds } from './plan';
 import {
@@ -420,6 +421,8 @@ export class TaskProjection {
     if (name === RESOLVE_UPDATE) {
       const resolving = humanDecisionOf(input[0]);
       if (resolving !== undefined) yield { event: resolvedEvent(this.current, resolving), ...by };
+    } else if (name === DISMISS_UPDATE) {
+      for (const event of dismissalEvents(this.current, this.now)) yield { event, ...by };
     } else if (name === ANSWER_UPDATE) {
       const answering = humanAnswerOf(input[0]);
       for (const event of answering === undefined ? [] : answerEvents(this.current, answering, this.now)) {

@@ -92,6 +92,8 @@ export type StepState =
       readonly knowledge?: Stored<readonly Operation[]>;
       /** Reason that a person gave for continuing without the step. The output is then null. */
       readonly skipped?: string;
+      /** @internal Present if the dismissal of its turn has skipped the rest of the step. */
+      readonly dismissed?: true;
       /** @internal Present if the step's model did not end cleanly. */
       readonly report?: WorkReport;
       /** @internal Present if the step is a call of a delegate with `remembers`. */

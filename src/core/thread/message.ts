@@ -19,8 +19,8 @@ export interface ThreadMessage {
   /** Present if the message is from `thread.append`. It keeps its id, and its turn has no task. */
   readonly imported?: true;
   /**
-   * Present on the answer of a turn that failed or was cancelled. Steps with a compensation were undone. The answer
-   * has the parts that were streamed until then.
+   * Present on the answer of a turn that failed or was cancelled. Steps with a compensation were undone, unless
+   * the turn was dismissed. The answer has the parts that were streamed until then.
    */
   readonly failure?: FailureInfo;
   /**

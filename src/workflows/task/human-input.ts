@@ -35,6 +35,8 @@ import {
   withdrawnEvent,
 } from '../../core/task/human-input';
 import { omitUndefined } from '../../core/omit-undefined';
+import { dismissalEvents, waitsOnlyForUser } from '../../core/thread/dismissal';
+import { isTurn } from '../../core/thread/turn-of-task';
 import type { TaskRecord } from './task-record';
 import { QuestionHook } from '../hooks/question-hook';
 
@@ -196,6 +198,26 @@ export class HumanInput {
     const answering = this.checkAnswering(candidate);
     for (const event of answerEvents(this.task.state, answering, Date.now())) this.task.record(event);
     return answering;
+  }
+
+  /** Throws NotAsked unless the task is a turn that waits only for approvals or browser calls. */
+  validateDismissal(): void {
+    // The state does not show a timer that has fired in this workflow task, but history has it before the update.
+    const hasExpired = [...this.deadlines.values()].some((until) => Date.now() >= until);
+    if (isTurn(workflowInfo().workflowId) && waitsOnlyForUser(this.task.state) && !hasExpired) return;
+    withApplicationFailure(() => {
+      throw new CadreError(
+        'NotAsked',
+        'The task is not a turn that waits only for approvals or browser calls',
+      );
+    });
+  }
+
+  /** Refuses the open questions of a turn, and skips its unfinished steps. Returns false if it has other work. */
+  dismiss(): boolean {
+    const events = dismissalEvents(this.task.state, Date.now());
+    for (const event of events) this.task.record(event);
+    return events.length > 0;
   }
 
   /** Runs `work`, and writes the questions that it opens to the memo together. */

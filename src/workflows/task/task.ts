@@ -3,7 +3,7 @@ import type { Resume } from '../../core/resume';
 import type { TaskResult, TaskState } from '../../core/task/state';
 import type { TaskInput } from '../../core/task/input';
 import type { HumanInput } from './human-input';
-import { answerUpdate, bulkRetryQuery, resolveUpdate, stateQuery } from '../messages';
+import { answerUpdate, bulkRetryQuery, dismissUpdate, resolveUpdate, stateQuery } from '../messages';
 import { TaskRun } from './task-run';
 
 /**
@@ -22,6 +22,10 @@ export function runTask(start: unknown, led: boolean): Promise<TaskResult> {
   // restore the state before that.
   const result = run.execute(start);
   handleMessages(() => run.state, run.humanInput);
+  setHandler(dismissUpdate, () => run.humanInput.dismiss(), {
+    validator: () => run.humanInput.validateDismissal(),
+    description: 'Ends a turn that waits only for approvals or browser calls, and keeps its completed work',
+  });
   return result;
 }
 

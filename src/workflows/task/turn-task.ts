@@ -6,6 +6,7 @@
  *
  * 1. An answer that is in the history before a cancellation completes the turn.
  * 2. Any other outcome, and an answer that may come from a local agent, first waits for the next workflow task.
+ *    That includes a dismissal, whose update is lost if its workflow task fails.
  *
  * A stopped turn leaves its thread early if its undo needs a person or takes long. The thread then follows that undo
  * as it follows the undo of an ended turn.
@@ -27,6 +28,7 @@ import type { TaskEvent } from '../../core/task/event';
 import { evolve } from '../../core/task/fold';
 import type { TaskInput } from '../../core/task/input';
 import { stepState } from '../../core/task/state';
+import { isDismissed } from '../../core/thread/dismissal';
 import { ANSWER_STEP, UNDO_CHECK_INTERVALS, UNDO_WAIT } from '../../core/thread/turn';
 import type { TurnInput, TurnPlace, TurnTaskActivities } from '../../core/thread/turn-task';
 import { inOrder } from '../local-order';
@@ -98,7 +100,9 @@ export class TurnTask {
       return this.call(() => reportUndo({ turn: this.place.turn, compensations }));
     }
     const isInHistory =
-      state.phase.kind === 'completed' && !Object.values(state.policies).some(({ local }) => local);
+      state.phase.kind === 'completed' &&
+      !isDismissed(state) &&
+      !Object.values(state.policies).some(({ local }) => local);
     if (!isInHistory && !this.isWithdrawn)
       await CancellationScope.nonCancellable(() => sleep(1, { summary: 'record the outcome' }));
     await this.call(() => activities.cadreCloseTurn(this.place, state));

@@ -173,17 +173,16 @@ function failed(
 }
 
 function resolved(state: TaskState, event: TaskEvent & { type: 'stepResolved' }, put: Put): TaskState {
-  const { step, how, note } = event;
+  const { step, how, note, dismissed } = event;
+  const skipped = { kind: 'completed' as const, output: { value: null }, skipped: note };
+  if (dismissed) return withPhaseOfQuestions(completed(state, step, { ...skipped, dismissed }, put));
   const parked = stepState(state, step);
   if (parked.kind !== 'parked') return state;
   if (how === 'fail') {
     const marked = withFailure(state, { step });
     return withPhaseOfQuestions(withStep(marked, step, { kind: 'failed', failure: parked.failure }, put));
   }
-  if (how === 'skip') {
-    const end = { kind: 'completed' as const, output: { value: null }, skipped: note };
-    return withPhaseOfQuestions(completed(state, step, end, put));
-  }
+  if (how === 'skip') return withPhaseOfQuestions(completed(state, step, skipped, put));
   return withPhaseOfQuestions(retried(state, step, put, event.inBulk));
 }
 

@@ -10,7 +10,7 @@ import { findNewWork, holdTarget, markTarget } from './hold-target';
 import { reasonOfRefusal, unfinished } from './refusal';
 import { Removal, type Stores, describeDeletion } from './remove';
 import type { Deletion, StoppedTask } from './report';
-import { STOP_TIME_LIMIT, listStopped, stopRuns, withdrawTurns } from './stop-thread';
+import { STOP_TIME_LIMIT, dismissWaiting, listStopped, stopRuns, withdrawTurns } from './stop-thread';
 import { type Inventory, Surveyor, type Target } from './survey';
 
 /** Time in ms that a round counts at least, so that the number of surveys is limited. */
@@ -42,10 +42,10 @@ export async function deleteThread(
     }
     if (patience <= 0) throw unfinished(target.id, 'its turns keep starting new work');
     const began = performance.now();
-    for (const task of await listStopped(client, inventory))
-      if (!stopped.has(task.id)) stopped.set(task.id, task);
     await withdrawTurns(client, queued);
     for (const turn of queued) withdrawn.add(turn);
+    for (const task of await dismissWaiting(client, target.id, inventory))
+      if (!stopped.has(task.id)) stopped.set(task.id, task);
     const left = await stopRuns(client, inventory.unfinished, patience);
     if (left.length > 0) throw unfinished(target.id, left.join('. '));
     patience -= Math.max(performance.now() - began, ROUND_MINIMUM);

@@ -43,6 +43,11 @@ export interface StoppedTask {
   readonly id: string;
   /** The effects that its compensations take back, in that order. */
   readonly undoes: readonly UndoItem[];
+  /**
+   * Present for a turn that waits only for approvals or browser calls. `dismissed`: they are refused, and its completed
+   * calls stay. `workerTooOld`: its worker cannot do that, so it is cancelled. A preview asks no worker.
+   */
+  readonly dismissal?: 'dismissed' | 'workerTooOld';
 }
 
 export interface Deletion {

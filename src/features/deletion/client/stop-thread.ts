@@ -11,16 +11,19 @@ import { HOOK_WORKFLOW, TURN_HOOK_MEMO } from '../../../core/hook-names';
 import { NEEDS_ATTENTION, THREAD_WORKFLOW, originalId } from '../../../core/names';
 import { openQuestions } from '../../../core/task/details';
 import { isOpen, isUnwinding, pivotPassed } from '../../../core/task/state';
+import { isDismissed, waitsOnlyForUser } from '../../../core/thread/dismissal';
 import { isTurn } from '../../../core/thread/turn-of-task';
 import { TurnRecords } from '../../../storage/thread/thread-store';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import type { BatchClient } from '../../batch/client/batch-index';
+import { dismissTurn } from '../../thread/client/dismiss-turn';
 import { PROMPT_START } from '../../thread/client/start-turn';
 import { isRunning } from '../../thread/client/thread-client';
 import { readHold } from '../../thread/client/thread-hold';
 import { previewState } from '../../undo/client/task-undo';
 import { baseId } from './catalog';
 import type { UnfinishedRun } from './read-family';
+import { unfinished } from './refusal';
 import type { StoppedTask } from './report';
 import { type Inventory, isOfThread } from './survey';
 
@@ -33,16 +36,52 @@ const UNTAKEN_LENGTH = 2;
 /** Temporal's states of an activity that no worker runs: scheduled and paused. */
 const WAITING_ACTIVITY: readonly number[] = [1, 4];
 
-/** Returns the turns, jobs and forks that a deletion stops, with the effects that this takes back. */
-export async function listStopped(
-  { artifacts }: BatchClient,
-  { unfinished }: Inventory,
+/** Returns the turns, jobs and forks that a deletion would stop, with the effects that this takes back. */
+export function listStopped(client: BatchClient, inventory: Inventory): Promise<StoppedTask[]> {
+  return mapConcurrently(listTasks(inventory), AT_ONCE, async (run) =>
+    isTurn(run.id) && waitsOnlyForUser(run.state) ? describeDismissed(run) : describeCancelled(client, run),
+  );
+}
+
+/**
+ * Dismisses the turn that waits only for its user. Returns it, and the tasks that {@link stopRuns} must cancel.
+ * Throws DeletionUnfinished without a worker, because a cancellation would undo that turn once a worker starts.
+ */
+export function dismissWaiting(
+  client: BatchClient,
+  thread: string,
+  inventory: Inventory,
 ): Promise<StoppedTask[]> {
-  const tasks = unfinished.filter((run) => isOwnTask(run) && (isOpen(run.state.phase) || run.endedAt));
-  return mapConcurrently(tasks, AT_ONCE, async ({ id, state }) => ({
-    id: originalId(id),
-    undoes: pivotPassed(state) ? [] : (await previewState(state, artifacts)).undoes,
-  }));
+  return mapConcurrently(listTasks(inventory), AT_ONCE, async (run): Promise<StoppedTask> => {
+    const outcome = await dismissTurn(client.temporal, run.id);
+    if (outcome === 'noWorker') throw unfinished(thread, explain(run.id, 'needsWorker'));
+    if (outcome === 'dismissed' || (await wasDismissed(client, run))) return describeDismissed(run);
+    const cancelled = await describeCancelled(client, run);
+    return outcome === 'workerTooOld' ? { ...cancelled, dismissal: outcome } : cancelled;
+  });
+}
+
+/** Returns true if another caller, or an earlier try of this deletion, has dismissed the turn. */
+async function wasDismissed({ temporal }: BatchClient, { id, endedAt }: UnfinishedRun): Promise<boolean> {
+  if (!isTurn(id) || endedAt !== undefined) return false;
+  const state = await lastState(temporal, id).catch(unlessNotFound);
+  return state !== undefined && isDismissed(state);
+}
+
+function listTasks(inventory: Inventory): UnfinishedRun[] {
+  return inventory.unfinished.filter((run) => isOwnTask(run) && (isOpen(run.state.phase) || run.endedAt));
+}
+
+function describeDismissed({ id }: UnfinishedRun): StoppedTask {
+  return { id, undoes: [], dismissal: 'dismissed' };
+}
+
+async function describeCancelled(
+  { artifacts }: BatchClient,
+  { id, state }: UnfinishedRun,
+): Promise<StoppedTask> {
+  const undoes = pivotPassed(state) ? [] : (await previewState(state, artifacts)).undoes;
+  return { id: originalId(id), undoes };
 }
 
 /** Prevents the start of those `turns` that have not begun. They are in the order of the queue. */
@@ -88,7 +127,8 @@ function isOwnTask({ id }: { readonly id: string }): boolean {
 }
 
 /** Returns the id of the workflow to wait for. */
-async function requestEnd({ temporal, cadre, artifacts }: BatchClient, run: UnfinishedRun): Promise<string> {
+async function requestEnd(client: BatchClient, run: UnfinishedRun): Promise<string> {
+  const { temporal, cadre, artifacts } = client;
   const { id, type, endedAt } = run;
   if (endedAt !== undefined) return (await resumeExecution(temporal, cadre, id)).id;
   if (!isOwnTask(run) && type !== THREAD_WORKFLOW) return id;
@@ -96,6 +136,7 @@ async function requestEnd({ temporal, cadre, artifacts }: BatchClient, run: Unfi
   const handle = temporal.workflow.getHandle(id);
   const found = await handle.describe().catch(unlessNotFound);
   if (found === undefined || !isRunning(found) || undoStatusOf(found)) return id;
+  if (await wasDismissed(client, run)) return id;
   const isUntaken = found.historyLength <= UNTAKEN_LENGTH && !found.raw.pendingWorkflowTask?.startedTime;
   await (isWithdrawn && isUntaken ? handle.terminate('The thread is deleted') : handle.cancel()).catch(
     unlessNotFound,

@@ -19,12 +19,14 @@ import { isPostgresStore } from '../../../storage/postgres/postgres-artifact-sto
 import { appendExchange } from '../../../storage/thread/history-blocks';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import type { TurnDependencies } from './dependencies';
-import { type Speaker, type TurnReport, readSpeakers, reportAnswer } from './turn-report';
+import { type EndedTask, type Speaker, type TurnReport, readSpeakers, reportAnswer } from './turn-report';
 import { endUnanswered } from './notice-turns';
 import { startTurnHook } from './start-turn-hook';
 import { WITHDRAWN } from '../../../core/thread/turn-task';
 import { reportFailure, reportLoss } from './failure-report';
 import { ANSWER_STEP } from '../../../core/thread/turn';
+import { isDismissed } from '../../../core/thread/dismissal';
+import { reportDismissal } from './dismissal-report';
 import { addHistories } from './delegate-histories';
 
 const SHOWN_MAXIMUM_BYTES = 32 * 1024 * 1024;
@@ -66,11 +68,7 @@ export async function endTurn(
     return undefined;
   }
   const ended = { turn, start, sent, said, task };
-  const step = stepState(task, ANSWER_STEP);
-  const report = await (task.phase.kind === 'completed' && step.kind === 'completed'
-    ? reportAnswer(ended, speakers, step.output, dependencies)
-    : reportFailure(ended, dependencies)
-  ).catch((error: unknown) => {
+  const report = await reportTurn(ended, speakers, dependencies).catch((error: unknown) => {
     if (isCadreError(error) && error.type === 'ArtifactMissing') return reportLoss(ended, error);
     throw error;
   });
@@ -121,6 +119,18 @@ export async function endTurn(
     keptNotices = undefined;
     history = await appendExchange(artifacts, start.key, before.history, report.exchange);
   }
+}
+
+function reportTurn(
+  ended: EndedTask,
+  speakers: readonly Speaker[],
+  dependencies: TurnDependencies,
+): Promise<TurnReport> {
+  const step = stepState(ended.task, ANSWER_STEP);
+  if (ended.task.phase.kind !== 'completed' || step.kind !== 'completed')
+    return reportFailure(ended, dependencies);
+  if (step.dismissed) return reportDismissal(ended, dependencies);
+  return reportAnswer(ended, speakers, step.output, dependencies);
 }
 
 /** Returns the fields for the entry. Without any, the history shows only the texts and calls that the model has seen. */
@@ -176,6 +186,7 @@ function nextState(
   const { budget, beforeAccount, first, undosSeen, undoRequestsSeen, undoing } = before;
   const { handoff, overflowed, workspace: version } = report;
   const isChanged = version !== undefined && version.artifact !== before.workspace?.version.artifact;
+  const keepsWork = 'output' in report.outcome || (task.phase.kind === 'completed' && isDismissed(task));
   return {
     ended: before.ended + 1,
     history,
@@ -186,7 +197,7 @@ function nextState(
       untrustedOrigin: before.untrustedOrigin ?? report.untrustedOrigin,
       handoff,
       workspace: isChanged ? { version, turn } : before.workspace,
-      delegates: 'output' in report.outcome ? addHistories(before, turn, task) : before.delegates,
+      delegates: keepsWork ? addHistories(before, turn, task) : before.delegates,
       overflowed,
       refused: report.isRefused ? (before.refused ?? 0) + 1 : undefined,
       refusedReplaced: report.isRefused ? before.refusedReplaced : undefined,

@@ -23,9 +23,7 @@ export async function reportFailure(ended: EndedTask, dependencies: TurnDependen
   const { turn, start, task } = ended;
   const failure = failureOf(task);
   const agent = start.task.plan?.steps[0]?.agent ?? start.agent;
-  const speaking = (task.plan?.steps ?? []).filter((step) =>
-    [step, ...callersOf(task, step.id)].every(({ call, conversation }) => !call || conversation),
-  );
+  const speaking = listSpeakingSteps(task);
   const refusals = speaking
     .map(({ id }) => stepState(task, id))
     .flatMap((step) =>
@@ -57,6 +55,13 @@ export async function reportFailure(ended: EndedTask, dependencies: TurnDependen
   };
 }
 
+/** Returns the first step, and those that have got its conversation by a handoff. */
+export function listSpeakingSteps(task: TaskState): Step[] {
+  return (task.plan?.steps ?? []).filter((step) =>
+    [step, ...callersOf(task, step.id)].every(({ call, conversation }) => !call || conversation),
+  );
+}
+
 /** Describes a turn whose answer or calls the store has lost, so that its thread can continue. */
 export function reportLoss(
   ended: EndedTask,
@@ -81,7 +86,7 @@ export function reportLoss(
 }
 
 /** Returns the user's messages. The next turn hides them if a provider refuses them again. */
-function askedIn({ sent, said }: EndedTask, overflowed: boolean): ChatMessage['content'] {
+export function askedIn({ sent, said }: EndedTask, overflowed: boolean): ChatMessage['content'] {
   const texts = [sent, ...said].map(({ text }) => text).filter((text) => text.trim() !== '');
   if (texts.length === 0 && sent.files.length === 0) return WITHOUT_TEXT;
   if (overflowed) {
@@ -100,7 +105,7 @@ function failureOf({ phase }: TaskState): FailureInfo {
 }
 
 /** Returns true unless the text and the calls of the speaking agents are known to depend on trusted text only. */
-async function hasReadUntrusted(
+export async function hasReadUntrusted(
   task: TaskState,
   speaking: readonly Step[],
   parts: readonly MessagePart[],

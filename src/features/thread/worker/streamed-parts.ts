@@ -6,10 +6,11 @@ import { readChatEvents } from '../../../client/streams/chat-events';
 import { isCadreError } from '../../../core/failures';
 import { limitValue } from '../../../core/streams/items';
 import { type UiPart, isCall, toolNameOf } from '../../../core/streams/ui-part';
-import { AnswerView } from '../../../core/thread/answer-view';
+import { AnswerView, type AskedEvent } from '../../../core/thread/answer-view';
 import type { StoredGroup } from '../../../core/thread/finish-answer';
 import type { MessagePart, ThreadMessage } from '../../../core/thread/message';
 import type { TurnDependencies } from './dependencies';
+import type { DismissedCalls } from './dismissed-calls';
 
 type Answer = Pick<ThreadMessage, 'parts' | 'failure' | 'stopReason'>;
 
@@ -25,19 +26,24 @@ export async function readShownParts(
   id: string,
   answer: Answer,
   { temporal, artifacts }: TurnDependencies,
+  dismissed?: DismissedCalls,
 ): Promise<UiPart[] | undefined> {
   const taskLog = new TaskLog({ id, facts: (options) => readFacts(temporal, id, options) });
   const { namespace } = temporal.options;
   const source = { namespace, id, artifacts, events: (signal: AbortSignal) => taskLog.events({ signal }) };
   const view = new AnswerView();
+  const questions = new Map<string, AskedEvent>();
   try {
-    for await (const event of readChatEvents(source, { follow: false }))
+    for await (const event of readChatEvents(source, { follow: false })) {
+      if (event.type === 'question') questions.set(event.step, event);
       if (event.type !== 'lost' && event.type !== 'wait') view.add(event);
+    }
   } catch (error) {
     if (isCadreError(error) && error.type === 'ArtifactsUnavailable') throw error;
     log.warn(`The streamed parts of ${id} cannot be read`, { error });
     if (answer.failure === undefined) return undefined;
   }
+  await dismissed?.end(view, questions);
   view.finish(answer);
   return view.parts;
 }

@@ -57,6 +57,7 @@ const desk = modelAgent({
       },
     },
     refund: { ...described, approval: true, run: ({ text }) => lines.push(`refunded ${text}`) },
+    consult: { ...described, run: (_input, { ask }) => ask({ name: 'staff', question: 'Which room?' }) },
     start: {
       ...described,
       trusted: true,
@@ -231,7 +232,7 @@ test('an old chat of an earlier release loses the effects that its calls name, a
   expect(await find('EARLIER')).toEqual([]);
 });
 
-test('a waiting turn and a job are stopped and undone, and a queued message never runs', async () => {
+test('a waiting turn keeps its calls, a job is stopped, and a queued message never runs', async () => {
   const thread = chat('ada', 'one', { tenant: 'down' });
   await say(thread, 'book wait ADA-DONE');
   const waiting = await leaveAtApproval(thread, 'book refund ADA-OPEN');
@@ -240,7 +241,7 @@ test('a waiting turn and a job are stopped and undone, and a queued message neve
   expect((await client.prune({ olderThan: 0, remove: true, ledger })).deletions).toEqual([]);
 
   const stopped = [
-    { id: waiting, undoes: [expect.objectContaining({ step: expect.stringContaining('book') })] },
+    { id: waiting, undoes: [], dismissal: 'dismissed' },
     { id: job?.id, undoes: [] },
   ];
   const preview = await erase('ada', { preview: true });
@@ -249,16 +250,28 @@ test('a waiting turn and a job are stopped and undone, and a queued message neve
   expect(await client.threads({ owner: 'ada' })).toEqual([expect.not.objectContaining({ deleting: true })]);
 
   expect((await erase('ada')).threads[0]?.stopped).toEqual(expect.arrayContaining(stopped));
-  expect(lines.filter((line) => line.includes('ADA-'))).toEqual([
-    'booked ADA-DONE',
-    'booked ADA-OPEN',
-    'cancelled ADA-OPEN',
-  ]);
+  expect(lines.filter((line) => line.includes('ADA-'))).toEqual(['booked ADA-DONE', 'booked ADA-OPEN']);
   expect(await find('ADA-')).toEqual([]);
 });
 
+test('a turn whose worker is too old for a dismissal is cancelled, and the report says so', async () => {
+  const id = await leaveAtApproval(chat('oli'), 'book refund OLI-OPEN');
+  const service = client.temporal.workflowService;
+  const update = service.updateWorkflowExecution.bind(service);
+  // Such a worker has no handler for the update.
+  jest
+    .spyOn(service, 'updateWorkflowExecution')
+    .mockImplementationOnce((sent) =>
+      update({ ...sent, request: { ...sent.request, input: { name: 'unknown' } } }),
+    );
+  expect((await erase('oli')).threads[0]?.stopped).toMatchObject([
+    { id, dismissal: 'workerTooOld', undoes: [{ step: 'answer.desk--book' }] },
+  ]);
+  expect(lines).toContain('cancelled OLI-OPEN');
+});
+
 test('a compensation that needs a person leaves only its thread, marked, until a repeat', async () => {
-  const turn = await leaveAtApproval(chat('bob'), 'book refund BOB-stuck');
+  const turn = await leaveAtApproval(chat('bob'), 'book consult BOB-stuck');
   await chat('bob', 'two').append(said('BOB-OTHER'));
   await expect(erase('bob')).rejects.toMatchObject({
     type: 'DeletionUnfinished',

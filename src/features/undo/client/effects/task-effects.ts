@@ -138,7 +138,7 @@ function fateOfStep(state: TaskState, step: Step, agent: string): FoundEffect['f
   if (agent !== actorOf(state, step)) return state.attempted?.[id] ? 'threw' : undefined;
   if (now.kind === 'completed' && now.skipped === undefined)
     return pivotPassed(state) && policyOf(state, agent)?.compensation ? 'pivot' : 'noCompensate';
-  if (now.kind === 'cancelled') return 'interrupted';
+  if (now.kind === 'cancelled' || 'dismissed' in now) return 'interrupted';
   if (['scheduled', 'suspended', 'asking'].includes(now.kind))
     return state.phase.kind === 'terminated' ? 'interrupted' : 'running';
   return state.attempted?.[id] ? 'threw' : undefined;

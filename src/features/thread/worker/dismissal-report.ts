@@ -1,0 +1,142 @@
+/**
+ * Describes a dismissed turn for people and for the models of later turns. No agent runs, so those models get the
+ * conversation up to the last call of the model, and then a note on the calls that followed.
+ */
+import { listEffects, openJournalOf } from '../../../client/task/effects';
+import { canonicalJson, valueAt } from '../../../core/json';
+import { truncate } from '../../../core/one-line';
+import type { StoredFolder } from '../../../core/stored-folder';
+import type { Step } from '../../../core/task/plan';
+import { type TaskState, actorOf, planStep } from '../../../core/task/state';
+import { DISMISSED_TURN, isDismissed } from '../../../core/thread/dismissal';
+import {
+  type MessagePart,
+  type ToolPart,
+  UNFINISHED_TOOL,
+  joinTexts,
+  markUndone,
+} from '../../../core/thread/message';
+import type { ChatMessage } from '../../../core/thread/records';
+import { ANSWER_STEP } from '../../../core/thread/turn';
+import { RESULT_BYTES, truncateBytes } from '../../../models/cut-bytes';
+import { earlierParts } from '../../../models/thread/earlier-parts';
+import { withoutOpenCalls } from '../../../models/tools/provider-tools';
+import type { ArtifactStore } from '../../../storage/artifact-store';
+import { conversationAt } from '../../../storage/transcript/entries';
+import { TranscriptReader, listChanges } from '../../../storage/transcript/read-transcript';
+import { joinMessages } from '../../../storage/transcript/view';
+import { describeEffects } from '../client/turn-effects';
+import type { TurnDependencies } from './dependencies';
+import { DismissedCalls, formatRefusal } from './dismissed-calls';
+import { askedIn, hasReadUntrusted, listSpeakingSteps } from './failure-report';
+import { readShownParts, toMessageParts } from './streamed-parts';
+import { type EndedTask, type TurnReport, keptHandoff } from './turn-report';
+
+const INPUT_MAXIMUM_LENGTH = 500;
+
+export async function reportDismissal(ended: EndedTask, dependencies: TurnDependencies): Promise<TurnReport> {
+  const { turn, start, task } = ended;
+  const { artifacts } = dependencies;
+  const failure = DISMISSED_TURN;
+  const step = planStep(task, ANSWER_STEP) as Step;
+  const agent = actorOf(task, step);
+  const speaking = listSpeakingSteps(task);
+  const shown = await readShownParts(
+    turn,
+    { parts: [], failure },
+    dependencies,
+    new DismissedCalls(task, artifacts),
+  );
+  const streamed = toMessageParts(shown ?? []);
+  const parts = markUndone(streamed, (await describeEffects(task, streamed, artifacts)).undoneCalls);
+  const recorded = await readConversation(task, step, artifacts);
+  const messages = recorded ?? [{ role: 'user', content: askedIn(ended, false) }];
+  const later = withoutKnown(parts, earlierParts(messages, []));
+  const text = truncateBytes(joinTexts(later), RESULT_BYTES);
+  const content = `${text}\n\n${await makeNote(task, later, artifacts)}`.trim();
+  const isUntrusted = await hasReadUntrusted(task, speaking, parts, dependencies);
+  return {
+    outcome: { failure },
+    answer: { id: turn, role: 'assistant', turn, text: joinTexts(parts), parts, agent, failure },
+    shown,
+    exchange: [{ agent, messages: [...messages, { role: 'assistant', content }] }],
+    handoff: keptHandoff(start),
+    workspace: await readWorkspace(task, speaking, artifacts),
+    ...(isUntrusted && { untrusted: true }),
+  };
+}
+
+/** Returns the messages of the step's last model call. Undefined if it has none, or a provider's call is open in them. */
+async function readConversation(
+  task: TaskState,
+  step: Step,
+  artifacts: ArtifactStore,
+): Promise<ChatMessage[] | undefined> {
+  const journal = await openJournalOf(task, step, artifacts);
+  const place = journal.begun.findLast(({ transcript }) => transcript)?.place;
+  if (place === undefined) return undefined;
+  const changes = listChanges(journal.begun, conversationAt(place));
+  const messages = joinMessages(await new TranscriptReader(journal, artifacts).readMessages(changes));
+  return canonicalJson(withoutOpenCalls(messages)) === canonicalJson(messages) ? messages : undefined;
+}
+
+/** Returns the last version of the workspace that a speaking agent has recorded. */
+async function readWorkspace(
+  task: TaskState,
+  speaking: readonly Step[],
+  artifacts: ArtifactStore,
+): Promise<StoredFolder | undefined> {
+  for (const step of speaking.filter(({ id }) => isDismissed(task, id)).toReversed()) {
+    const journal = await openJournalOf(task, step, artifacts);
+    const lastAnswer = journal.begun.findLastIndex(({ transcript }) => transcript);
+    for (const { call } of journal.begun
+      .slice(lastAnswer + 1)
+      .filter(({ use }) => use)
+      .toReversed()) {
+      const version = valueAt((await journal.recall(call))?.result, ['workspace']);
+      if (version !== undefined) return version as StoredFolder;
+    }
+    const saved = journal.begun.findLast(({ transcript }) => transcript?.workspace);
+    if (saved !== undefined) return saved.transcript?.workspace;
+  }
+  return undefined;
+}
+
+/** Removes one of `parts` for each of `known`. */
+function withoutKnown(parts: readonly MessagePart[], known: readonly MessagePart[]): MessagePart[] {
+  const identify = (part: MessagePart): string =>
+    part.type === 'tool' ? `${part.tool} ${part.toolCallId}` : joinTexts([part]);
+  const rest = [...parts];
+  for (const part of known) {
+    const index = rest.findIndex((one) => identify(one) === identify(part));
+    if (index >= 0) rest.splice(index, 1);
+  }
+  return rest;
+}
+
+/** The note has no outputs and no errors, because only the agent knows how much of them its model may read. */
+async function makeNote(
+  task: TaskState,
+  later: readonly MessagePart[],
+  artifacts: ArtifactStore,
+): Promise<string> {
+  const sentences = [
+    'This turn was ended while it waited for an approval or the browser. All waiting calls were refused.',
+    ...later.filter((part) => part.type === 'tool').map(describeCall),
+  ];
+  const effects = await listEffects(task, artifacts);
+  const kept = new Set(effects.filter(({ fate }) => fate !== 'undone').map(({ name }) => name));
+  const undone = new Set(effects.filter(({ fate }) => fate === 'undone').map(({ name }) => name));
+  if (kept.size > 0) sentences.push(`These calls ran and were not undone: ${[...kept].join(', ')}.`);
+  if (undone.size > 0)
+    sentences.push(`These calls were undone and have no effect: ${[...undone].join(', ')}.`);
+  return `[${sentences.join(' ')}]`;
+}
+
+function describeCall({ tool, input, error }: ToolPart): string {
+  const call = `${tool}(${truncate(JSON.stringify(input), INPUT_MAXIMUM_LENGTH)})`;
+  if (error === undefined) return `${call} ran.`;
+  if (error === formatRefusal(tool)) return `${call} was refused.`;
+  if (error === UNFINISHED_TOOL) return `${call} did not finish, and may have had effects.`;
+  return `${call} failed or was refused.`;
+}
