@@ -124,6 +124,7 @@ test.concurrent("the page shows the retries of a delegate's model", async () => 
   const page = app.open();
   void page.sendMessage({ text: 'Hello' });
   await page.waitsFor('provider');
+  expect(JSON.stringify(page.messages)).not.toContain(SECRET);
   app.model.becomes(() => 'Done.');
   await page.endsAfterWait('completed');
 });
@@ -144,6 +145,7 @@ test.concurrent('the page shows an open breaker, and after Stop the lack of a wo
   await app.startWorker();
   await cancelled;
   await page.endsAfterWait('cancelled');
+  expect(app.model.calls).toEqual([]);
 });
 
 test.concurrent('a chat shows that a slow answer has reserved the budget, and that answer shows no wait', async () => {
