@@ -117,6 +117,20 @@ export class PromptFunctions<Input> {
     );
   }
 
+  /** Like {@link messages}, but not recorded as a call: an import has thousands, and the thread's blocks keep them. */
+  async importedMessages(
+    make: MessageFunction<Input>,
+    dataParts: readonly DataPart[],
+    { mayBeEmpty }: { readonly mayBeEmpty: boolean },
+  ): Promise<ModelMessage[]> {
+    const { call: _call, ...context } = this.context;
+    const result = await make(this.input, { ...context, dataParts });
+    if (mayBeEmpty && isEmpty(result)) return [];
+    return JSON.parse(
+      JSON.stringify(this.readMessages(result, ALLOWS_SYSTEM in make), asJson),
+    ) as ModelMessage[];
+  }
+
   private async firstResult<Result, Added extends object>(
     field: string,
     make: (input: Input, context: PromptContext & NoInfer<Added>) => unknown,

@@ -19,6 +19,7 @@ export interface SentText {
   /**
    * The metadata and parts that a chat page has sent. Absent for a plain text. Its file parts have no `url`, and match
    * `files` in order. The browser chooses the content, so never search it for stored files.
+   * An imported message has only its data parts here.
    */
   readonly ui?: NonNullable<ThreadMessage['ui']>;
   /** The id of the answer, if the app has chosen one. */
@@ -53,6 +54,13 @@ export interface ChatMessage {
 export interface Passage {
   /** Present if the messages are from `thread.append`. All agents read them unchanged. */
   readonly imported?: true;
+  /** Present if the first message is an imported one of the user that no agent's `prompt` has converted yet. */
+  readonly unprompted?: {
+    /** The turn whose {@link SentText} has the text, the files and the data parts. */
+    readonly turn: string;
+    /** The texts that replace linked files. */
+    readonly notes?: readonly string[];
+  };
   readonly agent: string;
   readonly messages: readonly ChatMessage[];
 }
@@ -79,6 +87,10 @@ export interface History {
   readonly summary?: string;
   /** Oldest first. */
   readonly blocks: readonly HistoryBlock[];
+  /** Present if a passage may be {@link Passage.unprompted}. */
+  readonly hasUnprompted?: true;
+  /** Present if `prompt` has returned untrusted text for an imported message. A failed turn may have summarised it. */
+  readonly untrusted?: true;
 }
 
 /** The last of the failures in a row to summarise a conversation. */

@@ -14,6 +14,7 @@ import type { ModelCalls } from '../call/call-model';
 import { moreOutputTokens } from '../cost/output-tokens';
 import { mergeProviderOptions } from '../providers/provider-options';
 import type { Steering } from '../steering';
+import { ImportedCalls } from '../thread/imported-calls';
 import {
   isPaused,
   listApprovals,
@@ -95,6 +96,7 @@ export class LoopRun {
   private latest: Answer | undefined;
   private lastTaken: Answer | undefined;
   private hasChangedMessages = false;
+  private importedCalls: ImportedCalls | undefined;
   /** The read of the texts of `task.say` that began when the first tool of this step returned. */
   private hasNoTexts: Promise<boolean> | undefined;
   private readonly conversation: Conversing<unknown>;
@@ -301,8 +303,12 @@ export class LoopRun {
       conversation.tools.throwIfEnded();
       return said ?? {};
     };
+    const importedCalls = (this.importedCalls ??= new ImportedCalls(this.transcript.exchanges));
     const given: LanguageModel = await hookModels.open(settings.model);
-    const { model, system, instructions, ...said } = await history.prepare(hook, { ...step, model: given });
+    const { model, system, instructions, ...said } = await history.prepare(
+      (options) => importedCalls.runHook(hook, options),
+      { ...step, model: given },
+    );
     checkToolSteps(conversation.toolSteps?.keys() ?? [], conversation.settings, said);
     const own = this.isVersion7 ? instructions : system;
     return {

@@ -5,16 +5,17 @@
  * 2. After untrusted text in this turn or an earlier one, write tools ask a person.
  * 3. The new messages are stored before the step completes. They enter the transcript only if the task does.
  */
+import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { ModelMessage } from 'ai';
 import type { AgentContext } from '../../activities/agent-context';
 import { readAttemptState } from '../../activities/attempt/attempt-state';
 import { partWriterOf } from '../../activities/part-writer';
 import { CadreError } from '../../core/failures';
-import type { Reply, SentText, StartedTurn } from '../../core/thread/records';
+import type { History, Reply, SentText, StartedTurn } from '../../core/thread/records';
 import { toEndingFields } from '../../core/thread/stop-reason';
 import { ANSWER_STEP } from '../../core/thread/turn';
 import { isTurn, turnOfTask } from '../../core/thread/turn-of-task';
-import { type PagePart, isDataPart, toModelContent } from '../../core/thread/user-message';
+import { toModelContent } from '../../core/thread/user-message';
 import { writeBlock } from '../../storage/thread/history-blocks';
 import { takeOpenedTurn } from '../../storage/thread/opened-turns';
 import { TurnRecords, transcriptFolder } from '../../storage/thread/thread-store';
@@ -24,21 +25,23 @@ import { converse } from '../conversation';
 import { withHandedFiles } from '../handed-files';
 import { buildPrompt, toMessages } from '../prompt';
 import { modelName } from '../providers/model-object';
-import { type DataPart, type MessageFunction, PromptFunctions } from '../prompt-functions';
+import { type MessageFunction, PromptFunctions } from '../prompt-functions';
 import type { Conversing } from '../loop/transcript';
 import type { ConversationTrust } from '../tools/trust';
-import { partsOf } from '../../storage/thread/earlier-turns';
 import { omitUndefined } from '../../core/omit-undefined';
 import type { TurnHooks } from '../loop/conversation-options';
 import type { AnswerEnding } from '../loop/sdk-loop';
 import type { ToolRights } from '../tools/tool-types';
 import type { StoredFolder } from '../../core/stored-folder';
 import { adoptFiles } from '../../storage/store-file';
+import { ImportedPrompts } from './imported-prompts';
+import { fromUser, listDataParts, withAttachments } from './sent-message';
 import { TurnEnding } from './turn-ending';
 import { refuseUnreadable } from './unreadable-files';
 
 interface Speaker<Input> {
   readonly name: string;
+  readonly input?: StandardSchemaV1<unknown, Input>;
   readonly output?: unknown;
   readonly prepare?: unknown;
   readonly prompt?: MessageFunction<Input>;
@@ -83,10 +86,6 @@ export class Turn<Input> {
     return this.start.state.workspace?.version;
   }
 
-  private get dataParts(): DataPart[] {
-    return (this.sent.ui?.parts ?? []).filter((part): part is PagePart & DataPart => isDataPart(part));
-  }
-
   /**
    * `mayWrite`: returns true for a tool or a delegate that may change the outside world. `ofDelegate`: the ending if a
    * delegate has handed the conversation over, so that its caller reads the answer.
@@ -98,10 +97,13 @@ export class Turn<Input> {
   ): Promise<Value> {
     const { context, start, records } = this;
     const { tools } = given;
-    const { history, overflowed = false, refused = 0, refusedReplaced = 0, untrusted } = start.state;
-    if (untrusted) tools.trust.readsAgent(start.state.untrustedOrigin ?? 'text of an earlier turn');
+    const { overflowed = false, refused = 0, refusedReplaced = 0 } = start.state;
     const isHanded = context.step !== ANSWER_STEP;
     if (!isHanded && this.speaker.prepare !== undefined) await this.checkFiles(given.settings.model);
+    const prompt = await this.makeOpening();
+    const history = isHanded ? start.state.history : await this.promptImported(given);
+    const untrusted = start.state.untrusted ?? history.untrusted;
+    if (untrusted) tools.trust.readsAgent(start.state.untrustedOrigin ?? 'text of an earlier turn');
     const hasEarlier = !isHanded && (history.summary !== undefined || history.blocks.length > 0);
     const ending = await this.openEnding(given, mayWrite);
     const turn: TurnHooks = {
@@ -124,6 +126,8 @@ export class Turn<Input> {
         const scheduledAt = given.attempt.scope?.scheduledAt ?? Date.now();
         const workspace = tools.workspace?.version;
         await adoptFiles(context.artifacts, workspace);
+        // The first write counts, so a summary of this turn stays.
+        if (history !== start.state.history) await records.summarised.write(history);
         const writer = partWriterOf(context);
         const isOneText = messages.length === 2 && writer?.isOneText === true;
         const isWhole = !isHanded && given.attempt.step?.attempt.isFirst === true;
@@ -150,10 +154,13 @@ export class Turn<Input> {
       refusedReplaced,
       storeTurns: (exchanges) => writeBlock(context.artifacts, start.key, exchanges),
       // The next turn has the summary even if this one fails.
-      keepHistory: (kept) => records.summarised.write(kept),
+      keepHistory: (kept) =>
+        records.summarised.write({
+          ...kept,
+          ...omitUndefined({ hasUnprompted: history.hasUnprompted, untrusted: history.untrusted }),
+        }),
       readSummarised: () => records.summarised.read(),
     };
-    const prompt = await this.makeOpening();
     const conversation: Conversing<Value> = {
       ...given,
       declaredRights: given.rights,
@@ -169,7 +176,21 @@ export class Turn<Input> {
     const { speaker, input, context } = this;
     if (context.step === ANSWER_STEP) return this.newMessages();
     return toMessages(
-      await withHandedFiles(await buildPrompt(speaker, input, context, this.dataParts), context),
+      await withHandedFiles(await buildPrompt(speaker, input, context, listDataParts(this.sent)), context),
+    );
+  }
+
+  /** Returns the earlier turns, after `prompt` has converted the imported messages among them. */
+  private async promptImported({ rights }: Unprompted<unknown>): Promise<History> {
+    const { prompt } = this.speaker;
+    const { key, keepsInput, state } = this.start;
+    if (!state.history.hasUnprompted || prompt === undefined) return state.history;
+    // This agent's `prompt` expects the input of a handoff, and not the user's text.
+    if (keepsInput && state.handoff !== undefined) return state.history;
+    const trustsTool = (tool: string): boolean => rights(tool).trusted === true;
+    return new ImportedPrompts({ ...this.speaker, prompt, trustsTool }, this.context).apply(
+      state.history,
+      key,
     );
   }
 
@@ -201,21 +222,16 @@ export class Turn<Input> {
   /** Returns the user's message, or the result of `prompt` with the message's files. */
   private async newMessages(): Promise<ModelMessage[]> {
     const { name, prompt } = this.speaker;
-    const fromUser = (content: readonly object[]): ModelMessage =>
-      ({ role: 'user', content }) as ModelMessage;
     const { input, start, sent } = this;
     // The agent's schema, or the overrides of a fork, may have changed the text.
     const text = typeof input === 'string' && !start.keepsInput ? input : sent.text;
     const asSent = [fromUser(toModelContent({ ...sent, text }))];
     if (prompt === undefined || start.keepsInput) return asSent;
     const functions = new PromptFunctions(name, input, this.context);
-    const made = await functions.messages(prompt, this.dataParts, { mayBeEmpty: text.trim() === '' });
-    if (made.length === 0) return asSent;
-    if (sent.files.length === 0) return made;
-    const last = made.at(-1);
-    return last?.role === 'user'
-      ? [...made.slice(0, -1), fromUser([...partsOf(last), ...sent.files])]
-      : [...made, fromUser(sent.files)];
+    const made = await functions.messages(prompt, listDataParts(this.sent), {
+      mayBeEmpty: text.trim() === '',
+    });
+    return made.length === 0 ? asSent : withAttachments(made, sent.files);
   }
 }
 

@@ -106,7 +106,7 @@ function makeEntry(
     ...(isUntrusted && { untrusted: true, untrustedOrigin: UNTRUSTED_ORIGIN }),
     ...before,
     ended: before.ended + 1,
-    history: addPackedBlock(before.history, block),
+    history: { ...addPackedBlock(before.history, block), hasUnprompted: true },
   };
   const outcome = { output: { value: null } };
   return { turn, messages, outcome, state, at: Date.now() };

@@ -1,11 +1,13 @@
 /**
  * Converts imported messages to turns. A turn is a user's message and the answers after it, and may lack either.
  * Models get calls as text and no reasoning, because providers refuse unknown tools and foreign reasoning.
+ * `models/thread/imported-prompts.ts` and `imported-calls.ts` pass the turns through the agent's functions.
  */
 import { unescape } from 'node:querystring';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { oneLine, truncate } from '../../../core/one-line';
 import { type UiPart, isCall, toolNameOf } from '../../../core/streams/ui-part';
+import { formatCallRecord } from '../../../core/thread/call-record';
 import {
   type MessagePart,
   type ThreadMessage,
@@ -15,7 +17,7 @@ import {
 } from '../../../core/thread/message';
 import type { ChatMessage } from '../../../core/thread/records';
 import { turnId } from '../../../core/thread/turn';
-import { type PagePart, isLinkedFile } from '../../../core/thread/user-message';
+import { type PagePart, isDataPart, isLinkedFile } from '../../../core/thread/user-message';
 import type { Upload } from '../../../storage/copies/upload';
 import { storeFile } from '../../../storage/store-file';
 import type { ImportedTurn } from '../../../storage/thread/imports';
@@ -48,15 +50,28 @@ export async function toImportedTurns(
     else groups.push([message]);
   }
   return groups.map((messages, index) => {
-    const [{ turn, id, role, text, parts }] = messages;
+    const [{ turn, id, role, text, parts, ui }] = messages;
+    const files = parts.filter((part) => part.type === 'file');
+    const dataParts = role === 'user' ? (ui?.parts ?? []).filter(isDataPart) : [];
+    const notes = describeLinkedFiles(ui?.parts);
+    const unprompted = role === 'user' ? { turn, ...(notes.length > 0 && { notes }) } : undefined;
     const chat = messages.map((message) => toChatMessage(message, trusted));
     if (isEmpty && role === 'assistant') chat.unshift(OPENING);
     if (index === groups.length - 1 && chat.at(-1)?.role === 'user') chat.push(NO_ANSWER);
     return {
       turn,
-      sent: { id, text, files: parts.filter((part) => part.type === 'file'), thread, imported: true },
+      sent: {
+        id,
+        text,
+        files,
+        thread,
+        imported: true,
+        ...(dataParts.length > 0 && { ui: { parts: dataParts } }),
+      },
       messages,
-      exchange: [{ agent: 'The assistant', messages: chat, imported: true }],
+      exchange: [
+        { agent: 'The assistant', messages: chat, imported: true, ...omitUndefined({ unprompted }) },
+      ],
       isUntrusted: !trusted && messages.some((message) => message.parts.some(hasResult)),
     };
   });
@@ -105,14 +120,16 @@ function toChatMessage({ role, parts, ui }: ThreadMessage, trusted: boolean): Ch
   const toText = (text: string): MessagePart => ({ type: 'text', text });
   const content = [
     ...parts.map((part) => (part.type === 'tool' ? toText(describeCall(part, trusted)) : part)),
-    ...(ui?.parts ?? [])
-      .filter(isLinkedFile)
-      .map((part) =>
-        toText(`[The content of the file ${oneLine(readFileName(part), 100)} is not available.]`),
-      ),
+    ...describeLinkedFiles(ui?.parts).map(toText),
   ];
   if (content.length === 0) return { role, content: '[A message without text]' };
   return { role, content: role === 'user' ? content : joinTexts(content) };
+}
+
+function describeLinkedFiles(parts: readonly PagePart[] = []): string[] {
+  return parts
+    .filter(isLinkedFile)
+    .map((part) => `[The content of the file ${oneLine(readFileName(part), 100)} is not available.]`);
 }
 
 function describeCall(call: ToolPart, trusted: boolean): string {
@@ -121,7 +138,7 @@ function describeCall(call: ToolPart, trusted: boolean): string {
   const { tool, input, output, error } = call;
   const result = format(error ?? output);
   const marked = trusted || !hasResult(call) ? result : untrusted(`tool ${tool}`, result);
-  return `[Record of an earlier call of ${tool} with ${format(input)}. ${error === undefined ? 'Result' : 'Error'}:\n${marked}]`;
+  return formatCallRecord({ tool, input: format(input), result: marked, isError: error !== undefined });
 }
 
 function hasResult(part: MessagePart): boolean {
