@@ -12,11 +12,12 @@ import { answerEvents, withdrawnEvent } from '../task/human-input';
 import type { Step } from '../task/plan';
 import { readPurpose } from '../task/question-purpose';
 import { type TaskState, mustComplete, stepState } from '../task/state';
+import type { TurnOutcome } from './records';
 import { ANSWER_STEP } from './turn';
 
 export const DISMISS_UPDATE = 'cadreDismiss';
 
-/** The outcome of a dismissed turn in its thread. */
+/** The outcome of a dismissed turn in its thread. Entries store it, so its message must not change. */
 export const DISMISSED_TURN: FailureInfo = {
   type: 'Cancelled',
   message: 'The turn was dismissed. Its waiting calls were refused, and its completed calls were kept',
@@ -37,6 +38,11 @@ export function waitsOnlyForUser(state: TaskState): boolean {
 /** Returns true if a dismissal has ended `step`. Default: the answer, and so the turn. */
 export function isDismissed(state: TaskState, step = ANSWER_STEP): boolean {
   return 'dismissed' in stepState(state, step);
+}
+
+/** Returns true if the turn has answered or was dismissed, so that later turns build on its work. */
+export function keepsWork(outcome: TurnOutcome): boolean {
+  return 'output' in outcome || outcome.failure.message === DISMISSED_TURN.message;
 }
 
 /** Returns the events of a dismissal, or none if the task has other work. `at`: in ms since 1970. */

@@ -3,12 +3,11 @@
  * conversation up to the last call of the model, and then a note on the calls that followed.
  */
 import { listEffects, openJournalOf } from '../../../client/task/effects';
-import { canonicalJson, valueAt } from '../../../core/json';
+import { canonicalJson } from '../../../core/json';
 import { truncate } from '../../../core/one-line';
-import type { StoredFolder } from '../../../core/stored-folder';
 import type { Step } from '../../../core/task/plan';
 import { type TaskState, actorOf, planStep } from '../../../core/task/state';
-import { DISMISSED_TURN, isDismissed } from '../../../core/thread/dismissal';
+import { DISMISSED_TURN } from '../../../core/thread/dismissal';
 import {
   type MessagePart,
   type ToolPart,
@@ -22,9 +21,11 @@ import { RESULT_BYTES, truncateBytes } from '../../../models/cut-bytes';
 import { earlierParts } from '../../../models/thread/earlier-parts';
 import { withoutOpenCalls } from '../../../models/tools/provider-tools';
 import type { ArtifactStore } from '../../../storage/artifact-store';
+import { adoptFiles } from '../../../storage/store-file';
 import { conversationAt } from '../../../storage/transcript/entries';
 import { TranscriptReader, listChanges } from '../../../storage/transcript/read-transcript';
 import { joinMessages } from '../../../storage/transcript/view';
+import { readWorkingVersion } from '../../workspace/client/turn-workspace';
 import { describeEffects } from '../client/turn-effects';
 import type { TurnDependencies } from './dependencies';
 import { DismissedCalls, formatRefusal } from './dismissed-calls';
@@ -55,13 +56,15 @@ export async function reportDismissal(ended: EndedTask, dependencies: TurnDepend
   const text = truncateBytes(joinTexts(later), RESULT_BYTES);
   const content = `${text}\n\n${await makeNote(task, later, artifacts)}`.trim();
   const isUntrusted = await hasReadUntrusted(task, speaking, parts, dependencies);
+  const workspace = await readWorkingVersion(artifacts, task);
+  await adoptFiles(artifacts, workspace);
   return {
     outcome: { failure },
     answer: { id: turn, role: 'assistant', turn, text: joinTexts(parts), parts, agent, failure },
     shown,
     exchange: [{ agent, messages: [...messages, { role: 'assistant', content }] }],
     handoff: keptHandoff(start),
-    workspace: await readWorkspace(task, speaking, artifacts),
+    workspace,
     ...(isUntrusted && { untrusted: true }),
   };
 }
@@ -78,28 +81,6 @@ async function readConversation(
   const changes = listChanges(journal.begun, conversationAt(place));
   const messages = joinMessages(await new TranscriptReader(journal, artifacts).readMessages(changes));
   return canonicalJson(withoutOpenCalls(messages)) === canonicalJson(messages) ? messages : undefined;
-}
-
-/** Returns the last version of the workspace that a speaking agent has recorded. */
-async function readWorkspace(
-  task: TaskState,
-  speaking: readonly Step[],
-  artifacts: ArtifactStore,
-): Promise<StoredFolder | undefined> {
-  for (const step of speaking.filter(({ id }) => isDismissed(task, id)).toReversed()) {
-    const journal = await openJournalOf(task, step, artifacts);
-    const lastAnswer = journal.begun.findLastIndex(({ transcript }) => transcript);
-    for (const { call } of journal.begun
-      .slice(lastAnswer + 1)
-      .filter(({ use }) => use)
-      .toReversed()) {
-      const version = valueAt((await journal.recall(call))?.result, ['workspace']);
-      if (version !== undefined) return version as StoredFolder;
-    }
-    const saved = journal.begun.findLast(({ transcript }) => transcript?.workspace);
-    if (saved !== undefined) return saved.transcript?.workspace;
-  }
-  return undefined;
 }
 
 /** Removes one of `parts` for each of `known`. */

@@ -25,7 +25,7 @@ import { startTurnHook } from './start-turn-hook';
 import { WITHDRAWN } from '../../../core/thread/turn-task';
 import { reportFailure, reportLoss } from './failure-report';
 import { ANSWER_STEP } from '../../../core/thread/turn';
-import { isDismissed } from '../../../core/thread/dismissal';
+import { keepsWork } from '../../../core/thread/dismissal';
 import { reportDismissal } from './dismissal-report';
 import { addHistories } from './delegate-histories';
 
@@ -186,7 +186,6 @@ function nextState(
   const { budget, beforeAccount, first, undosSeen, undoRequestsSeen, undoing } = before;
   const { handoff, overflowed, workspace: version } = report;
   const isChanged = version !== undefined && version.artifact !== before.workspace?.version.artifact;
-  const keepsWork = 'output' in report.outcome || (task.phase.kind === 'completed' && isDismissed(task));
   return {
     ended: before.ended + 1,
     history,
@@ -197,7 +196,7 @@ function nextState(
       untrustedOrigin: before.untrustedOrigin ?? report.untrustedOrigin,
       handoff,
       workspace: isChanged ? { version, turn } : before.workspace,
-      delegates: keepsWork ? addHistories(before, turn, task) : before.delegates,
+      delegates: keepsWork(report.outcome) ? addHistories(before, turn, task) : before.delegates,
       overflowed,
       refused: report.isRefused ? (before.refused ?? 0) + 1 : undefined,
       refusedReplaced: report.isRefused ? before.refusedReplaced : undefined,

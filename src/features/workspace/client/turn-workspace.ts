@@ -4,6 +4,7 @@ import { valueAt } from '../../../core/json';
 import { type StoredFolder, isStoredFolder } from '../../../core/stored-folder';
 import type { Step } from '../../../core/task/plan';
 import { type TaskState, actorOf, rootOfStep, stepState } from '../../../core/task/state';
+import { isDismissed, keepsWork } from '../../../core/thread/dismissal';
 import { ANSWER_STEP } from '../../../core/thread/turn';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { CallJournal } from '../../../storage/call-journal';
@@ -19,7 +20,7 @@ export async function readEndedTurn(
   const [start, undone] = await Promise.all([records.start.read(), records.undone.read()]);
   if (start?.kind !== 'started' || undone !== undefined) return undefined;
   const entry = await new Transcript(artifacts, start.key).entry(start.state.ended + 1).read();
-  return entry?.turn === turn && 'output' in entry.outcome ? entry.state.workspace?.version : undefined;
+  return entry?.turn === turn && keepsWork(entry.outcome) ? entry.state.workspace?.version : undefined;
 }
 
 /** Returns true if the versions differ. Without `before`, `after` is compared with the thread's first version. */
@@ -38,6 +39,8 @@ export async function readTurnWorkspace(
   turn: string,
   state: TaskState,
 ): Promise<StoredFolder | undefined> {
+  const working = isDismissed(state) ? await readWorkingVersion(artifacts, state) : undefined;
+  if (working !== undefined) return working;
   const records = new TurnRecords(artifacts, turn);
   for (const step of listSpeakers(state)) {
     if (stepState(state, step.id).kind !== 'completed') continue;

@@ -40,11 +40,19 @@ const desk = modelAgent({
     consult: { ...base, run: (_input, { ask }) => ask({ name: 'staff', question: 'Which room?' }) },
   },
 });
+const writer = modelAgent({
+  ...common,
+  name: 'writer',
+  instructions: 'Write.',
+  workspace: true,
+  memory: { per: 'user' },
+  tools: { pay },
+});
 
 let cadre: ServerCadre;
 let chats = 0;
 beforeAll(async () => {
-  cadre = await startServerCadre([...defineTeam({ agents: [desk] }).agents]);
+  cadre = await startServerCadre([...defineTeam({ agents: [desk, writer] }).agents]);
 });
 afterAll(() => cadre.close());
 
@@ -131,6 +139,22 @@ test('parallel delegates keep their work until an undo', async () => {
   expect((await turn.describe()).state).toEqual(state);
   await (await turn.undo()).result();
   expect(effects).toEqual(['book', 'cancel']);
+});
+
+test('the workspace keeps its changes, and a fact that was not saved counts as undone', async () => {
+  const calls = [
+    { id: 'fact', name: 'remember', input: { fact: 'Likes tea' } },
+    { name: 'write_file', input: { path: 'note.txt', content: 'Friday' } },
+    { name: 'pay', input: {} },
+  ];
+  model.becomes(() => ({ kind: 'answer', toolCalls: calls }));
+  const thread = cadre.client.thread('writing', { agent: 'writer', context: { user: 'ada' } });
+  const turn = await thread.send('Hello');
+  await waitFor(turn);
+  await dismissTurn(cadre.client.temporal, turn.id);
+  for (const files of [await thread.files(), await turn.files()])
+    expect(await files.patch()).toContain('+Friday');
+  expect((await loadPage(thread.id)).lastMessage?.metadata?.undone).toEqual(['fact']);
 });
 
 test('the trust rule still applies after a dismissal', async () => {
