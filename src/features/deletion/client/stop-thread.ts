@@ -45,7 +45,7 @@ export function listStopped(client: BatchClient, inventory: Inventory): Promise<
 
 /**
  * Dismisses the turn that waits only for its user. Returns it, and the tasks that {@link stopRuns} must cancel.
- * Throws DeletionUnfinished without a worker, because a cancellation would undo that turn once a worker starts.
+ * Throws DeletionUnfinished without a worker, because a cancellation would undo that turn when a worker starts.
  */
 export function dismissWaiting(
   client: BatchClient,

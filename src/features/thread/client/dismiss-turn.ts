@@ -9,7 +9,7 @@ import { isTurn } from '../../../core/thread/turn-of-task';
 import { pause } from '../../../util/waiting';
 import { isRunning } from './thread-client';
 
-/** After `noWorker`, the request may still take effect once a worker starts. */
+/** After `noWorker`, the request may still take effect when a worker starts. */
 export type DismissOutcome = 'dismissed' | 'notWaiting' | 'workerTooOld' | 'noWorker';
 
 const POLL_INTERVAL = 100;

@@ -161,7 +161,9 @@ test('the trust rule still applies after a dismissal', async () => {
   const { thread, dismiss } = await leave({ desk: [['search'], ['mail'], ['mail']] });
   expect(await dismiss()).toBe('dismissed');
   expect((await loadPage(thread.id)).shown).toEqual(['search output-available', 'mail output-denied']);
-  await waitFor(await thread.send('Again'), (state) => waitsOnlyForUser(state) || effects.length > 0);
+  // The edit removes the marked text from the prompt.
+  const edit = await thread.send('Again', { replaces: 'first' });
+  await waitFor(edit, (state) => waitsOnlyForUser(state) || effects.length > 0);
   expect(effects).toEqual([]);
 });
 
