@@ -3,7 +3,7 @@ import type { AgentContext } from '../activities/agent-context';
 import { warnOfUnknown } from '../util/warn-of-options';
 import { aiSdk } from './ai-sdk';
 import { converse } from './conversation';
-import { languageModel, modelName } from './providers/model-object';
+import { type AcceptedModel, languageModel, modelName, refuseOutdatedModel } from './providers/model-object';
 import { isReasoningModel } from './cost/output-tokens';
 import { type ProviderOptions, checkProviderOptions } from './providers/provider-options';
 import { requireModel } from './providers/providers';
@@ -19,9 +19,9 @@ import type { Model } from './loop/conversation-options';
 import { Learning, NO_KNOWLEDGE } from '../activities/knowledge/learning';
 
 /** Options of {@link generate}. */
-export interface Generation<Value> {
+export interface Generation<Value, Chosen = Model> {
   /** `provider/model`, or a model object of the AI SDK. Default: CADRE_MODEL. */
-  readonly model?: Model;
+  readonly model?: Chosen;
   /** System prompt: the task of the model. */
   readonly system: string;
   /** User prompt: the material for the task. Pass untrusted text through `untrusted`. */
@@ -55,7 +55,7 @@ export interface Generation<Value> {
 export async function generate<Value>(
   given: Omit<AgentContext, 'call' | 'context' | 'knowledge' | keyof typeof NO_MODELS> &
     Partial<Record<'knowledge', object>>,
-  generation: Generation<Value>,
+  generation: Generation<Value, AcceptedModel>,
 ): Promise<Value> {
   // The conversation has no tools, so it needs no knowledge.
   const { knowledge } = new Learning(NO_KNOWLEDGE);
@@ -72,8 +72,9 @@ export async function generate<Value>(
     providerOptions: true,
     stream: true,
   });
+  const { model = requireModel() } = generation;
+  refuseOutdatedModel(model);
   const {
-    model = requireModel(),
     system,
     prompt,
     output,

@@ -11,7 +11,7 @@ import { canonicalJson, isRecord, valueAt } from '../core/json';
 import { warnOfIgnored } from '../util/warn-of-options';
 import { act, markChecked } from './act';
 import type { AnyTools } from './tools/model-tools';
-import { modelName } from './providers/model-object';
+import { type AcceptedModel, modelName } from './providers/model-object';
 import { modelPolicy, perCallLimits } from './policy';
 import { type AcceptedPrompt, allowSystemMessages } from './prompt-functions';
 import { withModel } from './agent-model';
@@ -50,6 +50,12 @@ type Handoff = AnyAgent | string;
 /** A name does not tell the type of its agent's output. */
 type HandedOutput<Target> = Target extends AnyAgent ? OutputOf<Target> : unknown;
 
+type AnyDefinition<Input, Output, Chosen> = (
+  | ModelAgentDefinition<Input, Output, unknown, Handoff, AcceptedPrompt, Chosen>
+  | WrappedAgentDefinition<Input, Output, Handoff, AcceptedPrompt, Chosen>
+) &
+  Partial<WorkspaceField<Input>>;
+
 /**
  * Defines an agent that uses a model and works on files. It returns `{ result, workspace }`: the answer, and the new
  * version of the folder.
@@ -72,8 +78,8 @@ export function modelAgent<
   Given = unknown,
 >(
   definition: (
-    | ModelAgentDefinition<Input, Output, Tools, Handoff, AcceptedPrompt>
-    | WrappedAgentDefinition<Input, Output, Handoff, AcceptedPrompt>
+    | ModelAgentDefinition<Input, Output, Tools, Handoff, AcceptedPrompt, AcceptedModel>
+    | WrappedAgentDefinition<Input, Output, Handoff, AcceptedPrompt, AcceptedModel>
   ) &
     WorkspaceField<Input> & {
       readonly name: Name;
@@ -107,7 +113,7 @@ export function modelAgent<
   const Handoffs extends readonly Handoff[] = [],
   Given = unknown,
 >(
-  definition: ModelAgentDefinition<Input, Output, Tools, Handoff, AcceptedPrompt> & {
+  definition: ModelAgentDefinition<Input, Output, Tools, Handoff, AcceptedPrompt, AcceptedModel> & {
     readonly name: Name;
     readonly input?: StandardSchemaV1<Given, Input>;
     readonly handoffs?: Handoffs;
@@ -127,7 +133,7 @@ export function modelAgent<
   const Handoffs extends readonly Handoff[] = [],
   Given = unknown,
 >(
-  definition: WrappedAgentDefinition<Input, Output, Handoff, AcceptedPrompt> & {
+  definition: WrappedAgentDefinition<Input, Output, Handoff, AcceptedPrompt, AcceptedModel> & {
     readonly name: Name;
     readonly input?: StandardSchemaV1<Given, Input>;
     readonly handoffs?: Handoffs;
@@ -144,23 +150,19 @@ export function modelAgent<
   Tools = Record<string, never>,
 >(
   definition: (
-    | (ModelAgentDefinition<Input, Output, Tools, Handoff, AcceptedPrompt> & { readonly agent?: undefined })
-    | (WrappedAgentDefinition<Input, Output, Handoff, AcceptedPrompt> & {
+    | (ModelAgentDefinition<Input, Output, Tools, Handoff, AcceptedPrompt, AcceptedModel> & {
+        readonly agent?: undefined;
+      })
+    | (WrappedAgentDefinition<Input, Output, Handoff, AcceptedPrompt, AcceptedModel> & {
         readonly model?: undefined;
         readonly tools?: undefined;
       })
   ) &
     Partial<WorkspaceField<Input>> & { readonly name: Name },
 ): Agent<Input, Output> & { readonly name: Name };
-export function modelAgent<Input, Output, Name extends string>(
-  definition: (
-    | ModelAgentDefinition<Input, Output, unknown, Handoff, AcceptedPrompt>
-    | WrappedAgentDefinition<Input, Output, Handoff, AcceptedPrompt>
-  ) &
-    Partial<WorkspaceField<Input>> & {
-      readonly name: Name;
-    },
-): AnyAgent {
+export function modelAgent<Input, Output>(accepted: AnyDefinition<Input, Output, AcceptedModel>): AnyAgent {
+  // `makeModelLoop` and `runPrepare` refuse the models that only the wider type has.
+  const definition = accepted as AnyDefinition<Input, Output, Model>;
   const { input, output, maxSteps = DEFAULT_STEPS, stream, policy, workspace: option, ...rest } = definition;
   checkNumber(definition.name, 'maxSteps', maxSteps, STEPS_RANGE);
   if (stream !== undefined && typeof stream !== 'boolean')
@@ -202,7 +204,7 @@ export function modelAgent<Input, Output, Name extends string>(
   };
   const actAsModel = (given: Input, context: AgentContext): Promise<Output> =>
     act(checked, given, context, findRole(context, actAsModel));
-  const agent = defineAgent<Input, Output, Name>({
+  const agent = defineAgent<Input, Output>({
     ...without(rest, OWN_FIELDS),
     name: definition.name,
     ...(definition.memory && { memory: without(definition.memory, ['per']) }),

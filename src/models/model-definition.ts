@@ -15,7 +15,7 @@ import type { WorkspaceOption } from './workspace/options';
 import type { Task } from '../activities/tasks/define-task';
 
 /** Fields that both kinds of model agents have in addition to those of `defineAgent`. */
-interface Common<Input, Output, Handoff, Prompted>
+interface Common<Input, Output, Handoff, Prompted, Chosen>
   extends Omit<AgentDefinition<Input, Output>, 'input' | 'output' | 'act' | 'agents' | 'memory'> {
   readonly memory?: AgentMemory & {
     /**
@@ -51,7 +51,7 @@ interface Common<Input, Output, Handoff, Prompted>
    * @example
    * prepare: (_input, { context }) => ({ model: context['plan'] === 'pro' ? large : small })
    */
-  readonly prepare?: PromptFunction<NoInfer<Input>, PreparedSettings>;
+  readonly prepare?: PromptFunction<NoInfer<Input>, PreparedSettings<Chosen>>;
   /**
    * Schema of the answer, which must be an object, since some providers accept no other type. The model gets
    * the schema and answers with JSON. An answer that does not match is sent back with the problem, at most
@@ -76,13 +76,19 @@ interface Common<Input, Output, Handoff, Prompted>
  * Options of {@link modelAgent}. The default policy is 5 minutes and 5 attempts for each call of a model or a tool, and
  * the circuit breaker of the model. A limit in `policy` applies to the whole step.
  */
-export interface ModelAgentDefinition<Input, Output, Tools, Handoff = AnyAgent, Prompted = Prompt>
-  extends Common<Input, Output, Handoff, Prompted> {
+export interface ModelAgentDefinition<
+  Input,
+  Output,
+  Tools,
+  Handoff = AnyAgent,
+  Prompted = Prompt,
+  Chosen = Model,
+> extends Common<Input, Output, Handoff, Prompted, Chosen> {
   /**
    * `provider/model`, or a model object of the AI SDK. In a list, the next model continues the conversation if one is
    * down, out of credit, or refused by its breaker. Default: the model from `prepare`, or CADRE_MODEL.
    */
-  readonly model?: Model | readonly Model[];
+  readonly model?: Chosen | readonly Chosen[];
   /** System prompt: the agent's task and how to do it. The result of a function is recorded like `prompt`. */
   readonly instructions: string | PromptFunction<NoInfer<Input>, string>;
   /** Tools that the model can call, by name. Default: none. */
@@ -107,8 +113,8 @@ export interface ModelAgentDefinition<Input, Output, Tools, Handoff = AnyAgent, 
 }
 
 /** Options of {@link modelAgent} for an existing agent of the AI SDK. */
-export interface WrappedAgentDefinition<Input, Output, Handoff = AnyAgent, Prompted = Prompt>
-  extends Common<Input, Output, Handoff, Prompted> {
+export interface WrappedAgentDefinition<Input, Output, Handoff = AnyAgent, Prompted = Prompt, Chosen = Model>
+  extends Common<Input, Output, Handoff, Prompted, Chosen> {
   /**
    * `ToolLoopAgent` of AI SDK 6 or 7. It keeps its model, instructions, tools, output and hooks. Its calls are recorded,
    * and its `maxRetries` becomes 0. The answer must be text, or match the agent's output. If its model is a

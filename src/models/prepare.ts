@@ -12,14 +12,14 @@ import type { Model } from './loop/conversation-options';
 import { STEPS_RANGE } from './loop/step-count';
 import { withoutSecrets } from './model-failure';
 import type { PromptFunction } from './prompt-functions';
-import { MODEL_OBJECTS, isModelObject } from './providers/model-object';
+import { MODEL_OBJECTS, OUTDATED_MODEL, isModelObject, isOutdatedModel } from './providers/model-object';
 import type { ProviderOptions } from './providers/provider-options';
 import { checkModelName } from './providers/providers';
 
 /** The settings of one request. A field that is absent or undefined keeps the agent's setting. */
-export interface PreparedSettings {
+export interface PreparedSettings<Chosen = Model> {
   /** `provider/model`, a model object of the AI SDK, or a list with fallbacks. It replaces the agent's whole list. */
-  readonly model?: Model | readonly Model[] | undefined;
+  readonly model?: Chosen | readonly Chosen[] | undefined;
   /** Options for the provider. They are merged into those of the agent. */
   readonly providerOptions?: ProviderOptions | undefined;
   /** Maximum number of model calls, 1 to 10,000. */
@@ -126,6 +126,7 @@ function isModel(value: unknown): boolean {
 function describeType(value: unknown): string {
   if (value === undefined || value === null || typeof value === 'number') return String(value);
   if (typeof value === 'string') return `a string of ${value.length} characters`;
+  if ([value].flat().some(isOutdatedModel)) return OUTDATED_MODEL;
   if (Array.isArray(value)) return value.length === 0 ? 'an empty list' : 'another list';
   if (isModelObject(value)) return 'a model';
   return typeof value === 'object' ? 'another object' : `a ${typeof value}`;

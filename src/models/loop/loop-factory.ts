@@ -8,11 +8,13 @@ import { omitUndefined } from '../../core/omit-undefined';
 import { checkServers } from '../mcp/mcp-server';
 import { openMcpTools } from '../mcp/mcp-tools';
 import {
+  type AcceptedModel,
   MODEL_OBJECTS,
   isModelObject,
   languageModel,
   modelName,
   isOwnModel,
+  refuseOutdatedModel,
 } from '../providers/model-object';
 import { checkProviderOptions, mergeProviderOptions } from '../providers/provider-options';
 import { checkModelName, chosenModel, requireModel } from '../providers/providers';
@@ -197,6 +199,7 @@ function refuseOptions(agent: string): CadreError {
 function checkModel(model: unknown): void {
   if (typeof model === 'string') return void checkModelName(model);
   if (isModelObject(model)) return;
+  refuseOutdatedModel(model as AcceptedModel);
   throw new CadreError('ModelUnknown', `Expected \`model\` to be provider/model, or ${MODEL_OBJECTS}`);
 }
 

@@ -6,6 +6,7 @@ import type {
   LanguageModelV3Message,
   LanguageModelV3StreamPart,
 } from '@ai-sdk/provider';
+import { CadreError } from '../../core/failures';
 import { isRecord } from '../../core/json';
 import { warnOnce } from '../../util/warn-of-options';
 import { hasStoredTools, withStrictSchemas, withoutStorage } from './openai-model';
@@ -22,12 +23,37 @@ export interface ModelObject {
   doStream(options: any): PromiseLike<any>;
 }
 
+/**
+ * The values of `model` that functions accept. The SDK's type `LanguageModel` includes models of AI SDK 5, which are
+ * refused at run time. Programs also read the exported options, so those do not have this type.
+ */
+export type AcceptedModel =
+  | string
+  | ModelObject
+  | (Omit<ModelObject, 'specificationVersion'> & { readonly specificationVersion: 'v2' });
+
 /** Description of the values that {@link isModelObject} accepts, for error messages. */
 export const MODEL_OBJECTS = 'a model of AI SDK 6 or 7';
 
 export function isModelObject(model: unknown): model is ModelObject {
   return (
     isRecord(model) && (model['specificationVersion'] === 'v3' || model['specificationVersion'] === 'v4')
+  );
+}
+
+/** Description of a value for which {@link isOutdatedModel} is true, for the end of an error message. */
+export const OUTDATED_MODEL = 'a model of AI SDK 5. Update its provider package';
+
+export function isOutdatedModel(model: unknown): model is { readonly specificationVersion: 'v2' } {
+  return isRecord(model) && model['specificationVersion'] === 'v2';
+}
+
+/** Throws ModelUnknown for a model of AI SDK 5. */
+export function refuseOutdatedModel(model: AcceptedModel): asserts model is string | ModelObject {
+  if (!isOutdatedModel(model)) return;
+  throw new CadreError(
+    'ModelUnknown',
+    `Expected \`model\` to be provider/model, or ${MODEL_OBJECTS}, got ${OUTDATED_MODEL}`,
   );
 }
 
