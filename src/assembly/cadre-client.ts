@@ -558,6 +558,22 @@ export class CadreClient extends DeprecatedMethods {
     return loadBulk().runBulk(this, 'cancel', selection, options);
   }
 
+  /**
+   * Like {@link previewRetry}, but lists the turns that wait only for approvals or browser calls. `until` also applies
+   * to a turn's last question or answer.
+   */
+  async previewDismiss(selection: TaskSelection): Promise<BulkPreview<'dismiss'>> {
+    return loadBulk().previewBulk(this, 'dismiss', selection);
+  }
+
+  /**
+   * Ends the turns that `previewDismiss` has listed, like `thread.dismiss`. Safe to repeat. Check `complete` of the
+   * result. Throws InputInvalid if the token is not from this selection and team.
+   */
+  async dismiss(selection: TaskSelection, options: bulk.BulkOptions): Promise<BulkReport<'dismiss'>> {
+    return loadBulk().runBulk(this, 'dismiss', selection, options);
+  }
+
   /** Returns a task with its forks and the tasks that resumed it, starting at the oldest. Needs no worker. */
   family(id: string): Promise<TaskLineage> {
     return readLineage(this.temporal, id);

@@ -125,6 +125,11 @@ const GROUPS: Readonly<Record<string, Commands>> = {
       description: 'retry the steps and compensations of a selection that wait for a person',
       load: async () => (await import('../features/bulk/cli/retry.js')).retryCommand,
     },
+    dismiss: {
+      usage: '[options] [id]',
+      description: 'end turns that wait only for their users, and keep their work',
+      load: async () => (await import('../features/bulk/cli/dismiss.js')).dismissCommand,
+    },
     undo: {
       usage: '[options] [id]',
       description: 'undo a completed task, turn or batch, or a selection of them',

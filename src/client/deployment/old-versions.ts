@@ -1,9 +1,19 @@
 /** Decides which versions are no longer needed after a deployment. */
 import type { Client } from '@temporalio/client';
 import { temporal } from '@temporalio/proto';
+import { NEEDS_ATTENTION } from '../../core/names';
 import { tsToMs } from '../../core/sdk-time';
 import { unlessNotFound } from '../connection/grpc-status';
-import { type Version, type VersionSummary, countPinned, readVersions, versionSummaries } from './versions';
+import { canBeDismissed } from '../task/user-wait';
+import {
+  TASKS_SHOWN,
+  type Version,
+  type VersionSummary,
+  countPinned,
+  listPinned,
+  readVersions,
+  versionSummaries,
+} from './versions';
 
 export interface NeededVersion extends Version {
   /**
@@ -15,6 +25,8 @@ export interface NeededVersion extends Version {
   readonly running: number;
   /** Ids of some of the team's tasks among them. */
   readonly tasks: readonly string[];
+  /** Ids of up to five turns among them that wait only for their users, which `dismiss` ends. Absent if none was found. */
+  readonly waitingTurns?: readonly string[];
   /** True if Temporal sends it a share of the new tasks. */
   readonly ramping: boolean;
   /** Its status in Temporal. `inactive`: it has never been current. `current`: it may be so in another deployment. */
@@ -27,6 +39,9 @@ export interface OldVersions {
   /** All others, including those for which the answer is not known yet. */
   readonly mustStay: NeededVersion[];
 }
+
+/** Time in ms for the search for waiting turns in one version. The check must not fail because of a hint. */
+const SEARCH_TIME_LIMIT = 5000;
 
 const STATUS = temporal.api.enums.v1.WorkerDeploymentVersionStatus;
 const STATUS_NAMES: Partial<Record<number, NeededVersion['status']>> = {
@@ -58,10 +73,24 @@ export async function readOldVersions(client: Client, cadre: string, current: Ve
     const own =
       version.deployment === deployment ? summaries : await versionSummaries(client, version.deployment);
     const need = await readNeed(client, version, own);
-    if (need === undefined) old.canStop.push(version);
-    else old.mustStay.push({ ...version, ...need, tasks });
+    if (need === undefined) {
+      old.canStop.push(version);
+      continue;
+    }
+    const waitingTurns = need.reason === 'running' ? await findWaitingTurns(client, cadre, version) : [];
+    old.mustStay.push({ ...version, ...need, tasks, ...(waitingTurns.length > 0 && { waitingTurns }) });
   }
   return old;
+}
+
+async function findWaitingTurns(client: Client, cadre: string, version: Version): Promise<string[]> {
+  const deadline = Date.now() + SEARCH_TIME_LIMIT;
+  const turns: string[] = [];
+  for await (const { workflowId, memo } of listPinned(client, cadre, version)) {
+    if (memo?.[NEEDS_ATTENTION] && (await canBeDismissed(client, workflowId))) turns.push(workflowId);
+    if (turns.length === TASKS_SHOWN || Date.now() > deadline) break;
+  }
+  return turns;
 }
 
 /**

@@ -6,7 +6,7 @@ import { taskQueue } from '../../core/names';
 import { hasFunction } from './awake';
 import { GRPC_STATUS, hasStatus, unlessNotFound } from '../connection/grpc-status';
 import { QUEUE_TYPES, currentVersion, describeQueue } from './queue';
-import { listExecutions } from '../listing/list-executions';
+import { type ListedExecution, listExecutions } from '../listing/list-executions';
 
 export interface Version {
   readonly deployment: string;
@@ -133,6 +133,12 @@ export async function countPinned(
   const query = `${PINNED} AND ${runningOn(version)}`;
   const { count } = await workflowService.countWorkflowExecutions({ namespace, query });
   return Number(count);
+}
+
+/** Lists the running workflows of a team that only this version can continue. */
+export function listPinned(client: Client, cadre: string, version: Version): AsyncIterable<ListedExecution> {
+  const query = `${PINNED} AND ${runningOn(version)} AND TaskQueue = ${JSON.stringify(taskQueue(cadre))}`;
+  return listExecutions(client, { query });
 }
 
 /** Returns the versions of a deployment, latest first. Returns an empty list if there is no such deployment. */

@@ -3,7 +3,7 @@ import type { CadreCost } from '../../client/budget/cadre-cost';
 import type { ExecutionStatus } from '../../client/listing/execution-status';
 import type { CostKey } from '../../core/cost';
 import type { ModelUsage } from '../../core/usage';
-import type { BulkReport } from '../bulk/core/bulk';
+import type { AnyAction, BulkReport } from '../bulk/core/bulk';
 import type { Rehearsal } from '../rehearsal/client/rehearsal';
 import type { EffectRow } from '../undo/core/effect-rows';
 import type { SelectionUndoReport } from '../undo/core/selection-undo';
@@ -24,7 +24,7 @@ export interface ListApi {
     readonly limit: number;
   }): Promise<ShownEffect[]>;
   bulkReports(request: { readonly limit: number }): Promise<ReportPage<BulkRow>>;
-  bulkReport(request: { readonly id: string }): Promise<BulkReport>;
+  bulkReport(request: { readonly id: string }): Promise<BulkReport<AnyAction>>;
 }
 
 /** Long texts in the input are cut. */

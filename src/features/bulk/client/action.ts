@@ -12,12 +12,12 @@ export interface TaskPreview {
   readonly left?: readonly LeftItem[];
 }
 
-/** The parts in which a retry and a cancellation differ. An instance serves one preview or one confirmation. */
+/** The parts in which the actions differ. An instance serves one preview or one confirmation. */
 export interface Action {
   select(selection: FixedSelection): AsyncIterable<SelectedTask>;
   /** Sorts the selected tasks, and drops those that the preview does not show. */
   arrange(tasks: readonly SelectedTask[]): SelectedTask[];
-  preview(task: SelectedTask): Promise<TaskPreview>;
+  preview(task: SelectedTask, selection: FixedSelection): Promise<TaskPreview>;
   /** Reads the task again, and acts only if the preview still holds. `note` is for the task's log. */
   apply(target: Target, note: string): Promise<Omit<BulkOutcome, 'id'>>;
 }

@@ -1,19 +1,19 @@
 /**
- * Previews and confirms a retry or a cancellation by selection. Each item names the task and
+ * Previews and confirms a retry, a cancellation or a dismissal by selection. Each item names the task and
  * the wait that the preview has shown, so a repeated confirmation finds what is left to do.
  */
 import { orLostServer } from '../../../client/connection/lost-server';
 import type { SelectedTask } from '../../../client/listing/select-tasks';
 import { orUnreadable } from '../../../client/listing/unreadable-task';
 import { CadreError, isCadreError } from '../../../core/failures';
-import type { TaskSelection } from '../../../core/selection';
+import type { FixedSelection, TaskSelection } from '../../../core/selection';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { warnOfUnknown, warnOnce } from '../../../util/warn-of-options';
 import { makeToken, requireSelection, validToken } from '../../undo/client/selection/preview-records';
 import { type TaskList, TaskListRecords } from '../../undo/client/selection/task-list-records';
 import { SELECTED_MAXIMUM } from '../../undo/core/selection-undo';
 import {
-  type BulkAction,
+  type AnyAction,
   type BulkOutcome,
   type BulkPreview,
   type BulkReport,
@@ -23,6 +23,7 @@ import {
 } from '../core/bulk';
 import type { Action, BulkClient, TaskPreview } from './action';
 import { Cancel } from './cancel';
+import { Dismiss } from './dismiss';
 import { Retry } from './retry';
 
 export interface BulkOptions {
@@ -38,15 +39,19 @@ const ITEM_TIME_LIMIT = 60_000;
 /** After these errors, every further item would wait and fail too. */
 const STOPS_ALL: readonly string[] = ['NoWorker', 'ServerUnreachable'];
 
-const ACTIONS = { retry: Retry, cancel: Cancel } as const;
-export const PREVIEW_METHODS = { retry: 'previewRetry', cancel: 'previewCancel' } as const;
+const ACTIONS = { retry: Retry, cancel: Cancel, dismiss: Dismiss } as const;
+export const PREVIEW_METHODS = {
+  retry: 'previewRetry',
+  cancel: 'previewCancel',
+  dismiss: 'previewDismiss',
+} as const;
 
 /** Throws InputInvalid, InputTooLarge. */
-export async function previewBulk(
+export async function previewBulk<Name extends AnyAction>(
   client: BulkClient,
-  name: BulkAction,
+  name: Name,
   given: TaskSelection,
-): Promise<BulkPreview> {
+): Promise<BulkPreview<Name>> {
   const selection = requireSelection(name, given);
   const action: Action = new ACTIONS[name](client);
   const selected = new Map<string, SelectedTask>();
@@ -57,7 +62,7 @@ export async function previewBulk(
         `The selection has more than ${SELECTED_MAXIMUM} tasks. Split it with --since and --until`,
       );
   const previews = await mapConcurrently(action.arrange([...selected.values()]), AT_ONCE, (task) =>
-    previewTask(action, task),
+    previewTask(action, task, selection),
   );
   const listed = previews.flatMap((one) => one.listed ?? []);
   const preview = { selection, tasks: listed.map(({ target }) => target) };
@@ -70,46 +75,52 @@ export async function previewBulk(
   return { action: name, token, selection, items: listed.map(({ item }) => item), left };
 }
 
-async function previewTask(action: Action, task: SelectedTask): Promise<TaskPreview> {
-  const read = task.unreadable ? { error: task.unreadable } : await orUnreadable(() => action.preview(task));
+async function previewTask(
+  action: Action,
+  task: SelectedTask,
+  selection: FixedSelection,
+): Promise<TaskPreview> {
+  const read = task.unreadable
+    ? { error: task.unreadable }
+    : await orUnreadable(() => action.preview(task, selection));
   if ('value' in read) return read.value;
   return { left: [{ id: task.id, reason: 'unreadable', message: `cannot be read: ${read.error.message}` }] };
 }
 
 /** Throws InputInvalid. Reports all other errors with their items. */
-export async function runBulk(
+export async function runBulk<Name extends AnyAction>(
   client: BulkClient,
-  name: BulkAction,
+  name: Name,
   given: TaskSelection,
   options: Partial<BulkOptions> = {},
-): Promise<BulkReport> {
+): Promise<BulkReport<Name>> {
   warnOfUnknown(`client.${name}`, options, { token: true, signal: true });
   return applyList(client, await readList(client, name, given, options.token), options.signal);
 }
 
-export interface ConfirmedList extends TaskList<Target> {
-  readonly action: BulkAction;
+export interface ConfirmedList<Name = AnyAction> extends TaskList<Target> {
+  readonly action: Name;
   readonly token: string;
 }
 
 /** Throws InputInvalid unless the token is from a preview of this action, team and selection. */
-export async function readList(
+export async function readList<Name extends AnyAction>(
   client: BulkClient,
-  action: BulkAction,
+  action: Name,
   selection: TaskSelection,
   given: unknown,
-): Promise<ConfirmedList> {
+): Promise<ConfirmedList<Name>> {
   const token = validToken(given, PREVIEW_METHODS[action]);
   const list = await new TaskListRecords<Target>(client, action, token).readShown(selection, action);
   return { ...list, action, token };
 }
 
-export async function applyList(
+export async function applyList<Name extends AnyAction>(
   client: BulkClient,
-  { action: name, token, selection, tasks }: ConfirmedList,
+  { action: name, token, selection, tasks }: ConfirmedList<Name>,
   signal?: AbortSignal,
   onProgress?: (ended: number) => void,
-): Promise<BulkReport> {
+): Promise<BulkReport<Name>> {
   const action: Action = new ACTIONS[name](client);
   const note = `cadre ${name}, token ${token}`;
   let isStopped = false;

@@ -1,7 +1,15 @@
-/** Reads the stored reports of retries and cancellations by selection. They have no messages. */
+/** Reads the stored reports of retries, cancellations and dismissals by selection. They have no messages. */
 import { type UndoClient, listWrites } from '../../undo/client/selection/preview-records';
 import { TASK_LISTS, TaskListRecords } from '../../undo/client/selection/task-list-records';
-import { type BulkReport, type BulkStatus, type Target, itemOf, makeReport, parseBulkId } from '../core/bulk';
+import {
+  type AnyAction,
+  type BulkReport,
+  type BulkStatus,
+  type Target,
+  itemOf,
+  makeReport,
+  parseBulkId,
+} from '../core/bulk';
 
 /** Returns the confirmed lists with the time of their last confirmation, newest first. */
 export async function listBulkReports(client: UndoClient): Promise<{ id: string; startedAt: number }[]> {
@@ -13,7 +21,10 @@ export async function listBulkReports(client: UndoClient): Promise<{ id: string;
 }
 
 /** Returns the report of all confirmations together. Before the first one, all items are `pending`. */
-export async function findBulkReport(client: UndoClient, id: string): Promise<BulkReport | undefined> {
+export async function findBulkReport(
+  client: UndoClient,
+  id: string,
+): Promise<BulkReport<AnyAction> | undefined> {
   const parsed = parseBulkId(id);
   if (parsed === undefined) return undefined;
   const records = new TaskListRecords<Target>(client, parsed.action, parsed.token);

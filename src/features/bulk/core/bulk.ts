@@ -1,7 +1,10 @@
-/** The data of a retry or a cancellation by selection. */
+/** The data of a retry, a cancellation or a dismissal by selection. */
 import type { FixedSelection } from '../../../core/selection';
 
 export type BulkAction = 'retry' | 'cancel';
+
+/** Programs read `action`, so the default of the exported types stays {@link BulkAction}. */
+export type AnyAction = BulkAction | 'dismiss';
 
 /** A task, or one of its steps. */
 export interface BulkItem {
@@ -17,26 +20,26 @@ export interface BulkItem {
 export interface LeftItem extends BulkItem {
   /**
    * `needsDecision`: an approval, a question, an effect of unknown outcome or missing records. `ended`: the task has
-   * failed or was terminated. `refused`: the task cannot be cancelled, or only through its batch.
+   * failed or was terminated. `refused`: the task cannot be cancelled or dismissed, or only through its batch.
    */
   readonly reason: 'needsDecision' | 'ended' | 'refused' | 'unreadable';
   readonly message: string;
 }
 
-/** The list that a retry or a cancellation by selection acts on. */
-export interface BulkPreview {
-  readonly action: BulkAction;
+/** The list that a retry, a cancellation or a dismissal by selection acts on. */
+export interface BulkPreview<Action = BulkAction> {
+  readonly action: Action;
   /** Identifies this list, its action, its team and its selection. */
   readonly token: string;
   readonly selection: FixedSelection;
-  /** The steps to retry, oldest task first, or the tasks to cancel, newest first. */
+  /** The steps to retry or the turns to dismiss, oldest task first, or the tasks to cancel, newest first. */
   readonly items: readonly BulkItem[];
   /** The matches that are only listed. */
   readonly left: readonly LeftItem[];
 }
 
 /**
- * `requested`: the task has got the retry or the cancellation. `unneeded`: it got one before, or has ended. `changed`: it
+ * `requested`: the task has got the request. `unneeded`: it got one before, or has ended. `changed`: it
  * was left alone, because it now waits in another way. `failed`: the request has failed. `pending`: the call stopped before it.
  */
 export type BulkStatus = 'requested' | 'unneeded' | 'changed' | 'failed' | 'pending';
@@ -45,8 +48,9 @@ export interface BulkOutcome extends BulkItem {
   readonly status: BulkStatus;
 }
 
-/** The result of a retry or a cancellation by selection. */
-export interface BulkReport extends Pick<BulkPreview, 'action' | 'token' | 'selection'> {
+/** The result of a retry, a cancellation or a dismissal by selection. */
+export interface BulkReport<Action = BulkAction>
+  extends Pick<BulkPreview<Action>, 'action' | 'token' | 'selection'> {
   /** True if every item is `requested` or `unneeded`. */
   readonly complete: boolean;
   /** Number of items with each status. */
@@ -61,16 +65,18 @@ export interface Target {
   readonly firstRunId: string;
   /** Present in a retry. */
   readonly wait?: { readonly step: string; readonly id: string };
+  /** Present in a dismissal: the time of the turn's last question or answer. */
+  readonly idleSince?: number;
 }
 
 export function itemOf({ id, wait }: Target): BulkItem {
   return { id, ...(wait && { step: wait.step }) };
 }
 
-export function makeReport(
-  { action, token, selection }: Pick<BulkPreview, 'action' | 'token' | 'selection'>,
+export function makeReport<Action>(
+  { action, token, selection }: Pick<BulkPreview<Action>, 'action' | 'token' | 'selection'>,
   items: readonly BulkOutcome[],
-): BulkReport {
+): BulkReport<Action> {
   const counts = { requested: 0, unneeded: 0, changed: 0, failed: 0, pending: 0 };
   for (const { status } of items) counts[status] += 1;
   const complete = counts.requested + counts.unneeded === items.length;
@@ -78,7 +84,7 @@ export function makeReport(
 }
 
 /** Reads an id such as `retry-TOKEN`. Returns undefined for any other id. */
-export function parseBulkId(id: string): Pick<BulkPreview, 'action' | 'token'> | undefined {
-  const [, action, token] = /^(retry|cancel)-([0-9a-f]{20})$/.exec(id) ?? [];
-  return token === undefined ? undefined : { action: action as BulkAction, token };
+export function parseBulkId(id: string): Pick<BulkPreview<AnyAction>, 'action' | 'token'> | undefined {
+  const [, action, token] = /^(retry|cancel|dismiss)-([0-9a-f]{20})$/.exec(id) ?? [];
+  return token === undefined ? undefined : { action: action as AnyAction, token };
 }

@@ -1,7 +1,7 @@
-/** The lines of the preview and the report of a retry or a cancellation by selection. */
+/** The lines of the preview and the report of an action by selection. */
 import { countOf } from '../../../core/count-of';
 import { oneLine } from '../../../core/one-line';
-import type { BulkAction, BulkItem, BulkPreview, BulkReport, BulkStatus, LeftItem } from '../core/bulk';
+import type { AnyAction, BulkItem, BulkPreview, BulkReport, BulkStatus, LeftItem } from '../core/bulk';
 
 const MESSAGE_SHOWN = 300;
 /** Number of ended tasks that are shown. A selection can have thousands, and none of them waits. */
@@ -14,8 +14,14 @@ const LEFT: Readonly<Record<LeftItem['reason'], string>> = {
   needsDecision: 'Left alone, because a person must decide each one:',
 };
 
+const WORDS = {
+  retry: { item: 'step', requested: 'retried', unneeded: 'no longer waiting' },
+  cancel: { item: 'task', requested: 'asked to stop', unneeded: 'already stopping or ended' },
+  dismiss: { item: 'turn', requested: 'dismissed', unneeded: 'already ended' },
+} as const;
+
 /** The totals come last, next to the command. */
-export function formatBulkPreview({ action, items, left }: BulkPreview): string[] {
+export function formatBulkPreview({ action, items, left }: BulkPreview<AnyAction>): string[] {
   const groups = Object.entries(LEFT).flatMap(([reason, title]) => {
     const all = left.filter((one) => one.reason === reason);
     const shown = reason === 'ended' ? all.slice(-ENDED_SHOWN) : all;
@@ -25,13 +31,7 @@ export function formatBulkPreview({ action, items, left }: BulkPreview): string[
       ...(hidden > 0 ? [`  and ${hidden} older ones, which --json lists`] : []),
     ];
   });
-  const tasks = countOf(new Set(items.map(({ id }) => id)).size, 'task');
-  const total =
-    items.length === 0
-      ? `The selection has nothing to ${action}`
-      : action === 'retry'
-        ? `This retries ${countOf(items.length, 'step')} of ${tasks}`
-        : `This cancels ${tasks} and undoes ${items.length === 1 ? 'its' : 'their'} steps, except those of batches`;
+  const total = formatTotal(action, items);
   return [
     ...formatSection(`To ${action}:`, items),
     ...groups,
@@ -39,7 +39,18 @@ export function formatBulkPreview({ action, items, left }: BulkPreview): string[
   ];
 }
 
-export function formatBulkReport(report: BulkReport): string[] {
+function formatTotal(action: AnyAction, items: readonly BulkItem[]): string {
+  if (items.length === 0) return `The selection has nothing to ${action}`;
+  const tasks = countOf(new Set(items.map(({ id }) => id)).size, 'task');
+  const their = items.length === 1 ? 'its' : 'their';
+  return {
+    retry: `This retries ${countOf(items.length, 'step')} of ${tasks}`,
+    cancel: `This cancels ${tasks} and undoes ${their} steps, except those of batches`,
+    dismiss: `This ends ${countOf(items.length, 'turn')}, refuses ${their} open calls and keeps ${their} work`,
+  }[action];
+}
+
+export function formatBulkReport(report: BulkReport<AnyAction>): string[] {
   const { action, items, counts } = report;
   const withStatus = (status: BulkStatus): BulkItem[] => items.filter((one) => one.status === status);
   return [
@@ -50,8 +61,8 @@ export function formatBulkReport(report: BulkReport): string[] {
   ];
 }
 
-export function formatBulkCounts({ action, items, counts }: BulkReport): string {
-  const all = countOf(items.length, action === 'retry' ? 'step' : 'task');
+export function formatBulkCounts({ action, items, counts }: BulkReport<AnyAction>): string {
+  const all = countOf(items.length, WORDS[action].item);
   const others = (['unneeded', 'changed', 'failed', 'pending'] as const).filter((one) => counts[one] > 0);
   return [
     `${counts.requested} of ${all} ${formatStatus(action, 'requested')}`,
@@ -59,10 +70,10 @@ export function formatBulkCounts({ action, items, counts }: BulkReport): string 
   ].join(', ');
 }
 
-export function formatStatus(action: BulkAction, status: BulkStatus): string {
+export function formatStatus(action: AnyAction, status: BulkStatus): string {
   return {
-    requested: action === 'retry' ? 'retried' : 'asked to stop',
-    unneeded: action === 'retry' ? 'no longer waiting' : 'already stopping or ended',
+    requested: WORDS[action].requested,
+    unneeded: WORDS[action].unneeded,
     changed: 'changed since the preview',
     failed: 'failed',
     pending: 'not tried',

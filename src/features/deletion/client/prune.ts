@@ -17,7 +17,8 @@ import { ThreadQueue } from '../../thread/client/thread-queue';
 import { StoredUndos } from '../../undo/client/selection/stored-undos';
 import { type Run, describeRun, listRuns } from '../../../client/workflow-runs';
 import { holdsQueue, isHold } from '../../../client/deletion-hold';
-import { reasonOfRefusal } from './refusal';
+import { canBeDismissed, formatDismissHint } from '../../../client/task/user-wait';
+import { reasonOfRefusal, refusal } from './refusal';
 import { Removal, type Stores, describeDeletion } from './remove';
 import type { Deletion, KeptData, PruneOptions, PruneReport } from './report';
 import { type RecordedTask, ThreadShrinker } from './shrink-threads';
@@ -142,7 +143,7 @@ class Pruning {
             for (const family of inventory.families)
               for (const run of family.generations.flat()) this.surveyor.gone.add(run.id);
           } catch (error) {
-            noteError(id, error);
+            noteError(id, await this.addDismissHint(workflowId, error));
           }
         },
       );
@@ -173,6 +174,21 @@ class Pruning {
       ...(undos.length > 0 && { undos }),
       ...(this.keepsThreads && { shrunk }),
     };
+  }
+
+  /** Returns a refusal that names `cadre dismiss` if a waiting turn keeps the thread, and otherwise `error`. */
+  private async addDismissHint(workflowId: string, error: unknown): Promise<unknown> {
+    if (reasonOfRefusal(error) === undefined || !workflowId.startsWith(this.threadPrefix)) return error;
+    try {
+      const queue = new ThreadQueue(this.client, workflowId.slice(this.threadPrefix.length));
+      const [turn] = (await queue.read()).turns;
+      if (turn === undefined || !(await canBeDismissed(this.client.temporal, turn))) return error;
+      const forAll = `cadre dismiss --until ${new Date(this.before).toISOString()}`;
+      return refusal(`${turn} has not ended, and ${formatDismissHint(turn)}, or \`${forAll}\` for all`);
+    } catch {
+      // The refusal holds without the hint.
+      return error;
+    }
   }
 
   /** With `keepThreads`, a thread is deleted only if its deletion was interrupted. The list of holds may be behind. */

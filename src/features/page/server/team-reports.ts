@@ -6,7 +6,7 @@ import { truncate } from '../../../core/one-line';
 import { flagsOfSelection } from '../../../format/selection-flags';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { findBulkReport, listBulkReports } from '../../bulk/client/read-report';
-import type { BulkReport } from '../../bulk/core/bulk';
+import type { AnyAction, BulkReport } from '../../bulk/core/bulk';
 import { readRehearsal } from '../../rehearsal/client/read-rehearsal';
 import { RehearsalRecords } from '../../rehearsal/client/rehearsal-records';
 import { isRunning } from '../../rehearsal/client/stop-workflows';
@@ -102,9 +102,9 @@ export class TeamReports {
     return { rows, more: found.length > limit };
   }
 
-  async readBulk(id: string): Promise<BulkReport> {
+  async readBulk(id: string): Promise<BulkReport<AnyAction>> {
     const report = await findBulkReport(this.client, id);
-    if (report === undefined) throw this.makeNotFound('retry or cancellation', id);
+    if (report === undefined) throw this.makeNotFound('retry, cancellation or dismissal', id);
     return report;
   }
 

@@ -10,6 +10,7 @@ import { lastState } from '../../../client/task/last-state';
 import { resumeExecution, startResume } from '../../../client/task/resume';
 import { type TaskLineage, readLineage } from '../../../client/task/task-lineage';
 import { describeResumes, resumesEarlierRun, undoStatusOf } from '../../../client/task/undo-status';
+import { canBeDismissed, formatDismissHint } from '../../../client/task/user-wait';
 import { sharedSteps } from '../../../client/saga/undone';
 import { executionStatus } from '../../../client/listing/execution-status';
 import type { TaskSource } from '../../../client/task/task-source';
@@ -178,6 +179,8 @@ async function readUndoable(
 ): Promise<TaskState> {
   const { workflowId } = last;
   const status = executionStatus(last);
+  if (status === 'running' && (await canBeDismissed(source.temporal, workflowId)))
+    throw undoRefused(id, `it has not ended, and ${formatDismissHint(workflowId)}`);
   if (status === 'running')
     throw undoRefused(id, `it has not ended. To stop and undo it, run \`cadre cancel ${workflowId}\``);
   if (status === 'terminated' || status === 'timedOut')

@@ -1,8 +1,8 @@
-/** The report of a retry or a cancellation by selection. */
+/** The report of a retry, a cancellation or a dismissal by selection. */
 import type { JSX } from 'preact';
 import { displayStep } from '../../../../core/display-names';
 import { flagsOfSelection } from '../../../../format/selection-flags';
-import type { BulkReport, BulkStatus } from '../../../bulk/core/bulk';
+import type { AnyAction, BulkReport, BulkStatus } from '../../../bulk/core/bulk';
 import { formatBulkCounts, formatStatus } from '../../../bulk/format/bulk';
 import { call } from '../data/call';
 import { taskPath } from '../data/route';
@@ -23,11 +23,19 @@ const TONES = {
   unneeded: 'stopped',
 } as const satisfies Record<BulkStatus, Tone>;
 
-export function BulkReportView({ id }: { readonly id: string }): JSX.Element {
+const TITLES = { retry: 'Retry', cancel: 'Cancellation', dismiss: 'Dismissal' } as const;
+
+export function BulkReportView({
+  id,
+  action,
+}: {
+  readonly id: string;
+  readonly action: AnyAction;
+}): JSX.Element {
   return (
     <ReportFrame
       id={id}
-      title={id.startsWith('retry') ? 'Retry by selection' : 'Cancellation by selection'}
+      title={`${TITLES[action]} by selection`}
       read={() => call('bulkReport', { id })}
       isFinal={({ complete }) => complete}
     >
@@ -36,7 +44,7 @@ export function BulkReportView({ id }: { readonly id: string }): JSX.Element {
   );
 }
 
-function Report({ report }: { readonly report: BulkReport }): JSX.Element {
+function Report({ report }: { readonly report: BulkReport<AnyAction> }): JSX.Element {
   const { action, token, selection, counts, items } = report;
   const flags = flagsOfSelection(selection);
   const sorted = Object.keys(TONES).flatMap((one) => items.filter(({ status }) => status === one));

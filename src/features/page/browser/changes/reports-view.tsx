@@ -24,7 +24,8 @@ const MORE = 50;
 
 export function ReportsView({ id }: { readonly id: string | undefined }): JSX.Element {
   const [showsSingle, setShowsSingle] = useState(false);
-  if (id !== undefined && parseBulkId(id)) return <BulkReportView key={id} id={id} />;
+  const bulk = parseBulkId(id ?? '');
+  if (id !== undefined && bulk) return <BulkReportView key={id} id={id} action={bulk.action} />;
   if (id !== undefined)
     return tokenOfId(id) ? <UndoReport key={id} id={id} /> : <RehearsalReport key={id} id={id} />;
   return (
@@ -64,7 +65,7 @@ export function ReportsView({ id }: { readonly id: string | undefined }): JSX.El
           </>
         )}
       </ReportList>
-      <h2>Retries and cancellations by selection</h2>
+      <h2>Retries, cancellations and dismissals by selection</h2>
       <ReportList
         read={(limit) => call('bulkReports', { limit })}
         empty="None yet. Select tasks in their list to get the `cadre retry` and `cadre cancel` commands."
@@ -75,13 +76,16 @@ export function ReportsView({ id }: { readonly id: string | undefined }): JSX.El
   );
 }
 
+const BULK_VERBS = { retry: 'Retry', cancel: 'Cancel', dismiss: 'Dismiss' } as const;
+
 function renderBulk({ id, flags = '', complete }: BulkRow): JSX.Element {
+  const bulk = parseBulkId(id);
   const text = complete === undefined ? 'unreadable' : complete ? 'complete' : 'incomplete';
   return (
     <>
       <Badge tone={complete ? 'done' : 'bad'} text={text} />
       <span class="goal">
-        {id.startsWith('retry') ? 'Retry' : 'Cancel'}{' '}
+        {bulk && BULK_VERBS[bulk.action]}{' '}
         <code>
           <WholeWords text={flags} />
         </code>

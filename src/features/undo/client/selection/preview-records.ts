@@ -14,10 +14,10 @@ import type { ArtifactStore } from '../../../../storage/artifact-store';
 import { digest } from '../../../../util/digest';
 import { selectionUndoId, tokenOfId } from '../../core/selection-undo';
 
-export type Verb = 'undo' | 'retry' | 'cancel';
+export type Verb = 'undo' | 'retry' | 'cancel' | 'dismiss';
 
 /** `previews` belong to `cadre undo`. Each command has its own part, so that its token confirms no other command. */
-type Part = 'previews' | 'retry' | 'cancel';
+type Part = 'previews' | 'retry' | 'cancel' | 'dismiss';
 
 export interface UndoClient {
   readonly temporal: Client;

@@ -1,5 +1,6 @@
 /** Previews the undo of one run in a selection, and finds what decides its place in the order. */
 import { executionStatus } from '../../../../client/listing/execution-status';
+import { canBeDismissed, formatDismissHint } from '../../../../client/task/user-wait';
 import { failureInfo } from '../../../../core/failure-info';
 import { BATCH_WORKFLOW } from '../../../../core/names';
 import { hasSaves } from '../../../../core/task/saves';
@@ -60,7 +61,10 @@ async function previewAlone(client: UndoClient & PreviewSource, selected: Select
   const { work, undoing } = await describeChain(temporal, id);
   if (undoing?.status.name === 'COMPLETED') return leave(selected, 'undone', 'it is already undone');
   if (work === undefined) return leave(selected, 'refused', 'it was deleted, or its history has expired');
-  if (executionStatus(work) === 'running') return leave(selected, 'running', 'it still runs');
+  if (executionStatus(work) === 'running') {
+    const isWaiting = await canBeDismissed(temporal, work.workflowId);
+    return leave(selected, 'running', isWaiting ? `it ${formatDismissHint(id)}` : 'it still runs');
+  }
   const reader = new TraceReader();
   const kind = work.type === BATCH_WORKFLOW ? 'batch' : isTurn(id) ? 'turn' : 'task';
   const task =
