@@ -18,6 +18,7 @@ import { warnOfOtherTeams } from '../../../client/other-teams';
 import type { TaskHandle } from '../../../assembly/task-handle';
 import type { TaskFiles } from '../../workspace/client/task-files';
 import { readThreadFiles } from '../../workspace/client/thread-files';
+import { dismissTurn } from './dismiss-turn';
 import { repeatRefusal } from './dispatch-turn';
 import { confirmDispatch, watchDispatch } from './watch-dispatch';
 import { findLostTask } from './lost-task';
@@ -190,6 +191,28 @@ export class Thread<Answer = string> {
       tenant: this.options.tenant,
     });
     return { added };
+  }
+
+  /**
+   * Ends the running turn if it waits only for approvals or browser calls. Refuses them, keeps the turn's completed
+   * calls, and calls no model. Returns false, and changes nothing, if there is no such turn. Throws NoWorker after
+   * 30 s without a worker, or if the turn's worker runs a release without this method.
+   */
+  async dismiss(): Promise<boolean> {
+    const [turn] = (await this.queue.open()).turns;
+    if (turn === undefined) return false;
+    const outcome = await dismissTurn(this.client.temporal, turn);
+    if (outcome === 'workerTooOld')
+      throw new CadreError(
+        'NoWorker',
+        `The worker of ${turn} is too old to dismiss it. Upgrade that worker, or answer or cancel the turn`,
+      );
+    if (outcome === 'noWorker')
+      throw new CadreError(
+        'NoWorker',
+        `No worker answers for ${turn}; the dismissal may still take effect when a worker starts`,
+      );
+    return outcome === 'dismissed';
   }
 
   /** Sets the title for `client.threads`: up to 1,000 characters. An empty text removes it. Needs no worker. */

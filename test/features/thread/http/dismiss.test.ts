@@ -96,7 +96,9 @@ async function approve(turn: TaskHandle<unknown>): Promise<void> {
 
 test('a dismissal refuses the waiting calls, keeps the others, and calls no model', async () => {
   const { thread, turn, dismiss } = await leave({ desk: [['book'], ['pay', 'mail', 'pay']] });
-  expect([await dismiss(), await dismiss()]).toEqual(['dismissed', 'notWaiting']);
+  expect([await thread.dismiss(), await thread.dismiss()]).toEqual([true, false]);
+  expect(await dismiss()).toBe('notWaiting');
+  await expect(turn.result()).rejects.toMatchObject({ type: 'Cancelled' });
   expect([effects, prompts]).toEqual([['book', 'mail'], []]);
   await expect(approve(turn)).rejects.toMatchObject({ type: 'NotAsked' });
   const page = await loadPage(thread.id);
