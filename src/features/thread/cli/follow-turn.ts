@@ -2,6 +2,7 @@
 import { TaskFailedError } from '../../../client/task/task-failed-error';
 import type { TaskHandle } from '../../../assembly/task-handle';
 import { isCadreError } from '../../../core/failures';
+import { LEFT_THREAD_MEMO } from '../../../core/names';
 import { orAborted } from '../../../core/or-aborted';
 import type { QuestionPart } from '../../../core/streams/part';
 import { ANSWERS, matchingOption } from '../../../core/task/approval';
@@ -54,11 +55,9 @@ export async function followTurn(
       if (!(await answer(turn, part, keyboard, output))) return EXIT.interrupted;
       keyboard.onInterrupt = cancel;
     }
-    if (isStopped && (await hasFailedCompensation(turn, signal))) {
+    if (isStopped && (await leavesThreadEarly(turn, signal))) {
       lines.endLine();
-      output.line(`Stopped, but a call was not undone. Run \`cadre show ${turn.id}\` to see the choices.\n`);
-      output.value({ turn: turn.id, status: 'cancelled', undo: 'running' });
-      return EXIT.done;
+      return await reportOpenUndo(turn, output);
     }
     const result = await orAborted(turn.result(), signal);
     const messages = await thread.messages({ limit: RECENT_MESSAGES });
@@ -84,14 +83,21 @@ export async function followTurn(
   }
 }
 
-/** Waits until the task ends, or one of its compensations needs a person. */
-async function hasFailedCompensation(turn: TaskHandle<unknown>, signal: AbortSignal): Promise<boolean> {
-  for await (const { type } of turn.events({ follow: true, signal })) {
-    if (type !== 'compensationFailed') continue;
-    const { state } = await turn.describe();
-    if (state.phase.kind === 'needsAttention') return true;
-  }
+/** Waits until the task ends, or the thread continues without it because its undo needs a person or takes long. */
+async function leavesThreadEarly(turn: TaskHandle<unknown>, signal: AbortSignal): Promise<boolean> {
+  for await (const fact of turn.log.facts({ follow: true, signal }))
+    if (fact.kind === 'memoUpserted' && fact.memo[LEFT_THREAD_MEMO]) return true;
   return false;
+}
+
+/** Returns the exit code. A turn that had failed before it was stopped stays failed. */
+async function reportOpenUndo(turn: TaskHandle<unknown>, output: Output): Promise<number> {
+  const { state } = await turn.describe();
+  const hasFailed = state.cancellation !== 'requested';
+  const outcome = hasFailed ? 'The turn failed, and' : 'Stopped, but';
+  output.line(`${outcome} a call is not undone yet. Run \`cadre show ${turn.id}\` to see why.\n`);
+  output.value({ turn: turn.id, status: hasFailed ? 'failed' : 'cancelled', undo: 'running' });
+  return hasFailed ? EXIT.failed : EXIT.done;
 }
 
 async function watchWaits(
