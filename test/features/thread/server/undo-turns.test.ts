@@ -205,6 +205,33 @@ test('Stop ends the wait for the compensation of a failed turn, and a skipped on
   expect([await listMarked(), await readNote()]).toEqual([[], ['stays hall']]);
 });
 
+test('Retry, `prune` and a deletion keep the open compensation of a stopped turn', async () => {
+  obstacles.set('hall', isDown);
+  const turn = await stopAfter('book:hall');
+  const resolve = await findParked(turn.id);
+  const [message] = await thread().messages();
+  expect(await readNote({ replaces: message?.id ?? '' })).toEqual(['pending hall']);
+  const { deletions } = await cadre.client.prune({ olderThan: 0 });
+  expect(deletions.map((deletion) => deletion.id)).not.toContain(id);
+  await expect(cadre.client.delete(id)).rejects.toThrow(`${turn.id} waits for a person`);
+  obstacles.clear();
+  await resolve('retry');
+  await expect(turn.result()).rejects.toMatchObject({ type: 'Cancelled' });
+  expect(effects).toEqual(['hall', 'cancel hall']);
+});
+
+test('a stopped turn that is terminated after it has left its thread can still be undone', async () => {
+  obstacles.set('hall', isDown);
+  const turn = await stopAfter('book:hall');
+  expect(await readNote()).toEqual(['pending hall']);
+  await cadre.client.temporal.workflow.getHandle(turn.id).terminate();
+  expect([await readNote(), await listMarked()]).toEqual([[], []]);
+  obstacles.clear();
+  await until(async () => JSON.stringify(await cadre.client.sweepSagas()).includes(turn.id));
+  await Promise.allSettled([cadre.client.task(`${turn.id}.resume`).result()]);
+  expect([effects, await readNote()]).toEqual([['hall', 'cancel hall'], ['undone hall']]);
+});
+
 test('an edit undoes older turns only after the undo of a stopped turn', async () => {
   const older = await say('book:hall', { id: 'edited' });
   obstacles.set('band', isDown);
