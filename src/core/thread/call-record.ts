@@ -23,9 +23,12 @@ const RECORD = new RegExp(String.raw`(?<=^|\n\n)${HEAD}(?<result>${MARKED}|.*?)\
 const ONLY_MARKED = new RegExp(`^${MARKED}$`, 's');
 
 export function formatCallRecord({ tool, input, result, isError }: CallRecord): string {
-  // Outside marks, a bracket before an empty line would end the record.
-  const escaped = ONLY_MARKED.test(result) ? result : result.replaceAll(']\n\n', '] \n\n');
-  return `[Record of an earlier call of ${tool} with ${input}. ${isError ? 'Error' : 'Result'}:\n${escaped}]`;
+  return `[Record of an earlier call of ${tool} with ${input}. ${isError ? 'Error' : 'Result'}:\n${result}]`;
+}
+
+/** Prepares a result for {@link findCallRecords}. Outside marks, a bracket before an empty line would end its record. */
+export function escapeResult(result: string): string {
+  return ONLY_MARKED.test(result) ? result : result.replaceAll(']\n\n', '] \n\n');
 }
 
 /** Returns the records in an imported answer. Empty lines separate them from its other texts. */

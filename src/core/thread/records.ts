@@ -54,6 +54,8 @@ export interface ChatMessage {
 export interface Passage {
   /** Present if the messages are from `thread.append`. All agents read them unchanged. */
   readonly imported?: true;
+  /** Present if they were imported with `asNew`, so `prepareStep` gets their call records as calls. */
+  readonly asNew?: true;
   /** Present if the first message is an imported one of the user that no agent's `prompt` has converted yet. */
   readonly unprompted?: {
     /** The turn whose {@link SentText} has the text, the files and the data parts. */

@@ -5,7 +5,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { AssistantModelMessage, ModelMessage, ToolCallPart, ToolResultPart } from 'ai';
 import { isRecord, parseJson } from '../../core/json';
-import { type CallRecord, findCallRecords, formatCallRecord } from '../../core/thread/call-record';
+import {
+  type CallRecord,
+  escapeResult,
+  findCallRecords,
+  formatCallRecord,
+} from '../../core/thread/call-record';
 import type { Exchange } from '../../core/thread/records';
 import { partsOf } from '../../storage/thread/earlier-turns';
 
@@ -29,7 +34,7 @@ export class ImportedCalls {
   private calls = 0;
 
   constructor(exchanges: readonly Exchange[]) {
-    const messages = exchanges.flat().flatMap((passage) => (passage.imported ? passage.messages : []));
+    const messages = exchanges.flat().flatMap((passage) => (passage.asNew ? passage.messages : []));
     const records = messages.flatMap(({ role, content }) =>
       role === 'assistant' && typeof content === 'string' ? findCallRecords(content) : [],
     );
@@ -126,7 +131,7 @@ export class ImportedCalls {
     const text = formatCallRecord({
       tool: toolName,
       input: toText(input),
-      result: toText('value' in output ? output.value : output),
+      result: escapeResult(toText('value' in output ? output.value : output)),
       isError: output.type.startsWith('error'),
     });
     // AI SDK 7 passes the changed messages to the hook of the next step.

@@ -20,6 +20,7 @@ export interface ImportedTurn {
   readonly messages: readonly ThreadMessage[];
   readonly exchange: Exchange;
   readonly isUntrusted: boolean;
+  readonly isUnprompted?: boolean;
 }
 
 interface StagedTurn extends Omit<ImportedTurn, 'exchange'> {
@@ -99,14 +100,14 @@ export class Imports {
 }
 
 function makeEntry(
-  { turn, messages, block, isUntrusted }: StagedTurn,
+  { turn, messages, block, isUntrusted, isUnprompted }: StagedTurn,
   { refused: _refused, refusedReplaced: _replaced, ...before }: ThreadState,
 ): EndedTurn {
   const state: ThreadState = {
     ...(isUntrusted && { untrusted: true, untrustedOrigin: UNTRUSTED_ORIGIN }),
     ...before,
     ended: before.ended + 1,
-    history: { ...addPackedBlock(before.history, block), hasUnprompted: true },
+    history: { ...addPackedBlock(before.history, block), ...(isUnprompted && { hasUnprompted: true }) },
   };
   const outcome = { output: { value: null } };
   return { turn, messages, outcome, state, at: Date.now() };

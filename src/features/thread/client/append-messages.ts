@@ -6,16 +6,15 @@ import { readMessageIds } from '../../../storage/thread/message-ids';
 import { Transcript } from '../../../storage/thread/thread-store';
 import { pollFor } from '../../../util/waiting';
 import { warnOnce } from '../../../util/warn-of-options';
-import { toImportedTurns } from './imported-turns';
+import { type ImportOptions, toImportedTurns } from './imported-turns';
 import { DELETED } from '../../../storage/write-unless-deleted';
 import type { ImportedMessage } from './read-imported';
 import type { ThreadClient } from './thread-client';
 import type { ThreadQueue } from './thread-queue';
 
-interface Import {
+interface Import extends ImportOptions {
   readonly thread: string;
   readonly messages: readonly ImportedMessage[];
-  readonly trusted: boolean;
   readonly owner: string | undefined;
   readonly tenant: string | undefined;
 }
@@ -26,7 +25,7 @@ const IDLE_WAIT = { interval: 250, timeLimit: 30_000 };
 export async function appendMessages(
   { artifacts }: ThreadClient,
   queue: ThreadQueue,
-  { thread, messages, trusted, owner, tenant }: Import,
+  { thread, messages, trusted, asNew, owner, tenant }: Import,
 ): Promise<number> {
   const { key } = queue;
   const transcript = new Transcript(artifacts, key);
@@ -42,7 +41,14 @@ export async function appendMessages(
       continue;
     }
     const upload = new Upload(artifacts);
-    const turns = await toImportedTurns(missing, { key, thread, trusted, upload, isEmpty: ended === 0 });
+    const turns = await toImportedTurns(missing, {
+      key,
+      thread,
+      trusted,
+      asNew,
+      upload,
+      isEmpty: ended === 0,
+    });
     const last = turns.at(-1)?.turn;
     if (last === undefined) {
       // A repetition may be the first call that names the owner.

@@ -1,13 +1,13 @@
 /**
  * Converts imported messages to turns. A turn is a user's message and the answers after it, and may lack either.
  * Models get calls as text and no reasoning, because providers refuse unknown tools and foreign reasoning.
- * `models/thread/imported-prompts.ts` and `imported-calls.ts` pass the turns through the agent's functions.
+ * With `asNew`, `models/thread/imported-prompts.ts` and `imported-calls.ts` pass the turns through the agent's functions.
  */
 import { unescape } from 'node:querystring';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { oneLine, truncate } from '../../../core/one-line';
 import { type UiPart, isCall, toolNameOf } from '../../../core/streams/ui-part';
-import { formatCallRecord } from '../../../core/thread/call-record';
+import { escapeResult, formatCallRecord } from '../../../core/thread/call-record';
 import {
   type MessagePart,
   type ThreadMessage,
@@ -24,11 +24,15 @@ import type { ImportedTurn } from '../../../storage/thread/imports';
 import { untrusted } from '../../../util/untrusted';
 import type { ImportedMessage } from './read-imported';
 
-interface Destination {
+export interface ImportOptions {
+  readonly trusted: boolean;
+  readonly asNew: boolean;
+}
+
+interface Destination extends ImportOptions {
   readonly key: string;
   readonly thread: string;
   readonly isEmpty: boolean;
-  readonly trusted: boolean;
   readonly upload: Upload;
 }
 
@@ -40,7 +44,7 @@ const NO_ANSWER: ChatMessage = { role: 'assistant', content: '[This message got 
 /** Throws InputTooLarge. */
 export async function toImportedTurns(
   given: readonly ImportedMessage[],
-  { key, thread, isEmpty, trusted, upload }: Destination,
+  { key, thread, isEmpty, trusted, asNew, upload }: Destination,
 ): Promise<ImportedTurn[]> {
   const groups: [ThreadMessage, ...ThreadMessage[]][] = [];
   for (const one of given) {
@@ -52,10 +56,11 @@ export async function toImportedTurns(
   return groups.map((messages, index) => {
     const [{ turn, id, role, text, parts, ui }] = messages;
     const files = parts.filter((part) => part.type === 'file');
-    const dataParts = role === 'user' ? (ui?.parts ?? []).filter(isDataPart) : [];
+    const isUnprompted = asNew && role === 'user';
+    const dataParts = isUnprompted ? (ui?.parts ?? []).filter(isDataPart) : [];
     const notes = describeLinkedFiles(ui?.parts);
-    const unprompted = role === 'user' ? { turn, ...(notes.length > 0 && { notes }) } : undefined;
-    const chat = messages.map((message) => toChatMessage(message, trusted));
+    const unprompted = isUnprompted ? { turn, ...(notes.length > 0 && { notes }) } : undefined;
+    const chat = messages.map((message) => toChatMessage(message, { trusted, asNew }));
     if (isEmpty && role === 'assistant') chat.unshift(OPENING);
     if (index === groups.length - 1 && chat.at(-1)?.role === 'user') chat.push(NO_ANSWER);
     return {
@@ -70,8 +75,15 @@ export async function toImportedTurns(
       },
       messages,
       exchange: [
-        { agent: 'The assistant', messages: chat, imported: true, ...omitUndefined({ unprompted }) },
+        {
+          agent: 'The assistant',
+          messages: chat,
+          imported: true,
+          ...(asNew && { asNew }),
+          ...omitUndefined({ unprompted }),
+        },
       ],
+      isUnprompted,
       isUntrusted: !trusted && messages.some((message) => message.parts.some(hasResult)),
     };
   });
@@ -116,10 +128,10 @@ function toMessageParts(part: UiPart): MessagePart[] {
   return [{ type: 'tool', toolCallId, tool: toolNameOf(part), input, ...outcome }];
 }
 
-function toChatMessage({ role, parts, ui }: ThreadMessage, trusted: boolean): ChatMessage {
+function toChatMessage({ role, parts, ui }: ThreadMessage, options: ImportOptions): ChatMessage {
   const toText = (text: string): MessagePart => ({ type: 'text', text });
   const content = [
-    ...parts.map((part) => (part.type === 'tool' ? toText(describeCall(part, trusted)) : part)),
+    ...parts.map((part) => (part.type === 'tool' ? toText(describeCall(part, options)) : part)),
     ...describeLinkedFiles(ui?.parts).map(toText),
   ];
   if (content.length === 0) return { role, content: '[A message without text]' };
@@ -132,13 +144,18 @@ function describeLinkedFiles(parts: readonly PagePart[] = []): string[] {
     .map((part) => `[The content of the file ${oneLine(readFileName(part), 100)} is not available.]`);
 }
 
-function describeCall(call: ToolPart, trusted: boolean): string {
+function describeCall(call: ToolPart, { trusted, asNew }: ImportOptions): string {
   const format = (value: unknown): string =>
     truncate(typeof value === 'string' ? value : JSON.stringify(value), VALUE_MAXIMUM_LENGTH);
   const { tool, input, output, error } = call;
   const result = format(error ?? output);
   const marked = trusted || !hasResult(call) ? result : untrusted(`tool ${tool}`, result);
-  return formatCallRecord({ tool, input: format(input), result: marked, isError: error !== undefined });
+  return formatCallRecord({
+    tool,
+    input: format(input),
+    result: asNew ? escapeResult(marked) : marked,
+    isError: error !== undefined,
+  });
 }
 
 function hasResult(part: MessagePart): boolean {

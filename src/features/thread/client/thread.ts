@@ -167,7 +167,9 @@ export class Thread<Answer = string> {
   /**
    * Imports `UIMessage`s of the AI SDK, and skips those whose ids the thread already has. Calls no model and no tool,
    * and needs no worker. Waits until the thread has no unfinished turn. Tool results count as untrusted text unless
-   * `trusted` is true. Throws InputInvalid, also for a system message, and InputTooLarge above 10,000 messages or 64 MiB.
+   * `trusted` is true. With `asNew`, the next turn calls the agent's `prompt` for each message of the user, and
+   * `prepareStep` gets the tool calls as calls instead of text.
+   * Throws InputInvalid, also for a system message, and InputTooLarge above 10,000 messages or 64 MiB.
    */
   async append<
     // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- lets literals have further fields
@@ -178,15 +180,17 @@ export class Thread<Answer = string> {
     },
   >(
     messages: readonly Message[],
-    options: { readonly trusted?: boolean } = {},
+    options: { readonly trusted?: boolean; readonly asNew?: boolean } = {},
   ): Promise<{ readonly added: number }> {
-    warnOfUnknown('thread.append', options, { trusted: true });
-    const { trusted = false } = options;
+    warnOfUnknown('thread.append', options, { trusted: true, asNew: true });
+    const { trusted = false, asNew = false } = options;
     if (typeof trusted !== 'boolean') throw inputInvalid('`trusted`', 'true or false', trusted);
+    if (typeof asNew !== 'boolean') throw inputInvalid('`asNew`', 'true or false', asNew);
     const added = await appendMessages(this.client, this.queue, {
       thread: this.id,
       messages: readImported(messages),
       trusted,
+      asNew,
       owner: this.options.owner,
       tenant: this.options.tenant,
     });

@@ -13,6 +13,13 @@ beforeAll(async () => {
   model = await ScriptedModel.start(
     ({ messages }) => {
       const last = messages.at(-1);
+      if (last?.text.startsWith('Book'))
+        return {
+          kind: 'answer',
+          toolCalls: [{ name: 'book', input: { next: last.text.split(' ').at(-1) } }],
+        };
+      const next = /booked, now (\w+)/.exec(last?.text ?? '')?.[1];
+      if (next !== undefined) return { kind: 'answer', toolCalls: [{ name: next, input: {} }] };
       if (last?.role === 'tool') return last.text.includes('refused') ? 'No refund.' : 'Refunded.';
       if (last?.text.includes('refund'))
         return { kind: 'answer', toolCalls: [{ name: 'refund', input: { usd: 40 } }] };
@@ -25,13 +32,18 @@ beforeAll(async () => {
   cli = await CliStage.start();
   cli.folder.write(
     'cadre.config.js',
-    `const { defineConfig, modelAgent } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+    `const { ApplicationFailure, defineConfig, modelAgent } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
 const { z } = require(${JSON.stringify(join(ROOT, 'node_modules', 'zod'))});
 const refund = { description: 'Refunds', input: z.object({ usd: z.number() }), approval: true, run: () => 'paid' };
+const refuse = () => Promise.reject(ApplicationFailure.nonRetryable('The service is down'));
+const book = { description: 'Books', input: z.object({ next: z.string() }), run: ({ next }) => 'booked, now ' + next, compensate: refuse };
+const fail = { description: 'Fails', input: z.object({}), effect: 'read', run: refuse };
+const linger = { ...fail, run: (_input, { signal }) => require('node:events').once(signal, 'abort') };
 const study = modelAgent({ name: 'study', description: 'studies', model: 'compatible/scripted', instructions: 'Read.', input: z.object({}) });
+const quoter = modelAgent({ name: 'quoter', description: 'quotes', model: 'compatible/scripted', instructions: 'Help.', input: z.string(), prompt: (text) => 'Quote: ' + text });
 module.exports = defineConfig({
   embedded: false,
-  agents: [modelAgent({ name: 'clerk', description: 'helps', model: 'compatible/scripted', instructions: 'Help.', tools: { refund }, agents: [{ agent: study, background: true }] })],
+  agents: [modelAgent({ name: 'clerk', description: 'helps', model: 'compatible/scripted', instructions: 'Help.', tools: { refund, book, fail, linger }, agents: [{ agent: study, background: true }] }), quoter],
 });`,
   );
   await cli.start(['worker'], { CADRE_MODEL_URL: model.url }).says(/worker ready/);
@@ -88,6 +100,23 @@ test('a notice appears while the chat waits for input', async () => {
   expect(stdout).toMatch(/job {2}study completed \(job-.*\nAnswer 2.*\n\n> Thanks\nAnswer 3/);
 });
 
+test.each([
+  ['running', 'linger', 'linger {}', 'cancelled', 0],
+  ['failed', 'fail', 'waitsFor.:.operator', 'failed', 1],
+])(
+  'the chat continues after Ctrl-C in a %s turn whose compensation fails',
+  async (_name, tool, cue, status, exitCode) => {
+    // Only a terminal turns the byte 3 into Ctrl-C.
+    cli.folder.write('terminal.cjs', 'process.stdin.isTTY = process.stderr.isTTY = true;');
+    const typing = `echo Book and ${tool}; until grep -qs '${cue}' ${tool}.out ${tool}.err; do sleep 0.1; done; printf '\\003Thanks\\n'`;
+    const command = `NODE_OPTIONS='--require ./terminal.cjs' $CADRE chat clerk --no-worker --json`;
+    const { code, stdout } = await cli.shell(`(${typing}) | ${command} 2> ${tool}.err | tee ${tool}.out`);
+    expect(jsonLines(stdout)).toContainEqual(expect.objectContaining({ status, undo: 'running' }));
+    expect(jsonLines(stdout).at(-1)).toMatchObject({ status: 'completed' });
+    expect(code).toBe(exitCode);
+  },
+);
+
 test('an unknown agent is refused with the names of the others', async () => {
   const { code, stdout } = await cli.run(['chat', 'clark']);
   expect(stdout).toMatch(/one of .*clerk.*got "clark"/);
@@ -116,6 +145,16 @@ test('`cadre thread` imports messages, and sets the title that `cadre list` show
   await cli.run(['thread', 'new', '--append', 'old.json', '--owner', 'eve']);
   const page = await cli.run(['list', '--owner', 'eve', '--before', 'new', '--json']);
   expect(jsonLines(page.stdout)).toMatchObject([{ id: 'old' }]);
+});
+
+test('`cadre thread --as-new` passes the imported messages through `prompt`', async () => {
+  cli.folder.write(
+    'quoted.json',
+    JSON.stringify([{ id: 'u', role: 'user', parts: [{ type: 'text', text: 'Hi' }] }]),
+  );
+  await cli.run(['thread', 'quoted', '--append', 'quoted.json', '--as-new']);
+  await cli.shell('echo Thanks | $CADRE chat quoter --no-worker --thread quoted');
+  expect(model.calls.at(-1)?.request.messages[0]?.text).toBe('Quote: Hi');
 });
 
 test('`cadre thread` without options lists the jobs', async () => {
