@@ -124,6 +124,43 @@ const MONEY = [
 /** @type {Guard[]} */
 const ACCESS = [
   {
+    title: 'untrusted text that prompt returns for an imported message restricts writes',
+    file: 'src/models/thread/imported-prompts.ts',
+    text: 'this.isUntrusted ||= this.hasUntrusted(messages);',
+    replacement: 'this.hasUntrusted(messages);',
+    test: {
+      file: 'test/features/thread/server/imported-messages.test.ts',
+      title: 'a write waits although `prepareStep` has dropped an imported %s',
+    },
+  },
+  {
+    title: 'the summary of an imported paste stays untrusted after a failed turn',
+    file: 'src/models/thread/turn.ts',
+    text: 'untrusted: history.untrusted',
+    replacement: 'untrusted: undefined',
+    test: {
+      file: 'test/features/thread/server/imported-messages.test.ts',
+      title: 'a write waits after a failed turn has summarised an imported paste',
+    },
+  },
+  {
+    title: 'a dismissal does not lift the trust rule',
+    file: 'src/features/thread/worker/dismissal-report.ts',
+    text: '...(isUntrusted && { untrusted: true }),',
+    replacement: '',
+    test: {
+      file: 'test/features/thread/http/dismiss.test.ts',
+      title: 'the trust rule still applies after a dismissal',
+    },
+  },
+  {
+    title: 'a dismissal leaves the question of an operator',
+    file: 'src/core/thread/dismissal.ts',
+    text: "readPurpose(now) !== 'other'",
+    replacement: 'true',
+    test: { file: 'test/features/thread/http/dismiss.test.ts', title: 'a turn that %s is not dismissed' },
+  },
+  {
     title: 'a chat stays untrusted if prepareStep drops the untrusted text',
     file: 'src/models/thread/turn.ts',
     text: 'if (untrusted) tools.trust.readsAgent(',
@@ -341,6 +378,16 @@ const ERASURE = [
 
 /** @type {Guard[]} */
 const EFFECTS = [
+  {
+    title: 'a deletion keeps the calls of a turn that waits for its user',
+    file: 'src/features/deletion/client/delete-thread.ts',
+    text: 'dismissWaiting(client, target.id, inventory)',
+    replacement: 'listStopped(client, inventory)',
+    test: {
+      file: 'test/features/deletion/server/erase.test.ts',
+      title: 'a waiting turn keeps its calls, a job is stopped, and a queued message never runs',
+    },
+  },
   {
     title: 'a team never adopts the batch of another team',
     file: 'src/features/batch/client/find-batch.ts',

@@ -72,7 +72,7 @@ export interface PruneReport {
   readonly failed: readonly { readonly id: string; readonly reason: string }[];
   /** Number of old uploaded files that no task has taken over. They are removed with the deletions. */
   readonly uploads: number;
-  /** Ids of old undos, retries and cancellations by selection, whose previews and reports are removed. Absent if there are none. */
+  /** Ids of old undos, retries, cancellations and dismissals by selection, whose previews and reports are removed. Absent if there are none. */
   readonly undos?: readonly string[];
   /**
    * Threads whose recorded calls are removed, with the numbers of their affected turns and jobs, and of the records.
