@@ -152,6 +152,7 @@ async function main() {
       await Promise.all([call({ name: 'undoable' }, 1), call({ name: 'caller' }, 2)]);
       return call({ name: last }, 3);
     }),
+    agent('careful', (_input, { call }) => call({ name: 'echo' }, 1, { approval: {} })),
     agent('task-caller', (name, { call }) => call(section, name)),
     agent('learner', async (_input, { knowledge }) => {
       const counters = [knowledge.counter('steps'), knowledge.per('user').counter('steps')];
@@ -476,6 +477,7 @@ async function main() {
       await recordDirectTurns(client, temporal);
       await recordTurnUndo(client, temporal);
       await recordStoppedUndo(client, temporal);
+      await recordDismissal(client, temporal);
       await recordSelectionUndo(client, temporal);
       await recordSaves(client, temporal);
       await recordBatch(client, temporal);
@@ -1178,6 +1180,16 @@ async function recordStoppedUndo(client, temporal) {
   await turn.resolve('answer', 'skip');
   await Promise.allSettled([turn.result()]);
   write('turn-left', await temporal.workflow.getHandle(turn.id).fetchHistory());
+}
+
+/** Records a turn that is dismissed after two completed calls, while a delegate waits for an approval. */
+async function recordDismissal(client, temporal) {
+  if (isRecorded('turn-dismissed')) return;
+  const thread = client.thread('dismissed', { agent: 'delegator' });
+  const turn = await thread.send('careful');
+  for await (const { type } of turn.events({ follow: true })) if (type === 'approvalRequested') break;
+  if (!(await thread.dismiss())) throw new Error('The turn was not dismissed');
+  write('turn-dismissed', await temporal.workflow.getHandle(turn.id).fetchHistory());
 }
 
 /** Records the undo of a turn, which notifies the thread at its start and at its end. */

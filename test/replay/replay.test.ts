@@ -142,6 +142,7 @@ test('there is a recording for every kind of workflow', () => {
       'turn',
       'turn-cancelled',
       'turn-direct',
+      'turn-dismissed',
       'turn-left',
       'turn-undone',
       'typed-undone',
