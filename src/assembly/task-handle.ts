@@ -10,6 +10,7 @@ import type { Stored } from '../core/stored';
 import { type TaskResult, type TaskState, resultOf } from '../core/task/state';
 import type { LoggedTaskEvent } from '../core/task/projection';
 import type { HumanDecision } from '../core/task/human-input';
+import { DISMISSED_TURN, isDismissed } from '../core/thread/dismissal';
 import type { ArtifactStore } from '../storage/artifact-store';
 import { loadAll } from '../storage/stored-values';
 import {
@@ -41,7 +42,9 @@ import { type CallsOptions, type ReadOptions, type StepCall, readStepCalls } fro
 import { type StepQuestion, questionOf } from '../client/task/step-question';
 import { type PendingStep, type TaskDescription, describeTask } from '../client/task/task-description';
 import { withQueueHolder } from '../features/queue/client/holders';
-import { taskFailed } from '../client/task/task-failed-error';
+import { turnOfTask } from '../core/thread/turn-of-task';
+import { lastState } from '../client/task/last-state';
+import { TaskFailedError, taskFailed } from '../client/task/task-failed-error';
 import { warnOfUnknown } from '../util/warn-of-options';
 import { type SendOptions, type SentMessage, makeMessage, sendMessage } from '../client/task/send-message';
 import { type SaidMessage, type SayOptions, say } from '../client/task/say';
@@ -88,7 +91,12 @@ export class TaskHandle<Result = Record<string, unknown>> {
       // Your own workflows may return any value.
       if (!isTaskResult(result)) return result as Result;
       const outputs = await loadAll(this.artifacts, result.outputs);
-      return (result.result === undefined ? outputs : outputs[result.result]) as Result;
+      const value = result.result === undefined ? outputs : outputs[result.result];
+      // The workflow of a dismissed turn completes without an answer.
+      const lacksAnswer = value === null && turnOfTask(this.id) !== undefined;
+      if (lacksAnswer && isDismissed(await lastState(this.client, this.id)))
+        throw new TaskFailedError(DISMISSED_TURN, undefined, undefined);
+      return value as Result;
     } catch (error) {
       throw this.translate(error);
     }

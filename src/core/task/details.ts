@@ -37,6 +37,7 @@ import { formatEnding, listStepNotes } from './step-notes';
 import { SAVE_STEP } from './saves';
 import { isTakenBack } from './take-back';
 import { displayMessage, displayStep } from '../display-names';
+import { isDismissed } from '../thread/dismissal';
 
 const ROWS_MAXIMUM = 20;
 /** Maximum length of a question that is shown on one line. */
@@ -265,6 +266,7 @@ function formatLeader({ phase, term }: TaskState): string {
 export function formatStatus(state: TaskState): string {
   const { phase } = state;
   if (isTakenBack(state)) return 'undone';
+  if (phase.kind === 'completed' && isDismissed(state)) return 'dismissed';
   if (phase.kind !== 'needsAttention') return formatIdle(state) ?? formatPhase(phase);
   if (state.parkedSave?.undoing === false) return 'needs attention: cannot save its knowledge';
   return `needs attention: ${state.parkedSave || isUnwinding(state) ? `cannot undo ${displayStep(phase.step)}` : `${displayStep(phase.step)} ${formatParked(phase.failure)}`}`;

@@ -5,6 +5,7 @@
 import { formatCount, formatEndings } from '../delegation/report-line';
 import type { WorkReport } from '../delegation/work-report';
 import { displayAgent } from '../display-names';
+import { isDismissed } from '../thread/dismissal';
 import type { Compensation } from './compensation-stack';
 import type { Step } from './plan';
 import { isOnStack, isReplaced, listReplacedAgents } from './replacement';
@@ -20,6 +21,7 @@ export const UNDO_STATES = {
 
 /** Returns the word that replaces "completed" if the step's model did not finish its work. */
 export function formatEnding(state: TaskState, step: string): string | undefined {
+  if (isDismissed(state, step)) return 'dismissed';
   const report = readReport(state, step);
   if (report?.cutOff !== undefined) return 'cut off';
   return report?.silent ? 'fell silent' : undefined;

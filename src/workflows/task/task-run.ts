@@ -28,6 +28,7 @@ import {
 } from '../../core/task/leader-requests';
 import { AGGREGATE_STEP, LONG_WORKFLOW_TASK_TIMEOUT, PLAN_STEP } from '../../core/names';
 import { agentsOf, kindProblem } from '../../core/task/plan';
+import { isDismissed } from '../../core/thread/dismissal';
 import type { Resume } from '../../core/resume';
 import { parseSagaInput } from '../../core/task/saga-input';
 import {
@@ -133,7 +134,9 @@ export class TaskRun {
     for (const event of resultEvents(this.state)) this.task.record(event);
     this.task.record({ type: 'taskCompleted' });
     const result = resultOf(this.state);
-    const starting = this.endHook(() => ({ kind: 'completed', ...result }));
+    const starting = this.endHook(() =>
+      isDismissed(this.state) ? { kind: 'cancelled' } : { kind: 'completed', ...result },
+    );
     if (starting !== undefined) await starting;
     if (this.turn !== undefined) await this.turn.close();
     const waking = wakeThread();

@@ -3,8 +3,6 @@ import type { Client } from '@temporalio/client';
 import { CadreError, isCadreError } from '../../../core/failures';
 import type { HistoryFact } from '../../../core/history-facts';
 import { DENIED_MEMO } from '../../../core/names';
-import { lastState } from '../../../client/task/last-state';
-import { DISMISSED_TURN, isDismissed } from '../../../core/thread/dismissal';
 import { readOutcome } from '../../../core/thread/entry-outcome';
 import type { TurnOutcome, TurnStart } from '../../../core/thread/records';
 import { DROPPED, ID_TAKEN, WITHDRAWN } from '../../../core/thread/turn-task';
@@ -81,12 +79,7 @@ export class TurnHandle<Answer> extends TaskHandle<Answer> {
       this.#waitForEnd(),
     );
     const [own] = await Promise.allSettled([super.result()]);
-    if (own.status === 'fulfilled') {
-      // The task of a dismissed turn completes without an answer.
-      if (own.value === null && isDismissed(await lastState(this.#temporal, this.id)))
-        throw new TaskFailedError(DISMISSED_TURN, undefined, undefined);
-      return own.value;
-    }
+    if (own.status === 'fulfilled') return own.value;
     if (!isTaskNotFound(own.reason)) throw own.reason;
     const outcome = await this.#readOutcome(await this.#records.start.read());
     if (outcome === undefined) throw own.reason;

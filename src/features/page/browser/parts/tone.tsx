@@ -10,6 +10,7 @@ import { formatUndo } from '../../../../format/undo';
 import { isTakenBack } from '../../../../core/task/take-back';
 import { formatEnding } from '../../../../core/task/step-notes';
 import { isReplaced } from '../../../../core/task/replacement';
+import { isDismissed } from '../../../../core/thread/dismissal';
 
 export type Tone = 'idle' | 'busy' | 'asks' | 'done' | 'partial' | 'bad' | 'undone' | 'stopped';
 
@@ -66,6 +67,7 @@ export function phaseLook({ kind }: TaskPhase): { tone: Tone; text: string } {
 /** Returns the look of a task: its waits if no agent has work, otherwise its phase. */
 export function taskLook(state: TaskState): { tone: Tone; text: string } {
   if (isTakenBack(state)) return { tone: 'undone', text: 'undone' };
+  if (state.phase.kind === 'completed' && isDismissed(state)) return { tone: 'stopped', text: 'dismissed' };
   const text = formatIdle(state, localTime);
   return text === undefined ? phaseLook(state.phase) : { tone: 'idle', text };
 }
