@@ -10,6 +10,7 @@ import { stepPolicyProblems } from '../../core/policy';
 import { approvalProblems } from '../../core/task/approval';
 import { findHandoff } from '../../activities/team/check-names';
 import { isModelAgent } from '../../activities/model-agent-mark';
+import { makeToolName } from './tool-texts';
 
 /** An agent or a task that a model can call, with options for these calls. A task takes no `approval` or `policy`. */
 export interface Delegate extends Pick<AgentCallOptions, 'approval' | 'policy' | 'trusted'> {
@@ -56,7 +57,6 @@ const FIELDS = [
   'allowWritesAfterUntrusted',
 ] satisfies (keyof Delegate)[];
 const TASK_FIELDS = FIELDS.filter((field) => field !== 'approval' && field !== 'policy');
-const TOOL_NAME_LENGTH = 64;
 
 /** Throws ConfigInvalid or PolicyInvalid. `tools`: the names of the agent's other tools. */
 export function readDelegates(
@@ -80,7 +80,7 @@ export function readDelegates(
         : readDelegate(name, `${field}[${index}]`, entry);
       if (isHandoff && isTask(given))
         throw invalid(name, `${field}[${index}]`, 'an agent: put a task into `agents`', given.name);
-      const tool = `${isHandoff ? 'transfer_to_' : ''}${delegate.agent.name}`.slice(0, TOOL_NAME_LENGTH);
+      const tool = makeToolName(delegate.agent.name, isHandoff);
       if (delegates.has(tool) || tools.includes(tool))
         throw invalid(name, `${field}[${index}]`, 'an agent whose name no other tool has', tool);
       delegates.set(tool, { ...delegate, isHandoff });

@@ -23,6 +23,7 @@ import { isWithWorkspace } from '../../core/stored-folder';
 import { addReportLine, imitatesReport } from '../../core/delegation/report-line';
 import type { CallLimit } from '../../core/delegation/types';
 import { valueAt } from '../../core/json';
+import { formatHandoffResult } from './tool-texts';
 
 const DROPPED = '\n[It has changed nothing in the workspace.]';
 
@@ -114,7 +115,7 @@ export class Delegation {
       if (limit) throw this.refuse(agent, slot, limit);
       this.handoff = { agent, readInput, place };
     }
-    return `${this.handoff.agent.name} continues the conversation.`;
+    return formatHandoffResult(this.handoff.agent.name);
   }
 
   private async call(

@@ -6,7 +6,7 @@ import { listEffects, openJournalOf } from '../../../client/task/effects';
 import { canonicalJson } from '../../../core/json';
 import { truncate } from '../../../core/one-line';
 import type { Step } from '../../../core/task/plan';
-import { type TaskState, actorOf, planStep } from '../../../core/task/state';
+import type { TaskState } from '../../../core/task/state';
 import { DISMISSED_TURN } from '../../../core/thread/dismissal';
 import {
   type MessagePart,
@@ -31,16 +31,23 @@ import type { TurnDependencies } from './dependencies';
 import { DismissedCalls, formatRefusal } from './dismissed-calls';
 import { askedIn, hasReadUntrusted, listSpeakingSteps } from './failure-report';
 import { readShownParts, toMessageParts } from './streamed-parts';
-import { type EndedTask, type TurnReport, keptHandoff } from './turn-report';
+import { type EndedTask, type Speaker, type TurnReport, chooseHandoff } from './turn-report';
 
 const INPUT_MAXIMUM_LENGTH = 500;
 
-export async function reportDismissal(ended: EndedTask, dependencies: TurnDependencies): Promise<TurnReport> {
+export async function reportDismissal(
+  ended: EndedTask,
+  speakers: readonly Speaker[],
+  dependencies: TurnDependencies,
+): Promise<TurnReport> {
   const { turn, start, task } = ended;
   const { artifacts } = dependencies;
   const failure = DISMISSED_TURN;
-  const step = planStep(task, ANSWER_STEP) as Step;
-  const agent = actorOf(task, step);
+  const { step, agent } = speakers.at(-1) as Speaker;
+  // An agent that has handed the conversation over has recorded its whole passage.
+  const handed = speakers
+    .slice(0, -1)
+    .flatMap((one) => (one.reply ? [{ agent: one.agent, messages: one.reply.messages }] : []));
   const speaking = listSpeakingSteps(task);
   const shown = await readShownParts(
     turn,
@@ -51,19 +58,24 @@ export async function reportDismissal(ended: EndedTask, dependencies: TurnDepend
   const streamed = toMessageParts(shown ?? []);
   const parts = markUndone(streamed, (await describeEffects(task, streamed, artifacts)).undoneCalls);
   const recorded = await readConversation(task, step, artifacts);
-  const messages = recorded ?? [{ role: 'user', content: askedIn(ended, false) }];
-  const later = withoutKnown(parts, earlierParts(messages, []));
+  const asked = handed.length === 0 ? [{ role: 'user', content: askedIn(ended, false) }] : [];
+  const messages = recorded ?? asked;
+  const handedParts = handed.flatMap((passage) => earlierParts(passage.messages, []));
+  const ownParts = withoutKnown(parts, handedParts);
+  const later = withoutKnown(ownParts, earlierParts(messages, []));
   const text = truncateBytes(joinTexts(later), RESULT_BYTES);
   const content = `${text}\n\n${await makeNote(task, later, artifacts)}`.trim();
-  const isUntrusted = await hasReadUntrusted(task, speaking, parts, dependencies);
+  const isUntrusted =
+    speakers.some(({ reply }) => reply?.untrusted) ||
+    (await hasReadUntrusted(task, speaking, ownParts, dependencies));
   const workspace = await readWorkingVersion(artifacts, task);
   await adoptFiles(artifacts, workspace);
   return {
     outcome: { failure },
     answer: { id: turn, role: 'assistant', turn, text: joinTexts(parts), parts, agent, failure },
     shown,
-    exchange: [{ agent, messages: [...messages, { role: 'assistant', content }] }],
-    handoff: keptHandoff(start),
+    exchange: [...handed, { agent, messages: [...messages, { role: 'assistant', content }] }],
+    handoff: chooseHandoff(start, speakers),
     workspace,
     ...(isUntrusted && { untrusted: true }),
   };
@@ -79,7 +91,10 @@ async function readConversation(
   const place = journal.begun.findLast(({ transcript }) => transcript)?.place;
   if (place === undefined) return undefined;
   const changes = listChanges(journal.begun, conversationAt(place));
-  const messages = joinMessages(await new TranscriptReader(journal, artifacts).readMessages(changes));
+  const all = await new TranscriptReader(journal, artifacts).readMessages(changes);
+  // After a handoff, the opening repeats the conversation that the thread already has.
+  const opening = step.id === ANSWER_STEP ? 0 : changes.findLast(({ view }) => view)?.view?.opening;
+  const messages = joinMessages(all.slice(opening));
   return canonicalJson(withoutOpenCalls(messages)) === canonicalJson(messages) ? messages : undefined;
 }
 
@@ -114,9 +129,9 @@ async function makeNote(
   return `[${sentences.join(' ')}]`;
 }
 
-function describeCall({ tool, input, error }: ToolPart): string {
+function describeCall({ tool, input, error, undone }: ToolPart): string {
   const call = `${tool}(${truncate(JSON.stringify(input), INPUT_MAXIMUM_LENGTH)})`;
-  if (error === undefined) return `${call} ran.`;
+  if (error === undefined) return undone ? `${call} has no effect.` : `${call} ran.`;
   if (error === formatRefusal(tool)) return `${call} was refused.`;
   if (error === UNFINISHED_TOOL) return `${call} did not finish, and may have had effects.`;
   return `${call} failed or was refused.`;

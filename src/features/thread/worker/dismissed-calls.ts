@@ -11,6 +11,7 @@ import { isDismissed } from '../../../core/thread/dismissal';
 import type { StoredGroup } from '../../../core/thread/finish-answer';
 import { UNFINISHED_TOOL } from '../../../core/thread/message';
 import { isWithWorkspace } from '../../../core/stored-folder';
+import { formatHandoffResult, makeToolName } from '../../../models/delegation/tool-texts';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { BrowserResults } from '../../../storage/browser-results';
 import { ownerOfRoot } from '../../../storage/owner-folder';
@@ -46,12 +47,22 @@ export class DismissedCalls {
     for (const call of calls.filter((one) => !hasEnded(one))) {
       const called = await this.findStep(step, call, calls);
       const asked = takeAsked(inBrowser, call);
+      const receiver = this.findReceiver(step, call);
       let outcome: ToolOutcome;
-      if (called !== undefined) outcome = await this.readStep(called, call);
+      if (receiver !== undefined) outcome = { output: formatHandoffResult(receiver) };
+      else if (called !== undefined) outcome = await this.readStep(called, call);
       else if (asked !== undefined) outcome = await this.readBrowserCall(asked, call);
       else outcome = hasNotBegun(call, question) ? refuse(call) : UNFINISHED;
       view.changeCall(step, call.toolCallId, (open) => endCall(open, outcome));
     }
+  }
+
+  /** Returns the agent that has taken the conversation over, if `call` is that handoff. Its step has no call id. */
+  private findReceiver(caller: string, call: UiCall): string | undefined {
+    const { task } = this;
+    const step = callsOf(task, caller).find(({ id, conversation }) => conversation && isDismissed(task, id));
+    if (step?.agent === undefined) return undefined;
+    return makeToolName(step.agent, true) === toolNameOf(call) ? step.agent : undefined;
   }
 
   /** Returns the step that runs `call`. Providers may reuse ids, also within one answer. */

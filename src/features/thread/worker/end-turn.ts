@@ -129,7 +129,7 @@ function reportTurn(
   const step = stepState(ended.task, ANSWER_STEP);
   if (ended.task.phase.kind !== 'completed' || step.kind !== 'completed')
     return reportFailure(ended, dependencies);
-  if (step.dismissed) return reportDismissal(ended, dependencies);
+  if (step.dismissed) return reportDismissal(ended, speakers, dependencies);
   return reportAnswer(ended, speakers, step.output, dependencies);
 }
 

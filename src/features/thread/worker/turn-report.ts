@@ -118,7 +118,6 @@ export async function reportAnswer(
   // The text of a step that `stopWhen` has ended is already there, before its calls.
   if (stopReason === undefined) parts.push({ type: 'text', text });
   const { undoneCalls = [] } = task.compensations ? await describeEffects(task, parts, artifacts) : {};
-  const last = speakers.length > 1 ? speakers.at(-1)?.step : undefined;
   const recorded = { parts, ...omitUndefined({ stopReason }) };
   // Another step, or an agent that had the step before, may have shown more.
   const isAlone = task.plan?.steps.length === 1 && speakers[0]?.agent === start.task.plan?.steps[0]?.agent;
@@ -144,10 +143,7 @@ export async function reportAnswer(
         : await readShownParts(turn, recorded, dependencies),
     exchange,
     workspace,
-    handoff:
-      last?.agent === undefined
-        ? keptHandoff(start)
-        : { from: start.agent, to: last.agent, input: last.storedInput ?? { value: last.input ?? null } },
+    handoff: chooseHandoff(start, speakers),
     ...(isUntrusted ? { untrusted: true } : {}),
     ...omitUndefined({ untrustedOrigin }),
   };
@@ -175,6 +171,13 @@ function speakingSteps(task: TaskState, step: Step | undefined): Step[] {
       stepState(task, id).kind === 'completed',
   );
   return [step, ...speakingSteps(task, next)];
+}
+
+/** Returns the handoff that applies to the next turn. */
+export function chooseHandoff(start: StartedTurn, speakers: readonly Speaker[]): Handoff | undefined {
+  const last = speakers.length > 1 ? speakers.at(-1)?.step : undefined;
+  if (last?.agent === undefined) return keptHandoff(start);
+  return { from: start.agent, to: last.agent, input: last.storedInput ?? { value: last.input ?? null } };
 }
 
 /** A message for another agent ends a handoff. */

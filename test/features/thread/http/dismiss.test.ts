@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { defineTeam, modelAgent } from '../../../../src';
 import type { TaskHandle } from '../../../../src/assembly/task-handle';
+import { formatStatus } from '../../../../src/core/task/details';
 import type { TaskState } from '../../../../src/core/task/state';
 import { DISMISS_UPDATE, waitsOnlyForUser } from '../../../../src/core/thread/dismissal';
 import { dismissTurn } from '../../../../src/features/thread/client/dismiss-turn';
@@ -16,6 +17,7 @@ const PATIENCE = 100_000;
 const model = modelOfFile();
 const effects: string[] = [];
 const prompts: string[] = [];
+const outcomes = new Map<string, string>();
 let finishSlow: (() => void) | undefined;
 
 const base = { description: 'For tests', input: z.object({}), trusted: true };
@@ -25,16 +27,25 @@ const slow = { ...base, run: () => new Promise<void>((resolve) => (finishSlow = 
 const common = { description: 'For tests', model: 'openai/gpt-6-luna' };
 const makeDelegate = (name: string) =>
   modelAgent({ ...common, ...base, name, instructions: `I am ${name}.`, tools: { book, pay, slow } });
+const search = { ...base, trusted: false, effect: 'read' as const, run: () => 'A page' };
+const mail = { ...base, run: () => effects.push('mail') };
+const billing = modelAgent({
+  ...common,
+  name: 'billing',
+  instructions: 'I am billing.',
+  tools: { book, pay, search, mail },
+});
 const desk = modelAgent({
   ...common,
   name: 'desk',
   instructions: 'I am desk.',
   agents: [makeDelegate('clerk'), makeDelegate('porter'), { agent: makeDelegate('boss'), approval: true }],
+  handoffs: [billing],
   tools: {
     book,
     pay,
-    mail: { ...base, run: () => effects.push('mail') },
-    search: { ...base, trusted: false, effect: 'read', run: () => 'A page' },
+    mail,
+    search,
     locate: { ...base, effect: 'read' },
     print: { ...base, approval: true },
     consult: { ...base, run: (_input, { ask }) => ask({ name: 'staff', question: 'Which room?' }) },
@@ -52,7 +63,9 @@ const writer = modelAgent({
 let cadre: ServerCadre;
 let chats = 0;
 beforeAll(async () => {
-  cadre = await startServerCadre([...defineTeam({ agents: [desk, writer] }).agents]);
+  cadre = await startServerCadre([...defineTeam({ agents: [desk, writer] }).agents], {
+    onEnd: ({ task, outcome }) => void outcomes.set(task, outcome.kind),
+  });
 });
 afterAll(() => cadre.close());
 
@@ -125,6 +138,15 @@ test('a dismissal refuses the waiting calls, keeps the others, and calls no mode
   expect(effects).toEqual(['book', 'mail', 'cancel']);
 });
 
+test('a dismissed turn is no success for its task and for onEnd', async () => {
+  const { turn, dismiss } = await leave({ desk: [['pay']] });
+  await dismiss();
+  await expect(cadre.client.task(turn.id).result()).rejects.toMatchObject({ type: 'Cancelled' });
+  expect(formatStatus((await turn.describe()).state)).toBe('dismissed');
+  await until(() => outcomes.has(turn.id), PATIENCE);
+  expect(outcomes.get(turn.id)).toBe('cancelled');
+});
+
 test('parallel delegates keep their work until an undo', async () => {
   const { thread, turn, dismiss } = await leave({
     desk: [['clerk', 'porter', 'boss']],
@@ -143,6 +165,36 @@ test('parallel delegates keep their work until an undo', async () => {
   expect(effects).toEqual(['book', 'cancel']);
 });
 
+test('a handoff stays, and the next model reads the results of both agents', async () => {
+  const { thread, dismiss } = await leave({
+    desk: [['transfer_to_billing']],
+    billing: [['book'], ['pay'], ['mail']],
+  });
+  await dismiss();
+  expect((await loadPage(thread.id)).shown).toEqual([
+    'transfer_to_billing output-available',
+    'book output-available',
+    'pay output-denied',
+  ]);
+  await (await thread.send('Mail it')).result();
+  expect(effects).toEqual(['book', 'mail']);
+  const { messages } = JSON.parse(prompts[0] ?? '') as { messages: { role: string; text: string }[] };
+  expect(messages.filter(({ text }) => text.includes('Hello'))).toHaveLength(1);
+  expect(messages.at(-3)).toMatchObject({ role: 'tool', text: '1' });
+  expect(messages.at(-2)?.text).toContain('were refused. pay({}) was refused.');
+});
+
+test.each([
+  ['before', { desk: [['search', 'transfer_to_billing']], billing: [['pay']] }],
+  ['after', { desk: [['transfer_to_billing']], billing: [['search', 'pay']] }],
+])('untrusted text from %s a handoff still counts after a dismissal', async (_when, answers) => {
+  const { thread, dismiss } = await leave(answers);
+  await dismiss();
+  script({ desk: [['mail']], billing: [['mail']] });
+  await waitFor(await thread.send('Mail it'), (state) => waitsOnlyForUser(state) || effects.length > 0);
+  expect(effects).toEqual([]);
+});
+
 test('the workspace keeps its changes, and a fact that was not saved counts as undone', async () => {
   const calls = [
     { id: 'fact', name: 'remember', input: { fact: 'Likes tea' } },
@@ -157,6 +209,10 @@ test('the workspace keeps its changes, and a fact that was not saved counts as u
   for (const files of [await thread.files(), await turn.files()])
     expect(await files.patch()).toContain('+Friday');
   expect((await loadPage(thread.id)).lastMessage?.metadata?.undone).toEqual(['fact']);
+
+  script({});
+  await (await thread.send('What do I like?')).result();
+  expect(prompts.at(-1)).toMatch(/remember\([^)]*\) has no effect/);
 });
 
 test('the trust rule still applies after a dismissal', async () => {
