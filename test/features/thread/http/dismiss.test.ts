@@ -56,7 +56,7 @@ const writer = modelAgent({
   name: 'writer',
   instructions: 'Write.',
   workspace: true,
-  memory: { per: 'user' },
+  memory: { per: 'user.id' },
   tools: { pay },
 });
 
@@ -202,7 +202,7 @@ test('the workspace keeps its changes, and a fact that was not saved counts as u
     { name: 'pay', input: {} },
   ];
   model.becomes(() => ({ kind: 'answer', toolCalls: calls }));
-  const thread = cadre.client.thread('writing', { agent: 'writer', context: { user: 'ada' } });
+  const thread = cadre.client.thread('writing', { agent: 'writer', context: { user: { id: 'ada' } } });
   const turn = await thread.send('Hello');
   await waitFor(turn);
   await dismissTurn(cadre.client.temporal, turn.id);
@@ -249,8 +249,12 @@ test('a browser call is denied, unless it was approved and may have run', async 
 });
 
 test.each([
-  ['waits for an operator', { desk: [['consult']] }, () => true],
-  ['runs other work', { desk: [['boss', 'clerk']], clerk: [['slow']] }, () => finishSlow !== undefined],
+  ['waits for an operator', { desk: [['consult']] }, (): boolean => true],
+  [
+    'runs other work',
+    { desk: [['boss', 'clerk']], clerk: [['slow']] },
+    (): boolean => finishSlow !== undefined,
+  ],
 ])('a turn that %s is not dismissed', async (_title, answers, isReady) => {
   const { turn, dismiss } = await leave(answers, ({ phase }) => 'step' in phase && isReady());
   expect(await dismiss()).toBe('notWaiting');
