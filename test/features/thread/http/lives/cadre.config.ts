@@ -3,7 +3,7 @@
  * `7-2 private-7-words book think pay`. The model and the tools copy the words to every place that stores data.
  */
 import { randomUUID } from 'node:crypto';
-import { type ToolContext, defineAgent, defineTask, defineTeam, modelAgent } from 'cadre';
+import { ApplicationFailure, type ToolContext, defineAgent, defineTask, defineTeam, modelAgent } from 'cadre';
 import { type Script, ScriptedModel } from 'cadre/testing';
 import { z } from 'zod';
 import type { Report } from './world';
@@ -14,28 +14,49 @@ async function report(body: Report, signal: AbortSignal | null = null): Promise<
   return (await fetch(url, { method: 'POST', body: JSON.stringify(body), signal })).text();
 }
 
-const script: Script = async ({ messages, maxOutputTokens }) => {
+/** This model refuses pictures, and repeats its call ids, as small local models do. */
+const SMALL_MODEL = 'gpt-5.6-luna';
+
+const script: Script = async ({ model, system, messages, maxOutputTokens }) => {
+  const isSmall = model === SMALL_MODEL;
+  const [, task = ''] = /Help in (\S+)/.exec(system) ?? [];
   const at = messages.findLastIndex(({ role }) => role === 'user');
   const [name = '', words = '', ...actions] = messages[at]?.text.split('\n').at(-1)?.split(' ') ?? [];
+  const [, life] = /private-(\d+)-words/.exec(JSON.stringify(messages)) ?? [];
+  const pictures = messages.flatMap(({ files = [] }) => files).length;
+  if (isSmall && pictures > 0) {
+    if (life !== undefined)
+      await report({ type: 'refusal', name: life, task, hasOwnPicture: actions.includes('photo') });
+    return { kind: 'error', status: 400, message: 'This model does not support image input' };
+  }
   if (!/^\d+-\d+$/.test(name)) {
-    const [, life] = /private-(\d+)-words/.exec(JSON.stringify(messages)) ?? [];
     if (life !== undefined) await report({ type: 'notice', name: life });
     return 'The job has ended.';
   }
-  await report({ type: 'prompt', name, texts: messages.map(({ text }) => text) });
+  const texts = messages.map(({ text }) => text);
+  const reply = await report({ type: 'prompt', name, texts, ...(!isSmall && { pictures }) });
+  if (reply === 'refused') return { kind: 'error', status: 429, retryAfter: 5 };
   const results = messages.slice(at).filter(({ role }) => role === 'tool');
   const action = results.some(({ text }) => text.includes('Call no more tools'))
     ? undefined
-    : actions[results.length];
+    : actions.filter((one) => one !== 'photo')[results.length];
+  if (action === 'ponder') {
+    await report({ type: 'wait', name, task, isModel: true });
+    return `The slow answer to ${name} about ${words}.`;
+  }
   // Some answers need a higher limit, and must replace their first version.
   if (action === undefined && name.endsWith('3') && maxOutputTokens === 32_000)
     return { kind: 'answer', text: `A cut-off answer about ${words}`, finish: 'length' };
   if (action === undefined) return `The answer to ${name} about ${words}.`;
+  const call = randomUUID();
+  await report({ type: 'call', name, task, tool: action, call, reusesId: isSmall });
   return {
     kind: 'answer',
     text: `I will ${action}.`,
     // The default ids start again in each worker process.
-    toolCalls: [{ id: randomUUID(), name: action, input: { name, call: randomUUID(), words } }],
+    toolCalls: [
+      { id: isSmall ? `call_${results.length}` : randomUUID(), name: action, input: { name, call, words } },
+    ],
   };
 };
 
@@ -104,11 +125,39 @@ const archivist = modelAgent({
     return 'Noted.';
   }),
 });
+/** A colleague's slow call, which reserves a part of the tenant's budget and then costs nothing. */
+const colleague = defineAgent({
+  name: 'colleague',
+  description: 'For tests',
+  input: z.object({ name: z.string(), microUsd: z.number() }),
+  output: z.string(),
+  act: ({ name, microUsd }, { calls, task, signal }) =>
+    calls.run({
+      kind: 'model',
+      name: 'acme/slow',
+      request: name,
+      reserves: { tokens: 0, calls: 1, microUsd },
+      run: () => report({ type: 'wait', name, task }, signal),
+    }),
+});
+const reserve = defineTask({
+  name: 'reserve',
+  description: 'For tests',
+  input: z.object({ name: z.string(), microUsd: z.number() }),
+  run: (given, { call }) => call(colleague, given),
+});
+const large = ScriptedModel.imitate('openai/gpt-6-luna', script);
+const small = ScriptedModel.imitate(`openai/${SMALL_MODEL}`, script);
 const desk = modelAgent({
   name: 'desk',
   description: 'For tests',
-  instructions: 'Help.',
-  model: ScriptedModel.imitate('openai/gpt-6-luna', script),
+  // The script reads its turn from the instructions.
+  instructions: (_input, { task }) => `Help in ${task}`,
+  model: large,
+  prepare: (_input, { context }) => ({
+    model: Reflect.get(context, 'model') === 'small' ? small : large,
+    breaker: Reflect.get(context, 'breaker') as string | undefined,
+  }),
   agents: [
     { agent: archivist, remembers: true },
     { agent: research, background: true },
@@ -117,6 +166,13 @@ const desk = modelAgent({
   tools: {
     book: write,
     pay: { ...write, approval: true },
+    rent: {
+      ...write,
+      async compensate(undo: { readonly input: Input }) {
+        const reply = await report({ type: 'undo', ...undo.input, needsOperator: true });
+        if (reply === 'refused') throw ApplicationFailure.nonRetryable('It is too late to cancel');
+      },
+    },
     locate: { ...tool, effect: 'read' },
     think: {
       ...tool,
@@ -128,9 +184,12 @@ const desk = modelAgent({
     },
   },
 });
+/** Refuses an unreadable file before its turn starts, which an agent with `prepare` cannot do. */
+const porter = modelAgent({ name: 'porter', description: 'For tests', instructions: 'Help.', model: large });
 
 export default defineTeam({
   cadre: 'cadre',
-  agents: [desk, digger, outfitter],
-  tasks: [research, expedition],
+  agents: [desk, porter, digger, outfitter, colleague],
+  tasks: [research, expedition, reserve],
+  tenantBudget: { money: 2 },
 });

@@ -16,7 +16,7 @@ const LEFTOVERS = {
     await (await user.openChat('photos').send(text, { files: user.makePhotos() })).result();
   },
   async refused({ user }) {
-    const sending = user.openChat('refused').send(user.makeText(user.makeName()), {
+    const sending = user.openChat('refused', 'porter').send(user.makeText(user.makeName()), {
       files: user.makePhotos('heic'),
     });
     check(await sending.then(() => false, Boolean), 'the model refuses a HEIC photo', '');
@@ -44,8 +44,8 @@ const LEFTOVERS = {
 
 /** A life ends with at most one of these. */
 const LAST_TURNS = {
-  approval: async (life, page) => [await ask(life, page, 'book pay')],
-  browser: async (life, page) => [await ask(life, page, 'book locate')],
+  approval: (life, page) => abandon(life, page, 'book pay'),
+  browser: (life, page) => abandon(life, page, 'book locate'),
   async queue(life, page) {
     const names = [await ask(life, page, 'book think')];
     if (!life.world.waiting.has((await life.waitForPause()) ?? '')) return names;
@@ -75,8 +75,8 @@ const ACTIONS: Readonly<Record<string, Action>> = { ...LEFTOVERS, ...LAST_TURNS 
 const WRITES_MAXIMUM = 80;
 
 /**
- * Returns a line such as `title job approval watched killed@12 send@3`. With `watched`, the pages stay open. The erasure
- * dies, or a writer starts, before the write with the given number.
+ * Returns a line such as `title job approval watched killed@12 send@3`. With `watched`, the pages stay open. With
+ * `deleted`, the user first deletes their chats. The erasure dies, or a writer starts, before the write with the given number.
  */
 export function drawEnding(random: Random): string {
   const happens = (chance: number): boolean => random.between(0, 1) < chance;
@@ -88,6 +88,7 @@ export function drawEnding(random: Random): string {
     happens(0.3) && 'watched',
     happens(0.35) && `killed@${drawWrite()}`,
     happens(0.35) && `${random.oneOf(Object.keys(WRITERS))}@${drawWrite()}`,
+    happens(0.2) && 'deleted',
   ]
     .filter(Boolean)
     .join(' ');
@@ -98,7 +99,7 @@ export async function leaveChats(life: Life, ending: readonly string[]): Promise
   const unfinished: string[] = [];
   // The undo of these turns first waits out the time limit of their attempt, which is longer than a test can wait.
   for (const turn of life.cutOff) for (const id of [turn, `${turn}.resume`]) await deleteHistory(life, id);
-  for (const word of ending.filter((one) => one !== 'watched' && !one.includes('@'))) {
+  for (const word of ending.filter((one) => !['watched', 'deleted'].includes(one) && !one.includes('@'))) {
     const action = ACTIONS[word];
     if (action === undefined) throw new Error(`Expected an ending such as "approval", got "${word}"`);
     life.log(`ENDING ${word}`);
@@ -119,6 +120,12 @@ async function ask(life: Life, page: Page, actions: string): Promise<string> {
   const name = send(page, life, actions);
   await life.waitForPause();
   return name;
+}
+
+/** Leaves a turn that waits only for the user. Its work is not unfinished, because the page has shown it as done. */
+async function abandon(life: Life, page: Page, actions: string): Promise<void> {
+  await ask(life, page, actions);
+  if (page.approval) life.stage.reached.add('erasure at an abandoned approval');
 }
 
 function isJob(task: string): boolean {

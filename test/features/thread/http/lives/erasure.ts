@@ -1,9 +1,13 @@
 /** Erases the user at the end of a life, and checks the rules of an erasure. They have no exceptions. */
 import { failureInfo } from '../../../../../src/core/failure-info';
+import type { Erasure } from '../../../../../src/features/deletion/client/erasure';
 import { WRITERS, leaveChats } from './ending';
 import { type Life, check } from './life';
 import { MortalClient } from './mortal-client';
 import type { Neighbour } from './neighbour';
+import type { User } from './user';
+
+type Eraser = Pick<MortalClient, 'client' | 'ledger'>;
 
 /** The failures with which an erasure and a writer may report their race. */
 const RACE_FAILURE = /^(DeletionUnfinished|MessageRefused)$/;
@@ -22,6 +26,7 @@ export async function checkErasure(life: Life, ending: string, neighbour: Neighb
   const lasting = listEffects().filter((call) => !unfinished.includes(world.names.get(call) ?? ''));
   const callsBefore = world.modelCalls.length;
 
+  if (words.includes('deleted')) await deleteChats(life);
   await eraseUnderFaults(life, words, racer);
 
   const effects = listEffects();
@@ -41,13 +46,31 @@ export async function checkErasure(life: Life, ending: string, neighbour: Neighb
   await neighbour.checkData(find);
 }
 
+async function deleteChats({ stage: { client, ledger, reached }, user, world }: Life): Promise<void> {
+  for (const { id } of await client.threads({ owner: user.id })) await client.delete(id, { ledger });
+  if (user.tenant !== undefined && world.listEffects().length > 0)
+    reached.add("tenant's memory without a chat");
+}
+
+/** Names the user's tenant only if the erasure asks for it. */
+async function eraseUser({ id, memory, tenant }: User, { client, ledger }: Eraser): Promise<Erasure> {
+  const options = { owner: id, memories: [memory], ledger, allTenants: tenant !== undefined };
+  try {
+    return await client.erase(options);
+  } catch (error) {
+    if (tenant === undefined || !String(error).includes('no thread of this owner names a tenant'))
+      throw error;
+    return client.erase({ ...options, memories: [{ ...memory, tenant }] });
+  }
+}
+
 /** Returns when an erasure that no writer has raced reports success. */
 async function eraseUnderFaults(life: Life, ending: readonly string[], racer: string): Promise<void> {
   const { stage, user } = life;
   const faults = ending.filter((word) => word.includes('@')).map((word) => word.split('@'));
-  const erase = async ({ client, ledger }: Pick<MortalClient, 'client' | 'ledger'>): Promise<void> => {
+  const erase = async (eraser: Eraser): Promise<void> => {
     life.log('The erasure starts');
-    const report = await client.erase({ owner: user.id, memories: [user.memory], ledger });
+    const report = await eraseUser(user, eraser);
     life.log(`The erasure reports ${JSON.stringify(report)}`);
   };
   const failures: unknown[] = [];

@@ -16,6 +16,8 @@ import type { World } from './world';
 const PATIENCE = Number(process.env['CADRE_TEST_PATIENCE'] ?? 180_000);
 const POLL_INTERVALS = [200, 1500] as const;
 
+export const WAIT_RULE = 'a page that waits can say for what';
+
 export class BrokenRule extends Error {
   constructor(
     readonly rule: string,
@@ -27,6 +29,12 @@ export class BrokenRule extends Error {
 
 export function check(holds: boolean, rule: string, evidence: unknown): void {
   if (!holds) throw new BrokenRule(rule, evidence);
+}
+
+/** The settings that a seed chooses. */
+interface LifeOptions extends PageOptions {
+  readonly hasTenant: boolean;
+  readonly model: 'large' | 'small';
 }
 
 export class Life {
@@ -57,15 +65,21 @@ export class Life {
   readonly imports = new Map<string, boolean>();
   readonly serverErrors: string[] = [];
   readonly trace: string[] = [];
+  /** The browser calls for which a page has given an output. */
+  readonly located = new Set<string | undefined>();
+  /** The choice in the model picker, which both pages share. */
+  model: LifeOptions['model'];
+  hasKilledWorker = false;
   private readonly handler: ChatHandler;
-  private readonly began = Date.now();
+  readonly began = Date.now();
 
   constructor(
     readonly stage: Stage,
-    private readonly options: PageOptions,
+    private readonly options: LifeOptions,
     readonly killWorker: () => Promise<void>,
   ) {
-    [this.world, this.user] = stage.addUser();
+    [this.world, this.user] = stage.addUser(options.hasTenant);
+    this.model = options.model;
     const { id, settings } = this.user;
     this.thread = this.user.openChat('chat');
     this.handler = chatHandler({
@@ -73,6 +87,12 @@ export class Life {
       authorize: ({ headers }, { chatId, action, message }) =>
         this.applyQuota(action, message as ChatMessage | undefined) ?? {
           ...settings,
+          context: {
+            user: { id },
+            model: this.model,
+            // One life's rate limit must not slow down the others.
+            ...(this.world.isRateLimited && { breaker: `life-${this.user.number}` }),
+          },
           thread: `${id}/${chatId}`,
           approver: id,
           undo: true,
@@ -108,7 +128,7 @@ export class Life {
 
   /** Waits until `holds` returns true. The time limit starts again when the progress changes. Throws BrokenRule. */
   async waitUntil(
-    rule: string,
+    rule: string | (() => string),
     holds: () => boolean | Promise<boolean>,
     readProgress = (): number => this.world.prompts.size,
   ): Promise<void> {
@@ -119,7 +139,7 @@ export class Life {
       wait = Math.min(1.3 * wait, POLL_INTERVALS[1])
     ) {
       if (readProgress() !== progress) [progress, since] = [readProgress(), Date.now()];
-      if (Date.now() - since > PATIENCE) throw new BrokenRule(rule);
+      if (Date.now() - since > PATIENCE) throw new BrokenRule(typeof rule === 'string' ? rule : rule());
       await delay(wait);
     }
   }
@@ -140,15 +160,23 @@ export class Life {
     let turn: string | undefined;
     await this.waitForResponses();
     await this.stage.waitForWorker();
-    await this.waitUntil('the chat comes to rest', async () => {
+    let needsPerson = false;
+    const nameRule = (): string => (needsPerson ? WAIT_RULE : 'the chat comes to rest');
+    await this.waitUntil(nameRule, async () => {
+      needsPerson = false;
+      if (this.networks.some(({ isAccepting }) => isAccepting)) return false;
       // Unlike other reads, this one repairs nothing, so the pages get no help from the test.
       [turn] = (await this.thread['queue'].read()).turns;
       if (turn === undefined) return this.pages.every(({ isBusy }) => !isBusy);
-      if (this.terminated.has(turn) || this.world.waiting.has(turn)) return true;
+      if (this.terminated.has(turn)) return true;
       const task = await this.stage.client.temporal.workflow.getHandle(turn).describe().catch(unlessNotFound);
+      // A stopped turn must leave the queue, even if its compensation needs a person.
+      if (task?.raw.workflowExtendedInfo?.cancelRequested) return false;
+      if (this.world.waiting.has(turn)) return true;
+      needsPerson = Boolean(task?.memo?.[NEEDS_ATTENTION]);
       const isReading = ({ isBusy, chat }: Page): boolean =>
-        isBusy && !chat.lastMessage?.metadata?.waitsForOperator;
-      return Boolean(task?.memo?.[NEEDS_ATTENTION]) && !this.pages.some(isReading);
+        isBusy && chat.lastMessage?.metadata?.waitsFor !== 'operator';
+      return needsPerson && !this.pages.some(isReading);
     });
     return turn;
   }

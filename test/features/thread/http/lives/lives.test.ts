@@ -12,6 +12,7 @@ import { rounds } from '../../../../support/long';
 import { readSeeds, splitSeeds } from '../../../../support/seeds';
 import { Neighbour } from './neighbour';
 import { type Plan, runLives, shrink } from './run-lives';
+import { SITUATIONS } from './situations';
 import { type Stage, startStage } from './stage';
 
 const LIVES_PER_TEST = 20;
@@ -52,6 +53,7 @@ test.each(batches.map((batch) => [batch[0], batch.at(-1), batch] as const))(
 );
 
 // The steps of a seed vary with the timing, so the guards and the earlier faults have fixed steps.
+// The index of a life is its seed, which chooses its tenant and its first model. So add new lives at the end.
 const KNOWN_LIVES = [
   ['A send; B send(book); A retry', 'job expired approval'],
   ['A send(pay); B focus; B send(think); A stop', 'queue watched'],
@@ -66,16 +68,22 @@ const KNOWN_LIVES = [
     'A send(pay) loses-response; A visit(stop); A sendOverQuota; A send(locate) loses-response; A visit(retry)',
     '',
   ],
+  ['A send(book); A sendAndWait(budget); A send(ponder); A stop', 'deleted'],
+  ['A send(locate); A output; A send(locate); A output; A send(book pay); A dismiss', 'approval'],
+  ['A send(photo); A switchModel; A send; A switchModel; A sendAndWait(provider)', ''],
+  ['A send(rent book think); A stop; A send', ''],
 ] as const;
 
 test(
-  'the lives with fixed steps keep the rules',
+  'the lives with fixed steps keep the rules, and reach every situation',
   async () => {
+    stage.reached.clear();
     expect(
       await findFailures(
         KNOWN_LIVES.map(([steps, ending], seed) => ({ seed, ending, steps: steps.split('; ') })),
       ),
     ).toBe('');
+    expect(SITUATIONS.filter((situation) => !stage.reached.has(situation))).toEqual([]);
   },
   TIME_LIMIT,
 );

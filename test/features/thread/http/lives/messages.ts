@@ -6,11 +6,13 @@ export interface Call {
   readonly state: string;
   readonly toolCallId: string;
   readonly input?: { readonly call?: string };
+  readonly output?: unknown;
   readonly approval?: { readonly id: string };
 }
 
 /** Returns the first word of a user's message, and the id of an answer. An edit keeps the id, but changes the name. */
-export function readName({ id, role, parts: [first] }: ChatMessage): string {
+export function readName({ id, role, parts }: ChatMessage): string {
+  const first = parts.find(({ type }) => type === 'text');
   return role === 'user' && first?.type === 'text' ? first.text.replace(/ .*/, '') : id;
 }
 
@@ -29,6 +31,11 @@ export function formatMessage({ id, role, parts, metadata }: ChatMessage): strin
     if (!('toolCallId' in part)) return [];
     return [`<${part.type} ${part.state}${metadata?.undone?.includes(part.toolCallId) ? ' undone' : ''}>`];
   });
-  const marks = [metadata?.status, metadata?.notice && 'notice', metadata?.waitsForOperator && 'operator'];
+  const marks = [
+    metadata?.status,
+    metadata?.notice && 'notice',
+    metadata?.waitsForOperator && 'operator',
+    metadata?.waitsFor && `waits for ${metadata.waitsFor}`,
+  ];
   return `${[role, id.slice(-6), ...marks].filter(Boolean).join(' ')}: ${shown.join(' ')}`;
 }

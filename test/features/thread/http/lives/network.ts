@@ -25,6 +25,8 @@ export class Network {
   readonly open = new Set<AbortController>();
   /** The requests whose responses have not begun. */
   unanswered = 0;
+  /** The requests with a message whose responses have had no piece. */
+  private readonly silent = new Set<AbortController>();
   private isClosed = false;
 
   constructor(
@@ -32,6 +34,11 @@ export class Network {
     private readonly verdicts: Verdict[],
     private readonly log: (line: string) => void,
   ) {}
+
+  /** True if a message may still refuse a question. The handler does that before the first piece of its response. */
+  get isAccepting(): boolean {
+    return [...this.silent].some((connection) => this.open.has(connection));
+  }
 
   close(): void {
     this.isClosed = true;
@@ -64,9 +71,11 @@ export class Network {
     init.signal?.throwIfAborted();
     if (loss === 'response') return new Response('Bad Gateway', { status: 502 });
     if (response.status !== 200) return response;
+    if (verdict) this.silent.add(connection);
     let pieces = 0;
     const tap = new TransformStream<Uint8Array, Uint8Array>({
-      transform(piece, controller) {
+      transform: (piece, controller) => {
+        this.silent.delete(connection);
         const text = Buffer.from(piece).toString();
         log(text.replaceAll(/\n+/g, ' '));
         const [, turn] = /"accepted","turn":"([^"]+)"/.exec(text) ?? [];

@@ -1,9 +1,12 @@
 /** Everything that can happen to a chat. To add an operation, add an entry to {@link OPERATIONS}. */
 import { unlessNotFound } from '../../../../../src/client/connection/grpc-status';
 import type { ChatMessage } from '../../../../../src/http';
-import type { Life } from './life';
+import { dismissTurn } from './dismissal';
+import { type Life, check } from './life';
 import { hasEnded, listCalls, readName } from './messages';
 import type { Page } from './page';
+import { PHOTO } from './user';
+import { OBSTACLES, checkWait } from './waits';
 
 export interface Operation {
   /** The relative frequency among the operations that are possible. */
@@ -15,7 +18,10 @@ export interface Operation {
   readonly run: (page: Page, life: Life, variant: string) => unknown;
 }
 
-/** The actions that a message asks of the model. */
+/**
+ * The actions that a message asks of the model. `think` is a slow tool, and `ponder` a slow answer. The compensation of
+ * `rent` fails until an operator helps. With `photo`, the message has a picture.
+ */
 const ACTIONS = [
   '',
   'book',
@@ -30,6 +36,12 @@ const ACTIONS = [
   'research',
   'archivist',
   'archivist book',
+  'ponder',
+  'book ponder',
+  'rent',
+  'rent book think',
+  'photo',
+  'photo book',
 ];
 
 export const OPERATIONS = {
@@ -41,6 +53,23 @@ export const OPERATIONS = {
       overQuota.add(name);
       void chat.sendMessage({ text: user.makeText(name, 'book') });
     },
+  },
+  sendAndWait: {
+    weight: 1,
+    variants: Object.keys(OBSTACLES),
+    run: (page, life, reason) =>
+      checkWait(life, page, reason as keyof typeof OBSTACLES, () => send(page, life)),
+  },
+  switchModel: {
+    weight: 3,
+    run(_page, life) {
+      life.model = life.model === 'large' ? 'small' : 'large';
+    },
+  },
+  dismiss: {
+    weight: 5,
+    isPossible: ({ approval, browserCall }) => (approval ?? browserCall) !== undefined,
+    run: (_page, life) => dismissTurn(life),
   },
   visit: {
     weight: 1,
@@ -87,8 +116,7 @@ export const OPERATIONS = {
   output: {
     weight: 15,
     isPossible: ({ browserCall }) => browserCall !== undefined,
-    run: ({ chat, browserCall }) =>
-      chat.addToolOutput({ tool: 'locate', toolCallId: browserCall?.toolCallId ?? '', output: 'Oslo' }),
+    run: giveOutput,
   },
   stop: {
     weight: 7,
@@ -131,7 +159,14 @@ export const OPERATIONS = {
         .finally(() => life.imports.set(name, true));
     },
   },
-  kill: { weight: 2, isPossible: ({ showsStop }) => showsStop, run: (_page, life) => life.killWorker() },
+  kill: {
+    weight: 2,
+    isPossible: ({ showsStop }) => showsStop,
+    run(_page, life) {
+      life.hasKilledWorker = true;
+      return life.killWorker();
+    },
+  },
   terminate: {
     weight: 2,
     isPossible: ({ showsStop }) => showsStop,
@@ -172,6 +207,7 @@ export function send(page: Page, life: Life, actions = '', replaced?: ChatMessag
   page.sent.add(name);
   void page.chat.sendMessage({
     text: life.user.makeText(name, actions),
+    ...(actions.includes('photo') && { files: [PHOTO] }),
     ...(replaced && { messageId: replaced.id }),
   });
   return name;
@@ -186,6 +222,19 @@ function noteRemoval({ chat: { messages }, shown }: Page, life: Life, first: Cha
 async function respond({ chat, approval: call }: Page, life: Life, approved: boolean): Promise<void> {
   (approved ? life.approved : life.refused).add(call?.input?.call);
   await chat.addToolApprovalResponse({ id: call?.approval?.id ?? '', approved });
+}
+
+/** The output names its call, so that it cannot pass for that of another call with the same id. */
+async function giveOutput({ chat, browserCall }: Page, life: Life): Promise<void> {
+  const output = browserCall?.input?.call;
+  life.located.add(output);
+  await chat.addToolOutput({ tool: 'locate', toolCallId: browserCall?.toolCallId ?? '', output });
+  const others = chat.messages.flatMap(listCalls).filter(({ input }) => input?.call !== output);
+  check(
+    others.every((call) => call.output !== output),
+    "a browser's output reaches only its own call",
+    others,
+  );
 }
 
 /** Deletes the histories of the ended turns, as Temporal does after its retention period. */

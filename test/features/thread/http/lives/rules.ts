@@ -1,13 +1,15 @@
-/** The four rules that hold at the end of every life, whatever its timing was. They have no exceptions. */
+/** The rules that hold at the end of every life, whatever its timing was. They have no exceptions. */
 import { isDeepStrictEqual } from 'node:util';
 import { isOpenJob } from '../../../../../src/core/thread/job-status';
 import type { ChatMessage } from '../../../../../src/http';
+import { checkBudget } from './budget';
+import { resolveFailedUndos } from './failed-undos';
 import { type Life, check } from './life';
 import { formatMessage, hasEnded, listCalls, readName } from './messages';
 import { OPERATIONS, send } from './operations';
 import type { Page } from './page';
 
-/** The errors that a user may see: a refused request, and the answer of a terminated turn. */
+/** The errors that a user may see: a refused request, and a failed answer. */
 const EXPECTED_ERROR =
   /^The (chat has newer messages|chat has changed|last answer is not finished|answer failed|quota is used up)|You can only read/;
 
@@ -19,12 +21,17 @@ export async function checkRules(life: Life): Promise<void> {
   // Slow work must not end before the last click has had its effect.
   await life.waitForPause();
   await bringToRest(life);
+  await resolveFailedUndos(life);
   const history = await checkPages(life);
+  await checkFailures(life, history);
   checkMessages(life, history);
   checkRemovals(life, history);
   checkRecalls(life);
+  checkPictures(life);
+  checkOutputs(life, history);
   await checkPaging(life, history);
   await checkEffects(life);
+  await checkBudget(life, history);
 }
 
 /** Rule 1: the pages of the history add up to it, and the owner's list has the chat. */
@@ -68,7 +75,7 @@ async function bringToRest(life: Life): Promise<void> {
       life.log('The user of A continues');
       if (last?.id !== (await thread.answerIds.read(turn)) || life.terminated.has(turn)) page.focus();
       else if (page.approval) await OPERATIONS.approve.run(page, life);
-      else if (page.browserCall) await OPERATIONS.output.run(page);
+      else if (page.browserCall) await OPERATIONS.output.run(page, life);
       else if (last.metadata?.waitsForOperator && !life.dismissed.has(listCalls(last).at(-1)?.input?.call))
         send(page, life);
       return false;
@@ -124,17 +131,16 @@ async function checkPages(life: Life): Promise<ChatMessage[]> {
 
 /** Rule 2: an accepted message is stored once and gets its end. A refused one never runs. */
 function checkMessages(
-  { verdicts, pages, overQuota, world, terminatedAnswers: terminated, serverErrors }: Life,
+  { verdicts, pages, overQuota, world, serverErrors }: Life,
   history: readonly ChatMessage[],
 ): void {
   const names = history.map(readName);
   check(serverErrors.length === 0, 'the code on the server succeeds', serverErrors);
   check(new Set(names).size === names.length, 'a message is stored once', names);
-  for (const [index, { id, role, metadata }] of history.entries()) {
+  for (const [index, { role }] of history.entries()) {
     const next = history[index + 1];
     if (role === 'user')
       check(hasEnded(next) && !next?.metadata?.notice, 'a message gets its end', names[index]);
-    if (metadata?.status === 'failed') check(terminated.has(id), 'only a terminated turn fails', id);
   }
   for (const name of pages.flatMap(({ sent }) => [...sent]))
     check(
@@ -155,6 +161,38 @@ function checkMessages(
     else if (overQuota.has(name) || verdicts.every((one) => one.name !== name || one.status === 409))
       check(!world.prompts.has(name), 'a refused message never runs', name);
   }
+}
+
+/** Rule 2: each failure has a cause outside Cadre. */
+async function checkFailures(life: Life, history: readonly ChatMessage[]): Promise<void> {
+  const unreadable = await Promise.all(
+    [...life.world.unreadable].map((turn) => life.thread.answerIds.read(turn)),
+  );
+  for (const { id } of history.filter(({ metadata }) => metadata?.status === 'failed'))
+    check(
+      life.terminatedAnswers.has(id) || unreadable.includes(id),
+      'a turn fails only if it is terminated, or its model cannot read its picture',
+      id,
+    );
+}
+
+/** Rule 2: a model gets the picture of each message that it reads, even if another model has refused it. */
+function checkPictures({ world, stage }: Life): void {
+  for (const { texts, pictures, followsRefusal } of world.picturePrompts) {
+    const attached = texts.join('\n').match(/-words photo/g)?.length ?? 0;
+    check(pictures === attached, 'a model that reads pictures gets them all', { pictures, texts });
+    if (followsRefusal && pictures > 0) stage.reached.add('picture after a model switch');
+  }
+}
+
+/** Rule 2: a browser call has its own output, whatever its id is. */
+function checkOutputs({ world, stage, located }: Life, history: readonly ChatMessage[]): void {
+  for (const { type, state, input, output } of history.flatMap(listCalls))
+    if (type === 'tool-locate' && state === 'output-available')
+      check(output === input?.call, "a browser's output reaches only its own call", { input, output });
+  const repeats = world.toolCalls.filter(({ reusesId }) => reusesId);
+  if (repeats.some(({ task, call }) => task !== repeats[0]?.task && located.has(call)))
+    stage.reached.add('browser call with the id of an earlier turn');
 }
 
 /** Rule 2: a delegate remembers only messages that its caller still sees, and each one once. */
@@ -219,7 +257,7 @@ async function checkEffects(life: Life): Promise<void> {
 
 function listShownEffects(answer: ChatMessage): string[] {
   return listCalls(answer)
-    .filter(({ type, state }) => /book|pay/.test(type) && state === 'output-available')
+    .filter(({ type, state }) => /book|pay|rent/.test(type) && state === 'output-available')
     .filter(({ toolCallId }) => !answer.metadata?.undone?.includes(toolCallId))
     .map(({ input }) => input?.call ?? '');
 }
@@ -232,7 +270,7 @@ async function readNotedEffects(life: Life): Promise<Set<string>> {
   life.log(`The model reads ${JSON.stringify(prompt)}`);
   const calls = new Set<string>();
   for (const note of prompt.flatMap((text) => text.split('These earlier calls').slice(1)))
-    for (const [, call = ''] of note.matchAll(/- (?:book|pay)\b.*?([\da-f-]{36})/g))
+    for (const [, call = ''] of note.matchAll(/- (?:book|pay|rent)\b.*?([\da-f-]{36})/g))
       if (note.startsWith(' were undone')) calls.delete(call);
       else calls.add(call);
   return calls;

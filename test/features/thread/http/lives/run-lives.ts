@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { mapConcurrently } from '../../../../../src/util/map-concurrently';
 import { Random } from '../../../../support/random';
+import { closeAccount } from './budget';
 import { drawEnding } from './ending';
 import { checkErasure } from './erasure';
 import { BrokenRule, Life } from './life';
@@ -25,7 +26,7 @@ const LIVES_AT_ONCE = 6;
 const operations: Readonly<Record<string, Operation>> = OPERATIONS;
 
 export interface Plan {
-  /** Also chooses the version of the AI SDK, and StrictMode. */
+  /** Also chooses the version of the AI SDK, StrictMode, the first model, and whether the user has a tenant. */
   readonly seed: number;
   /** Default: drawn from the seed. */
   readonly steps?: readonly string[];
@@ -70,7 +71,13 @@ async function runLife(
   kill: () => Promise<void>,
 ): Promise<Outcome> {
   const { seed, ending = drawEnding(new Random(-seed)) } = plan;
-  const life = new Life(stage, { sdk: seed % 2 === 0 ? 6 : 7, isStrict: seed % 3 === 0 }, kill);
+  const options = {
+    sdk: seed % 2 === 0 ? 6 : 7,
+    isStrict: seed % 3 === 0,
+    hasTenant: seed % 4 >= 2,
+    model: seed % 5 === 1 ? 'small' : 'large',
+  } as const;
+  const life = new Life(stage, options, kill);
   const steps: string[] = [];
   try {
     await takeSteps(life, plan, steps);
@@ -82,6 +89,7 @@ async function runLife(
   } finally {
     for (const closing of [...life.pages, ...life.visitors, ...life.networks]) closing.close();
     life.world.finishWork();
+    await closeAccount(life);
   }
 }
 

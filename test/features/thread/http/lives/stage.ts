@@ -16,6 +16,7 @@ import { startDevServer } from '../../../../support/dev-server';
 import { PostgresServer } from '../../../../support/postgres-server';
 import { TemporaryFolder } from '../../../../support/temporary-folder';
 import { Search, readDatabase, readFolder } from './search';
+import type { Situation } from './situations';
 import { User } from './user';
 import { type Report, World } from './world';
 
@@ -23,8 +24,10 @@ export interface Stage {
   readonly client: CadreClient;
   readonly ledger: EffectLedger;
   readonly search: Search;
+  /** The situations that any life has reached. */
+  readonly reached: Set<Situation>;
   /** Returns a new user, and the world that gets the reports about their messages. */
-  addUser(): [World, User];
+  addUser(hasTenant?: boolean): [World, User];
   /** Kills the worker with SIGKILL, and starts the next one without waiting for it. */
   killWorker(): Promise<void>;
   /** Resolves when the current worker is ready. */
@@ -42,7 +45,7 @@ export async function startStage(usesPostgres: boolean): Promise<Stage> {
   const worlds: World[] = [];
   const reports = createServer((request, response) => {
     void (json(request) as Promise<Report>).then(
-      (report) => worlds[Number.parseInt(report.name, 10)]?.receive(report, () => response.end('done')),
+      (report) => worlds[Number.parseInt(report.name, 10)]?.receive(report, (text) => response.end(text)),
       () => response.destroy(),
     );
   });
@@ -69,10 +72,11 @@ export async function startStage(usesPostgres: boolean): Promise<Stage> {
   return {
     client,
     ledger,
+    reached: new Set(),
     search: new Search(client.temporal, () => (postgres ? readDatabase(store) : readFolder(store, file))),
-    addUser() {
+    addUser(hasTenant = false) {
       const world = new World();
-      return [world, new User(client, worlds.push(world) - 1)];
+      return [world, new User(client, worlds.push(world) - 1, hasTenant)];
     },
     async killWorker() {
       await ready;

@@ -1,5 +1,6 @@
 /** A user of the team. Each has an id and private words that no other user has, so a search can find their data. */
 import type { CadreClient } from '../../../../../src/assembly/cadre-client';
+import { omitUndefined } from '../../../../../src/core/omit-undefined';
 import type { Thread, ThreadOptions } from '../../../../../src/features/thread/client/thread';
 
 const HEADS = {
@@ -10,9 +11,19 @@ const HEADS = {
   ),
 };
 
+/** A picture as a page attaches it. */
+export const PHOTO = {
+  type: 'file',
+  mediaType: 'image/png',
+  filename: 'photo.png',
+  url: `data:image/png;base64,${HEADS.png.toString('base64')}`,
+} as const;
+
 export class User {
   readonly id: string;
   readonly words: string;
+  /** Has a daily budget, which no other user shares. */
+  readonly tenant: string | undefined;
   readonly settings: ThreadOptions & { readonly agent: string };
   /** Names the user's memory. */
   readonly memory: { readonly field: string; readonly id: string };
@@ -21,15 +32,22 @@ export class User {
   constructor(
     private readonly client: CadreClient,
     readonly number: number,
+    hasTenant: boolean,
   ) {
     this.id = `user-${number}-id`;
     this.words = `private-${number}-words`;
-    this.settings = { agent: 'desk', owner: this.id, context: { user: { id: this.id } } };
+    this.tenant = hasTenant ? `tenant-${number}` : undefined;
+    this.settings = {
+      agent: 'desk',
+      owner: this.id,
+      context: { user: { id: this.id } },
+      ...omitUndefined({ tenant: this.tenant }),
+    };
     this.memory = { field: 'user.id', id: this.id };
   }
 
-  openChat(chatId: string): Thread {
-    return this.client.thread(`${this.id}/${chatId}`, this.settings);
+  openChat(chatId: string, agent = this.settings.agent): Thread {
+    return this.client.thread(`${this.id}/${chatId}`, { ...this.settings, agent });
   }
 
   /** Returns the name of a new message. */

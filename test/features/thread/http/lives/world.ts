@@ -1,13 +1,31 @@
 /** The outside world of one life. It records the reports of the model and the tools, and makes slow work wait. */
+import { assertNever } from '../../../../../src/core/json';
+
+interface ToolCall {
+  readonly name: string;
+  readonly task: string;
+  readonly tool: string;
+  readonly call: string;
+  readonly reusesId: boolean;
+}
+
+interface PicturePrompt {
+  readonly texts: readonly string[];
+  readonly pictures: number;
+  /** True if the other model has refused a picture before. */
+  readonly followsRefusal: boolean;
+}
 
 /** `name` is the name of the user's message, and starts with the number of its life. */
-export type Report = { readonly name: string } & (
-  | { readonly type: 'prompt'; readonly texts: readonly string[] }
+export type Report = { readonly name: string } /** `pictures` is absent if the model cannot read any. */ & (
+  | { readonly type: 'prompt'; readonly texts: readonly string[]; readonly pictures?: number }
+  | { readonly type: 'refusal'; readonly task: string; readonly hasOwnPicture: boolean }
+  | ({ readonly type: 'call' } & ToolCall)
   | { readonly type: 'notice' }
   | { readonly type: 'recall'; readonly earlier: readonly string[] }
   | { readonly type: 'effect'; readonly call: string; readonly key: string; readonly task: string }
-  | { readonly type: 'undo'; readonly call: string }
-  | { readonly type: 'wait'; readonly task: string }
+  | { readonly type: 'undo'; readonly call: string; readonly needsOperator?: true }
+  | { readonly type: 'wait'; readonly task: string; readonly isModel?: true }
 );
 
 export class World {
@@ -26,22 +44,63 @@ export class World {
   readonly undone = new Set<string>();
   /** The turns and jobs that wait, each with the function that lets it continue. */
   readonly waiting = new Map<string, () => void>();
+  /** The turns whose model has waited in a call. */
+  readonly slowAnswers = new Set<string>();
+  readonly toolCalls: ToolCall[] = [];
+  /** All prompts of the model that reads pictures. */
+  readonly picturePrompts: PicturePrompt[] = [];
+  /** The turns whose model has refused the picture of their own message. */
+  readonly unreadable = new Set<string>();
+  /** The calls whose compensation has failed. */
+  readonly failedUndos = new Set<string>();
+  /** True if an operator has arranged that rentals can be cancelled. */
+  cancelsRentals = false;
+  isRateLimited = false;
+  private hasRefusedPicture = false;
 
-  receive(report: Report, reply: () => void): void {
-    if (report.type === 'wait') return void this.waiting.set(report.task, reply);
-    if (report.type === 'prompt') {
-      this.prompts.set(report.name, report.texts);
-      this.modelCalls.push(report.name);
+  receive(report: Report, reply: (text: 'done' | 'refused') => void): void {
+    switch (report.type) {
+      case 'wait':
+        if (report.isModel) this.slowAnswers.add(report.task);
+        return void this.waiting.set(report.task, () => reply('done'));
+      case 'prompt': {
+        if (this.isRateLimited) return reply('refused');
+        const { name, texts, pictures } = report;
+        this.prompts.set(name, texts);
+        this.modelCalls.push(name);
+        if (pictures !== undefined)
+          this.picturePrompts.push({ texts, pictures, followsRefusal: this.hasRefusedPicture });
+        break;
+      }
+      case 'refusal':
+        this.hasRefusedPicture = true;
+        if (report.hasOwnPicture) this.unreadable.add(report.task);
+        break;
+      case 'call':
+        this.toolCalls.push(report);
+        break;
+      case 'recall':
+        this.recalls.set(report.name, report.earlier);
+        break;
+      case 'notice':
+        this.modelCalls.push('notice');
+        break;
+      case 'effect':
+        this.effects.set(report.key, report.call);
+        this.names.set(report.call, report.name);
+        this.messages.set(report.task, report.name);
+        break;
+      case 'undo':
+        if (report.needsOperator && !this.cancelsRentals) {
+          this.failedUndos.add(report.call);
+          return reply('refused');
+        }
+        this.undone.add(report.call);
+        break;
+      default:
+        assertNever(report);
     }
-    if (report.type === 'recall') this.recalls.set(report.name, report.earlier);
-    if (report.type === 'notice') this.modelCalls.push('notice');
-    if (report.type === 'effect') {
-      this.effects.set(report.key, report.call);
-      this.names.set(report.call, report.name);
-      this.messages.set(report.task, report.name);
-    }
-    if (report.type === 'undo') this.undone.add(report.call);
-    reply();
+    reply('done');
   }
 
   finishWork(): void {
