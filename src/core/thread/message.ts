@@ -76,9 +76,16 @@ export function joinTexts(parts: readonly MessagePart[]): string {
   return parts.flatMap((part) => (part.type === 'text' ? [part.text] : [])).join('\n\n');
 }
 
-/** Marks the tool calls with these ids as undone. */
+/** Returns the id of `call`, with its position if other `parts` have the same id. */
+export function identifyCall(call: ToolPart, parts: readonly MessagePart[]): string {
+  const { toolCallId } = call;
+  const namesakes = parts.filter((part) => part.type === 'tool' && part.toolCallId === toolCallId);
+  return namesakes.length > 1 ? `${toolCallId}#${namesakes.indexOf(call)}` : toolCallId;
+}
+
+/** Marks tool calls as undone. `ids` come from {@link identifyCall}. Records up to 0.4.0 have no positions. */
 export function markUndone(parts: readonly MessagePart[], ids: readonly string[]): MessagePart[] {
-  return parts.map((part) =>
-    part.type === 'tool' && ids.includes(part.toolCallId) ? { ...part, undone: true } : part,
-  );
+  const isUndone = (call: ToolPart): boolean =>
+    ids.includes(call.toolCallId) || ids.includes(identifyCall(call, parts));
+  return parts.map((part) => (part.type === 'tool' && isUndone(part) ? { ...part, undone: true } : part));
 }

@@ -9,11 +9,12 @@ import { isRecord } from '../../../core/json';
 import { truncate } from '../../../core/one-line';
 import type { Step } from '../../../core/task/plan';
 import { type TaskState, actorOf, planStep, stepState } from '../../../core/task/state';
-import { type MessagePart, type ToolPart, UNFINISHED_TOOL } from '../../../core/thread/message';
+import { type MessagePart, type ToolPart, UNFINISHED_TOOL, identifyCall } from '../../../core/thread/message';
 import type { TurnEffects } from '../../../core/thread/records';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { load } from '../../../storage/stored-values';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
+import { matchCalls } from './step-calls';
 
 const VALUE_MAXIMUM_LENGTH = 500;
 
@@ -78,16 +79,19 @@ export async function describeEffects(
     (isUndone ? found.undone : remaining([effect])).push(
       ...(calls.length === 0 ? [name] : calls.map(describeCall)),
     );
-    if (isUndone) found.undoneCalls.push(...calls.map(({ toolCallId }) => toolCallId));
+    if (isUndone) found.undoneCalls.push(...calls.map((call) => identifyCall(call, tools)));
   }
   for (const name of interrupted) {
     const calls = tools.filter(({ tool, error }) => tool === name && error === UNFINISHED_TOOL);
     for (const call of calls.length === 0 ? [name] : calls.map(describeCall))
       found.standing.push(describeStopped(call));
   }
+  const called = (task.plan?.steps ?? []).filter(({ id }) => findDelegate(task, id)?.id === id);
+  const matches = await matchCalls(called, tools, artifacts);
   for (const [step, effects] of byCall) {
-    const { toolCallId } = step.call ?? {};
-    const text = await describeStep(task, step, tools, artifacts);
+    const call = matches.get(step.id);
+    const toolCallId = call ? identifyCall(call, tools) : step.call?.toolCallId;
+    const text = await describeStep(task, step, call, artifacts);
     const undone = effects.filter(({ fate }) => fate === 'undone').length;
     if (undone < effects.length) remaining(effects).push(undone === 0 ? text : `${text}, partly undone`);
     else found.undone.push(text);
@@ -108,7 +112,7 @@ export function describeParts(parts: readonly MessagePart[]): TurnEffects {
       ...tools.filter((part) => !part.undone).map(describeCall),
       ...stopped.map((part) => describeStopped(describeCall(part))),
     ],
-    undoneCalls: undone.map(({ toolCallId }) => toolCallId),
+    undoneCalls: undone.map((call) => identifyCall(call, calls)),
   };
 }
 
@@ -121,7 +125,7 @@ function findDelegate(task: TaskState, id: string): Step | undefined {
 async function describeStep(
   task: TaskState,
   step: Step,
-  tools: readonly ToolPart[],
+  call: ToolPart | undefined,
   artifacts: ArtifactStore,
 ): Promise<string> {
   const now = stepState(task, step.id);
@@ -131,10 +135,8 @@ async function describeStep(
   // The step of a tool with `compensate` wraps the tool's input and output.
   if (!isRecord(input) || !agent.includes('--') || typeof input['toolCallId'] !== 'string')
     return describeCall({ tool: agent, input, output });
-  const shown = tools.filter(({ toolCallId }) => toolCallId === input['toolCallId']);
-  const tool = shown.length === 1 ? (shown[0]?.tool ?? agent) : agent;
   return describeCall({
-    tool,
+    tool: call?.tool ?? agent,
     input: input['input'],
     output: isRecord(output) ? output['output'] : undefined,
   });

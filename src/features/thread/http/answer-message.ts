@@ -7,6 +7,7 @@ import { type EndedAnswer, toEndedAnswer } from '../../../core/thread/ended-answ
 import { toUiParts } from '../../../core/thread/finish-answer';
 import { type ThreadMessage, UNFINISHED_TOOL } from '../../../core/thread/message';
 import type { ChatMessage, ChatMetadata } from './chat-message';
+import { listUndoneIds, withDistinctIds } from './message-writer';
 
 /** The options of `chatHandler` that decide what a page learns about an answer. */
 export interface AnswerOptions {
@@ -38,20 +39,27 @@ export class AnswerMessages {
 
   toMessage(answer: ThreadMessage): ChatMessage {
     if (answer.imported) return toImportedMessage(answer);
-    const parts = listParts(answer).map((part) => {
+    const shown = withDistinctIds(listParts(answer));
+    const parts = shown.map((part) => {
       if (!isCall(part)) return part;
       const { errorText: _internal, ...call } = part;
       const errorText = part.state === 'output-error' ? this.showError(part) : undefined;
       return { ...call, providerExecuted: true, ...omitUndefined({ errorText }) };
     });
-    return { id: answer.id, role: 'assistant', parts, metadata: this.makeMetadata(answer) } as ChatMessage;
+    return {
+      id: answer.id,
+      role: 'assistant',
+      parts,
+      metadata: this.makeMetadata(answer, shown),
+    } as ChatMessage;
   }
 
-  makeMetadata(answer: ThreadMessage): ChatMetadata {
+  /** `shown`: the parts that the page has. */
+  makeMetadata(answer: ThreadMessage, shown: readonly UiPart[]): ChatMetadata {
     const { parts, notice, stopReason, finishReason } = answer;
     const ended = toEndedAnswer(answer);
     const { status } = ended;
-    const undone = parts.flatMap((part) => (part.type === 'tool' && part.undone ? [part.toolCallId] : []));
+    const undone = listUndoneIds(parts, shown);
     const given = this.guard(() => {
       const made = this.options.messageMetadata?.(ended);
       if (made instanceof Promise)

@@ -97,7 +97,7 @@ async function* streamParts(
   // The start of a resumed stream empties the answer, so a page that shows one gets it together with the parts.
   if (start !== 'resume' || page?.pieces?.[0] !== turn.id) yield opening.splice(0);
   const transient = new TransientParts(view, page, turn.id, start === 'resume');
-  const undo = new UndoProgress(answer.thread, turn.id);
+  const undo = new UndoProgress(answer.thread, turn.id, writer);
   /** The last question of each step. */
   const questions = new Map<string, AskedEvent>();
   let isLive = start === 'new';
@@ -153,7 +153,7 @@ async function* streamParts(
   if (!showsRecorded && !writer.update(view.parts)) return yield OUTDATED;
   return yield [
     ...writer.take(),
-    ...(recorded ? endRecorded(recorded, answers) : ending({ status: 'cancelled' })),
+    ...(recorded ? endRecorded(recorded, answers, writer) : ending({ status: 'cancelled' })),
   ];
 }
 
@@ -161,11 +161,11 @@ async function* streamParts(
 export function recordedAnswer(message: ThreadMessage, answers: AnswerMessages): ChatChunk[] {
   const writer = new MessageWriter({ approves: false, showError: answers.showError });
   writer.update(listParts(message));
-  return [beginning(message.turn), ...writer.take(), ...endRecorded(message, answers)];
+  return [beginning(message.turn), ...writer.take(), ...endRecorded(message, answers, writer)];
 }
 
-function endRecorded(message: ThreadMessage, answers: AnswerMessages): ChatChunk[] {
-  return ending(answers.makeMetadata(message), answers.showFailure(message));
+function endRecorded(message: ThreadMessage, answers: AnswerMessages, writer: MessageWriter): ChatChunk[] {
+  return ending(answers.makeMetadata(message, writer.calls), answers.showFailure(message));
 }
 
 function ending(messageMetadata: ChatMetadata, errorText?: string): ChatChunk[] {

@@ -6,8 +6,8 @@
  *    its step with no open call that may wait. Such a call is held back until one of the two has ended or asks.
  * 3. `onToolCall` runs each call without `providerExecuted`, and the page sends a message again if all those have ended.
  *    So only an open call of a browser tool lacks it.
- * 4. A chunk changes the last call with its id, and `addToolOutput` changes all. Providers may reuse ids, so a call gets
- *    another id if either would change the wrong call.
+ * 4. A chunk changes the last call with its id, `addToolOutput` changes all, and `metadata.undone` lists ids. Providers may
+ *    reuse ids, so each call of a message gets a distinct one.
  */
 import { canonicalJson, valueAt } from '../../../core/json';
 import { omitUndefined } from '../../../core/omit-undefined';
@@ -18,8 +18,10 @@ import {
   hasEnded,
   isCall,
   isText,
+  makeCall,
   toolNameOf,
 } from '../../../core/streams/ui-part';
+import type { MessagePart } from '../../../core/thread/message';
 import type { ChatChunk } from './chat-message';
 
 /** A part as the page has it. */
@@ -56,6 +58,33 @@ const REUSE_SUFFIX = /#reused-\d+$/;
 export function toOriginalId(pageId: string): string {
   const id = pageId.replace(REUSE_SUFFIX, '');
   return id.endsWith(COPY_SUFFIX) ? id.slice(0, -COPY_SUFFIX.length) : id;
+}
+
+/** Returns true if a call has this id because its provider has reused the original one. */
+export function isRenamed(pageId: string): boolean {
+  return REUSE_SUFFIX.test(pageId);
+}
+
+/** Gives each call of a stored answer a distinct id. */
+export function withDistinctIds(parts: readonly UiPart[]): UiPart[] {
+  const taken = new Set<string>();
+  return parts.map((part, index) => {
+    if (!isCall(part)) return part;
+    if (taken.has(part.toolCallId)) return { ...part, toolCallId: `${part.toolCallId}#reused-${index}` };
+    taken.add(part.toolCallId);
+    return part;
+  });
+}
+
+/** Returns the ids that the undone calls of a stored answer have among the parts of a page. */
+export function listUndoneIds(stored: readonly MessagePart[], shown: readonly UiPart[]): string[] {
+  const calls = stored.filter((part) => part.type === 'tool');
+  const keys = [...nameParts(calls.map((call) => makeCall(call))).keys()];
+  const onPage = nameParts(shown);
+  return calls.flatMap((call, index) => {
+    const part = onPage.get(keys[index] ?? '') as UiCall | undefined;
+    return call.undone ? [(part ?? call).toolCallId] : [];
+  });
 }
 
 export function mayRunInBrowser(part: UiPart): boolean {
@@ -101,6 +130,13 @@ export class MessageWriter {
           id,
         });
     }
+  }
+
+  /** The calls that the page has, with their ids on the page. */
+  get calls(): UiCall[] {
+    return [...this.shown.values()].flatMap(({ part, id }) =>
+      isCall(part) ? [{ ...part, toolCallId: id ?? part.toolCallId }] : [],
+    );
   }
 
   /** Returns the chunks since the last call. */
@@ -291,12 +327,10 @@ export class MessageWriter {
   }
 
   private addCall(key: string, call: UiCall): Shown {
-    const isTaken = ({ part, step }: Shown): boolean =>
-      mayRunInBrowser(call) || step === this.step || !hasEnded(part as UiCall);
     let id = call.toolCallId;
     if (mayRunInBrowser(call) && this.earlier?.ids.has(toOriginalId(id)))
       id += `#reused-${this.earlier.turnNumber}${this.shown.size}`;
-    else if (this.listCalls(id).some(isTaken)) id += `#reused-${this.shown.size}`;
+    else if (this.listCalls(id).length > 0) id += `#reused-${this.shown.size}`;
     const shown = { part: call, step: this.step, state: 'input-streaming', id };
     this.shown.set(key, shown);
     return shown;

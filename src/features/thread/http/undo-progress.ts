@@ -2,6 +2,7 @@ import type { ChatEvent } from '../../../core/streams/entry';
 import { ANSWER_STEP } from '../../../core/thread/turn';
 import type { Thread } from '../client/thread';
 import type { ChatChunk } from './chat-message';
+import { type MessageWriter, isRenamed, toOriginalId } from './message-writer';
 
 /** Reports the calls that a turn has undone while it is unfinished. */
 export class UndoProgress {
@@ -14,6 +15,7 @@ export class UndoProgress {
   constructor(
     private readonly thread: Pick<Thread, 'readUndoneCalls'>,
     private readonly turn: string,
+    private readonly page: Pick<MessageWriter, 'calls'>,
   ) {}
 
   /** True if the parts show an undone step that the last read may have missed. */
@@ -30,7 +32,13 @@ export class UndoProgress {
   /** Returns new metadata if further calls were undone. */
   async read(): Promise<ChatChunk[]> {
     this.checkedSteps = this.undoneSteps;
-    const undone = await this.thread.readUndoneCalls(this.turn);
+    const ids = await this.thread.readUndoneCalls(this.turn);
+    const renamed = this.page.calls
+      .map(({ toolCallId }) => toolCallId)
+      .filter(isRenamed)
+      .map(toOriginalId);
+    // Only the stored answer can tell calls with a reused id apart.
+    const undone = ids.filter((id) => !renamed.includes(id));
     if (undone.length <= this.reportedCalls) return [];
     this.reportedCalls = undone.length;
     return [{ type: 'message-metadata', messageMetadata: { status: 'running', undone } }];

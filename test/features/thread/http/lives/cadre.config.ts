@@ -54,9 +54,7 @@ const script: Script = async ({ model, system, messages, maxOutputTokens }) => {
     kind: 'answer',
     text: `I will ${action}.`,
     // The default ids start again in each worker process.
-    toolCalls: [
-      { id: isSmall ? `call_${results.length}` : randomUUID(), name: action, input: { name, call, words } },
-    ],
+    toolCalls: [{ id: isSmall ? 'call_0' : randomUUID(), name: action, input: { name, call, words } }],
   };
 };
 

@@ -1,0 +1,45 @@
+/** Finds the calls of an answer that have run as steps. A provider may give several calls the same id. */
+import { canonicalJson, valueAt } from '../../../core/json';
+import { kebabCase } from '../../../core/kebab-case';
+import type { Step } from '../../../core/task/plan';
+import type { ToolPart } from '../../../core/thread/message';
+import type { ArtifactStore } from '../../../storage/artifact-store';
+import { load } from '../../../storage/stored-values';
+
+/** Returns the call of each step by the step's id. `steps` are in the order of their calls. */
+export async function matchCalls(
+  steps: readonly Step[],
+  calls: readonly ToolPart[],
+  artifacts: ArtifactStore,
+): Promise<Map<string, ToolPart>> {
+  const matches = new Map<string, ToolPart>();
+  const unmatched = new Set(calls);
+  for (const step of steps) {
+    const candidates = [...unmatched].filter(({ toolCallId }) => toolCallId === step.call?.toolCallId);
+    const call = candidates.length > 1 ? await chooseCall(step, candidates, artifacts) : candidates[0];
+    if (call === undefined) continue;
+    matches.set(step.id, call);
+    unmatched.delete(call);
+  }
+  return matches;
+}
+
+/** A step may have a shortened name, and an input that a schema has changed. So neither has to match. */
+async function chooseCall(
+  step: Step,
+  candidates: readonly ToolPart[],
+  artifacts: ArtifactStore,
+): Promise<ToolPart | undefined> {
+  const { agent = '' } = step;
+  const given = step.storedInput ? await load(artifacts, step.storedInput) : step.input;
+  // The step of a tool with `compensate` wraps the tool's input.
+  const input = canonicalJson((agent.includes('--') ? valueAt(given, ['input']) : given) ?? null);
+  const named = prefer(candidates, ({ tool }) => agent === tool || agent.endsWith(`--${kebabCase(tool)}`));
+  const equal = prefer(named, (call) => canonicalJson(call.input ?? null) === input);
+  // A refused call has no step.
+  return prefer(equal, ({ error }) => error === undefined)[0];
+}
+
+function prefer(calls: readonly ToolPart[], fits: (call: ToolPart) => boolean): readonly ToolPart[] {
+  return calls.some(fits) ? calls.filter(fits) : calls;
+}
