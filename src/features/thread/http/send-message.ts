@@ -108,7 +108,7 @@ export async function* streamAccepted(
   yield* streamAnswer({ ...reader, turn, start: 'new', waitForAcceptance }, signal);
 }
 
-/** Waits while the first turn is one that the page has stopped or refused, unless it has a new question. */
+/** Waits while the first turn is one that the page has stopped or refused, unless it has a new question or is held up. */
 async function waitForEnding(
   { thread }: Reader,
   ending: readonly string[],
@@ -120,6 +120,9 @@ async function waitForEnding(
     if (first === undefined || !ending.includes(first.id)) return;
     const open = await listOpenQuestions(first);
     if (open.some(({ hash }) => refused.every((asked) => asked.hash !== hash))) return;
+    // The page then follows that turn, whose answer says what it waits for.
+    const isLate = wait === POLL_INTERVALS[1];
+    if (isLate && (await thread.handleOf(first.id).readWait()) !== null) return;
     await delay(wait, undefined, { signal });
   }
 }

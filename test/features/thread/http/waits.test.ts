@@ -84,6 +84,7 @@ async function makeApp(cadre: string, script: Script) {
     const chat = new BrowserChat(handler, { id, transport });
     return Object.assign(chat, {
       cut: () => connection.abort(),
+      follow: () => transport.follow(chat),
       cancel: () => transport.cancel(id),
       waitsFor: (reason: string | null) => until(() => chat.lastMessage?.metadata?.waitsFor === reason),
       async endsAfterWait(status: string): Promise<void> {
@@ -181,4 +182,23 @@ test.concurrent('messages with and without a file show that no worker runs, also
     expect(page.shown).toEqual(['Done.']);
   }
   expect(withFile.messages).toHaveLength(2);
+});
+
+test.concurrent('a page that sends a message after Stop shows that no worker runs', async () => {
+  const app = await makeApp('stopped', () => 'First half, second half.');
+  const stopWorker = await app.startWorker();
+  const page = app.open();
+  cleanups.push(page.follow());
+  const paused = app.gate.pauseAfter('First');
+  void page.sendMessage({ text: 'Hello' });
+  await paused;
+  await stopWorker();
+  await page.stop();
+  await page.cancel();
+  void page.sendMessage({ text: 'Hello?' });
+  await until(() => page.messages.some(({ metadata }) => metadata?.waitsFor === 'worker'));
+  app.model.becomes(() => 'Done.');
+  await app.startWorker();
+  await until(() => page.lastMessage?.metadata?.status === 'completed');
+  expect(page.shown).toEqual(['Done.']);
 });
