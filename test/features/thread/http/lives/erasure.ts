@@ -47,7 +47,11 @@ export async function checkErasure(life: Life, ending: string, neighbour: Neighb
 }
 
 async function deleteChats({ stage: { client, ledger, reached }, user, world }: Life): Promise<void> {
-  for (const { id } of await client.threads({ owner: user.id })) await client.delete(id, { ledger });
+  const chats = await client.threads({ owner: user.id });
+  // Unlike an erasure, a deletion refuses a chat with a fork.
+  const deletable = chats.filter(({ id }) => !id.endsWith('/forked'));
+  for (const { id } of deletable) await client.delete(id, { ledger });
+  if (deletable.length < chats.length) return;
   if (user.tenant !== undefined && world.listEffects().length > 0)
     reached.add("tenant's memory without a chat");
 }

@@ -49,7 +49,7 @@ export class World {
   readonly toolCalls: ToolCall[] = [];
   /** All prompts of the model that reads pictures. */
   readonly picturePrompts: PicturePrompt[] = [];
-  /** The turns whose model has refused the picture of their own message. */
+  /** The turns whose model has refused a picture in the new message. */
   readonly unreadable = new Set<string>();
   /** The calls whose compensation has failed. */
   readonly failedUndos = new Set<string>();
