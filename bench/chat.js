@@ -9,7 +9,7 @@ const { importTurns, openChat, openSidebar, sendTurn } = require('./chat/request
 const { countRoundTrips } = require('./chat/round-trips');
 const { System } = require('./chat/system');
 const { tablesOf } = require('./chat/tables');
-const { printTable } = require('./measure');
+const { chooseByName, printTable } = require('./measure');
 const { install } = require('./peers/install');
 const { versionOf } = require('./peers/programs');
 const { mapConcurrently } = require('./peers/work');
@@ -33,11 +33,7 @@ function chooseSystems(names) {
     { name: 'dbos', title: 'DBOS, 20 ms', program: 'dbos', interval: 20 },
     { name: 'dbos-same', title: `DBOS, ${interval} ms`, program: 'dbos', interval },
   ];
-  const known = all.map(({ name }) => name);
-  const unknown = names?.find((name) => !known.includes(name));
-  if (unknown !== undefined)
-    throw new Error(`--systems: expected some of ${known.join(', ')}, but got "${unknown}".`);
-  return all.filter(({ name }) => (names ?? known).includes(name));
+  return chooseByName(all, names);
 }
 
 async function run({ quick, systems: names }) {

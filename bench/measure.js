@@ -48,4 +48,13 @@ function printTable(rows) {
   }
 }
 
-module.exports = { markdownTable, printTable, rotated, summary, takeTables, time };
+/** Returns the systems with the `names` from `--systems`, or all. */
+function chooseByName(all, names) {
+  const known = all.map(({ name }) => name);
+  const unknown = names?.find((name) => !known.includes(name));
+  if (unknown !== undefined)
+    throw new Error(`--systems: expected some of ${known.join(', ')}, but got "${unknown}".`);
+  return all.filter(({ name }) => (names ?? known).includes(name));
+}
+
+module.exports = { chooseByName, markdownTable, printTable, rotated, summary, takeTables, time };

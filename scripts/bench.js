@@ -3,7 +3,7 @@
  * `--json` also prints JSON. Full runs write `NAME.json` and `NAME.md` to bench/results, with a description
  * of the machine. Quick runs write to bench/results/latest, unless `--save` is set.
  * `streams --stores redis,postgres` measures only these stores, and also writes to bench/results/latest.
- * `chat --systems cadre,dbos` does the same for these systems.
+ * `chat --systems cadre,dbos` does the same for these systems, and so does `delegates`.
  * `dev-loop --against FOLDER` also measures the built Cadre in that folder.
  */
 const os = require('node:os');
@@ -12,6 +12,7 @@ const { prepare } = require('./prepare');
 
 /** The benchmarks, with their approximate duration in full and with `--quick`. */
 const BENCHMARKS = {
+  delegates: ['eight minutes', 'three minutes'],
   chat: ['five minutes', 'two minutes'],
   'real-work': ['15 minutes', '90 seconds'],
   'batch-growth': ['ten minutes', 'one minute'],
@@ -53,7 +54,8 @@ async function main() {
   if (stores && names.join() !== 'streams')
     throw new Error('--stores applies only to the benchmark "streams".');
   const systems = options.systems?.split(',');
-  if (systems && names.join() !== 'chat') throw new Error('--systems applies only to the benchmark "chat".');
+  if (systems && !['chat', 'delegates'].includes(names.join()))
+    throw new Error('--systems applies only to the benchmark "chat" or "delegates".');
   const { against } = options;
   if (against && names.join() !== 'dev-loop')
     throw new Error('--against applies only to the benchmark "dev-loop".');

@@ -1,14 +1,5 @@
 /** Turns the results of the chat benchmark into tables, with one column per system. */
-const { summary } = require('../measure');
-
-const median = (values) => summary(values).p50;
-const sum = (values) => values.reduce((total, value) => total + value, 0);
-
-/** Formats a figure. Zero and a missing figure appear as a dash, because the system has no such part. */
-function formatFigure(value) {
-  if (!value) return '-';
-  return value < 9.95 ? value.toFixed(1) : Math.round(value).toLocaleString('en-US');
-}
+const { makeTable, median, sum } = require('../figures');
 
 // These functions return a figure of a system. `load` is `one` or `many`: its samples, each with its turns as `result`.
 const time = (load, field) => (system) =>
@@ -52,13 +43,6 @@ const SIZE_ROWS = [
   ['tables and indexes of live output, KB', counted('many', 'live.diskBytes', 1000)],
   ["Temporal's history, KB", ({ historyBytes, many }) => historyBytes / many[0].result.length / 1000],
 ];
-
-function makeTable(title, rows, systems) {
-  return [
-    [title, ...systems.map((system) => system.title)],
-    ...rows.map(([name, figure]) => [name, ...systems.map((system) => formatFigure(figure(system)))]),
-  ];
-}
 
 /** Returns the table of Cadre's figures divided by those of each peer. */
 function makeRatios(cadre, peers, chats) {

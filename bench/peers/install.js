@@ -12,6 +12,7 @@ const { join } = require('node:path');
 const PEERS = {
   restate: 'about 10 s, 120 MB',
   dbos: 'about 5 s',
+  delegates: 'about 30 s, 300 MB',
   chat: 'about 30 s, 300 MB',
 };
 

@@ -1,0 +1,13 @@
+/** Main function of an app. It calls `runTask(id)` for each request of the benchmark, and sends the outcome back. */
+function serveTasks(runTask) {
+  process.on('message', (id) => {
+    runTask(id).then(
+      (answer) => process.send({ id, answer }),
+      (error) => process.send({ id, error: `${error.message} ${error.cause?.message ?? ''}` }),
+    );
+  });
+  process.once('disconnect', () => process.exit(0));
+  process.send('ready');
+}
+
+module.exports = { serveTasks };

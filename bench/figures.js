@@ -1,0 +1,21 @@
+/** Builds tables with one column per system. */
+const { summary } = require('./measure');
+
+const median = (values) => summary(values).p50;
+const sum = (values) => values.reduce((total, value) => total + value, 0);
+
+/** Formats a figure. Zero and a missing figure appear as a dash, because the system has no such part. */
+function formatFigure(value) {
+  if (!value) return '-';
+  return value < 9.95 ? value.toFixed(1) : Math.round(value).toLocaleString('en-US');
+}
+
+/** Each of the `rows` is a name, and a function that returns the figure of a system. */
+function makeTable(title, rows, systems) {
+  return [
+    [title, ...systems.map((system) => system.title)],
+    ...rows.map(([name, figure]) => [name, ...systems.map((system) => formatFigure(figure(system)))]),
+  ];
+}
+
+module.exports = { makeTable, median, sum };

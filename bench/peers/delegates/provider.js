@@ -1,0 +1,3 @@
+import { createOpenAICompatible } from '@ai-sdk/openai-compatible';
+
+export const provider = createOpenAICompatible({ name: 'local', baseURL: process.env.MODEL_URL });
