@@ -13,6 +13,16 @@
 /** @type {Guard[]} */
 const MONEY = [
   {
+    title: 'calls before the first heartbeat count',
+    file: 'src/activities/attempt/attempt.ts',
+    text: ' || mayBeUnreported;',
+    replacement: ';',
+    test: {
+      file: 'test/activities/calls/agent-calls.test.ts',
+      title: 'reports the usage of an attempt that was killed before its first heartbeat',
+    },
+  },
+  {
     title: 'an advisor is charged',
     file: 'src/models/call/price-call.ts',
     text: 'addUsage(answers, advice)',
@@ -378,6 +388,16 @@ const ERASURE = [
 
 /** @type {Guard[]} */
 const EFFECTS = [
+  {
+    title: 'a model agent reports its records before a write',
+    file: 'src/activities/attempt/heartbeat.ts',
+    text: 'if (this.groupsCalls) this.sendRecords();',
+    replacement: '',
+    test: {
+      file: 'test/activities/calls/agent-calls.test.ts',
+      title: 'reports its records in one heartbeat before a write',
+    },
+  },
   {
     title: 'a deletion keeps the calls of a turn that waits for its user',
     file: 'src/features/deletion/client/delete-thread.ts',

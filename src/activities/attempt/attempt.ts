@@ -57,7 +57,7 @@ import { CallTimer } from './call-timer';
 import { CallGuard } from '../breaker/call-guard';
 import type { ContentProgress, Guard } from '../breaker/guard';
 import type { RecordCache } from '../../storage/record-cache';
-import { CALLS_PER_ATTEMPT } from '../../core/policy';
+import { CALLS_PER_ATTEMPT, DEFAULT_HEARTBEAT_TIMEOUT } from '../../core/policy';
 import type { JobAccess } from '../job-access';
 import { makeGetterAdder } from '../../util/make-getter-adder';
 import { LATE, within } from '../../util/waiting';
@@ -173,7 +173,8 @@ export class Attempt {
     const last = scope.lastHeartbeat ?? handedBack;
     // An agent that calls Temporal's `heartbeat` itself replaces the details.
     const recorded = readDetails(last).recorded ?? handedBack?.recorded ?? start.recorded;
-    this.heartbeat = new Heartbeat(scope, recorded ? { ...readDetails(last), recorded } : last, begun);
+    const details = recorded ? { ...readDetails(last), recorded } : last;
+    this.heartbeat = new Heartbeat(scope, details, begun, this.groupsCalls);
     this.parts = this.makePartWriter();
     this.context = this.makeContext();
     if (start.perCall?.time === undefined) return;
@@ -190,7 +191,10 @@ export class Attempt {
   async report(retried = false): Promise<CallReport> {
     const { isLocal, attempt } = this.scope;
     // A retry of a local activity does not get the heartbeat details of earlier attempts.
-    const mayHaveCalled = retried || this.heartbeat.kept.called === true || (isLocal && attempt > 1);
+    const lacksDetails = isLocal && attempt > 1;
+    // A worker may have been killed between its first call and the next regular heartbeat.
+    const mayBeUnreported = this.groupsCalls && this.attempt > 1;
+    const mayHaveCalled = retried || this.heartbeat.kept.called === true || lacksDetails || mayBeUnreported;
     if (!mayHaveCalled && this.madeCalls === undefined) return NO_CALLS;
     return this.calls.report(mayHaveCalled);
   }
@@ -271,6 +275,14 @@ export class Attempt {
   /** Leaves the records of an unfinished conversation to the next attempt on this worker. */
   keepInCache(): void {
     this.madeCalls?.keepInCache();
+  }
+
+  /** True if the model calls of this attempt need no additional heartbeats. */
+  private get groupsCalls(): boolean {
+    const isModelAgent = this.start.perCall !== undefined;
+    // Heartbeats also deliver cancellations. The user of a chat waits for those, and a long timeout makes them rare.
+    if (isTurn(this.scope.task)) return false;
+    return isModelAgent && this.scope.heartbeatTimeout === DEFAULT_HEARTBEAT_TIMEOUT;
   }
 
   private get signal(): AbortSignal {
@@ -453,6 +465,7 @@ export class Attempt {
         this.restartTime();
         this.heartbeat.callsBegin();
       },
+      onWrite: () => this.heartbeat.writeBegins(),
       onRecord: (call, usage, isNew) => {
         if (isNew) this.restartTime();
         this.hasRecorded ||= isNew;

@@ -49,11 +49,15 @@ export class Heartbeat {
   private timer: NodeJS.Timeout | undefined;
   private budgetTimer: NodeJS.Timeout | undefined;
 
-  /** Sends heartbeats until {@link stop}. `last`: details of the previous attempt. */
+  /**
+   * Sends heartbeats until {@link stop}. `last`: details of the previous attempt. `groupsCalls`: model calls are reported
+   * with the regular heartbeats, because Temporal Cloud bills each additional one.
+   */
   constructor(
     private readonly scope: Pick<AttemptScope, 'heartbeatTimeout' | 'heartbeat'>,
     last: unknown,
     begun?: number,
+    private readonly groupsCalls = false,
   ) {
     this.details = { ...readDetails(last), ...omitUndefined({ begun }) };
     this.lastCheckpoint = this.details.checkpoint;
@@ -90,13 +94,18 @@ export class Heartbeat {
   callsBegin(): void {
     if (this.details.called === true) return;
     this.details = { ...this.details, called: true };
-    this.send();
+    if (!this.groupsCalls) this.send();
+  }
+
+  /** Reports the records up to a tool that may write. If a restore loses them, a retry must not repeat that write. */
+  writeBegins(): void {
+    if (this.groupsCalls) this.sendRecords();
   }
 
   callRecorded(call: string, usage: readonly ModelUsage[]): void {
     const hasNewUsage = !isDeepStrictEqual(usage, this.details.lastCall?.usage ?? []);
     this.details = { ...this.details, lastCall: { call, usage } };
-    if (hasNewUsage) this.send();
+    if (hasNewUsage && !this.groupsCalls) this.send();
   }
 
   /** Adds the state of the records to the next heartbeat. */

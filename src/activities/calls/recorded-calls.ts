@@ -24,6 +24,7 @@ import {
   CallJournal,
   Overtaken,
   callIndex,
+  isWrite,
   reservedUsage,
 } from '../../storage/call-journal';
 import { within } from '../../util/waiting';
@@ -61,6 +62,8 @@ export interface CallOptions extends Pick<ConcurrentCallsOptions, 'onHeld' | 'si
   readonly onOvertaken?: () => unknown;
   /** Called before each call, when the records have been read. */
   readonly onOpen?: () => void;
+  /** Called before a tool that may write runs, when the journal has its entry. */
+  readonly onWrite?: () => void;
   /**
    * Called for each record with the key of the call and the usage of all calls so far. `isNew`: this attempt
    * made the call.
@@ -276,6 +279,7 @@ export class AttemptCalls implements RecordedCalls {
     const shown = omitUndefined({ at, attempt: this.options.attempt, sent });
     if (!(await this.begin({ ...entry, ...shown }, call.placed))) return undefined;
     this.options.check?.callBegun(this.journal.begun.length);
+    if (isWrite(this.journal.findEntry(entry.call, entry.try) ?? entry)) this.options.onWrite?.();
     const sending = this.send(call, entry);
     if (call.onAbort !== undefined) this.sending.add(sending);
     const result = await sending.finally(() => this.sending.delete(sending));

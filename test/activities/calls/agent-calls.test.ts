@@ -184,6 +184,46 @@ test('a call without usage sends no additional heartbeat', async () => {
   expect(await end(looks, {}, environment)).toMatchObject({ output: { value: 0 } });
 });
 
+describe('a model agent', () => {
+  const request = { perCall: { attempts: true } } as const;
+  const usual = { heartbeatTimeoutMs: 15_000 };
+
+  /** Returns the heartbeats that were sent before a write, which follows three model calls. */
+  async function listBeats(info: Parameters<typeof worker>[0]): Promise<unknown[]> {
+    // Regular heartbeats would depend on the speed of the machine.
+    jest.spyOn(globalThis, 'setInterval').mockImplementation(() => setTimeout(() => undefined));
+    const environment = worker(info);
+    const beats: unknown[] = [];
+    let beforeWrite: unknown[] = [];
+    environment.on('heartbeat', (details: unknown) => beats.push(details));
+    const books = agent('books', async (_input, context) => {
+      for (const prompt of ['one', 'two', 'three']) await ask(context, prompt);
+      const run = async () => void (beforeWrite = [...beats]);
+      await context.calls.run({ kind: 'tool', name: 'book', request: {}, run });
+    });
+    expect(await end(books, request, environment)).toHaveProperty('output');
+    return beforeWrite;
+  }
+
+  test('reports its records in one heartbeat before a write', async () => {
+    expect(await listBeats(usual)).toMatchObject([{ called: true, recorded: { calls: 4 } }]);
+  });
+
+  test.each([
+    ['with a long heartbeat timeout', { heartbeatTimeoutMs: 600_000 }],
+    ['in a chat', { ...usual, workflowExecution: { workflowId: `turn-${'a'.repeat(32)}`, runId: 'run' } }],
+  ])('sends a heartbeat per model call %s, so that a cancellation arrives', async (_name, info) => {
+    expect(await listBeats(info)).toHaveLength(4);
+  });
+
+  test('reports the usage of an attempt that was killed before its first heartbeat', async () => {
+    await end(twice, request, worker(usual));
+    const early = agent('twice', () => Promise.reject(new Error('too early')));
+    const failure = await end(early, request, worker({ ...usual, attempt: 2 }));
+    expect(failureInfo(failure).usage).toEqual([two]);
+  });
+});
+
 test('the last heartbeat of a timed-out step contains the usage', () => {
   const heard = { checkpoint: 1, lastCall: { call: '000000-ab', usage: [one] } };
   const failure = new TimeoutFailure(undefined, heard, TimeoutType.START_TO_CLOSE);
