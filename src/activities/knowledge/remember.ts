@@ -140,18 +140,28 @@ export async function takeBackSaves(
       (error: unknown): Save[] => (failures.push(unlessOutage(error)), []),
     ),
   );
-  // A later try with more saves would take these back again.
-  const groups = failures.length > 0 && !isLast ? [] : groupSaves([saves, ...ofMaps].flat());
+  const mustReportFailure = (): boolean => failures.length > 0 && !isLast;
+  const checksMaximum = isLast ? LAST_CHECKS_MAXIMUM : CHECKS_MAXIMUM;
+  // If a map's saves are unreadable, take nothing back: a later try with more saves would take these back again.
+  const groups = mustReportFailure() ? [] : groupSaves([saves, ...ofMaps].flat());
   for (let next = from; next < groups.length; next += READS_AT_ONCE) {
-    const isOver = next > from && performance.now() > deadline;
-    if (isOver && failures.length > 0 && !isLast) break;
-    if (isOver) return { isUnfinished: true, from: next };
+    const hasProgressed = next > from;
+    const isSliceOver = hasProgressed && performance.now() > deadline;
+    if (isSliceOver) {
+      // `Unfinished` carries no failures, so the next call would report the failed groups as taken back.
+      if (mustReportFailure()) break;
+      return { isUnfinished: true, from: next };
+    }
     const results = await mapConcurrently(groups.slice(next, next + READS_AT_ONCE), READS_AT_ONCE, (group) =>
       takeBackGroup(dependencies, group, { task, isLast, isSent: checks > 0 }),
     );
-    if (results.includes('waits') && checks < (isLast ? LAST_CHECKS_MAXIMUM : CHECKS_MAXIMUM))
-      return { isUnfinished: true, from: next };
-    failures.push(...results.flatMap((result) => (result === 'waits' ? STUCK : (result ?? []))));
+    const waitsForReplica = results.includes('waits');
+    // The next call checks the same groups again. After the last check, the replica counts as stuck.
+    if (waitsForReplica && checks < checksMaximum) return { isUnfinished: true, from: next };
+    for (const result of results) {
+      if (result === 'waits') failures.push(STUCK);
+      else if (result !== undefined) failures.push(result);
+    }
   }
   if (failures[0] !== undefined && !isLast) return { notTakenBack: failures[0] };
   return { takenBack: { receipts: saves.map(({ receipt }) => receipt), maps: Object.keys(rowSaves) } };

@@ -52,6 +52,7 @@ export class LocalRun {
   async execute(): Promise<LocalOutcome> {
     const { log, running } = this;
     for (const step of log.state.plan?.steps ?? []) {
+      // The last run ended during this step, for example in a crash.
       if (stepState(log.state, step.id).kind === 'scheduled') this.resume(step);
     }
     for (;;) {
@@ -63,17 +64,32 @@ export class LocalRun {
       if (first?.kind === 'end' && !this.isBroken) return first.ending;
       if (first?.kind === 'cancel') this.cancelSteps();
       else if (this.paused === undefined) this.carryOut(next);
-      const wait = this.paused === undefined && this.blockedBy === undefined ? earliestWait(next) : undefined;
-      const [caller, deadline = Infinity] =
-        (findEnding(first) === undefined && !isUndoing && this.earliestDeadline()) || [];
-      const left = (wait?.step.wait?.until ?? Infinity) - Date.now();
-      const skips = this.options.retries !== undefined && this.works.size === 0 && left < Infinity;
-      if (caller !== undefined && deadline <= Date.now()) this.actions.timeOut(caller);
-      else if (wait !== undefined && (left <= 0 || skips))
+
+      const mayAdvance = this.paused === undefined && this.blockedBy === undefined;
+      const wait = mayAdvance ? earliestWait(next) : undefined;
+      const goesForward = findEnding(first) === undefined && !isUndoing;
+      const earliest = goesForward ? this.earliestDeadline() : undefined;
+      const [caller, deadline = Infinity] = earliest ?? [];
+      const waitLeft = (wait?.step.wait?.until ?? Infinity) - Date.now();
+      const isTest = this.options.retries !== undefined;
+      const isIdle = this.works.size === 0;
+      const skipsWait = isTest && isIdle && waitLeft < Infinity;
+      const isWaitOver = waitLeft <= 0 || skipsWait;
+      const hasTimedOut = caller !== undefined && deadline <= Date.now();
+
+      if (hasTimedOut) {
+        this.actions.timeOut(caller);
+      } else if (wait !== undefined && isWaitOver) {
         log.record({ events: waitOverEvents(log.state, wait.step.id) });
-      else if (this.works.size > 0) await this.changed(Math.min(left, deadline - Date.now()));
-      else if (this.paused !== undefined) throw this.paused.reason;
-      else if (this.blockedBy ?? wait) return { kind: 'blocked', action: (this.blockedBy ?? wait) as Action };
+      } else if (!isIdle) {
+        // Running attempts finish first, even if the run is paused or blocked.
+        await this.changed(Math.min(waitLeft, deadline - Date.now()));
+      } else if (this.paused !== undefined) {
+        throw this.paused.reason;
+      } else {
+        const action = this.blockedBy ?? wait;
+        if (action !== undefined) return { kind: 'blocked', action };
+      }
     }
   }
 

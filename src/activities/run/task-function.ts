@@ -78,8 +78,15 @@ export class TaskFunction {
   end(): Settled | undefined {
     const { misuse, returned } = this;
     if (misuse !== undefined) return misuse;
-    if (returned === undefined) return this.open.size > 0 ? undefined : { error: this.foreignAwait() };
-    return 'error' in returned ? returned : (this.bursts.unhandled() ?? returned);
+    if (returned === undefined) {
+      const waitsForCall = this.open.size > 0;
+      if (waitsForCall) return undefined;
+      // No call is open, so the function waits for something that a replay cannot deliver.
+      return { error: this.foreignAwait() };
+    }
+    if ('error' in returned) return returned;
+    // A rejection that the function has neither awaited nor caught fails it, although it has returned.
+    return this.bursts.unhandled() ?? returned;
   }
 
   /** Returns the names of messages for which only losers of a race wait. */
@@ -138,13 +145,16 @@ export class TaskFunction {
       2 ** 48,
   } as RunOperations;
 
+  /** Opens a call, and returns the promise that {@link deliver} settles. */
   private pending(
     match: () => MatchedCall,
     awaited?: Pick<OpenCall, 'isAgent' | 'message' | 'schema'>,
   ): Promise<unknown> {
     const promise: Promise<unknown> = new Promise((resolve, reject) => {
+      // An earlier misuse has ended the function, so it opens no more calls.
       if (this.misuse !== undefined) return;
       try {
+        // Code that runs outside a burst was woken by something else, such as a timer or I/O.
         if (!this.bursts.isActive) throw this.foreignAwait();
         const { id } = match();
         const settle = (result: Settled): void =>
@@ -157,6 +167,7 @@ export class TaskFunction {
           hasLost: () => this.bursts.hasLost(promise),
         });
       } catch (error) {
+        // The promise stays pending, because the function could catch a rejection and continue.
         this.misuse = { error };
       }
     });

@@ -382,29 +382,33 @@ export class TaskProjection {
   ): Generator<Reading> {
     const { failure, details } = ended;
     const ballot = readBallotStep(step);
+    if (ballot !== undefined) {
+      // The voter continues in another attempt, so its ballot stays open.
+      if (isHandedBack(failure)) return;
+      const event: TaskEvent = isRefusal(failure)
+        ? ballotRefusal(this.current, ballot, agent, failure, details)
+        : { type: 'ballotSpoiled', ...ballot, agent, failure };
+      yield { event, actor: agent, cause };
+      yield* this.readQuorum(ballot.step);
+      return;
+    }
     const asked = isQuestionFailure(failure) ? readQuestionFailure(details) : undefined;
-    if (asked !== undefined && ballot === undefined) {
+    if (asked !== undefined) {
       const attempt = { agent, number: cause, asked, ...usageField(failure) };
       // The time limit of the question is in the workflow's memo. The question of a closed call never gets there.
       if (!isClosed(this.current, step)) this.asked.set(step, attempt);
       else yield { event: questionAskedEvent(step, attempt, undefined), actor: agent, cause };
     } else if (isHandedBack(failure)) {
+      // The step continues in another attempt, for example because its worker has stopped.
       const why = hasProgressed(details) ? ({ progressed: true } as const) : {};
-      if (ballot === undefined)
-        yield { event: { type: 'stepHandedBack', step, ...why }, actor: agent, cause };
-    } else if (isRefusal(failure) && ballot === undefined) {
+      yield { event: { type: 'stepHandedBack', step, ...why }, actor: agent, cause };
+    } else if (isRefusal(failure)) {
+      // The call must wait, for example for a breaker or a throttle.
       for (const event of refusalEvents(this.current, step, agent, failure, details)) {
         yield { event, actor: agent, cause };
       }
-    } else if (isRefusal(failure) && ballot !== undefined) {
-      const event = ballotRefusal(this.current, ballot, agent, failure, details);
-      yield { event, actor: agent, cause };
-      yield* this.readQuorum(ballot.step);
-    } else if (ballot === undefined) {
-      yield { event: failureEvent(this.current, step, failure, ended), actor: agent, cause };
     } else {
-      yield { event: { type: 'ballotSpoiled', ...ballot, agent, failure }, actor: agent, cause };
-      yield* this.readQuorum(ballot.step);
+      yield { event: failureEvent(this.current, step, failure, ended), actor: agent, cause };
     }
   }
 
@@ -481,15 +485,21 @@ export class TaskProjection {
     const agent = fact.activityType;
     const { policies } = this.current;
     // A user's workflow may also run local activities that are not Cadre agents.
-    if (step === undefined || !Object.hasOwn(policies, agent) || policies[agent]?.local !== true) return;
+    if (step === undefined) return;
+    const isLocalAgent = Object.hasOwn(policies, agent) && policies[agent]?.local === true;
+    if (!isLocalAgent) return;
     const number = this.count + 1;
     const envelope: Envelope = { root: '', step, kind: 'act', term: this.current.term, version: 1 };
     const event = requestedEvent(envelope, agent, undefined);
     if (event !== undefined) yield { event, actor: 'task', cause: this.causeOf(envelope) };
-    if (fact.kind === 'localActivityFailed') {
-      if (fact.failure.type === 'Cancelled') yield cancelledReading(envelope, agent, number);
-      else yield* this.readActFailed(step, agent, fact, number);
-    } else yield* this.readActed(step, agent, actOutcome(fact.result), number);
+    if (fact.kind !== 'localActivityFailed') {
+      yield* this.readActed(step, agent, actOutcome(fact.result), number);
+      return;
+    }
+    // A local activity records its cancellation as a failure.
+    const isCancelled = fact.failure.type === 'Cancelled';
+    if (isCancelled) yield cancelledReading(envelope, agent, number);
+    else yield* this.readActFailed(step, agent, fact, number);
   }
 
   private *readPass(

@@ -108,7 +108,9 @@ export class StepRun {
       const now = this.now();
       const action = this.action();
       if (now.kind === 'failed') {
-        if (!(await (action?.kind === 'reassign' && this.reassign?.(now.failure)))) return now.failure;
+        const mayReassign = action?.kind === 'reassign';
+        const isReassigned = await (mayReassign && this.reassign?.(now.failure));
+        if (!isReassigned) return now.failure;
         continue;
       }
       if (action === undefined || action.kind === 'pass') return undefined;
@@ -124,16 +126,25 @@ export class StepRun {
         // Rechecks of a caller may continue for a long time.
         if (this.task.state.calls !== undefined && this.continuesInNextRun()) return undefined;
       } else if (action.kind === 'waitForAnswer') {
+        const isAnswered = await this.uncancellable(() => this.answered(action.until));
         // The next run resumes here.
-        if (!(await this.uncancellable(() => this.answered(action.until)))) return undefined;
+        if (!isAnswered) return undefined;
       } else if (action.kind === 'waitForBreaker' && this.heldBy !== action.refusal) {
+        // Wait once per refusal. The state still shows it in the next round, which tries again.
         await this.uncancellable(() => this.hold(action.refusal));
         // The next run resumes here.
         if (this.continuesInNextRun()) return undefined;
-      } else if (
-        this.step.approval === undefined ||
-        (await this.uncancellable(() => this.obtainApproval()))
-      ) {
+      } else {
+        const needsApproval = this.step.approval !== undefined;
+        if (needsApproval) {
+          const mayStart = await this.uncancellable(() => this.obtainApproval());
+          if (!mayStart) {
+            // The next run resumes here.
+            if (this.leaves()) return undefined;
+            // The next round reads the answer from the state.
+            continue;
+          }
+        }
         const slot = this.slots?.ofBatch();
         if (slot !== undefined) {
           // The approval may expire during the wait, so check it again.
@@ -152,7 +163,7 @@ export class StepRun {
         } catch (error) {
           this.ended(error, before, historyLength);
         }
-      } else if (this.leaves()) return undefined;
+      }
     }
   }
 

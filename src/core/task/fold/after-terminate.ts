@@ -14,18 +14,15 @@ export function afterTerminate(state: TaskState): TaskState {
   const forward = mustComplete(state);
   const cut = state.plan?.steps.find(({ id, kind }) => kind === 'pivot' && isUnsettled(state, id));
   const steps = Object.entries(state.steps).map(([id, step]): [string, StepState] => {
-    if (id === cut?.id) {
-      return [id, step.kind === 'parked' ? step : { kind: 'parked', failure: CUT_OFF }];
-    }
-    if (isClosed(state, id)) return [id, step.kind === 'scheduled' ? { kind: 'cancelled' } : step];
-    // Keep the state that the last attempt left for the next one.
-    if (!IN_FLIGHT.includes(step.kind) || (forward && HELD.includes(step.kind))) return [id, step];
-    const again = forward || step.kind === 'awaitingApproval' || HELD.includes(step.kind);
-    return [id, again ? { kind: 'waiting' } : { kind: 'cancelled' }];
+    if (id !== cut?.id) return [id, resumeStep(step, isClosed(state, id), forward)];
+    // Nobody knows whether the pivot took effect, so it waits for a person.
+    if (step.kind === 'parked') return [id, step];
+    return [id, { kind: 'parked', failure: CUT_OFF }];
   });
   const compensations = state.compensations?.map((one): Compensation => {
     const { step, agent, outcome } = one;
-    return one.kind === 'running' || one.kind === 'failed' ? { step, agent, outcome, kind: 'retry' } : one;
+    const isUnfinished = one.kind === 'running' || one.kind === 'failed';
+    return isUnfinished ? { step, agent, outcome, kind: 'retry' } : one;
   });
   const { deadline: _over, approvals: _given, parkedSave: _asked, ...kept } = state;
   const next: TaskState = {
@@ -36,6 +33,18 @@ export function afterTerminate(state: TaskState): TaskState {
     ...(cut === undefined ? {} : { attempted: { ...kept.attempted, [cut.id]: true } }),
   };
   return forward ? withPhaseOfQuestions(next) : next;
+}
+
+/** Returns the state in which a step resumes. `forward`: the task must complete. */
+function resumeStep(step: StepState, isClosedCall: boolean, forward: boolean): StepState {
+  // No caller waits for the call, so it never starts again.
+  if (isClosedCall) return step.kind === 'scheduled' ? { kind: 'cancelled' } : step;
+  if (!IN_FLIGHT.includes(step.kind)) return step;
+  const isHeld = HELD.includes(step.kind);
+  // The step runs again. Keep the state that the last attempt left for the next one.
+  if (forward) return isHeld ? step : { kind: 'waiting' };
+  const isBeforeAttempt = step.kind === 'awaitingApproval' || isHeld;
+  return isBeforeAttempt ? { kind: 'waiting' } : { kind: 'cancelled' };
 }
 
 const IN_FLIGHT: readonly StepState['kind'][] = [

@@ -235,14 +235,22 @@ function record(state: ThrottleState, { worker, turn, claims }: ThrottleReport, 
   const calls = [...state.calls];
   let { duration } = state;
   for (const entry of [...state.entries, ...added]) {
-    const claim = entry.worker === worker ? byId.get(entry.id) : undefined;
-    const stays = entry.worker === worker ? claim !== undefined && !claim.ended : entry.worker in workers;
+    const isReporter = entry.worker === worker;
+    const claim = isReporter ? byId.get(entry.id) : undefined;
+    const isClaimed = claim !== undefined && !claim.ended;
+    // The entries of another worker stay until its lease expires, as after a crash.
+    const stays = isReporter ? isClaimed : entry.worker in workers;
     const { patience, calledAgo, ended, ran } = claim ?? {};
     // A permit that only the worker knows of counts again: after a freeze, a termination or a replay with other rules.
-    const holdsPermit = claim !== undefined && patience === undefined && !ended;
-    const { startAt = holdsPermit ? now : undefined, called, perSecond } = entry;
-    const hasCalled = startAt !== undefined && (calledAgo !== undefined || !stays);
-    if (hasCalled && !called && perSecond !== undefined) calls.push(now - (calledAgo ?? 0));
+    const holdsPermit = isClaimed && patience === undefined;
+    const restoredAt = holdsPermit ? now : undefined;
+    const { startAt = restoredAt, called, perSecond } = entry;
+    // A permit that ends without a reported call may have been used, so it counts towards the rate.
+    const mayBeUsed = calledAgo !== undefined || !stays;
+    const hasCalled = startAt !== undefined && mayBeUsed;
+    // Later reports repeat the call, but it counts once.
+    const isNewCall = hasCalled && !called;
+    if (isNewCall && perSecond !== undefined) calls.push(now - (calledAgo ?? 0));
     if (ended && ran !== undefined) duration += WEIGHT * (ran - duration);
     const until = patience === undefined ? entry.until : now + patience;
     if (stays)
@@ -253,10 +261,13 @@ function record(state: ThrottleState, { worker, turn, claims }: ThrottleReport, 
         ...(hasCalled ? { called: true } : {}),
       });
   }
-  const oldest = now < (state.oldest?.until ?? 0) ? state.oldest : undefined;
+  const isOldestExpected = now < (state.oldest?.until ?? 0);
+  const oldest = isOldestExpected ? state.oldest : undefined;
+  const hasSeveralTenants = (state.turns?.length ?? 0) > 1;
   // While a permit is kept for a tenant, the other steps gain nothing by asking again at once.
-  const isKept = (state.turns?.length ?? 0) > 1 && (oldest?.throttled ?? 0) > REFUSALS_BEFORE_KEEPING;
-  const next = state.entries.length === 0 && !isKept ? 0 : state.next;
+  const isKept = hasSeveralTenants && (oldest?.throttled ?? 0) > REFUSALS_BEFORE_KEEPING;
+  const wasIdle = state.entries.length === 0 && !isKept;
+  const next = wasIdle ? 0 : state.next;
   return { ...state, workers, entries, calls: calls.sort((a, b) => a - b), duration, next, oldest };
 }
 
