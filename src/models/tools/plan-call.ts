@@ -78,6 +78,11 @@ interface PlannedApproval {
   readonly isRestricted: boolean;
 }
 
+function classifyRules(rules: readonly ToolApproval[]): 'always' | 'byRule' | undefined {
+  if (rules.length === 0) return undefined;
+  return rules.includes(true) ? 'always' : 'byRule';
+}
+
 function planApproval(
   call: ToolCall,
   input: unknown,
@@ -91,20 +96,26 @@ function planApproval(
   const isRestricted = isRestrictedWrite(rights) && trust.hasRead;
   const wasUsed = usedBeforeFork.includes(name) || findReplacedCaller(tools, call) !== undefined;
   const mayRepeat = effect === 'write' && wasUsed;
-  const today = isRestricted || mayRepeat ? [true] : own;
+  const hasOwnRules = own.length > 0;
+  const mustAsk = isRestricted || mayRepeat;
+  const today = mustAsk ? [true] : own;
   if (slot?.begun?.asks !== undefined) {
+    // An earlier attempt has begun this call, so its recorded terms apply.
+    if (slot.begun.asks === 'always') return { terms: slot.begun, rules: [true], isRestricted };
     // The function's first result is recorded. Without a record, a person decides.
-    const rules = slot.begun.asks === 'always' ? [true] : own.length > 0 ? today : [() => true];
+    const rules = hasOwnRules ? today : [() => true];
     return { terms: slot.begun, rules, isRestricted };
   }
   const flag = (value: boolean): true | undefined => value || undefined;
+  const isInputAsSent = slot === undefined || canonicalJson(input) === canonicalJson(slot.sent);
+  const needsCause = isRestricted && !own.includes(true);
   const terms = omitUndefined({
-    input: slot === undefined || canonicalJson(input) === canonicalJson(slot.sent) ? undefined : input,
-    asks: today.length === 0 ? undefined : today.includes(true) ? ('always' as const) : ('byRule' as const),
-    hasApproval: flag(own.length > 0),
-    cause: isRestricted && !own.includes(true) ? trust.cause : undefined,
+    input: isInputAsSent ? undefined : input,
+    asks: classifyRules(today),
+    hasApproval: flag(hasOwnRules),
+    cause: needsCause ? trust.cause : undefined,
     mayRepeat: flag(mayRepeat),
-    exclusive: flag(effect === 'write' || own.length > 0),
+    exclusive: flag(effect === 'write' || hasOwnRules),
     trusted: flag(trusted),
   });
   return { terms, rules: today, isRestricted };

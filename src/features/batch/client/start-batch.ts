@@ -74,7 +74,8 @@ export async function startFound(
 ): Promise<BatchHandle> {
   const { temporal, cadre, artifacts } = client;
   const { id, known } = found;
-  if (known !== undefined && (await artifacts.recall(undoneRecord(batchRoot(id, known.input)))) !== undefined)
+  const undone = known && (await artifacts.recall(undoneRecord(batchRoot(id, known.input))));
+  if (undone !== undefined)
     throw new CadreError(
       'TaskExists',
       `The batch "${id}" was undone. To run its rows again, choose another id`,
@@ -107,13 +108,12 @@ export async function startFound(
     known === undefined || ((await inputOfRun(temporal, id)) ?? known.input).retries === known.input.retries;
   const isStarted = next.isNeeded && isCurrent && (await startRun(temporal, run, wanted));
   // Another team may have taken the id since the search.
-  if (next.isNeeded && !isStarted) await new BatchIndex(client).requireOwn(id);
+  const hasLostRace = next.isNeeded && !isStarted;
+  if (hasLostRace) await new BatchIndex(client).requireOwn(id);
   const input = isStarted ? wanted : await inputOfRun(temporal, id);
-  if (
-    input === undefined ||
-    workKey(input) !== workKey(wanted) ||
-    givenRanges(input) !== givenRanges(wanted)
-  ) {
+  const isSameBatch =
+    input !== undefined && workKey(input) === workKey(wanted) && givenRanges(input) === givenRanges(wanted);
+  if (!isSameBatch) {
     throw new CadreError(
       'TaskExists',
       `"${id}" exists, with another task, context or tenant, or other rows: choose another id`,
@@ -173,19 +173,24 @@ async function nextRun(
   }
   if (state === 'running') context.waits?.(id, update ? 'update' : 'retry');
   if (state === 'stopping') context.waits?.(id, 'stop');
-  const cause = state === 'expired' ? undefined : await errorOfRun(temporal, id);
-  const isComplete = state !== 'expired' && cause === undefined;
+  const hasHistory = state !== 'expired';
+  // Waits for the end of a run that is still open.
+  const cause = hasHistory ? await errorOfRun(temporal, id) : undefined;
+  const isComplete = hasHistory && cause === undefined;
+  const hasStopped = cause !== undefined;
   const reader = readerOf(client, id, input);
   const startsAgain = !isComplete || retryFailed || update !== undefined;
-  if (startsAgain && state !== 'expired') await refuseLostRows(client, { id, input }, reader, cause);
+  if (startsAgain && hasHistory) await refuseLostRows(client, { id, input }, reader, cause);
   if (update === undefined) {
     if (isComplete && !retryFailed) return { kind: 'done', input, isNeeded: false };
-    const isStoppedRetry =
-      !isComplete && state !== 'expired' && input.retries !== undefined && !input.keepsFailed;
+    const wasRetry = input.retries !== undefined && !input.keepsFailed;
+    // A retry that has stopped halfway continues in the same generation.
+    const isStoppedRetry = hasStopped && wasRetry;
     if (!retryFailed || isStoppedRetry) return { kind: 'continued', input, isNeeded: true };
     // A waiting retry must not override a cancellation or a budget.
     const hasJustStopped = state === 'running' && !isPause(input, failureInfo(cause));
-    if (cause !== undefined && (input.version === 1 || hasJustStopped)) {
+    const mustFinishFirst = input.version === 1 || hasJustStopped;
+    if (hasStopped && mustFinishFirst) {
       throw new CadreError(
         'InputInvalid',
         'The batch has not finished: run it to its end before its failed rows run again',

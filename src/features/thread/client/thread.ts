@@ -261,13 +261,18 @@ export class Thread<Answer = string> {
     const isOpen = isNew || readAhead(this.recordsOf(turn).isOpen());
     const { turns } = queued;
     const isOwn = known === owner && queued.last !== undefined;
+    const isIdle = turns.length === 0;
+    const hasFiles = message.files.length > 0;
     // Nothing refuses such a message, and the first write of a repeated one changes nothing.
-    const isPlain = isOwn && turns.length === 0 && replaces === undefined && message.files.length === 0;
-    if (!isPlain && !(await isOpen)) return this.repeatEnded(turn);
-    const ahead = turns.includes(turn) ? turns.slice(0, turns.indexOf(turn)) : turns;
+    const isPlain = isOwn && isIdle && replaces === undefined && !hasFiles;
+    const repeatsEndedTurn = !isPlain && !(await isOpen);
+    if (repeatsEndedTurn) return this.repeatEnded(turn);
+    // A repeated message may have its place already. Only the turns before it are then ahead.
+    const isQueued = turns.includes(turn);
+    const ahead = isQueued ? turns.slice(0, turns.indexOf(turn)) : turns;
     const notices = despite ? await this.filterNotices(ahead) : [];
     const isBlocking = (one: string): boolean => despite?.includes(one) === false && !notices.includes(one);
-    if (!turns.includes(turn)) {
+    if (!isQueued) {
       // The claim follows the same read of the queue, so no turn can come in between.
       if (given.seen && message.replaces !== undefined) await this.refuseUnseen(queued, given.seen);
       if (turns.some(isBlocking)) throw threadIsBusy();
@@ -291,7 +296,7 @@ export class Thread<Answer = string> {
     if (outcome === 'again') return outcome;
     const handle = this.handleOf(turn, outcome.runId);
     handle.noticesAhead = notices.map((one) => this.handleOf(one));
-    const checksFiles = message.files.length > 0 && turns.length === 0 && !message.undo;
+    const checksFiles = hasFiles && isIdle && !message.undo;
     if (given.onDelay) {
       watchDispatch(this.client, turn, outcome, given.onDelay);
       // Without a worker, the reader of the answer gets this refusal later.

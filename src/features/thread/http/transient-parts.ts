@@ -15,23 +15,33 @@ export class TransientParts {
     turn: string,
     private readonly isResume: boolean,
   ) {
+    if (page?.pieces?.[0] === turn) {
+      // The page returns to a turn whose parts it has counted.
+      this.known = page.pieces[1];
+      return;
+    }
     const isFromStart = !isResume || page?.unread?.includes(turn);
-    this.known = page?.pieces?.[0] === turn ? page.pieces[1] : isFromStart ? 0 : undefined;
+    this.known = isFromStart ? 0 : undefined;
   }
 
   /** Must run after each event. Other transports do not count, so the view keeps their parts since the last question. */
   collect(): void {
-    for (const part of this.page ? this.view.takeTransient() : []) {
+    if (!this.page) return;
+    for (const part of this.view.takeTransient()) {
       this.count += 1;
-      if (this.count > (this.known ?? Infinity)) this.due.push(part);
+      const isNewToPage = this.count > (this.known ?? Infinity);
+      if (isNewToPage) this.due.push(part);
     }
   }
 
   /** Must run when the reader has all events that existed at its start. */
   catchUp(): void {
     if (this.isResume) this.view.takeTransient();
-    if (this.page && this.known === undefined)
-      this.due.push(toChunk({ type: 'pieces', count: (this.known = this.count) }));
+    const hasJustJoined = this.page && this.known === undefined;
+    if (!hasJustJoined) return;
+    // The page skips the earlier parts, but needs their number to reconnect.
+    this.known = this.count;
+    this.due.push(toChunk({ type: 'pieces', count: this.count }));
   }
 
   take(): Chunk[] {

@@ -115,8 +115,11 @@ export class ChatLink {
     const { memory, follower } = this;
     const last = messages.at(-1);
     const message = last?.role === 'assistant' ? undefined : last;
-    const trigger = messageId === undefined && isSentAgain(messages) ? 'regenerate-message' : given;
-    const replaces = trigger === 'regenerate-message' || (message !== undefined && messageId !== undefined);
+    const isResent = messageId === undefined && isSentAgain(messages);
+    const trigger = isResent ? 'regenerate-message' : given;
+    const isEdit = message !== undefined && messageId !== undefined;
+    const replaces = trigger === 'regenerate-message' || isEdit;
+    const isNewMessage = message !== undefined && !replaces;
     const outline = new Outline(message || replaces ? [] : last?.parts);
     const fields = {
       messages: [message ?? { id: last?.id, role: 'assistant', parts: outline }],
@@ -134,7 +137,8 @@ export class ChatLink {
     const connection = this.connect(options, call, POSITION_OF_SEND, atClick);
     const overlaps = follower !== undefined && [...this.open].some(({ isActive }) => isActive);
     if (follower?.refused?.isShown) follower.refused = undefined;
-    if (overlaps && message && !replaces) {
+    if (overlaps && isNewMessage) {
+      // The user sends during another answer, so the message shows as waiting.
       changeMessages(follower.chat, (all) => all.filter(({ id }) => id !== message.id));
       memory.sending.add(message);
       follower.reportWaiting();
@@ -152,16 +156,21 @@ export class ChatLink {
       // The question is still open. A resume would run its browser call again, and send the same output.
       if (message === undefined && isRefusal(error)) memory.shown = shown;
       if (follower === undefined || isAbort(error)) throw error;
-      if (message && !replaces) follower.refused = { message, error, isShown: !overlaps && !memory.running };
+      if (isNewMessage) {
+        const isShown = !overlaps && !memory.running;
+        follower.refused = { message, error, isShown };
+      }
       // The page gets back what the SDK has cut off or changed. After a server error, the thread may have the message.
       const isRefused = isRefusal(error) || readStatusCode(error) < 500;
       follower.keepsError = isRefused || replaces;
-      follower.isBehind ||= !isRefused || follower.refused?.isShown !== true;
+      const showsRefusal = isRefused && follower.refused?.isShown === true;
+      if (!showsRefusal) follower.isBehind = true;
       throw error;
     });
     if (first !== undefined) return this.toStream(exchange, first);
     if (follower === undefined && exchange.turn === undefined)
       throw new Error('Expected the chat handler to answer with a stream, got status 204');
+    // The request has ended without an answer: see rule 3.
     if (follower) follower.isBehind = true;
     throw connection.signal.reason;
   }

@@ -59,12 +59,14 @@ async function runRound(
       `The worker's artifact store has no preview with the token ${token}. Use the same store as the workers`,
     );
   const first = await records.readProgress(preview);
+  // A new start of the workflow retries the failed runs. Its later rounds keep their outcomes.
+  const isNewStart = first.start !== start;
   const retried = first.runs.map(
-    (run): RunProgress => (run.status === 'failed' && first.start !== start ? { status: 'pending' } : run),
+    (run): RunProgress => (run.status === 'failed' && isNewStart ? { status: 'pending' } : run),
   );
   let saved = first;
   let runs = retried;
-  const kept = first.start === start ? first.recovery : undefined;
+  const kept = isNewStart ? undefined : first.recovery;
   let recovery: Recovery = kept ?? { failures: 0, firstTries: [], toRetry: [] };
   const refresh = async (statuses: readonly RunUndoStatus[]): Promise<void> => {
     const before = runs;
@@ -78,7 +80,7 @@ async function runRound(
     }
   };
   await refresh(['running', 'waiting']);
-  if (first.start !== start) {
+  if (isNewStart) {
     // The undo of a batch counts as running whenever it checks its waiting rows.
     const toRetry = runs.flatMap(({ status }, at) =>
       status === 'waiting' || status === 'running' ? at : [],
@@ -110,12 +112,16 @@ async function runRound(
       .slice(0, countFreePlaces(recovery, atOnce, count('running') + again.length));
     const next = [...again, ...pending];
     const { status, raw } = await workflow.describe();
-    if (status.name !== 'RUNNING' || raw.workflowExtendedInfo?.cancelRequested) return end('running');
+    const mustStop = status.name !== 'RUNNING' || raw.workflowExtendedInfo?.cancelRequested;
+    if (mustStop) return end('running');
+    // The record comes before the starts, so that a round after a crash counts these runs (rule 1).
     for (const [index] of next) runs[index] = { status: 'running' };
     if (!(await save())) return end('running');
     if (count('undone') === runs.length) return end('undone');
-    if (count('running') === 0)
-      return end(count('waiting') > 0 && !hasStopped(recovery) ? 'waiting' : 'failed');
+    if (count('running') === 0) {
+      const mayContinue = count('waiting') > 0 && !hasStopped(recovery);
+      return end(mayContinue ? 'waiting' : 'failed');
+    }
     await mapConcurrently(next, atOnce, async ([index, run]) => {
       const { undoing } = await describeChain(client.temporal, run.id);
       const mayLack = !undoing && mayMiss(preview, client.activities);
@@ -125,15 +131,18 @@ async function runRound(
         mayLack ? () => refuseMissing(client, run, client.activities) : undefined,
       );
       const isStarted = started.status === 'running';
-      const obstacle = isStarted && undoing ? await retryUndo(client, run) : undefined;
+      const isRetry = isStarted && undoing;
+      const isFirstTry = isStarted && !undoing;
+      const obstacle = isRetry ? await retryUndo(client, run) : undefined;
       runs[index] = obstacle === undefined ? started : { ...started, message: obstacle };
       recovery = {
         ...recovery,
-        firstTries: isStarted && !undoing ? [...recovery.firstTries, index] : recovery.firstTries,
+        firstTries: isFirstTry ? [...recovery.firstTries, index] : recovery.firstTries,
         toRetry: recovery.toRetry.filter((one) => one !== index),
       };
     });
-    if (!(await save()) || Date.now() >= deadline) return end('running');
+    if (!(await save())) return end('running');
+    if (Date.now() >= deadline) return end('running');
     if (next.length > 0) checks = 1;
     await delay(backoff(checks, ...CHECK_INTERVALS), undefined, { signal });
     await refresh(['running']);
