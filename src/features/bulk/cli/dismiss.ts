@@ -30,23 +30,19 @@ export function dismissCommand(program: Command, execute: Execute): void {
 
 async function dismissOne(id: string, flags: ConfirmFlags, output: Output): Promise<number> {
   refuseSelection(id, flags);
-  const session = await openSession(flags);
-  try {
-    const turn = await findOpenTurn(session, id);
-    if (turn === undefined) return writeOutcome({ id, status: 'unneeded' }, output);
-    const { temporal } = session.client;
-    // A worker here would continue a turn that still has work.
-    if ((await readIdleSince(temporal, turn)) === undefined)
-      return writeOutcome({ id: turn, status: 'failed', ...describeOtherWork(turn) }, output);
-    const repair = { ids: [turn], worker: flags.worker };
-    const outcome = await withRepairWorker(session, output, repair, async (hasOwnWorker) => {
-      if (!hasOwnWorker) await warnIfAnswerWaits(session, turn, output);
-      return requestDismissal(temporal, turn);
-    });
-    return writeOutcome({ id: turn, ...outcome }, output);
-  } finally {
-    await session.close();
-  }
+  await using session = await openSession(flags);
+  const turn = await findOpenTurn(session, id);
+  if (turn === undefined) return writeOutcome({ id, status: 'unneeded' }, output);
+  const { temporal } = session.client;
+  // A worker here would continue a turn that still has work.
+  if ((await readIdleSince(temporal, turn)) === undefined)
+    return writeOutcome({ id: turn, status: 'failed', ...describeOtherWork(turn) }, output);
+  const repair = { ids: [turn], worker: flags.worker };
+  const outcome = await withRepairWorker(session, output, repair, async (hasOwnWorker) => {
+    if (!hasOwnWorker) await warnIfAnswerWaits(session, turn, output);
+    return requestDismissal(temporal, turn);
+  });
+  return writeOutcome({ id: turn, ...outcome }, output);
 }
 
 /** Returns undefined if the turn `id`, or every turn of the thread `id`, has ended. Throws TaskNotFound, InputInvalid. */
@@ -69,7 +65,7 @@ function writeOutcome(outcome: BulkOutcome, output: Output): number {
   const { id, status, message = '', command } = outcome;
   if (status === 'requested') output.line(`Dismissed ${id}. Its open calls are refused, and its work stays.`);
   else if (status === 'unneeded') output.line(`Nothing waits in ${id}.`);
-  else output.line(`${output.paint('red', '✗')} ${id} was not dismissed: it ${message}.`);
+  else output.fail(`${id} was not dismissed: it ${message}.`);
   if (command !== undefined) output.line(`  → ${command}`);
   output.value(outcome);
   return status === 'requested' || status === 'unneeded' ? EXIT.done : EXIT.failed;

@@ -3,7 +3,7 @@ import { temporal } from '@temporalio/proto';
 import { CadreClient } from '../../../../src/assembly/cadre-client';
 import { currentVersion } from '../../../../src/client/deployment/queue';
 import { readVersions, versionSummaries } from '../../../../src/client/deployment/versions';
-import type { Output } from '../../../../src/cli/output';
+import { Output } from '../../../../src/cli/output';
 import type { Session } from '../../../../src/cli/session';
 import { withWorker } from '../../../../src/cli/with-worker';
 import { until } from '../../../support/cli';
@@ -70,11 +70,13 @@ async function startPinned(buildId: string, count: number): Promise<void> {
 /** Returns the lines that `cadre run` prints before it starts a task. */
 async function linesBeforeWork(): Promise<string> {
   const lines: string[] = [];
-  const output = { line: (text: string) => lines.push(text), paint: (_: string, text: string) => text };
+  const output = new Output(false);
+  output.line = (text = '') => void lines.push(text);
+  output.paint = (_, text) => text;
   const session = { client, config: { cadre: 'cadre', agents: [], tasks: [] } };
   await withWorker(
     session as unknown as Session,
-    output as unknown as Output,
+    output,
     () => undefined,
     async () => undefined,
     { leader: false },
