@@ -20,7 +20,14 @@ export const EVERYDAY: Commands = {
   dev: {
     usage: '[options] [command...]',
     description: 'run the workbench, your app, and a worker that restarts when its code changes',
-    load: async () => (await import('../features/dev-server/cli/dev.js')).devCommand,
+    load: async () => {
+      const { devCommand } = await import('../features/dev-server/cli/dev.js');
+      return (program, execute) =>
+        devCommand(program, execute, async (flags, output) => {
+          const { devServerless } = await import('../features/lambda/cli/dev-serverless.js');
+          return devServerless(flags, output);
+        });
+    },
   },
   run: {
     usage: '[options] [goal] [fields...]',

@@ -444,7 +444,7 @@ const EFFECTS = [
   },
   {
     title: 'a bulk retry does not reach a worker of 0.3.0',
-    file: 'src/features/bulk/client/retry.ts',
+    file: 'src/features/undo/client/retry-target.ts',
     text: 'if (!(await isSupported(client, id)))',
     replacement: 'if (false)',
     test: {

@@ -96,6 +96,10 @@ const FORBIDDEN: readonly Import[] = [
   ['features/thread/http', '../worker/end-turn'],
   ['features/thread/http', '../../../models/prices'],
   ['features/thread/http', '@temporalio/worker'],
+  ['features/batch/worker', '../../evaluation/core/judge-task'],
+  ['features/undo/client/selection', '../../../bulk/client/retry'],
+  ['features/thread/client', '../../job/client'],
+  ['features/dev-server/cli', '../../../features/lambda/cli/deploy'],
 ];
 
 const ALLOWED: readonly Import[] = [
@@ -127,6 +131,12 @@ const planted = [...FORBIDDEN, ...ALLOWED].map(([layer, specifier], index) => ({
   file: join('src', layer, `planted-import-${index}.ts`),
 }));
 const patching = ['src/workflows/task/planted-patch.ts', 'src/features/batch/workflow/planted-patch.ts'];
+/** Code that breaks the order of the features without an import declaration. */
+const DISORDERED: readonly (readonly [file: string, text: string])[] = [
+  ['src/features/batch/cli/planted-dynamic.ts', "void import('../../undo/cli/undo.js');"],
+  ['src/features/batch/cli/planted-export.ts', "export * from '../../undo/cli/undo';"],
+  ['src/features/unlisted/core/planted-feature.ts', 'export const value = 1;'],
+];
 const circle = ['a', 'b'].map((name) => join('src', 'core', `planted-circle-${name}.ts`));
 // A change in the real src/ would make `npm start` in another test rebuild dist/, which all tests use.
 const project = new TemporaryFolder();
@@ -134,7 +144,9 @@ let refused: Set<string>;
 let circular: Set<string>;
 
 beforeAll(() => {
-  project.write('.oxlintrc.json', readFileSync(join(root, '.oxlintrc.json'), 'utf8'));
+  for (const file of ['.oxlintrc.json', 'scripts/feature-order.js'])
+    project.write(file, readFileSync(join(root, file), 'utf8'));
+  for (const [file, text] of DISORDERED) project.write(file, text);
   for (const { specifier, file } of planted) {
     const text = `import { something } from '${specifier}';\nexport const used = something;\n`;
     project.write(file, text);
@@ -147,7 +159,12 @@ beforeAll(() => {
   for (const file of patching)
     project.write(file, "import { patched } from '@temporalio/workflow';\npatched('id');\n");
   const oxlint = join(root, 'node_modules', '.bin', 'oxlint');
-  const files = [...planted.map(({ file }) => file), ...circle, ...patching];
+  const files = [
+    ...planted.map(({ file }) => file),
+    ...circle,
+    ...patching,
+    ...DISORDERED.map(([file]) => file),
+  ];
   const { stdout } = spawnSync(oxlint, ['-f', 'unix', ...files], { cwd: project.path, encoding: 'utf8' });
   const filesWith = (rule: string): Set<string> =>
     new Set(
@@ -156,7 +173,7 @@ beforeAll(() => {
         .filter((line) => line.includes(rule))
         .map((line) => line.split(':')[0] ?? ''),
     );
-  refused = filesWith('no-restricted-imports');
+  refused = new Set([...filesWith('no-restricted-imports'), ...filesWith('feature-order')]);
   circular = filesWith('no-cycle');
 });
 
@@ -176,6 +193,10 @@ test.each(ALLOWED)('%s may import %s', (layer, specifier) => {
 });
 
 test.each(patching)('%s may not bypass the table of patches', (file) => {
+  expect(refused).toContain(file);
+});
+
+test.each(DISORDERED)('%s breaks the order of the features: %s', (file) => {
   expect(refused).toContain(file);
 });
 

@@ -4,7 +4,7 @@ import type { Budget } from '../../../core/budget/budget';
 import { oneLine } from '../../../core/one-line';
 import { MICRO, totalOf } from '../../../core/usage';
 import { hasStopped, writeStop } from './batch-stop';
-import { formatScore } from '../../evaluation/cli/write-evaluation';
+import { formatScore } from '../format/score';
 import { webUiLink } from '../../../cli/links';
 import { type Output, count, duration, table } from '../../../cli/output';
 import type { Session } from '../../../cli/session';

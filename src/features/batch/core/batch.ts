@@ -303,3 +303,6 @@ function digest(text: string): string {
 export function undoneRecord(root: string): string {
   return `${batchFolder(root)}/undone`;
 }
+
+/** The built-in task that runs the judge of an evaluation. No task of a configuration can have a dot in its name. */
+export const JUDGE_TASK = 'cadre.judge';

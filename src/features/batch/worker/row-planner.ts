@@ -1,5 +1,4 @@
-import { type BatchInput, rowRoot } from '../core/batch';
-import { JUDGE_TASK } from '../../evaluation/core/judge-task';
+import { type BatchInput, JUDGE_TASK, rowRoot } from '../core/batch';
 import { CadreError } from '../../../core/failures';
 import type { TaskEvent } from '../../../core/task/event';
 import { makeGoal } from '../../../core/task/input';

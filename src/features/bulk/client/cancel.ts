@@ -16,7 +16,8 @@ import { findOutermost } from '../../undo/client/selection/find-callers';
 import { READS_AT_ONCE } from '../../undo/client/selection/run-undo';
 import type { BulkOutcome, LeftItem, Target } from '../core/bulk';
 import type { Action, BulkClient, TaskPreview } from './action';
-import { type RunningTask, listDecisions, readRunningTask } from './read-task';
+import { type RunningTask, readRunningTask } from '../../undo/client/read-running-task';
+import { listDecisions } from './list-decisions';
 
 /** Time in ms for which the list of waiting rows and jobs is reused. Temporal's list is about as far behind. */
 const LIST_AGE = 1000;

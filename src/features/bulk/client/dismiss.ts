@@ -10,7 +10,7 @@ import { isTurn } from '../../../core/thread/turn-of-task';
 import { dismissTurn } from '../../thread/client/dismiss-turn';
 import type { BulkOutcome, Target } from '../core/bulk';
 import type { Action, BulkClient, TaskPreview } from './action';
-import { readRunningTask } from './read-task';
+import { readRunningTask } from '../../undo/client/read-running-task';
 
 type Outcome = Omit<BulkOutcome, 'id'>;
 

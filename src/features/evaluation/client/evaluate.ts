@@ -4,8 +4,8 @@
  * 1. A judge runs in a second batch, with the rest of the budget. Only this batch has the expected values.
  * 2. Scores are stored when all rows have one. A batch that stops throws, and leaves no score.
  */
-import { batchId, idOfRow } from '../../batch/core/batch';
-import { JUDGE_TASK, type JudgeRow, type ScorerInput } from '../core/judge-task';
+import { JUDGE_TASK, batchId, idOfRow } from '../../batch/core/batch';
+import type { JudgeRow, ScorerInput } from '../core/judge-task';
 import { failureInfo } from '../../../core/failure-info';
 import { CadreError } from '../../../core/failures';
 import { canonicalJson } from '../../../core/json';

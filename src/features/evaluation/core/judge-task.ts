@@ -1,6 +1,3 @@
-/** The built-in task that runs the judge of an evaluation. No task of a configuration can have a dot in its name. */
-export const JUDGE_TASK = 'cadre.judge';
-
 /** The data that a scorer or a judge gets for one row. */
 export interface ScorerInput {
   /** The row without `expected`. The cells of a table are texts. */

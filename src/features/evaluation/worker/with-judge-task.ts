@@ -1,4 +1,5 @@
-import { JUDGE_TASK, type JudgeRow } from '../core/judge-task';
+import { JUDGE_TASK } from '../../batch/core/batch';
+import type { JudgeRow } from '../core/judge-task';
 import type { Task } from '../../../activities/tasks/define-task';
 import type { AgentLike } from '../../../activities/tasks/step';
 

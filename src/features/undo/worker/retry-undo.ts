@@ -2,8 +2,8 @@
 import type { WorkflowExecutionDescription } from '@temporalio/client';
 import { hasWorkers, pinnedVersionOf } from '../../../client/deployment/pinned-version';
 import { failureInfo } from '../../../core/failure-info';
-import { readRunningTask } from '../../bulk/client/read-task';
-import { retryTarget } from '../../bulk/client/retry';
+import { readRunningTask } from '../client/read-running-task';
+import { retryTarget } from '../client/retry-target';
 import { findWaitingUndos, listStranded, listWaitingTasks } from '../client/selection/find-waits';
 import { describeWorkflow } from '../client/selection/run-undo';
 import type { RunToUndo } from '../core/selection-undo';

@@ -4,7 +4,7 @@ import { listed } from '../../../../client/listing/listed';
 import { NEEDS_ATTENTION, UNDO_BATCH_WORKFLOW, originalId } from '../../../../core/names';
 import { oneLine } from '../../../../core/one-line';
 import { parseRowId } from '../../../../core/rows';
-import { readRunningTask } from '../../../bulk/client/read-task';
+import { readRunningTask } from '../read-running-task';
 import type { RunToUndo } from '../../core/selection-undo';
 import { makeStrandedCheck } from './find-stranded';
 import { describeChain, describeWorkflow } from './run-undo';

@@ -1,4 +1,4 @@
-/** Reads the facts about a running task that decide a bulk action. The preview and the confirmation share them. */
+/** Reads the facts about a running task that decide a bulk action, or the retry of an undo. */
 import type { Client } from '@temporalio/client';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { executionStatus } from '../../../client/listing/execution-status';
@@ -8,7 +8,6 @@ import { mayRetryInBulk, waitId } from '../../../core/task/bulk-retry';
 import { formatQuestion, openQuestions } from '../../../core/task/details';
 import { isOpen, isUnwinding, mayBeCancelled } from '../../../core/task/state';
 import { turnOfTask } from '../../../core/thread/turn-of-task';
-import type { LeftItem } from '../core/bulk';
 
 export interface Wait {
   readonly step: string;
@@ -52,11 +51,4 @@ export async function readRunningTask(temporal: Client, id: string): Promise<Run
     mayHaveCalledTasks:
       turnOfTask(id) !== undefined || (state.plan?.steps ?? []).some(({ map }) => map !== undefined),
   };
-}
-
-/** Returns the waits of the task `id` that a person must decide singly. */
-export function listDecisions(id: string, { waits }: RunningTask): LeftItem[] {
-  return waits.flatMap(({ id: wait, ...shown }): LeftItem[] =>
-    wait === undefined ? [{ id, reason: 'needsDecision', ...shown }] : [],
-  );
 }

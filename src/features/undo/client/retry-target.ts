@@ -1,0 +1,83 @@
+/** Retries one wait of a task, for a repeated undo and for `cadre retry`. */
+import { QueryNotRegisteredError } from '@temporalio/client';
+import { TaskHandle } from '../../../assembly/task-handle';
+import { answeredByWorker } from '../../../client/deployment/no-worker';
+import type { SelectionSource } from '../../../client/listing/select-tasks';
+import { isCadreError } from '../../../core/failures';
+import { BULK_RETRY_QUERY, taskQueue } from '../../../core/names';
+import { resolveCommand } from '../../../core/task/details';
+import { readRunningTask } from './read-running-task';
+
+interface RetryClient extends Pick<SelectionSource, 'temporal' | 'artifacts'> {
+  readonly cadre: string;
+}
+
+interface RetryTarget {
+  readonly id: string;
+  readonly firstRunId: string;
+  readonly wait?: { readonly step: string; readonly id: string };
+}
+
+interface RetryOutcome {
+  readonly status: 'requested' | 'unneeded' | 'changed' | 'failed';
+  readonly message?: string;
+  readonly command?: string;
+}
+
+/** Retries the wait of `target`, unless it has ended or the step has failed again. */
+export async function retryTarget(
+  client: RetryClient,
+  target: RetryTarget,
+  note: string,
+): Promise<RetryOutcome> {
+  const { id, wait } = target;
+  const { temporal, artifacts } = client;
+  const obstacle = await findObstacle(client, target);
+  if (obstacle !== undefined || wait === undefined) return obstacle ?? { status: 'unneeded' };
+  if (!(await isSupported(client, id)))
+    return {
+      status: 'failed',
+      message:
+        'Its worker runs Cadre 0.3.0 or earlier, which could repeat an effect of unknown outcome. Upgrade the worker, or check the step and retry it singly',
+      command: resolveCommand(id, wait.step),
+    };
+  try {
+    await new TaskHandle(temporal, artifacts, id).retryWait(wait.step, wait.id, note);
+    return { status: 'requested' };
+  } catch (error) {
+    // The workflow refuses the retry if the wait has ended since the read.
+    const later = isCadreError(error) && error.type === 'NotParked' && (await findObstacle(client, target));
+    if (later) return later;
+    throw error;
+  }
+}
+
+/** Workers of 0.3.0 take a bulk retry as a single one, which lets `once` repeat an unfinished effect. */
+function isSupported({ temporal, cadre }: RetryClient, id: string): Promise<boolean> {
+  return answeredByWorker(temporal, { id, queue: taskQueue(cadre) }, () =>
+    temporal.workflow
+      .getHandle(id)
+      .query<unknown>(BULK_RETRY_QUERY)
+      .then(
+        (answer) => answer === true,
+        (error: unknown) => (isUnknownQuery(error) ? false : Promise.reject(error)),
+      ),
+  );
+}
+
+/** Returns undefined if the step is still in the wait of the preview. */
+async function findObstacle(
+  { temporal }: RetryClient,
+  { id, firstRunId, wait }: RetryTarget,
+): Promise<RetryOutcome | undefined> {
+  const found = await readRunningTask(temporal, id);
+  const now = found?.waits.find(({ step }) => step === wait?.step);
+  if (found === undefined || now === undefined) return { status: 'unneeded' };
+  if (found.firstRunId === firstRunId && now.id === wait?.id) return undefined;
+  return { status: 'changed', message: now.message, command: now.command };
+}
+
+/** The SDK uses this error class for every failed query. */
+function isUnknownQuery(error: unknown): boolean {
+  return error instanceof QueryNotRegisteredError && error.message.includes('did not register a handler');
+}
