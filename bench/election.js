@@ -1,6 +1,6 @@
 const { setTimeout: delay } = require('node:timers/promises');
 const { CadreClient } = require('../dist/client');
-const { readFacts } = require('../dist/client/history/history-reader');
+const { readFacts } = require('../dist/client/event-log/history-reader');
 const { ElectionProjection } = require('../dist/core/election/projection');
 const { electionId } = require('../dist/core/names');
 const { pickPort } = require('../dist/features/dev-server/worker');

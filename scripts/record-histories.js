@@ -605,7 +605,7 @@ async function recordMissedRetries(client, temporal, serving) {
 async function recordConflict(client, temporal) {
   if (isRecorded('agent-conflict')) return;
   const { agentId, taskQueue } = require('../dist/core/names');
-  const { TemporalReplicas } = require('../dist/client/knowledge/temporal-replicas');
+  const { TemporalReplicas } = require('../dist/client/crdt/temporal-replicas');
   const { Replica } = require('../dist/knowledge');
   const member = 'archivist';
   const agent = await temporal.workflow.start('agent', {
@@ -1075,7 +1075,7 @@ async function recordReopenedBudget(client, temporal) {
 async function recordAgents(client, temporal) {
   if (isRecorded('agent')) return;
   const { agentId, taskQueue } = require('../dist/core/names');
-  const { readFacts } = require('../dist/client/history/history-reader');
+  const { readFacts } = require('../dist/client/event-log/history-reader');
   const until = async (isSo) => {
     while (!(await isSo())) await new Promise((resolve) => setTimeout(resolve, 50));
   };

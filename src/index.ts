@@ -45,8 +45,8 @@ export type { AgentLog } from './activities/agent-log';
 export type { Answer, Ask, Question } from './activities/ask';
 export { person } from './activities/person';
 export type { Call, RecordedCalls } from './activities/calls/call';
-export type { AgentKnowledge } from './activities/knowledge/learning';
-export type { Once, OnceOptions, Reconciled } from './activities/once';
+export type { AgentKnowledge } from './activities/crdt/learning';
+export type { Once, OnceOptions, Reconciled } from './activities/saga/once';
 export { type CadreConfig, defineConfig } from './activities/define-config';
 export { defineTeam } from './activities/team/define-team';
 export { modelAgent } from './models/model-agent';
@@ -81,7 +81,7 @@ export {
   fixFor,
   isCadreError,
 } from './core/failures';
-export type { Decision } from './core/decision';
+export type { Decision } from './core/event-log/decision';
 export type { Json } from './core/json';
 export type { AgentStep, Plan, Step, VoteStep } from './core/task/plan';
 export type { Ballot, CastBallot, Quorum, Vote, VoteOutcome } from './core/task/vote';

@@ -11,12 +11,12 @@ import type {
   UndoneStep,
 } from '../core/task/activity-payloads';
 import { usageField } from '../core/usage';
-import { UNDO_REQUESTED } from '../core/task/take-back';
+import { UNDO_REQUESTED } from '../core/saga/take-back';
 import type { ArtifactStore } from '../storage/artifact-store';
 import type { Attempt } from './attempt/attempt';
 import { asAgentError } from './agent-error';
 import type { AnyAgent, Undo } from './define-agent';
-import { AttemptKnowledge } from './knowledge/attempt-knowledge';
+import { AttemptKnowledge } from './crdt/attempt-knowledge';
 import { load, loadAll, store, storeResult } from '../storage/stored-values';
 import { INLINE_MAXIMUM_BYTES, isArtifactReference } from '../core/stored';
 import { isParsed } from './attempt/parsed-values';
@@ -31,7 +31,7 @@ import {
   observeAndRunAttempt,
 } from './attempt/run-attempt';
 import { type AttemptScope, toActivity } from './attempt/scope';
-import { makeVoterRole } from './leadership/role';
+import { makeVoterRole } from './election/role';
 import { giveRole, readAttemptState } from './attempt/attempt-state';
 import { fitOutput, readReplacedWrites } from './attempt/replaced-work';
 import { openCallStore } from '../storage/call-places';

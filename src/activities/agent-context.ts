@@ -1,13 +1,13 @@
 import type { StreamedPart } from '../core/streams/ui-part';
 import type { ParentTask } from '../core/budget/budget';
-import type { Decision } from '../core/decision';
-import type { AgentKnowledge } from './knowledge/learning';
+import type { Decision } from '../core/event-log/decision';
+import type { AgentKnowledge } from './crdt/learning';
 import type { ArtifactStore } from '../storage/artifact-store';
 import type { AgentLog } from './agent-log';
 import type { Ask } from './ask';
 import type { RecordedCalls } from './calls/call';
 import type { ModelAccess } from './model-access';
-import type { Once } from './once';
+import type { Once } from './saga/once';
 import type { CallAgent } from './delegation/call';
 import type { Stored } from '../core/stored';
 import type { ScopeFields } from '../core/task-scope';

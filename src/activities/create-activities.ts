@@ -1,8 +1,8 @@
 import { Context } from '@temporalio/activity';
 import { toApplicationFailure } from '../core/failure-info';
 import { CadreError } from '../core/failures';
-import type { Replicas } from '../core/agent/replicas';
-import type { Locks } from '../core/lock';
+import type { Replicas } from '../core/crdt/replicas/replicas';
+import type { Locks } from '../core/saga/lock';
 import {
   ENSURE_AGENT_ACTIVITY,
   LOAD_ACTIVITY,
@@ -20,14 +20,14 @@ import {
 import { agentsByName } from './agents-by-name';
 import { withEarlierAttempts } from './attempt/attempt';
 import type { AnyAgent } from './define-agent';
-import { Memory } from './knowledge/memory';
+import { Memory } from './crdt/memory';
 import {
   type EnsureAgentActivity,
   type RememberActivity,
   ensureAgentActivity,
   rememberActivity,
-} from './knowledge/remember';
-import { type LockActivity, lockActivity } from './lock';
+} from './crdt/remember';
+import { type LockActivity, lockActivity } from './saga/lock';
 import { type PinActivity, pinActivity } from './pin';
 import type { AgentDependencies } from './attempt/run-attempt';
 import type { Stored } from '../core/stored';

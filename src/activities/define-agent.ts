@@ -1,5 +1,5 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import { REPLICAS_MAXIMUM } from '../core/agent/members';
+import { REPLICAS_MAXIMUM } from '../core/crdt/replicas/members';
 import { MAX_ENTRIES, MAX_ENTRIES_EXPECTED, isMaxEntries } from '../core/crdt/replica';
 import { CadreError, type FailureInfo } from '../core/failures';
 import type { BreakerSettings } from '../core/breaker/settings';
@@ -7,7 +7,7 @@ import { type DailyBudget, budgetProblems } from '../core/budget/budget';
 import { fieldMessage } from '../core/json';
 import { MAIN, RESERVED_ACTIVITIES, validName } from '../core/names';
 import type { ResolvedPolicy } from '../core/policy';
-import type { StepOutcome } from '../core/task/compensation-stack';
+import type { StepOutcome } from '../core/saga/compensation-stack';
 import type { AgentContext } from './agent-context';
 import {
   type AgentPolicy,

@@ -1,6 +1,6 @@
 /** The hooks of a configuration, and their arguments. */
 import type { ScopeFields } from '../core/task-scope';
-import type { Resolution } from '../core/task/compensation-stack';
+import type { Resolution } from '../core/saga/compensation-stack';
 import type { EndedAnswer } from '../core/thread/ended-answer';
 
 /** Hooks run as activities with retries. A task never waits for them, and their failure never fails it. */

@@ -12,9 +12,9 @@ import {
   validTaskId,
 } from '../core/names';
 import type { CostKey } from '../core/cost';
-import type { LockState } from '../core/lock';
+import type { LockState } from '../core/saga/lock';
 import { oneLine } from '../core/one-line';
-import { type SagaInput, parseSagaInput } from '../core/task/saga-input';
+import { type SagaInput, parseSagaInput } from '../core/saga/saga-input';
 import { type TaskInput, makeGoal, parseTaskInput } from '../core/task/input';
 import type { InputOfTask, ResultOfTask, TypedTask } from '../core/typed-task';
 import type { ArtifactStore } from '../storage/artifact-store';
@@ -60,21 +60,21 @@ import type { TaskLabels } from '../core/task/labels';
 import { readRowLabels } from '../features/batch/client/row-labels';
 import { type TaskLineage, readLineage } from '../client/task/task-lineage';
 import { type ForkOptions, type Forked, forkTask } from '../client/task/fork';
-import { type Exported, exportLines, serverSource } from '../client/history/history-export';
+import { type Exported, exportLines, serverSource } from '../client/event-log/history-export';
 import { type FleetCut, readFleetAt } from '../client/deployment/fleet';
 import { Workers } from '../client/deployment/workers';
 import { type CadreStatus, type StatusOptions, readStatus, watchStatus } from '../client/status/cadre-status';
 import { TaskHandle } from './task-handle';
 import { Thread, type ThreadOptions } from '../features/thread/client/thread';
-import type { TaskLog } from '../client/history/task-log';
+import type { TaskLog } from '../client/event-log/task-log';
 import { DeprecatedMethods } from './deprecated-methods';
 import { type MethodGroup, methodGroup } from './method-group';
-import { Agents } from '../client/knowledge/agents';
-import { TemporalBreakers } from '../client/breakers';
+import { Agents } from '../client/crdt/replicas';
+import { TemporalBreakers } from '../client/breaker/breakers';
 import { TemporalBudgets } from '../client/budget/budgets';
-import { Leader } from '../client/leader';
+import { Leader } from '../client/election/leader';
 import { Schedules } from '../client/schedules';
-import { SharedKnowledge } from '../client/knowledge/shared-knowledge';
+import { SharedKnowledge } from '../client/crdt/shared-knowledge';
 import { type Budget, type ParentTask, readBudget, readParent } from '../core/budget/budget';
 import { isRecord } from '../core/json';
 import { findDates } from '../core/task/input-dates';
@@ -86,7 +86,7 @@ import { startTaskWorkflow } from '../client/task/start-workflow';
 import { type ListedThread, listThreads } from '../features/thread/client/list-threads';
 import { Upload } from '../storage/copies/upload';
 import { warnOfOtherTeams } from '../client/other-teams';
-import { UserKnowledge } from '../client/knowledge/user-knowledge';
+import { UserKnowledge } from '../client/crdt/user-knowledge';
 
 export interface CadreClientOptions extends ConnectionFlags, TemporalExtensions {
   /** Name of the cadre. Default `cadre`. */

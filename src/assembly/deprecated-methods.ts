@@ -1,12 +1,12 @@
 import type { BreakerCommandKind } from '../core/breaker/report';
 import type { BreakerSettings } from '../core/breaker/settings';
-import type { Point } from '../core/log/point';
+import type { Point } from '../core/event-log/point';
 import type { Replica } from '../knowledge/replica';
-import type { Agents } from '../client/knowledge/agents';
-import type { TemporalBreakers } from '../client/breakers';
+import type { Agents } from '../client/crdt/replicas';
+import type { TemporalBreakers } from '../client/breaker/breakers';
 import type { TemporalBudgets } from '../client/budget/budgets';
-import type { Leader } from '../client/leader';
-import type { SharedKnowledge } from '../client/knowledge/shared-knowledge';
+import type { Leader } from '../client/election/leader';
+import type { SharedKnowledge } from '../client/crdt/shared-knowledge';
 import type { TaskHandle } from './task-handle';
 import type { WatchOptions } from '../client/watch';
 

@@ -57,7 +57,7 @@ export const EVERYDAY: Commands = {
   log: {
     usage: '[options] <id>',
     description: 'show every event of a task, or of an exported file (no server needed)',
-    load: async () => (await import('./commands/log.js')).logCommand,
+    load: async () => (await import('./event-log/log.js')).logCommand,
   },
   inbox: {
     usage: '[options]',
@@ -113,7 +113,7 @@ const GROUPS: Readonly<Record<string, Commands>> = {
     saga: {
       usage: '',
       description: 'run steps that either all complete or are undone',
-      load: async () => (await import('./commands/saga/index.js')).sagaCommand,
+      load: async () => (await import('./saga/index.js')).sagaCommand,
     },
     thread: {
       usage: '[options] <id>',
@@ -157,32 +157,32 @@ const GROUPS: Readonly<Record<string, Commands>> = {
     why: {
       usage: '[options] <id> [step]',
       description: 'explain the output of a step by its decisions and inputs, the plan and the goal',
-      load: async () => (await import('./commands/why.js')).whyCommand,
+      load: async () => (await import('./event-log/why.js')).whyCommand,
     },
     state: {
       usage: '[options] [id]',
       description: 'show one task as it was at an earlier event, also from an exported file',
-      load: async () => (await import('./commands/state.js')).stateCommand,
+      load: async () => (await import('./event-log/state.js')).stateCommand,
     },
     diff: {
       usage: '[options] <id> <other> [to]',
       description: 'compare two points of a log, or two logs',
-      load: async () => (await import('./commands/diff.js')).diffCommand,
+      load: async () => (await import('./event-log/diff.js')).diffCommand,
     },
     fork: {
       usage: '[options] <id>',
       description: 'start a new task from an earlier point of an existing one',
-      load: async () => (await import('./commands/fork.js')).forkCommand,
+      load: async () => (await import('./event-log/fork.js')).forkCommand,
     },
     export: {
       usage: '[options] <id>',
       description: 'write the whole history of a task to standard output, as a file that needs no server',
-      load: async () => (await import('./commands/export.js')).exportCommand,
+      load: async () => (await import('./event-log/export.js')).exportCommand,
     },
     verify: {
       usage: '[options] <file>',
       description: 'check whether a file of `cadre export` was changed (no server needed)',
-      load: async () => (await import('./commands/verify.js')).verifyCommand,
+      load: async () => (await import('./event-log/verify.js')).verifyCommand,
     },
   },
   'Watch the team:': {
@@ -199,24 +199,24 @@ const GROUPS: Readonly<Record<string, Commands>> = {
     breakers: {
       usage: '[options]',
       description: 'list the circuit breakers in use, with the reason for their state',
-      load: async () => (await import('./commands/breakers.js')).breakersCommand,
+      load: async () => (await import('./breaker/breakers.js')).breakersCommand,
     },
     breaker: {
       usage: '[options] <key> [how]',
       description: 'show a circuit breaker, or trip, reset, isolate or release it',
-      load: async () => (await import('./commands/breakers.js')).breakerCommand,
+      load: async () => (await import('./breaker/breakers.js')).breakerCommand,
     },
     leader: {
       usage: '[options]',
       description: 'show the current leader, the candidates and past terms',
-      load: async () => (await import('./commands/leader.js')).leaderCommand,
+      load: async () => (await import('./election/leader.js')).leaderCommand,
     },
   },
   'Shared knowledge:': {
     knowledge: {
       usage: '[options] [name]',
       description: "show the knowledge of the agents, or show, correct and delete a user's",
-      load: async () => (await import('./commands/knowledge.js')).knowledgeCommand,
+      load: async () => (await import('./crdt/knowledge.js')).knowledgeCommand,
     },
     agents: {
       usage: '[options]',

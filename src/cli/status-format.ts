@@ -3,7 +3,7 @@ import type { CadreStatus, OpenBreakerStatus } from '../client/status/cadre-stat
 import type { Attention, OpenStatus, OpenTask } from '../client/status/open-tasks';
 import type { Part } from '../client/status/part';
 import type { QueueUse, WorkerStatus, WorkersStatus } from '../client/status/worker-status';
-import type { LeaderReport } from '../client/leader';
+import type { LeaderReport } from '../client/election/leader';
 import { isGone } from '../client/deployment/queue';
 import { BREAKER_WORDS, nextProbeAt, formatWhy } from '../core/breaker/details';
 import { oneLine } from '../core/one-line';

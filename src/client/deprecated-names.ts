@@ -1,8 +1,8 @@
 /** Names of version 0.1. */
-import { type Divergence, firstDivergence } from '../core/log/diff';
-import type { AgentStatus, ReplicaStatus } from './knowledge/agents';
-import type { CrdtStatus, EntryStatus, KnowledgeStatus } from './knowledge/knowledge-status';
-import type { BreakerStatus } from './breakers';
+import { type Divergence, firstDivergence } from '../core/event-log/diff';
+import type { AgentStatus, ReplicaStatus } from './crdt/replicas';
+import type { CrdtStatus, EntryStatus, KnowledgeStatus } from './crdt/knowledge-status';
+import type { BreakerStatus } from './breaker/breakers';
 import type { AccountStatus } from './budget/budgets';
 import type { TaskLineage } from './task/task-lineage';
 

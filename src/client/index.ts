@@ -35,13 +35,13 @@ export {
   connect,
   resolveConnection,
 } from './connection/connection';
-export type { AgentStatus, ReplicaStatus } from './knowledge/agents';
-export type { KnowledgeCheck } from './knowledge/knowledge-check';
-export type { CrdtStatus, EntryStatus, KnowledgeStatus, Written } from './knowledge/knowledge-status';
-export type { UserKnowledge, UserKnowledgeStatus } from './knowledge/user-knowledge';
-export type { Exchange } from './knowledge/shared-knowledge';
-export type { DatedDecision } from '../core/agent/agent-state';
-export type { BreakerStatus } from './breakers';
+export type { AgentStatus, ReplicaStatus } from './crdt/replicas';
+export type { KnowledgeCheck } from './crdt/knowledge-check';
+export type { CrdtStatus, EntryStatus, KnowledgeStatus, Written } from './crdt/knowledge-status';
+export type { UserKnowledge, UserKnowledgeStatus } from './crdt/user-knowledge';
+export type { Exchange } from './crdt/shared-knowledge';
+export type { DatedDecision } from '../core/crdt/replicas/replica-state';
+export type { BreakerStatus } from './breaker/breakers';
 export type { BreakerPhase, BreakerReason, BreakerState } from '../core/breaker/breaker';
 export type { BreakerCommandKind } from '../core/breaker/report';
 export type { BreakerSettings } from '../core/breaker/settings';
@@ -54,17 +54,17 @@ export type { CadreCost, CostOptions } from './budget/cadre-cost';
 export type { CostChain, StepCost, TaskCost } from './task/task-cost';
 export type { Cost, CostKey } from '../core/cost';
 export type { ModelUsage } from '../core/usage';
-export type { Candidacy, LeaderReport } from './leader';
+export type { Candidacy, LeaderReport } from './election/leader';
 export type { AgentAt, BreakerAt, FleetCut, FleetReach, TaskAt, UnreadAt } from './deployment/fleet';
-export type { CutSignals, SignalCount } from '../core/log/fleet';
+export type { CutSignals, SignalCount } from '../core/event-log/fleet';
 export type { AgentsStatus, CadreStatus, OpenBreakerStatus, StatusOptions } from './status/cadre-status';
 export type { Attention, OpenStatus, OpenTask } from './status/open-tasks';
 export type { Part } from './status/part';
 export type { QueueUse, WorkerStatus, WorkersStatus } from './status/worker-status';
-export type { LockHolder, LockState } from '../core/lock';
+export type { LockHolder, LockState } from '../core/saga/lock';
 export { readSagaFile } from './saga/saga-file';
 export type { SagaFileProblem } from './saga/saga-text';
-export type { SagaInput, SagaStep } from '../core/task/saga-input';
+export type { SagaInput, SagaStep } from '../core/saga/saga-input';
 export type { SweepReport, SweptExecution } from './task/resume';
 export type { Announcement, PastTerm, TermEnd } from '../core/election/election';
 export type { Ballot, CastBallot, Quorum, Tally, Vote, VoteOutcome } from '../core/task/vote';
@@ -94,25 +94,25 @@ export {
   fixFor,
   isCadreError,
 } from '../core/failures';
-export type { Decision } from '../core/decision';
+export type { Decision } from '../core/event-log/decision';
 export type { Plan, Step } from '../core/task/plan';
 export type { Stored } from '../core/stored';
-export type { TaskEvent } from '../core/task/event';
-export type { StepState, TaskPhase, TaskResult, TaskState } from '../core/task/state';
-export { evolve, foldTask } from '../core/task/fold';
-export { INITIAL_TASK_STATE } from '../core/task/state';
+export type { TaskEvent } from '../core/event-log/event';
+export type { StepState, TaskPhase, TaskResult, TaskState } from '../core/event-log/state';
+export { evolve, foldTask } from '../core/event-log/fold';
+export { INITIAL_TASK_STATE } from '../core/event-log/state';
 export type { TaskInput } from '../core/task/input';
 export type { InputOfTask, ResultOfTask, TypedTask } from '../core/typed-task';
-export type { LogEntry, LoggedTaskEvent } from '../core/task/projection';
+export type { LogEntry, LoggedTaskEvent } from '../core/event-log/projection';
 /**
  * Classes that build a state from a history, for your own projections. Their method `next(fact)` takes the
  * facts of a {@link TaskLog} in order.
  */
-export { AgentProjection } from '../core/agent/agent-projection';
+export { AgentProjection } from '../core/crdt/replicas/replica-projection';
 export { BreakerProjection } from '../core/breaker/breaker-projection';
 export { ElectionProjection } from '../core/election/projection';
-export type { HistoryFact } from '../core/history-facts';
-export { TaskProjection } from '../core/task/projection';
+export type { HistoryFact } from '../core/event-log/history-facts';
+export { TaskProjection } from '../core/event-log/projection';
 export type { DeployWorkersOptions, WorkerVersions } from './deployment/workers';
 export type { DeployedWorkers } from './deployment/deploy-workers';
 export type { TaskLineage } from './task/task-lineage';
@@ -120,12 +120,12 @@ export type * from './deprecated-names';
 export { firstParting } from './deprecated-names';
 export type { ForkOptions, Forked } from './task/fork';
 export type { BulkPreview, BulkReport } from '../features/bulk/core/bulk';
-export type { UndoResult } from '../core/task/take-back';
+export type { UndoResult } from '../core/saga/take-back';
 export type { SelectionUndo } from '../features/undo/client/selection/undo-selection';
 export type { SelectionUndoPreview, SelectionUndoReport } from '../features/undo/core/selection-undo';
 export type { UndoPreview } from '../features/undo/core/preview';
-export type { ForkOverrides } from '../core/log/fork';
-export type { Point, TaskMoment } from '../core/log/point';
+export type { ForkOverrides } from '../core/event-log/fork';
+export type { Point, TaskMoment } from '../core/event-log/point';
 export {
   type Difference,
   type Divergence,
@@ -133,9 +133,9 @@ export {
   compareLogs,
   diffStates,
   firstDivergence,
-} from '../core/log/diff';
-export { type Reason, whyOf } from '../core/log/why';
-export { type FactSource, type FollowOptions, type LogDiff, TaskLog } from './history/task-log';
+} from '../core/event-log/diff';
+export { type Reason, whyOf } from '../core/event-log/why';
+export { type FactSource, type FollowOptions, type LogDiff, TaskLog } from './event-log/task-log';
 export type { StreamedText } from './streams/task-stream';
 export type { PartsOptions } from './streams/task-parts';
 export type { TaskPart } from '../core/streams/part';
@@ -144,11 +144,11 @@ export {
   type ExportCheckOptions,
   type ExportProblem,
   checkExport,
-} from './history/export-check';
-export type { Exported } from './history/history-export';
-export { type HistoryFile, fileSource } from './history/history-file';
-export type { ReadProblem } from './history/read-problems';
-export type { ExportHeader } from '../core/log/export-format';
+} from './event-log/export-check';
+export type { Exported } from './event-log/history-export';
+export { type HistoryFile, fileSource } from './event-log/history-file';
+export type { ReadProblem } from './event-log/read-problems';
+export type { ExportHeader } from '../core/event-log/export-format';
 export type { SaidMessage, SayOptions } from './task/say';
 export {
   Thread,

@@ -1,7 +1,7 @@
 /** Costs of model calls by agent, model, task, day or tenant, and the memo that stores them when a task ends. */
 import { isRecord } from './json';
 import { type UsageRow, usageRows } from './task/usage';
-import type { TaskState } from './task/state';
+import type { TaskState } from './event-log/state';
 import { type ModelUsage, addUsage, readUsage } from './usage';
 
 /** Usage by agent name, with one row per model. */

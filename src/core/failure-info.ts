@@ -10,7 +10,7 @@ import {
 import { isQuestionFailure } from './task/questions';
 import { isRefusal } from './breaker/refusal';
 import { readShortfall } from './budget/account';
-import type { Decision } from './decision';
+import type { Decision } from './event-log/decision';
 import { errorFields, pickErrorFields } from './error-fields';
 import {
   EARLIER_ATTEMPT,

@@ -1,6 +1,6 @@
 import type { Shortfall } from './budget/account';
 import { shortfallFix } from './budget/format';
-import type { Decision } from './decision';
+import type { Decision } from './event-log/decision';
 import { shownJson } from './json';
 import type { ModelUsage } from './usage';
 

@@ -1,8 +1,8 @@
 /** Formats agents, their replicas and their knowledge for tables and lines. */
-import { REPLICA_MAXIMUM_BYTES } from '../core/agent/agent-state';
-import type { AgentStatus, ReplicaStatus } from '../client/knowledge/agents';
-import type { KnowledgeCheck } from '../client/knowledge/knowledge-check';
-import type { CrdtStatus, EntryStatus, Written } from '../client/knowledge/knowledge-status';
+import { REPLICA_MAXIMUM_BYTES } from '../core/crdt/replicas/replica-state';
+import type { AgentStatus, ReplicaStatus } from '../client/crdt/replicas';
+import type { KnowledgeCheck } from '../client/crdt/knowledge-check';
+import type { CrdtStatus, EntryStatus, Written } from '../client/crdt/knowledge-status';
 import type { CrdtName } from '../core/crdt/types';
 import { assertNever } from '../core/json';
 import { oneLine } from '../core/one-line';

@@ -1,5 +1,5 @@
 /** Formats the status of a breaker for tables and lines. */
-import type { BreakerStatus } from '../client/breakers';
+import type { BreakerStatus } from '../client/breaker/breakers';
 import type { BreakerPhase, BreakerState } from '../core/breaker/breaker';
 import { BREAKER_WORDS, percent } from '../core/breaker/details';
 import type { BreakerCommandKind } from '../core/breaker/report';

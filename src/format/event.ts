@@ -1,7 +1,7 @@
 /** Describes the events of a task in one line each, for the command line. */
 import { REFUSAL_WORDS, formatWaits, waitsFor, whyWaiting } from '../core/breaker/refusal';
 import { countOf } from '../core/count-of';
-import { CALL_REPEATED, type Decision, FELL_BACK, TIME_EXPECTED } from '../core/decision';
+import { CALL_REPEATED, type Decision, FELL_BACK, TIME_EXPECTED } from '../core/event-log/decision';
 import type { FailureInfo } from '../core/failures';
 import { assertNever } from '../core/json';
 import { EMBEDDED_PREFIX } from '../core/names';
@@ -10,10 +10,10 @@ import type { Stored } from '../core/stored';
 import { ANSWERS } from '../core/task/approval';
 import { ONWARD, formatChoice, isCodeChanged, shortHash } from '../core/task/details';
 import type { Suspension } from '../core/task/activity-payloads';
-import type { StackEntry } from '../core/task/compensation-stack';
+import type { StackEntry } from '../core/saga/compensation-stack';
 import { stepActor } from '../core/task/plan';
-import type { ReturnReason } from '../core/task/event';
-import type { LoggedTaskEvent } from '../core/task/projection';
+import type { ReturnReason } from '../core/event-log/event';
+import type { LoggedTaskEvent } from '../core/event-log/projection';
 import { usageIn } from '../core/task/usage';
 import type { Undecided } from '../core/task/vote';
 import { formatWorkReport } from '../core/task/step-notes';

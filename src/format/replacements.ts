@@ -1,7 +1,7 @@
 /** Follows the replacements of a task, so that the text of an event can name the agent that it is about. */
 import { displayAgent } from '../core/display-names';
-import type { StackEntry } from '../core/task/compensation-stack';
-import type { TaskEvent } from '../core/task/event';
+import type { StackEntry } from '../core/saga/compensation-stack';
+import type { TaskEvent } from '../core/event-log/event';
 
 export class Replacements {
   /** The current agent of each step that has changed its agent. */

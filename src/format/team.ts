@@ -10,7 +10,7 @@ import { firstCharacters, oneLine } from '../core/one-line';
 import { type ArtifactReference, type Stored, isArtifactReference } from '../core/stored';
 import { BallotBox, type BallotEvent } from '../core/task/ballot-box';
 import { type Step, hasAgent } from '../core/task/plan';
-import { type TaskState, actorOf, stepState } from '../core/task/state';
+import { type TaskState, actorOf, stepState } from '../core/event-log/state';
 import { listStepNotes } from '../core/task/step-notes';
 import { usageRows } from '../core/task/usage';
 import { type VoteOutcome, readBallotStep } from '../core/task/vote';

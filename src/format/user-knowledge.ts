@@ -1,6 +1,6 @@
 /** Formats the knowledge of one user, for the command line and the workbench. */
-import type { CrdtStatus, EntryStatus } from '../client/knowledge/knowledge-status';
-import { FACTS, UNTRUSTED_FACTS } from '../core/facts';
+import type { CrdtStatus, EntryStatus } from '../client/crdt/knowledge-status';
+import { FACTS, UNTRUSTED_FACTS } from '../core/crdt/facts';
 import { shellWord } from './shell-word';
 
 /** Everything that selects the knowledge of a user. */

@@ -1,7 +1,7 @@
 /** A replica of a cadre's knowledge outside of Temporal, such as on a laptop or in a browser. */
-import type { Remember } from '../core/agent/agent-messages';
-import { writerOf } from '../core/agent/members';
-import { type ObservedWrites, type WriterReport, lostBranch, writtenBy } from '../core/agent/pauses';
+import type { Remember } from '../core/crdt/replicas/replica-messages';
+import { writerOf } from '../core/crdt/replicas/members';
+import { type ObservedWrites, type WriterReport, lostBranch, writtenBy } from '../core/crdt/replicas/pauses';
 import { separateBranch } from '../core/crdt/branch';
 import { type Dot, type ReplicaId, type VersionVector } from '../core/crdt/causal-context';
 import { type KnowledgeOf, type Port, dotsAt, knowledgeOf } from '../core/crdt/handles';

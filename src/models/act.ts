@@ -4,7 +4,7 @@ import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { AgentContext } from '../activities/agent-context';
 import { readAttemptState } from '../activities/attempt/attempt-state';
 import { markParsed } from '../activities/attempt/parsed-values';
-import type { Role } from '../activities/leadership/role';
+import type { Role } from '../activities/election/role';
 import { failureInfo } from '../core/failure-info';
 import { valueAt } from '../core/json';
 import { omitUndefined } from '../core/omit-undefined';

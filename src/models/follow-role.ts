@@ -1,5 +1,5 @@
 /** Tells a model the rules of its role, and sends back an answer that breaks them. */
-import type { Role } from '../activities/leadership/role';
+import type { Role } from '../activities/election/role';
 import { failureInfo } from '../core/failure-info';
 import { BROKEN_RULE, ROLE_RULES } from '../core/role-texts';
 import { usesEarlierLayout } from '../storage/owner-folder';

@@ -16,7 +16,7 @@ import { refuseCall } from '../activities/delegation/agent-calls';
 import { scopeFields } from '../core/task-scope';
 import { StepTranscript } from './loop/transcript';
 import type { Model } from './loop/conversation-options';
-import { Learning, NO_KNOWLEDGE } from '../activities/knowledge/learning';
+import { Learning, NO_KNOWLEDGE } from '../activities/crdt/learning';
 
 /** Options of {@link generate}. */
 export interface Generation<Value, Chosen = Model> {

@@ -9,7 +9,7 @@ import { type Answer, readQuestion } from '../activities/ask';
 import type { Agent, AnyAgent, Undo } from '../activities/define-agent';
 import { rebindModels } from '../activities/attempt/attempt-models';
 import { openModelAccess } from '../models/frameworks/open-model-access';
-import type { Decision } from '../core/decision';
+import type { Decision } from '../core/event-log/decision';
 import type { Envelope } from '../core/envelope';
 import { CadreError, type FailureInfo, inputInvalid } from '../core/failures';
 import type { ActOutcome, ActRequest, CompensateRequest, StepInputs } from '../core/task/activity-payloads';

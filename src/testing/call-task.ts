@@ -1,9 +1,9 @@
 import { FunctionCache } from '../activities/run/function-cache';
 import { resultOutput } from '../core/engine/ending';
-import { rememberRequest } from '../core/task/memory';
-import { selectAll, selectGivenUp } from '../core/task/saves';
+import { rememberRequest } from '../core/crdt/saving/memory';
+import { selectAll, selectGivenUp } from '../core/crdt/saving/saves';
 import type { LocalOutcome } from '../activities/local-run/local-run';
-import type { TaskEvent } from '../core/task/event';
+import type { TaskEvent } from '../core/event-log/event';
 import type { InputOfTask, TypedTask } from '../core/typed-task';
 import type { Replica } from '../knowledge/replica';
 import { load } from '../storage/stored-values';

@@ -1,14 +1,14 @@
 /** The knowledge of tests without a server: one `Replica` replaces the replicas of all agents. */
 import { randomUUID } from 'node:crypto';
-import { Memory } from '../activities/knowledge/memory';
-import { saveTask, takeBackSaves } from '../activities/knowledge/remember';
-import type { SaveDependencies } from '../activities/knowledge/save';
-import type { Applied } from '../core/agent/agent-state';
-import type { Replicas } from '../core/agent/replicas';
+import { Memory } from '../activities/crdt/memory';
+import { saveTask, takeBackSaves } from '../activities/crdt/remember';
+import type { SaveDependencies } from '../activities/crdt/save';
+import type { Applied } from '../core/crdt/replicas/replica-state';
+import type { Replicas } from '../core/crdt/replicas/replicas';
 import { CadreError, type FailureInfo, type FailureType } from '../core/failures';
-import { type RememberOutcome, type RememberRequest, takeBackRequest } from '../core/task/memory';
-import type { SaveSelection } from '../core/task/saves';
-import type { TaskState } from '../core/task/state';
+import { type RememberOutcome, type RememberRequest, takeBackRequest } from '../core/crdt/saving/memory';
+import type { SaveSelection } from '../core/crdt/saving/saves';
+import type { TaskState } from '../core/event-log/state';
 import type { Replica } from '../knowledge/replica';
 import type { ArtifactStore } from '../storage/artifact-store';
 

@@ -13,7 +13,7 @@ import type { TaskInput } from '../core/task/input';
 import { awaitedMessages, canContinue } from '../core/delegation/call-results';
 import { isClosed } from '../core/delegation/call-tree';
 import { isWaiting } from '../core/delegation/waits';
-import { type TaskState, isOpen, planStep, stepState } from '../core/task/state';
+import { type TaskState, isOpen, planStep, stepState } from '../core/event-log/state';
 import { FileArtifactStore } from '../storage/artifact-store';
 import { cacheFolder } from '../storage/folders';
 import { MemoryLedger } from '../storage/memory-ledger';

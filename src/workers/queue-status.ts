@@ -1,5 +1,5 @@
 import type { Client } from '@temporalio/client';
-import type { QueueStatus } from '../activities/leadership/roster';
+import type { QueueStatus } from '../activities/election/roster';
 import { describeQueue } from '../client/deployment/queue';
 import { omitUndefined } from '../core/omit-undefined';
 

@@ -7,7 +7,7 @@ import type { Task } from '../activities/tasks/define-task';
 import type { Breakers } from '../activities/breaker/breakers';
 import type { Throttles } from '../activities/throttle';
 import type { Budgets } from '../activities/budget/budgets';
-import type { TemporalReplicas } from '../client/knowledge/temporal-replicas';
+import type { TemporalReplicas } from '../client/crdt/temporal-replicas';
 import type { PartWriters } from '../activities/part-writers';
 import type { DailyBudget } from '../core/budget/budget';
 import type { ArtifactStore } from '../storage/artifact-store';
@@ -15,14 +15,14 @@ import type { EffectLedger } from '../storage/effect-ledger';
 import type { Role } from '../core/roles';
 import { EXTENSION_FIELDS, type TemporalExtensions } from '../storage/temporal-extensions';
 import type { Deployment } from './deployment';
-import type { PresentTerm } from './leadership/leader-worker';
+import type { PresentTerm } from './election/leader-worker';
 import type { StoreGate } from './store-gate';
-import type { QueueStatus } from '../activities/leadership/roster';
+import type { QueueStatus } from '../activities/election/roster';
 import { electionPrice } from '../client/connection/cloud';
 import { warnOfIgnored, warnOfUnknown } from '../util/warn-of-options';
 import type { TenantBudget } from '../activities/budget/tenant-budget';
 import type { Hooks } from '../activities/hooks';
-import { warnOfNoElection } from './leadership/warn-of-no-election';
+import { warnOfNoElection } from './election/warn-of-no-election';
 
 export interface CadreWorkerOptions extends Hooks, TemporalExtensions {
   readonly connection: NativeConnection;

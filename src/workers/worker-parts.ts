@@ -1,9 +1,9 @@
 import type { Worker } from '@temporalio/worker';
 import type { Breakers } from '../activities/breaker/breakers';
-import { Memory } from '../activities/knowledge/memory';
+import { Memory } from '../activities/crdt/memory';
 import { DECIDER } from '../client/deployment/queue';
-import { Candidate } from './leadership/candidate';
-import { LeaderWorker } from './leadership/leader-worker';
+import { Candidate } from './election/candidate';
+import { LeaderWorker } from './election/leader-worker';
 import { isBusy, stopWorker } from './stop-worker';
 import { type Settled, CONCURRENCY } from './worker-options';
 

@@ -1,14 +1,14 @@
 /** All signals, queries and updates of Cadre's workflows. */
 import { defineQuery, defineSignal, defineUpdate } from '@temporalio/workflow';
 import type { HumanAnswer } from '../core/task/approval';
-import type { Gossip, Remember } from '../core/agent/agent-messages';
-import type { AgentReport, KnowledgePart } from '../core/agent/agent-report';
+import type { Gossip, Remember } from '../core/crdt/replicas/replica-messages';
+import type { AgentReport, KnowledgePart } from '../core/crdt/replicas/replica-report';
 import type { ContextJson } from '../core/crdt/knowledge-json';
 import type { Announcement, ElectionState, Resignation } from '../core/election/election';
 import type { BreakerState } from '../core/breaker/breaker';
 import type { BreakerCommand, BreakerReply, BreakerReport } from '../core/breaker/report';
 import type { AccountExchange, AccountReply, AccountState } from '../core/budget/account';
-import type { LockRelease, LockState } from '../core/lock';
+import type { LockRelease, LockState } from '../core/saga/lock';
 import {
   ANNOUNCE_SIGNAL,
   ANSWER_UPDATE,
@@ -29,7 +29,7 @@ import {
   RESOLVE_UPDATE,
   MESSAGE_SIGNAL,
 } from '../core/names';
-import type { RowAddress, TaskState } from '../core/task/state';
+import type { RowAddress, TaskState } from '../core/event-log/state';
 import type { HumanDecision } from '../core/task/human-input';
 import { DISMISS_UPDATE } from '../core/thread/dismissal';
 import type { TaskMessage } from '../core/delegation/types';

@@ -1,5 +1,5 @@
 import { workflowInfo } from '@temporalio/workflow';
-import { taskRoot } from '../core/task/start-events';
+import { taskRoot } from '../core/event-log/start-events';
 import { startedAt } from './task/time-limit';
 
 /** Returns the root and the start (ms since 1970) of a task that begins in this run. */

@@ -5,10 +5,10 @@
  */
 import type { WorkflowDefinitionOptions } from '@temporalio/common';
 import { setWorkflowOptions, workflowInfo } from '@temporalio/workflow';
-import { agent } from './knowledge/agent';
-import { breaker } from './breaker';
+import { agent } from './crdt/replica';
+import { breaker } from './breaker/breaker';
 import { budget } from './budget';
-import { election } from './election';
+import { election } from './election/election';
 import { lock } from './saga/lock';
 import { sweep } from './saga/sweep';
 

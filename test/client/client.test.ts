@@ -6,7 +6,7 @@ import { CadreClient } from '../../src/assembly/cadre-client';
 import { connect } from '../../src/client/connection/connection';
 import { TaskFailedError } from '../../src/client/task/task-failed-error';
 import type { TaskHandle } from '../../src/assembly/task-handle';
-import type { LoggedTaskEvent } from '../../src/core/task/projection';
+import type { LoggedTaskEvent } from '../../src/core/event-log/projection';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { agent, step } from '../support/agents';
 import { until } from '../support/cli';

@@ -1,5 +1,5 @@
 // Saves and loads replicas in Node.js. Each save leaves a claim in the machine's temporary folder.
-import { Replica } from '../../src/client/knowledge';
+import { Replica } from '../../src/client/crdt';
 
 const T = 1_700_000_000_000;
 

@@ -10,9 +10,9 @@ import {
   usageByAgent,
   usageMemo,
 } from '../../src/core/cost';
-import type { TaskEvent } from '../../src/core/task/event';
-import { evolve } from '../../src/core/task/fold';
-import { INITIAL_TASK_STATE, type TaskState } from '../../src/core/task/state';
+import type { TaskEvent } from '../../src/core/event-log/event';
+import { evolve } from '../../src/core/event-log/fold';
+import { INITIAL_TASK_STATE, type TaskState } from '../../src/core/event-log/state';
 import { usageRows } from '../../src/core/task/usage';
 import type { ModelUsage } from '../../src/core/usage';
 

@@ -1,4 +1,4 @@
-import type { TaskEvent } from '../../src/core/task/event';
+import type { TaskEvent } from '../../src/core/event-log/event';
 import type { Step } from '../../src/core/task/plan';
 import { type TimelineCall, buildTimeline } from '../../src/core/timeline/build-timeline';
 import { flatSpans } from '../../src/core/timeline/span';

@@ -23,7 +23,7 @@ test('docs/reference/cli.md names every flag', () => {
 });
 
 test('docs/reference/client.md names every event of a task', () => {
-  const events = found(read('src/core/task/event.ts'), /type: '(\w+)'/g);
+  const events = found(read('src/core/event-log/event.ts'), /type: '(\w+)'/g);
   expect(events.length).toBeGreaterThan(50);
   expect(events.filter((event) => !read('docs/reference/client.md').includes(`\`${event}\``))).toEqual([]);
 });

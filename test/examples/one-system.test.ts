@@ -5,7 +5,7 @@ import { spawnSync } from 'node:child_process';
 import { copyFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { INVARIANTS } from '../../examples/one-system/invariants';
-import type { LoggedTaskEvent } from '../../src/core/task/projection';
+import type { LoggedTaskEvent } from '../../src/core/event-log/projection';
 import { Cli, type Ended, ROOT, sane } from '../support/cli';
 import { type DevServer, startDevServer } from '../support/dev-server';
 import { LONG } from '../support/long';

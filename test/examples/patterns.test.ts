@@ -9,7 +9,7 @@ import routing from '../../examples/patterns/routing';
 import schedule, { lesson } from '../../examples/patterns/schedule';
 import supervisor, { bookings } from '../../examples/patterns/supervisor';
 import webhook from '../../examples/patterns/webhook';
-import type { TaskEvent } from '../../src/core/task/event';
+import type { TaskEvent } from '../../src/core/event-log/event';
 import { modelOfFile } from '../models/scripted';
 
 process.env['CADRE_MODEL'] = 'openai/gpt-6-luna';

@@ -6,7 +6,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { CadreClient } from '../../src/assembly/cadre-client';
-import { readFacts } from '../../src/client/history/history-reader';
+import { readFacts } from '../../src/client/event-log/history-reader';
 import { throttleId } from '../../src/core/names';
 import { until } from '../support/cli';
 import { type DevServer, startDevServer } from '../support/dev-server';

@@ -84,7 +84,7 @@ const MONEY = [
   },
   {
     title: 'a model catches no budget but that of its delegate',
-    file: 'src/core/task/step-events.ts',
+    file: 'src/core/event-log/step-events.ts',
     text: 'return short?.account === agentAccount(actorOf(state, step));',
     replacement: 'return true;',
     test: { file: 'test/run/delegate-reports.test.ts', title: 'the budget of the task still stops it' },

@@ -7,8 +7,8 @@ import {
   rememberedEvent,
   restoreAgent,
   snapshotOf,
-} from '../../src/core/agent/agent-state';
-import { knowledgePart, writerReport } from '../../src/core/agent/agent-report';
+} from '../../src/core/crdt/replicas/replica-state';
+import { knowledgePart, writerReport } from '../../src/core/crdt/replicas/replica-report';
 import { decodeKnowledge } from '../../src/core/crdt/knowledge-json';
 import type { Operation } from '../../src/core/crdt/replica';
 import { jsonBytes } from '../../src/core/json';

@@ -54,8 +54,8 @@ const FORBIDDEN: readonly Import[] = [
   ['workers', '../cli'],
   ['workers', '../testing'],
   ['workers', '../workflows'],
-  ['workers/leadership', '../../workflows/task'],
-  ['workers/leadership', '../../cli'],
+  ['workers/election', '../../workflows/task'],
+  ['workers/election', '../../cli'],
   ['testing', '../cli/output'],
   ['format', '../cli/output'],
   ['format', '../storage/folders'],
@@ -122,7 +122,7 @@ const ALLOWED: readonly Import[] = [
   ['features/batch/worker', '../../../activities/local-run/local-run'],
   ['assembly', '../features/batch/worker/range-activity'],
   ['storage', '../util/digest'],
-  ['workers/leadership', '../../client/connection'],
+  ['workers/election', '../../client/connection'],
 ];
 
 const planted = [...FORBIDDEN, ...ALLOWED].map(([layer, specifier], index) => ({

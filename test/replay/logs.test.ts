@@ -3,12 +3,12 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { defaultDataConverter } from '@temporalio/common';
 import { loadDataConverter } from '@temporalio/common/lib/internal-non-workflow/index';
-import { factsOfJson } from '../../src/client/history/history-decoder';
-import { AgentProjection } from '../../src/core/agent/agent-projection';
+import { factsOfJson } from '../../src/client/event-log/history-decoder';
+import { AgentProjection } from '../../src/core/crdt/replicas/replica-projection';
 import { BreakerProjection } from '../../src/core/breaker/breaker-projection';
 import { ElectionProjection } from '../../src/core/election/projection';
-import type { HistoryFact } from '../../src/core/history-facts';
-import { TaskProjection } from '../../src/core/task/projection';
+import type { HistoryFact } from '../../src/core/event-log/history-facts';
+import { TaskProjection } from '../../src/core/event-log/projection';
 
 const FOLDER = join(__dirname, 'histories');
 const files = readdirSync(FOLDER).filter((file) => file.endsWith('.json'));

@@ -1,7 +1,7 @@
 /** Workflows with the histories that are recorded as `own-saga` and `own-saga-task`. */
 import { ApplicationFailure, continueAsNew } from '@temporalio/workflow';
 import type { Resume } from '../../src/core/resume';
-import type { TaskState } from '../../src/core/task/state';
+import type { TaskState } from '../../src/core/event-log/state';
 import { Saga } from '../../src/workflows';
 
 export * from '../../src/workflows';

@@ -7,7 +7,7 @@ import { passActivity } from '../../src/activities/run/pass-activity';
 import { defineTask } from '../../src/activities/tasks/define-task';
 import { passEvents } from '../../src/core/delegation/pass';
 import { CadreError } from '../../src/core/failures';
-import { TaskFold } from '../../src/core/task/fold';
+import { TaskFold } from '../../src/core/event-log/fold';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { store } from '../../src/storage/stored-values';
 

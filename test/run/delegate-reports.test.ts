@@ -7,7 +7,7 @@ import { defineTask } from '../../src/activities/tasks/define-task';
 import { defineTeam } from '../../src/activities/team/define-team';
 import { addReportLine, splitReportLine } from '../../src/core/delegation/report-line';
 import { limitCounts } from '../../src/core/delegation/work-report';
-import type { TaskState } from '../../src/core/task/state';
+import type { TaskState } from '../../src/core/event-log/state';
 import { modelAgent } from '../../src/models/model-agent';
 import { normalizeText } from '../../src/testing/cassette/earlier-texts';
 import type { ScriptedReply } from '../../src/testing/scripted-model';

@@ -1,6 +1,6 @@
 import { taskDetails } from '../../src/core/task/details';
-import type { TaskEvent } from '../../src/core/task/event';
-import { foldTask } from '../../src/core/task/fold';
+import type { TaskEvent } from '../../src/core/event-log/event';
+import { foldTask } from '../../src/core/event-log/fold';
 
 const step = (id: string) => ({ id, agent: 'book', instruction: '', compensate: { agent: 'cancel' } });
 const scheduled = (id: string): TaskEvent => ({ type: 'stepScheduled', step: id, agent: 'book', term: 0 });

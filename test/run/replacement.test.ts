@@ -9,7 +9,7 @@ import { step } from '../../src/activities/tasks/step';
 import { defineTeam } from '../../src/activities/team/define-team';
 import type { TaskHandle } from '../../src/assembly/task-handle';
 import { formatQuestion, openQuestions } from '../../src/core/task/details';
-import type { TaskState } from '../../src/core/task/state';
+import type { TaskState } from '../../src/core/event-log/state';
 import { modelAgent } from '../../src/models/model-agent';
 import type { ScriptedToolCall } from '../../src/testing/scripted-model';
 import { modelOfFile } from '../models/scripted';

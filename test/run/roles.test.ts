@@ -2,7 +2,7 @@
 import { ApplicationFailure } from '@temporalio/common';
 import { z } from 'zod';
 import { defineAgent, defineTask, defineTeam, modelAgent, step } from '../../src';
-import { warnAtStart } from '../../src/activities/leadership/warn-at-start';
+import { warnAtStart } from '../../src/activities/election/warn-at-start';
 import { ScriptedModel, type ScriptedRequest } from '../../src/testing';
 import { UNTRUSTED_RULE } from '../../src/util/untrusted';
 import { type ServerCadre, startServerCadre } from '../support/server-cadre';

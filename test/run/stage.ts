@@ -9,7 +9,7 @@ import type { RunContext } from '../../src/activities/run/run-context';
 import { type Task, defineTask } from '../../src/activities/tasks/define-task';
 import type { TaskHandle } from '../../src/assembly/task-handle';
 import type { Budget } from '../../src/core/budget/budget';
-import type { TaskState } from '../../src/core/task/state';
+import type { TaskState } from '../../src/core/event-log/state';
 import { agent } from '../support/agents';
 import { type ServerCadre, startServerCadre } from '../support/server-cadre';
 

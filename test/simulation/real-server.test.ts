@@ -1,7 +1,7 @@
 import type { TaskHandle } from '../../src/assembly/task-handle';
 import { failureInfo } from '../../src/core/failure-info';
 import { isParked } from '../../src/core/task/human-input';
-import { type TaskState, isOpen, stepState } from '../../src/core/task/state';
+import { type TaskState, isOpen, stepState } from '../../src/core/event-log/state';
 import { rounds } from '../support/long';
 import { type ServerCadre, startServerCadre } from '../support/server-cadre';
 import { FaultPoints } from '../../src/testing/fault-points';

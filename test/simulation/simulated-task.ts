@@ -5,9 +5,9 @@ import { resumedEvent, stateForTask } from '../../src/features/batch/core/row-sn
 import type { RowTaskStatus } from '../../src/features/batch/core/row-tasks';
 import type { Action } from '../../src/core/engine/next-actions';
 import { failureInfo } from '../../src/core/failure-info';
-import type { TaskEvent } from '../../src/core/task/event';
+import type { TaskEvent } from '../../src/core/event-log/event';
 import { answerEvents, resolvedEvent } from '../../src/core/task/human-input';
-import { type TaskState, mayBeCancelled, stepState } from '../../src/core/task/state';
+import { type TaskState, mayBeCancelled, stepState } from '../../src/core/event-log/state';
 import { MemoryRecord } from '../../src/testing/local-task/memory-record';
 
 export class SimulatedTask {

@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { readOutput } from '../../src/client/streams/output-reader';
 import type { StreamEntry } from '../../src/core/streams/entry';
-import type { LoggedTaskEvent } from '../../src/core/task/projection';
+import type { LoggedTaskEvent } from '../../src/core/event-log/projection';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { openStreams } from '../../src/storage/streams/open-streams';
 import { streamName } from '../../src/storage/streams/stream-name';

@@ -1,8 +1,8 @@
 import { tmpdir } from 'node:os';
 import type { AgentContext } from '../../src/activities/agent-context';
-import { Learning, NO_KNOWLEDGE } from '../../src/activities/knowledge/learning';
+import { Learning, NO_KNOWLEDGE } from '../../src/activities/crdt/learning';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
-import type { Decision } from '../../src/core/decision';
+import type { Decision } from '../../src/core/event-log/decision';
 import { NO_MODELS } from '../../src/activities/attempt/attempt-models';
 import { refuseCall } from '../../src/activities/delegation/agent-calls';
 import { scopeFields } from '../../src/core/task-scope';

@@ -1,6 +1,6 @@
-import { AgentProjection } from '../../src/core/agent/agent-projection';
-import { type AgentState, restoreAgent, snapshotOf } from '../../src/core/agent/agent-state';
-import type { HistoryFact } from '../../src/core/history-facts';
+import { AgentProjection } from '../../src/core/crdt/replicas/replica-projection';
+import { type AgentState, restoreAgent, snapshotOf } from '../../src/core/crdt/replicas/replica-state';
+import type { HistoryFact } from '../../src/core/event-log/history-facts';
 import { isRecord } from '../../src/core/json';
 import { runsOf } from './agent-replicas';
 

@@ -2,11 +2,11 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Client } from '@temporalio/client';
 import { tsToMs } from '@temporalio/common/lib/time';
 import { temporal } from '@temporalio/proto';
-import { readFacts } from '../../src/client/history/history-reader';
+import { readFacts } from '../../src/client/event-log/history-reader';
 import { ElectionProjection } from '../../src/core/election/projection';
 import type { ElectionState, TermEnd } from '../../src/core/election/election';
 import { isEnvelope } from '../../src/core/envelope';
-import type { HistoryFact } from '../../src/core/history-facts';
+import type { HistoryFact } from '../../src/core/event-log/history-facts';
 import { candidatesQueue, electionId } from '../../src/core/names';
 import { until } from './cli';
 

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { loadDataConverter } from '@temporalio/common/lib/internal-non-workflow/index';
-import { type HistoryEvent, eventFromJson } from '../../src/client/history/history-decoder';
-import { type Exported, exportLines } from '../../src/client/history/history-export';
-import type { ExportHeader } from '../../src/core/log/export-format';
+import { type HistoryEvent, eventFromJson } from '../../src/client/event-log/history-decoder';
+import { type Exported, exportLines } from '../../src/client/event-log/history-export';
+import type { ExportHeader } from '../../src/core/event-log/export-format';
 import { ROOT } from './cli';
 
 /** History in Temporal's JSON format. */

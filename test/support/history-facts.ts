@@ -1,6 +1,6 @@
-import type { HistoryFact } from '../../src/core/history-facts';
+import type { HistoryFact } from '../../src/core/event-log/history-facts';
 import type { Plan } from '../../src/core/task/plan';
-import { type LoggedTaskEvent, TaskProjection } from '../../src/core/task/projection';
+import { type LoggedTaskEvent, TaskProjection } from '../../src/core/event-log/projection';
 
 /** Fact without its position in the history. */
 export type FactBody = HistoryFact extends infer Fact

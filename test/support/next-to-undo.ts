@@ -3,8 +3,8 @@ import type {
   StackEntry,
   StackedEntry,
   UnwindingOptions,
-} from '../../src/core/task/compensation-stack';
-import { sameEntry } from '../../src/core/task/compensation-stack';
+} from '../../src/core/saga/compensation-stack';
+import { sameEntry } from '../../src/core/saga/compensation-stack';
 
 /** Reference implementation of the order of compensations. `UndoOrder` must agree with it. */
 export function nextToUndo(

@@ -1,4 +1,4 @@
-import type { CrdtStatus, KnowledgeStatus } from '../../src/client/knowledge/knowledge-status';
+import type { CrdtStatus, KnowledgeStatus } from '../../src/client/crdt/knowledge-status';
 import type { Operation } from '../../src/core/crdt/replica';
 import type { CrdtName } from '../../src/core/crdt/types';
 import { type Json, assertNever, canonicalJson, isRecord } from '../../src/core/json';

@@ -1,5 +1,5 @@
 import { Worker } from '@temporalio/worker';
-import { createLeaderActivities } from '../../src/activities/leadership';
+import { createLeaderActivities } from '../../src/activities/election';
 import type { AnyAgent } from '../../src/activities/define-agent';
 import { LEADER_WORK, type LeaderWork, leaderQueue } from '../../src/core/names';
 import type { ServerCadre } from './server-cadre';

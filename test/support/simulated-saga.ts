@@ -9,13 +9,13 @@ import type { FailureInfo } from '../../src/core/failures';
 import { isStepAction, nextActions } from '../../src/core/engine/next-actions';
 import type { AgentStep, Plan } from '../../src/core/task/plan';
 import type { ResolvedPolicy } from '../../src/core/policy';
-import { type StackEntry, UndoOrder, sameEntry } from '../../src/core/task/compensation-stack';
-import type { SagaInput } from '../../src/core/task/saga-input';
-import { needsResume } from '../../src/core/task/saga-resume';
+import { type StackEntry, UndoOrder, sameEntry } from '../../src/core/saga/compensation-stack';
+import type { SagaInput } from '../../src/core/saga/saga-input';
+import { needsResume } from '../../src/core/saga/saga-resume';
 import { approvalSubject } from '../../src/core/task/step-inputs';
-import type { TaskEvent } from '../../src/core/task/event';
-import { evolve, restoreStep } from '../../src/core/task/fold';
-import { failureEvent } from '../../src/core/task/step-events';
+import type { TaskEvent } from '../../src/core/event-log/event';
+import { evolve, restoreStep } from '../../src/core/event-log/fold';
+import { failureEvent } from '../../src/core/event-log/step-events';
 import {
   type TaskState,
   INITIAL_TASK_STATE,
@@ -24,8 +24,8 @@ import {
   mayBeCancelled,
   pivotPassed,
   stepState,
-} from '../../src/core/task/state';
-import { startEvents } from '../../src/core/task/start-events';
+} from '../../src/core/event-log/state';
+import { startEvents } from '../../src/core/event-log/start-events';
 import {
   answerEvents,
   answerTimer,

@@ -5,7 +5,7 @@ import type { CadreClient } from '../../src/assembly/cadre-client';
 import type { TaskHandle } from '../../src/assembly/task-handle';
 import type { CadreWorkerOptions } from '../../src/workers/worker-options';
 import type { ElectionState } from '../../src/core/election/election';
-import type { LoggedTaskEvent } from '../../src/core/task/projection';
+import type { LoggedTaskEvent } from '../../src/core/event-log/projection';
 import { type CliProcess, jsonLines, until } from './cli';
 import { CliStage } from './cli-stage';
 import type { DevServer } from './dev-server';

@@ -2,7 +2,7 @@
 import { TestCadre } from '../../src/testing/test-cadre';
 import type { TaskHandle } from '../../src/assembly/task-handle';
 import { person } from '../../src/activities/person';
-import type { LoggedTaskEvent } from '../../src/core/task/projection';
+import type { LoggedTaskEvent } from '../../src/core/event-log/projection';
 import { agent, step } from '../support/agents';
 
 const HOUR = 60 * 60 * 1000;

@@ -1,7 +1,7 @@
 /** Workflows for the tests of locks: a saga that only holds a key. */
 import { condition, continueAsNew, defineSignal, setHandler, workflowInfo } from '@temporalio/workflow';
 import { ApplicationFailure } from '@temporalio/common';
-import { taskRoot } from '../../src/core/task/start-events';
+import { taskRoot } from '../../src/core/event-log/start-events';
 import { acquireLock, releaseLock } from '../../src/workflows/saga/locking';
 
 export * from '../../src/workflows';

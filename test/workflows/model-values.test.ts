@@ -1,6 +1,6 @@
 // Follows the input of a task through schemas and into prompts, on the time-skipping server.
 import { z } from 'zod';
-import { forkOf } from '../../src/core/log/fork';
+import { forkOf } from '../../src/core/event-log/fork';
 import { commandAgent, defineAgent, defineTask, generate, modelAgent, step } from '../../src/index';
 import { TestCadre, callAgent, compensateAgent } from '../../src/testing';
 import { callScripted, modelOfFile } from '../models/scripted';

@@ -8,8 +8,8 @@ import {
   sleep,
 } from '@temporalio/workflow';
 import { Saga } from '../../src/workflows';
-import type { SagaOptions } from '../../src/core/task/compensation-stack';
-import type { TaskState } from '../../src/core/task/state';
+import type { SagaOptions } from '../../src/core/saga/compensation-stack';
+import type { TaskState } from '../../src/core/event-log/state';
 import type { Resume } from '../../src/core/resume';
 import type { OwnStep } from '../../src/workflows';
 import type { AnyTeam } from '../../src/core/team';

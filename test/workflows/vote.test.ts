@@ -1,13 +1,13 @@
 // Votes whose workers stop or whose workflow is slow. They need a real server, because the time-skipping
 // server fails if an activity is cancelled as it completes.
 import { ApplicationFailure } from '@temporalio/common';
-import { readFacts } from '../../src/client/history/history-reader';
+import { readFacts } from '../../src/client/event-log/history-reader';
 import type { TaskHandle } from '../../src/assembly/task-handle';
-import type { HistoryFact } from '../../src/core/history-facts';
+import type { HistoryFact } from '../../src/core/event-log/history-facts';
 import { MAIN } from '../../src/core/names';
 import type { Step } from '../../src/core/task/plan';
-import type { TaskState } from '../../src/core/task/state';
-import { TaskProjection } from '../../src/core/task/projection';
+import type { TaskState } from '../../src/core/event-log/state';
+import { TaskProjection } from '../../src/core/event-log/projection';
 import { CadreWorker } from '../../src/assembly/cadre-worker';
 import type { CadreWorkerOptions } from '../../src/workers/worker-options';
 import { agent, step } from '../support/agents';

@@ -11,7 +11,7 @@ import { digest } from '../../util/digest';
 import { mapConcurrently } from '../../util/map-concurrently';
 import type { Ask } from '../ask';
 import type { AnyAgent } from '../define-agent';
-import type { EffectCheck } from '../once';
+import type { EffectCheck } from '../saga/once';
 import { validate } from '../validate';
 
 /** The calls of write tools without `compensate` that replaced agents have begun. */

@@ -11,7 +11,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import type { MaximumCost } from '../../core/budget/account';
-import type { Decision } from '../../core/decision';
+import type { Decision } from '../../core/event-log/decision';
 import { failureInfo } from '../../core/failure-info';
 import { CadreError } from '../../core/failures';
 import { omitUndefined } from '../../core/omit-undefined';

@@ -1,5 +1,5 @@
 /** Decisions for the task's log about calls that were, or may have been, paid twice. */
-import { CALL_REPEATED, type Decision } from '../../core/decision';
+import { CALL_REPEATED, type Decision } from '../../core/event-log/decision';
 import { type CallEntry, type CallJournal, callIndex } from '../../storage/call-journal';
 
 /**

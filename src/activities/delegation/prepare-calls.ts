@@ -13,8 +13,8 @@ import { functionInput } from '../tasks/function-input';
 import { omitUndefined } from '../../core/omit-undefined';
 import { MAP_WORKFLOW } from '../../core/names';
 import { MAP_POLICY } from '../../core/delegation/map';
-import { warnOfLimitedVoters } from '../leadership/role-limits';
-import { warnOfLooseQuorum } from '../leadership/warn-of-quorum';
+import { warnOfLimitedVoters } from '../election/role-limits';
+import { warnOfLooseQuorum } from '../election/warn-of-quorum';
 
 export interface CallDependencies {
   readonly agents: ReadonlyMap<string, AnyAgent>;

@@ -20,21 +20,21 @@ import { CadreError, type FailureInfo, isHandedBack } from '../../core/failures'
 import { type ResolvedPolicy, policyOfStep, splitPerCall } from '../../core/policy';
 import type { ActOutcome } from '../../core/task/activity-payloads';
 import { inputHash } from '../../core/task/approval';
-import { type StackEntry, neverBegan, sameEntry } from '../../core/task/compensation-stack';
-import type { TaskEvent } from '../../core/task/event';
+import { type StackEntry, neverBegan, sameEntry } from '../../core/saga/compensation-stack';
+import type { TaskEvent } from '../../core/event-log/event';
 import { goalFields } from '../../core/task/goal';
 import { answerEvents, callerLimitTimer, questionAskedEvent, timerEvents } from '../../core/task/human-input';
-import { assignEvents } from '../../core/task/leader-requests';
+import { assignEvents } from '../../core/election/leader-requests';
 import type { AgentStep, Step } from '../../core/task/plan';
 import { isQuestionFailure, readQuestionFailure } from '../../core/task/questions';
-import { type TaskState, agentOf, planStep, policyOf, stepState, undoStep } from '../../core/task/state';
+import { type TaskState, agentOf, planStep, policyOf, stepState, undoStep } from '../../core/event-log/state';
 import {
   outcomeEvents,
   undoEvents,
   failureEvent,
   isReturnedShortfall,
   refusalEvents,
-} from '../../core/task/step-events';
+} from '../../core/event-log/step-events';
 import { approvalSubject } from '../../core/task/step-inputs';
 import { recordsOf, undoKey, usageKey } from '../../core/task/usage';
 import { usageField } from '../../core/usage';

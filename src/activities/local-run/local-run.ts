@@ -12,7 +12,7 @@ import type { Ending } from '../../core/engine/ending';
 import { type Action, nextActions, findEnding } from '../../core/engine/next-actions';
 import { assertNever } from '../../core/json';
 import type { Step } from '../../core/task/plan';
-import { isUnwinding, stepState } from '../../core/task/state';
+import { isUnwinding, stepState } from '../../core/event-log/state';
 import { LocalActions, type LocalRunOptions } from './local-actions';
 import type { RunRecord } from './run-record';
 import { Work } from './work';

@@ -1,13 +1,13 @@
 /** The activities of a team, for tasks that run in this process. */
-import type { AssignOutcome, AssignRequest } from '../../core/task/leader-requests';
-import type { TaskState } from '../../core/task/state';
+import type { AssignOutcome, AssignRequest } from '../../core/election/leader-requests';
+import type { TaskState } from '../../core/event-log/state';
 import type { UsageRecords } from '../../core/task/usage';
 import type { ModelUsage } from '../../core/usage';
 import { CallJournal } from '../../storage/call-journal';
 import { runCompensation, runStep } from '../agent-activity';
-import { assignActivity } from '../leadership/assign';
-import type { LeaderActivity } from '../leadership/leader-activity';
-import type { RosterDependencies } from '../leadership/roster';
+import { assignActivity } from '../election/assign';
+import type { LeaderActivity } from '../election/leader-activity';
+import type { RosterDependencies } from '../election/roster';
 import { Isolation } from './isolation';
 import { RefusedSteps } from './refused-steps';
 import { type PassActivity, type PassDependencies, passActivity } from '../run/pass-activity';

@@ -1,5 +1,5 @@
 import type { CadreConfig, Leadership } from '../define-config';
-import { LEADER_AGENTS } from '../leadership/roster';
+import { LEADER_AGENTS } from '../election/roster';
 
 type Team = Pick<CadreConfig, 'agents' | 'embedded' | 'leadership' | 'lease'>;
 

@@ -1,6 +1,6 @@
 import { agentsByName } from '../../activities/agents-by-name';
-import { rosterAgents } from '../../activities/leadership/roster';
-import { candidatesOf, planWithoutPlanner } from '../../activities/leadership/without-planner';
+import { rosterAgents } from '../../activities/election/roster';
+import { candidatesOf, planWithoutPlanner } from '../../activities/election/without-planner';
 import { hasTeamDefaults } from '../../activities/team/team-mark';
 import { CadreError } from '../../core/failures';
 import { shownJson } from '../../core/json';

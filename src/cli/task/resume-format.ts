@@ -1,5 +1,5 @@
 import type { TaskDescription } from '../../client/task/task-description';
-import { needsResume } from '../../core/task/saga-resume';
+import { needsResume } from '../../core/saga/saga-resume';
 import type { Output } from '../output';
 import { formatUndo } from '../../format/undo';
 

@@ -1,6 +1,6 @@
 import type { StreamedText } from '../../client/streams/task-stream';
 import { AGGREGATE_STEP, PLAN_STEP } from '../../core/names';
-import type { LoggedTaskEvent } from '../../core/task/projection';
+import type { LoggedTaskEvent } from '../../core/event-log/projection';
 import type { Output } from '../output';
 import { firstCharacters } from '../../core/one-line';
 import { displayStep } from '../../core/display-names';

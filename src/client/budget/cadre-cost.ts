@@ -31,12 +31,12 @@ import {
   resumeId,
   taskQueue,
 } from '../../core/names';
-import { TaskProjection } from '../../core/task/projection';
-import type { TaskState } from '../../core/task/state';
+import { TaskProjection } from '../../core/event-log/projection';
+import type { TaskState } from '../../core/event-log/state';
 import { executionStatus } from '../listing/execution-status';
 import { type ListedExecution, listExecutions } from '../listing/list-executions';
 import { isNotFound } from '../connection/grpc-status';
-import { PRESENT_RUN, type ReadOptions, readFacts } from '../history/history-reader';
+import { PRESENT_RUN, type ReadOptions, readFacts } from '../event-log/history-reader';
 import { type UnreadableTask, readEachTask } from '../listing/unreadable-task';
 import { omitUndefined } from '../../core/omit-undefined';
 import { isTenant } from '../../core/task-scope';

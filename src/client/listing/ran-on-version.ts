@@ -1,6 +1,6 @@
 import type { Client } from '@temporalio/client';
 import type { Version } from '../deployment/versions';
-import { readHistory } from '../history/history-reader';
+import { readHistory } from '../event-log/history-reader';
 
 type Run = { readonly workflowId: string; readonly runId: string };
 

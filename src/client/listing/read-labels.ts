@@ -18,10 +18,10 @@ import {
   labelsOfStart,
   labelsOfState,
 } from '../../core/task/labels';
-import { TaskProjection } from '../../core/task/projection';
+import { TaskProjection } from '../../core/event-log/projection';
 import { parseRowId } from '../../core/rows';
 import { unlessNotFound } from '../connection/grpc-status';
-import { readFacts } from '../history/history-reader';
+import { readFacts } from '../event-log/history-reader';
 
 type Run = Pick<WorkflowExecutionInfo, 'workflowId' | 'runId' | 'type' | 'memo'>;
 

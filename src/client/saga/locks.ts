@@ -1,6 +1,6 @@
 /**
  * The locks of a cadre on the server. This file acquires and frees them, reads their holders, and decides
- * when a holder has ended. `core/lock.ts` explains what a lock is.
+ * when a holder has ended. `core/saga/lock.ts` explains what a lock is.
  */
 import {
   type Client,
@@ -9,7 +9,7 @@ import {
   WorkflowNotFoundError,
 } from '@temporalio/client';
 import { CadreError } from '../../core/failures';
-import { type HistoryFact, isEnd } from '../../core/history-facts';
+import { type HistoryFact, isEnd } from '../../core/event-log/history-facts';
 import { isRecord } from '../../core/json';
 import { validKey } from '../../core/key';
 import {
@@ -24,10 +24,10 @@ import {
   lockMemo,
   lockSummary,
   readLockMemo,
-} from '../../core/lock';
+} from '../../core/saga/lock';
 import { LOCK_WORKFLOW, RELEASE_SIGNAL, lockId, longLockId, resumeId, taskQueue } from '../../core/names';
 import { isNotFound } from '../connection/grpc-status';
-import { readFacts } from '../history/history-reader';
+import { readFacts } from '../event-log/history-reader';
 import { runningOf } from '../listing/listed';
 import { keyringOf } from '../extensions/extend-client';
 import { storedNames } from '../extensions/stored-names';

@@ -1,9 +1,9 @@
 /** Reads sagas from files in YAML or JSON. */
 import { omitUndefined } from '../../core/omit-undefined';
-import { type SagaOptions, storedSagaOptions } from '../../core/task/compensation-stack';
+import { type SagaOptions, storedSagaOptions } from '../../core/saga/compensation-stack';
 import { open } from 'node:fs/promises';
 import { CadreError } from '../../core/failures';
-import type { SagaInput } from '../../core/task/saga-input';
+import type { SagaInput } from '../../core/saga/saga-input';
 import { unicodeText } from '../../storage/text-file';
 import type { InputTypes } from './ambiguous-numbers';
 import { START } from './json-text';

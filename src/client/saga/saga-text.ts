@@ -1,6 +1,6 @@
 import { isRecord } from '../../core/json';
 import { omitUndefined } from '../../core/omit-undefined';
-import { type SagaInput, type SagaProblem, sagaProblems } from '../../core/task/saga-input';
+import { type SagaInput, type SagaProblem, sagaProblems } from '../../core/saga/saga-input';
 import { type InputTypes, ambiguousNumbers } from './ambiguous-numbers';
 import {
   INDENTING_TAB,

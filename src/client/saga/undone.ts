@@ -3,12 +3,12 @@
  * task that it was forked from.
  */
 import type { Client } from '@temporalio/client';
-import { undoneSteps, withoutUndone } from '../../core/log/undone';
+import { undoneSteps, withoutUndone } from '../../core/event-log/undone';
 import { resumeId } from '../../core/names';
-import { type TaskState, stepState } from '../../core/task/state';
+import { type TaskState, stepState } from '../../core/event-log/state';
 import { isNotFound } from '../connection/grpc-status';
-import { readFacts } from '../history/history-reader';
-import { TaskLog } from '../history/task-log';
+import { readFacts } from '../event-log/history-reader';
+import { TaskLog } from '../event-log/task-log';
 
 /** The steps that a fork shares with the task it was forked from. */
 interface Shared {

@@ -1,11 +1,11 @@
 import type { Client } from '@temporalio/client';
 import type { BreakerState } from '../../core/breaker/breaker';
 import { breakerId } from '../../core/names';
-import { SharedKnowledge } from '../knowledge/shared-knowledge';
-import { agentOf } from '../knowledge/temporal-replicas';
-import type { KnowledgeCheck } from '../knowledge/knowledge-check';
-import { TemporalBreakers } from '../breakers';
-import { type LeaderReport, readLeader } from '../leader';
+import { SharedKnowledge } from '../crdt/shared-knowledge';
+import { agentOf } from '../crdt/temporal-replicas';
+import type { KnowledgeCheck } from '../crdt/knowledge-check';
+import { TemporalBreakers } from '../breaker/breakers';
+import { type LeaderReport, readLeader } from '../election/leader';
 import { type WatchOptions, watchChanges } from '../watch';
 import { omitUndefined } from '../../core/omit-undefined';
 import {

@@ -1,9 +1,9 @@
 import type { Client, WorkflowExecutionInfo } from '@temporalio/client';
 import { BUDGET_WORKFLOW, NEEDS_ATTENTION, SAGA_WORKFLOW, TASK_WORKFLOW, taskQueue } from '../../core/names';
-import { TaskProjection } from '../../core/task/projection';
-import type { TaskState } from '../../core/task/state';
+import { TaskProjection } from '../../core/event-log/projection';
+import type { TaskState } from '../../core/event-log/state';
 import { MAY_NEED_ATTENTION, hasAttentionAttribute } from '../task/attention-attribute';
-import { PRESENT_RUN, readFacts } from '../history/history-reader';
+import { PRESENT_RUN, readFacts } from '../event-log/history-reader';
 import { listExecutions } from '../listing/list-executions';
 import { cached, listRunning } from '../listing/list-running';
 import { resultBy } from './part';

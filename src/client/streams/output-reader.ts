@@ -9,8 +9,8 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { isUnreadable } from '../../core/key-failure';
 import { parseEntry } from '../../core/streams/entry';
-import type { TaskEventType } from '../../core/task/event';
-import type { LoggedTaskEvent } from '../../core/task/projection';
+import type { TaskEventType } from '../../core/event-log/event';
+import type { LoggedTaskEvent } from '../../core/event-log/projection';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { openStreams } from '../../storage/streams/open-streams';
 import { streamName } from '../../storage/streams/stream-name';

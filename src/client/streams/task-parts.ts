@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { isCadreError } from '../../core/failures';
 import type { TaskPart } from '../../core/streams/part';
-import type { LoggedTaskEvent } from '../../core/task/projection';
+import type { LoggedTaskEvent } from '../../core/event-log/projection';
 import { type OutputSource, readOutput } from './output-reader';
 
 /** Options of `task.parts`. */

@@ -1,6 +1,6 @@
 /** Reads the text of a task's parts, for `task.stream()`, the workbench and `--follow`. */
 import { omitUndefined } from '../../core/omit-undefined';
-import type { LoggedTaskEvent } from '../../core/task/projection';
+import type { LoggedTaskEvent } from '../../core/event-log/projection';
 import { type OutputOptions, type OutputSource, readOutput } from './output-reader';
 
 /** A piece of the text that an agent has streamed. */

@@ -1,12 +1,12 @@
 /** Lists the work of an ended task that may have changed the outside world, and whether it can be undone. */
 import { isDiscarded } from '../../core/delegation/call-tree';
-import { memoryRecordName } from '../../core/facts';
-import { userOfTarget } from '../../core/task/saves';
+import { memoryRecordName } from '../../core/crdt/facts';
+import { userOfTarget } from '../../core/crdt/saving/saves';
 import { idempotencyKey } from '../../core/envelope';
 import { isRecord } from '../../core/json';
 import { PERSON } from '../../core/names';
 import type { Step } from '../../core/task/plan';
-import { type TaskState, actorOf, policyOf, rootOfStep, stepState } from '../../core/task/state';
+import { type TaskState, actorOf, policyOf, rootOfStep, stepState } from '../../core/event-log/state';
 import { isDismissed } from '../../core/thread/dismissal';
 import { CallJournal, isWrite } from '../../storage/call-journal';
 import type { CallStore } from '../../storage/call-places';

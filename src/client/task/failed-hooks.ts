@@ -1,6 +1,6 @@
 import type { FailedHook } from '../../core/hook-request';
 import { readFailedHooks } from '../../storage/failed-hooks';
-import { PRESENT_RUN, readFacts } from '../history/history-reader';
+import { PRESENT_RUN, readFacts } from '../event-log/history-reader';
 import type { TaskSource } from './task-source';
 
 /** Returns the hooks of a task or batch that have run out of attempts. */

@@ -1,12 +1,12 @@
 /** Lists everything that waits for a person, over all tasks of a cadre. */
 import type { Client } from '@temporalio/client';
 import { type Question, openQuestions } from '../../core/task/details';
-import type { TaskEvent, TaskEventType } from '../../core/task/event';
-import { TaskProjection } from '../../core/task/projection';
-import { SAVE_STEP } from '../../core/task/saves';
-import { actorOf, isOpen, planStep } from '../../core/task/state';
+import type { TaskEvent, TaskEventType } from '../../core/event-log/event';
+import { TaskProjection } from '../../core/event-log/projection';
+import { SAVE_STEP } from '../../core/crdt/saving/saves';
+import { actorOf, isOpen, planStep } from '../../core/event-log/state';
 import { isNotFound } from '../connection/grpc-status';
-import { readFacts } from '../history/history-reader';
+import { readFacts } from '../event-log/history-reader';
 import { readEachTask } from '../listing/unreadable-task';
 import { omitUndefined } from '../../core/omit-undefined';
 import { warnOnce } from '../../util/warn-of-options';

@@ -1,7 +1,7 @@
 import type { Client } from '@temporalio/client';
-import { TaskProjection } from '../../core/task/projection';
-import type { TaskState } from '../../core/task/state';
-import { PRESENT_RUN, readFacts } from '../history/history-reader';
+import { TaskProjection } from '../../core/event-log/projection';
+import type { TaskState } from '../../core/event-log/state';
+import { PRESENT_RUN, readFacts } from '../event-log/history-reader';
 
 /** Reads the state of a task from its last run, which starts with the state of the earlier runs. */
 export async function lastState(client: Client, id: string): Promise<TaskState> {

@@ -22,7 +22,7 @@ import { NOT_A_SERVICE } from '../listing/listed';
 import { type BatchTotals, NO_ROWS, parseRowId } from '../../core/rows';
 import { omitUndefined } from '../../core/omit-undefined';
 import { undoStatusOf } from './undo-status';
-import type { UndoStatus } from '../../core/task/take-back';
+import type { UndoStatus } from '../../core/saga/take-back';
 import type { TaskSelection } from '../../core/selection';
 import type { TaskLabels } from '../../core/task/labels';
 import { labelsOfMemo } from '../listing/read-labels';

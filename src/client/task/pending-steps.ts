@@ -7,7 +7,7 @@ import { LOCK_ACTIVITY } from '../../core/names';
 import { isOpaqueName, opaqueName } from '../../core/opaque-names';
 import { tsToMs } from '../../core/sdk-time';
 import { decodeOptionalFailureToOptionalError } from '../extensions/sdk-payloads';
-import { readFacts } from '../history/history-reader';
+import { readFacts } from '../event-log/history-reader';
 import { type SourceField, sourceInStack } from '../../core/source/error-source';
 
 type PendingActivity = temporal.api.workflow.v1.IPendingActivityInfo;

@@ -1,9 +1,9 @@
-import type { LoggedTaskEvent } from '../../core/task/projection';
+import type { LoggedTaskEvent } from '../../core/event-log/projection';
 import { type TimelineCall, buildTimeline } from '../../core/timeline/build-timeline';
 import type { TimelineSpan } from '../../core/timeline/span';
 import { mapConcurrently } from '../../util/map-concurrently';
 import type { StepCall } from './step-calls';
-import { agentOf, stepState } from '../../core/task/state';
+import { agentOf, stepState } from '../../core/event-log/state';
 
 const STEPS_AT_ONCE = 8;
 

@@ -5,7 +5,7 @@
 import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
 import { isEnvelope } from '../../core/envelope';
 import { CadreError } from '../../core/failures';
-import type { HistoryFact } from '../../core/history-facts';
+import type { HistoryFact } from '../../core/event-log/history-facts';
 import { isRecord } from '../../core/json';
 import {
   ANSWER_UPDATE,
@@ -17,12 +17,12 @@ import {
 import { omitUndefined } from '../../core/omit-undefined';
 import type { Resume } from '../../core/resume';
 import type { DatePaths } from '../../core/task/input-dates';
-import type { TaskState } from '../../core/task/state';
+import type { TaskState } from '../../core/event-log/state';
 import { splitSettings, withSettings } from '../../core/task/workflow-settings';
 import { decodeArrayFromPayloads } from '../extensions/sdk-payloads';
-import { factsOf } from '../history/history-decoder';
-import { readRun } from '../history/history-reader';
-import { SerializationContexts } from '../history/serialization-contexts';
+import { factsOf } from '../event-log/history-decoder';
+import { readRun } from '../event-log/history-reader';
+import { SerializationContexts } from '../event-log/serialization-contexts';
 
 /** Throws NothingToResume if running the code again would repeat an effect or miss a message. */
 export async function resumeArguments(

@@ -16,7 +16,7 @@ import {
 } from '@temporalio/client';
 import { failureInfo } from '../../core/failure-info';
 import { CadreError, type FailureInfo } from '../../core/failures';
-import type { LockState } from '../../core/lock';
+import type { LockState } from '../../core/saga/lock';
 import {
   BATCH_WORKFLOW,
   RESUMES,
@@ -29,14 +29,14 @@ import {
 } from '../../core/names';
 import { oneLine } from '../../core/one-line';
 import type { Resume } from '../../core/resume';
-import { needsResume, safeToResumeAt } from '../../core/task/saga-resume';
-import type { TaskEventType } from '../../core/task/event';
-import type { TaskState } from '../../core/task/state';
-import { TaskProjection } from '../../core/task/projection';
-import { makeRoot } from '../../core/task/start-events';
+import { needsResume, safeToResumeAt } from '../../core/saga/saga-resume';
+import type { TaskEventType } from '../../core/event-log/event';
+import type { TaskState } from '../../core/event-log/state';
+import { TaskProjection } from '../../core/event-log/projection';
+import { makeRoot } from '../../core/event-log/start-events';
 import { readResume } from '../../core/task/resume';
 import { isNotFound } from '../connection/grpc-status';
-import { readFacts } from '../history/history-reader';
+import { readFacts } from '../event-log/history-reader';
 import { listed } from '../listing/listed';
 import { staleLocks } from '../saga/locks';
 import { withoutUndoneByOriginal } from '../saga/undone';

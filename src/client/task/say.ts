@@ -7,7 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { MESSAGE_ID } from '../../core/delegation/waits';
 import { CadreError, inputInvalid } from '../../core/failures';
 import { defaultListeners, stepRefusal, taskRefusal } from '../../core/task/steering-listeners';
-import { type TaskState, stepState } from '../../core/task/state';
+import { type TaskState, stepState } from '../../core/event-log/state';
 import { isTurn } from '../../core/thread/turn-of-task';
 import { linkToOwner, ownerOfRoot } from '../../storage/owner-folder';
 import { fromRecord, toRecord } from '../../storage/record-list';

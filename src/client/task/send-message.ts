@@ -14,12 +14,12 @@ import { isRecord } from '../../core/json';
 import { MESSAGE_SIGNAL } from '../../core/names';
 import type { Stored } from '../../core/stored';
 import { formatPhase } from '../../core/task/details';
-import { TaskProjection } from '../../core/task/projection';
-import { type TaskState, isOpen, planStep } from '../../core/task/state';
+import { TaskProjection } from '../../core/event-log/projection';
+import { type TaskState, isOpen, planStep } from '../../core/event-log/state';
 import { type FileStore, storeFiles } from '../../storage/store-file';
 import { store } from '../../storage/stored-values';
 import { isNotFound } from '../connection/grpc-status';
-import { readFacts } from '../history/history-reader';
+import { readFacts } from '../event-log/history-reader';
 import type { TaskTarget } from './task-source';
 
 /** Options of `task.send`. */

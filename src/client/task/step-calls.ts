@@ -2,7 +2,7 @@
 import { idempotencyKey } from '../../core/envelope';
 import { omitUndefined } from '../../core/omit-undefined';
 import { splitMark } from '../../core/streams/entry';
-import { type TaskState, agentOf, planStep, policyOf, rootOfStep } from '../../core/task/state';
+import { type TaskState, agentOf, planStep, policyOf, rootOfStep } from '../../core/event-log/state';
 import { type Vote, ballotStep } from '../../core/task/vote';
 import { fallbackOf } from '../../core/policy';
 import type { ModelUsage } from '../../core/usage';

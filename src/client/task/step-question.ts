@@ -3,7 +3,14 @@ import { questionHash } from '../../core/task/questions';
 import { CadreError } from '../../core/failures';
 import type { Step } from '../../core/task/plan';
 import { actInput, approvalSubject } from '../../core/task/step-inputs';
-import { type StepState, type TaskState, actorOf, isOpen, planStep, stepState } from '../../core/task/state';
+import {
+  type StepState,
+  type TaskState,
+  actorOf,
+  isOpen,
+  planStep,
+  stepState,
+} from '../../core/event-log/state';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { load, loadAll } from '../../storage/stored-values';
 import type { TaskDescription } from './task-description';

@@ -2,7 +2,7 @@
 import { type Cost, addCosts, addRows, totalCost, subtractUsage, usageByAgent } from '../../core/cost';
 import { isCadreError } from '../../core/failures';
 import { resumeId } from '../../core/names';
-import { type TaskState, isOpen } from '../../core/task/state';
+import { type TaskState, isOpen } from '../../core/event-log/state';
 import {
   type UsageRecords,
   readKey,

@@ -1,16 +1,16 @@
 import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
 import { resumeId } from '../../core/names';
-import { type TaskState, stepState } from '../../core/task/state';
-import { TaskProjection } from '../../core/task/projection';
+import { type TaskState, stepState } from '../../core/event-log/state';
+import { TaskProjection } from '../../core/event-log/projection';
 import type { QueueHolder } from '../../core/task/queue';
 import { isNotFound } from '../connection/grpc-status';
-import { readFacts } from '../history/history-reader';
+import { readFacts } from '../event-log/history-reader';
 import { type PendingStep, pendingSteps } from './pending-steps';
 import { isStepFailure } from '../../core/source/error-source';
-import { hasSaves } from '../../core/task/saves';
+import { hasSaves } from '../../core/crdt/saving/saves';
 import { isTurn } from '../../core/thread/turn-of-task';
 import { findUndo } from './undo-status';
-import type { UndoStatus } from '../../core/task/take-back';
+import type { UndoStatus } from '../../core/saga/take-back';
 
 export type { PendingStep };
 

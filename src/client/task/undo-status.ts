@@ -1,7 +1,7 @@
 /** Finds the undo of a task or batch. */
 import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
 import { RESUMES, UNDO_MEMO, resumeId } from '../../core/names';
-import type { UndoStatus } from '../../core/task/take-back';
+import type { UndoStatus } from '../../core/saga/take-back';
 import { unlessNotFound } from '../connection/grpc-status';
 
 /** Returns the workflows `ID.resume`, `ID.resume.resume` and so on, as far as they exist. */

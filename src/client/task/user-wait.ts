@@ -1,12 +1,12 @@
 /** Recognises the turns that `cadre dismiss` can end. */
 import type { Client } from '@temporalio/client';
-import type { TaskEventType } from '../../core/task/event';
-import { TaskProjection } from '../../core/task/projection';
-import { isOpen } from '../../core/task/state';
+import type { TaskEventType } from '../../core/event-log/event';
+import { TaskProjection } from '../../core/event-log/projection';
+import { isOpen } from '../../core/event-log/state';
 import { waitsOnlyForUser } from '../../core/thread/dismissal';
 import { isTurn } from '../../core/thread/turn-of-task';
 import { isNotFound } from '../connection/grpc-status';
-import { readFacts } from '../history/history-reader';
+import { readFacts } from '../event-log/history-reader';
 import { orUnreadable } from '../listing/unreadable-task';
 
 const QUESTIONS_AND_ANSWERS: readonly TaskEventType[] = [

@@ -7,7 +7,7 @@
  * 2. The workflow adds random jitter to the time that a breaker stays open. The end of that time is read from
  *    the answer. Until there is an answer, the shortest possible time is used.
  */
-import { type HistoryFact, isEnd } from '../history-facts';
+import { type HistoryFact, isEnd } from '../event-log/history-facts';
 import { isRecord } from '../json';
 import { OPERATE_UPDATE, REPORT_UPDATE } from '../names';
 import type { BreakerEvent, BreakerState } from './breaker';

@@ -1,9 +1,9 @@
 /** Resumes a task that reached its budget with a larger one. */
 import { CadreError } from '../failures';
-import { type StepState, type TaskState, isOpen } from '../task/state';
+import { type StepState, type TaskState, isOpen } from '../event-log/state';
 import { type Budget, type TaskBudget, taskBudget } from './budget';
 import { callStep, isClosed } from '../delegation/call-tree';
-import { withoutSaved } from '../task/learned';
+import { withoutSaved } from '../crdt/saving/learned';
 
 /**
  * Returns the state from which a task continues after BudgetReached. Unfinished steps run again with the same

@@ -1,7 +1,7 @@
 /** Describes calls and waits for the command line, the workbench and Temporal's Web UI. */
 import { utc } from '../details-text';
 import type { Step } from '../task/plan';
-import { type TaskState, isOpen, stepState, rootOfStep } from '../task/state';
+import { type TaskState, isOpen, stepState, rootOfStep } from '../event-log/state';
 import { hasEnded, isClosed, openCalls, subtreeOf } from './call-tree';
 import type { Wait } from './types';
 import { isWaiting } from './waits';

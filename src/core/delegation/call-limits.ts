@@ -2,7 +2,7 @@
 import { CadreError } from '../failures';
 import { jsonBytes } from '../json';
 import { INLINE_MINIMUM_BYTES, PLAN_MAXIMUM_STEPS, type Step } from '../task/plan';
-import { type TaskState, pivotPassed, stepState } from '../task/state';
+import { type TaskState, pivotPassed, stepState } from '../event-log/state';
 import { callStep, callerState, callersOf, callsOf, isClosed, isMainFunction } from './call-tree';
 import { isRowRoot } from '../rows';
 import type { CallLimit, CallRoom } from './types';

@@ -6,7 +6,7 @@ import { PERSON } from '../names';
 import { omitUndefined } from '../omit-undefined';
 import type { Stored } from '../stored';
 import type { Step } from '../task/plan';
-import { type TaskState, actorOf, policyOf, stepState } from '../task/state';
+import { type TaskState, actorOf, policyOf, stepState } from '../event-log/state';
 import { callStep, callerState, callsOf, openCalls } from './call-tree';
 import type { CallRecord, TaskMessage } from './types';
 import { collectReports } from './collect-reports';

@@ -1,6 +1,6 @@
 /** Reads from a task's state which step called which, and which calls still matter. */
 import type { Plan, Step } from '../task/plan';
-import { type TaskState, stepState } from '../task/state';
+import { type TaskState, stepState } from '../event-log/state';
 import type { CallerState, Delivery } from './types';
 
 interface Tree {

@@ -2,7 +2,7 @@
 import { PERSON } from '../names';
 import { omitUndefined } from '../omit-undefined';
 import type { Step } from '../task/plan';
-import { type TaskState, actorOf, stepState } from '../task/state';
+import { type TaskState, actorOf, stepState } from '../event-log/state';
 import { callersOf, callsOf, wasUnfinished } from './call-tree';
 import {
   type CallCount,

@@ -11,8 +11,8 @@ import type { ResolvedPolicy } from '../policy';
 import type { BatchTotals } from '../rows';
 import type { Stored } from '../stored';
 import type { StepInputs } from '../task/activity-payloads';
-import type { StepOutcome } from '../task/compensation-stack';
-import type { Save } from '../task/save-state';
+import type { StepOutcome } from '../saga/compensation-stack';
+import type { Save } from '../crdt/saving/save-state';
 import type { MapCall } from './types';
 
 export const MAP_ITEMS_MAXIMUM = 100_000;

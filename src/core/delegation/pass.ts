@@ -5,10 +5,10 @@
 import type { FailureInfo } from '../failures';
 import type { Stored } from '../stored';
 import type { Suspension } from '../task/activity-payloads';
-import type { TaskEvent } from '../task/event';
+import type { TaskEvent } from '../event-log/event';
 import type { AgentStep } from '../task/plan';
-import { type TaskState, stepState } from '../task/state';
-import { failureEvent, suspensionEvent } from '../task/step-events';
+import { type TaskState, stepState } from '../event-log/state';
+import { failureEvent, suspensionEvent } from '../event-log/step-events';
 import { omitUndefined } from '../omit-undefined';
 import { awaitedMessages, callRecord, inputOfCall } from './call-results';
 import { callerState, callsOf, isClosed, openCalls } from './call-tree';

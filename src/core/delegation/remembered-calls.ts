@@ -9,7 +9,7 @@
 import { omitUndefined } from '../omit-undefined';
 import type { ArtifactReference } from '../stored';
 import type { Step } from '../task/plan';
-import { type TaskState, stepState } from '../task/state';
+import { type TaskState, stepState } from '../event-log/state';
 import { ANSWER_STEP } from '../thread/turn';
 import { callResult } from './call-results';
 import { callersOf, callsOf } from './call-tree';

@@ -4,7 +4,7 @@
  */
 import { PERSON } from '../names';
 import type { Step } from '../task/plan';
-import { type TaskState, agentOf, assignmentOf, planStep, policyOf, stepState } from '../task/state';
+import { type TaskState, agentOf, assignmentOf, planStep, policyOf, stepState } from '../event-log/state';
 import { callersOf } from './call-tree';
 
 /** Returns the completed calls of agents that a fork has not made again. `added`: the calls that it makes now. */

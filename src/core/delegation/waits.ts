@@ -2,8 +2,8 @@
 import type { FailureType } from '../failures';
 import { isRecord, jsonBytes } from '../json';
 import { isArtifactReference } from '../stored';
-import type { TaskEvent } from '../task/event';
-import { type TaskState, stepState } from '../task/state';
+import type { TaskEvent } from '../event-log/event';
+import { type TaskState, stepState } from '../event-log/state';
 import { callStep } from './call-tree';
 import type { TaskMessage } from './types';
 

@@ -9,7 +9,7 @@ import {
 } from './election';
 import { isEnvelope } from '../envelope';
 import { type FailureInfo, isTermTooLow } from '../failures';
-import type { HistoryFact } from '../history-facts';
+import type { HistoryFact } from '../event-log/history-facts';
 import { ANNOUNCE_SIGNAL, LEAD_ACTIVITY, RESIGN_UPDATE } from '../names';
 import { omitUndefined } from '../omit-undefined';
 import { firstCharacters } from '../one-line';

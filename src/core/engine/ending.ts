@@ -12,11 +12,11 @@ import {
   mustComplete,
   resultOf,
   stepState,
-} from '../task/state';
+} from '../event-log/state';
 import { CANCELLED, finalFailure } from './step-failure';
 import { callStep, callersOf, isClosed, subtreeOf } from '../delegation/call-tree';
 import { uncaughtCall } from '../delegation/call-results';
-import type { StackEntry } from '../task/compensation-stack';
+import type { StackEntry } from '../saga/compensation-stack';
 import { isReplaced } from '../task/replacement';
 
 /** A step whose failure fails its task. */

@@ -8,9 +8,9 @@
  * 4. A task completes only if each of its steps has completed, or if its own code or a caller gave up the step.
  *    Such steps and their calls are undone first, and so is the work of replaced agents.
  */
-import { type StackEntry, UndoOrder } from '../task/compensation-stack';
+import { type StackEntry, UndoOrder } from '../saga/compensation-stack';
 import { type Step, stepNeeds } from '../task/plan';
-import { type TaskState, stepState } from '../task/state';
+import { type TaskState, stepState } from '../event-log/state';
 import { type Ending, type Stop, endingOf, stopOf, type Driver, stepsOf } from './ending';
 import { findBlockedCalls } from './queued-calls';
 import { type StepAction, stepAction } from './step-action';

@@ -7,7 +7,7 @@
  */
 import { callersOf, callsOf, hasEnded, isClosed, subtreeOf } from '../delegation/call-tree';
 import type { Step } from '../task/plan';
-import { type TaskState, stepState } from '../task/state';
+import { type TaskState, stepState } from '../event-log/state';
 
 /** Returns the ids of the calls that must not start yet. `running`: the steps that the driver works on. */
 export function findBlockedCalls(state: TaskState, running: ReadonlySet<string>): Set<string> {

@@ -6,7 +6,7 @@ import type { HandedBack } from '../handed-back';
 import { omitUndefined } from '../omit-undefined';
 import { INLINE_MAXIMUM_BYTES } from '../stored';
 import type { ActRequest, CallerKnowledge, CompensateRequest, UndoneStep } from '../task/activity-payloads';
-import type { StackEntry, StepOutcome } from '../task/compensation-stack';
+import type { StackEntry, StepOutcome } from '../saga/compensation-stack';
 import type { AgentStep, Step } from '../task/plan';
 import {
   type TaskState,
@@ -21,13 +21,13 @@ import {
   stepState,
   storedAnswersTo,
   undoStep,
-} from '../task/state';
+} from '../event-log/state';
 import { stepInputs } from '../task/step-inputs';
 import { agentCallRecords } from '../delegation/call-results';
 import { estimateRoom, inlineBytesAt } from '../delegation/call-limits';
 import { scopeOf } from '../task-scope';
 import { callerState } from '../delegation/call-tree';
-import { listLatestLearned } from '../task/learned';
+import { listLatestLearned } from '../crdt/saving/learned';
 import type { MapCall } from '../delegation/types';
 import type { MapRequest } from '../delegation/map';
 import { describeReplacement } from '../task/replacement';

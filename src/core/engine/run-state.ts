@@ -3,9 +3,9 @@
  * server would otherwise track.
  */
 import type { HandedBack } from '../handed-back';
-import type { TaskEvent } from '../task/event';
-import { TaskFold } from '../task/fold';
-import type { TaskState } from '../task/state';
+import type { TaskEvent } from '../event-log/event';
+import { TaskFold } from '../event-log/fold';
+import type { TaskState } from '../event-log/state';
 import { type ModelUsage, totalOf } from '../usage';
 
 /** The attempts of a step or compensation. Work that was scheduled and has none runs its first attempt. */

@@ -8,7 +8,7 @@
  * 4. Events have no times, so a driver keeps the clocks. It passes them to the next run in `TaskState.timeUsed`.
  */
 import { callsOf, subtreeOf } from '../delegation/call-tree';
-import type { TaskEvent } from '../task/event';
+import type { TaskEvent } from '../event-log/event';
 import {
   type StepState,
   type TaskState,
@@ -17,7 +17,7 @@ import {
   planStep,
   policyOf,
   stepState,
-} from '../task/state';
+} from '../event-log/state';
 
 /** Times are in ms. `since`: absent while the clock is stopped. */
 interface Clock {

@@ -1,9 +1,9 @@
 /** Decides whether the failure of a step is final. */
 import { isClosed } from '../delegation/call-tree';
 import type { FailureInfo, FailureType } from '../failures';
-import { neverBegan } from '../task/compensation-stack';
+import { neverBegan } from '../saga/compensation-stack';
 import { type AgentStep, type Step, hasAgent } from '../task/plan';
-import { type TaskState, assignmentOf, isUnwinding, stepState } from '../task/state';
+import { type TaskState, assignmentOf, isUnwinding, stepState } from '../event-log/state';
 import { keepsAgentForCalls } from '../task/replacement';
 
 export const CANCELLED: FailureInfo = { type: 'Cancelled', message: 'Cancelled' };

@@ -1,5 +1,5 @@
 import { rootCause } from '../engine/ending';
-import { type TaskState, planStep, stepState } from '../task/state';
+import { type TaskState, planStep, stepState } from '../event-log/state';
 
 /** Returns the step whose error has failed the task. Undefined if the task has not failed, or for another reason. */
 export function causingStep(state: TaskState): string | undefined {

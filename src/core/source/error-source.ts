@@ -5,7 +5,7 @@
  * 2. Events have it next to their failure. It never enters a task's state, so no prompt or key depends on it.
  */
 import type { FailureInfo } from '../failures';
-import type { TaskEvent } from '../task/event';
+import type { TaskEvent } from '../event-log/event';
 import type { SourceField } from './source-field';
 
 export type { SourceField };

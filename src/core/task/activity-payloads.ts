@@ -2,14 +2,14 @@
 import type { GivenAnswer } from './questions';
 import type { TaskGoal } from './goal';
 import type { Operation } from '../crdt/replica';
-import type { Decision } from '../decision';
+import type { Decision } from '../event-log/decision';
 import type { FailureInfo } from '../failures';
 import type { HandedBack } from '../handed-back';
 import type { Recorded } from '../recorded';
 import { oneLine } from '../one-line';
 import type { AgentStep, Step } from './plan';
 import type { PerCallLimits, ResolvedPolicy } from '../policy';
-import type { SagaOptions, StepOutcome } from './compensation-stack';
+import type { SagaOptions, StepOutcome } from '../saga/compensation-stack';
 import type { ArtifactReference, Stored } from '../stored';
 import type { ModelUsage } from '../usage';
 import type {

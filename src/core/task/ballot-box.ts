@@ -1,6 +1,6 @@
 /** Collects the ballots of a task's votes from its events. The state drops them when a vote ends. */
-import type { TaskEvent } from './event';
-import type { TaskState } from './state';
+import type { TaskEvent } from '../event-log/event';
+import type { TaskState } from '../event-log/state';
 
 /** The last event of a voter. */
 export type BallotEvent = Extract<

@@ -1,7 +1,7 @@
 /** The rule for commands that act on many tasks: which waits they may end, and how they identify one. */
 import type { FailureType } from '../failures';
 import type { Question } from './details';
-import { type TaskState, resolutionsOf, undoStep } from './state';
+import { type TaskState, resolutionsOf, undoStep } from '../event-log/state';
 
 /** A retry after these failures may repeat an effect, or overrules the answer of a person. */
 const DECIDED_SINGLY: readonly string[] = [

@@ -8,7 +8,7 @@ import type { FailureInfo, FailureType } from '../failures';
 import { assertNever } from '../json';
 import { oneLine } from '../one-line';
 import type { Step } from './plan';
-import { RESOLUTIONS, type Resolution } from './compensation-stack';
+import { RESOLUTIONS, type Resolution } from '../saga/compensation-stack';
 import {
   type StepState,
   type TaskPhase,
@@ -19,7 +19,7 @@ import {
   pivotPassed,
   planStep,
   stepState,
-} from './state';
+} from '../event-log/state';
 import {
   formatCallState,
   formatRepeat,
@@ -34,8 +34,8 @@ import { hasEnded } from '../delegation/call-tree';
 import { BallotBox } from './ballot-box';
 import { isReplaced } from './replacement';
 import { formatEnding, listStepNotes } from './step-notes';
-import { SAVE_STEP } from './saves';
-import { isTakenBack } from './take-back';
+import { SAVE_STEP } from '../crdt/saving/saves';
+import { isTakenBack } from '../saga/take-back';
 import { displayMessage, displayStep } from '../display-names';
 import { isDismissed } from '../thread/dismissal';
 

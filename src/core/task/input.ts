@@ -5,7 +5,7 @@ import { fieldMessage, isRecord, jsonBytes, shownJson, utf8Bytes } from '../json
 import { validName } from '../names';
 import { oneLine } from '../one-line';
 import { type Plan, validatePlan } from './plan';
-import { type GivenSagaOptions, sagaOptionProblems } from './compensation-stack';
+import { type GivenSagaOptions, sagaOptionProblems } from '../saga/compensation-stack';
 import { omitUndefined } from '../omit-undefined';
 import { type TaskScope, readScope } from '../task-scope';
 import { isStoredFolder, nameFolder } from '../stored-folder';

@@ -4,7 +4,7 @@ import { isRecord, valueAt } from '../json';
 import { omitUndefined } from '../omit-undefined';
 import { oneLine } from '../one-line';
 import { type Step, hasAgent } from './plan';
-import { type TaskState, agentOf, assignmentOf, stepState } from './state';
+import { type TaskState, agentOf, assignmentOf, stepState } from '../event-log/state';
 import { usageRows } from './usage';
 import { splitSettings } from './workflow-settings';
 

@@ -3,7 +3,7 @@ import { approvalProblems, type Approval } from './approval';
 import { type FieldProblem, fieldMessage, isDeeperThan, isRecord, jsonBytes, valueAt } from '../json';
 import { outputReferences, referenceProblems, writeReference } from '../output-reference';
 import { type ResolvedPolicy, type StepPolicy, fallbackOf, stepPolicyProblems } from '../policy';
-import { STEP_KINDS, type StepKind, pivotProblem } from './compensation-stack';
+import { STEP_KINDS, type StepKind, pivotProblem } from '../saga/compensation-stack';
 import { INLINE_MAXIMUM_BYTES } from '../stored';
 import { type Vote, voteProblems } from './vote';
 import type { InternalStepFields } from '../delegation/types';

@@ -1,5 +1,5 @@
 import { countOf } from '../count-of';
-import { type TaskState, isOpen, stepState } from './state';
+import { type TaskState, isOpen, stepState } from '../event-log/state';
 
 /** Counts the steps of a task. Its function `run`, and calls that a fork has not repeated, do not count. */
 export function progressOf(state: TaskState): { readonly done: number; readonly total: number } {

@@ -9,7 +9,7 @@
 import { callsOf, isDiscarded, openCalls, subtreeOf } from '../delegation/call-tree';
 import { idempotencyKey } from '../envelope';
 import type { ReplacedAgent, Replacement } from './activity-payloads';
-import type { StackEntry } from './compensation-stack';
+import type { StackEntry } from '../saga/compensation-stack';
 import type { AgentStep, Step } from './plan';
 import {
   type TaskState,
@@ -20,7 +20,7 @@ import {
   rootOfStep,
   sharedRootOfStep,
   stepState,
-} from './state';
+} from '../event-log/state';
 
 /** Returns true if the next attempt of `step` needs the field `separatesAgents`. */
 export function separatesAgents(state: TaskState, step: AgentStep): boolean {

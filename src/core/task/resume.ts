@@ -1,7 +1,7 @@
 import { isRecord } from '../json';
 import { addedStepProblem, planProblems, type Plan, declaredPlan } from './plan';
 import type { Resume } from '../resume';
-import type { StepState, TaskPhase, TaskState } from './state';
+import type { StepState, TaskPhase, TaskState } from '../event-log/state';
 
 const PHASES: readonly TaskPhase['kind'][] = [
   'planning',

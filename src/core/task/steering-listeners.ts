@@ -1,7 +1,15 @@
 /** Selects the steps that can read a text of `task.say`. */
 import { callersOf, callsOf, isClosed } from '../delegation/call-tree';
 import { formatPhase } from './details';
-import { type TaskState, agentOf, isOpen, isUnwinding, planStep, policyOf, stepState } from './state';
+import {
+  type TaskState,
+  agentOf,
+  isOpen,
+  isUnwinding,
+  planStep,
+  policyOf,
+  stepState,
+} from '../event-log/state';
 import { findStepId } from '../display-names';
 
 /** Returns the reason why no step of the task can read a text, or undefined if one may. */

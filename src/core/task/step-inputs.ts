@@ -3,7 +3,7 @@ import { type Step, stepNeeds } from './plan';
 import { goalFields, withoutGeneratedGoal } from './goal';
 import type { Stored } from '../stored';
 import type { ActRequest, StepInputs } from './activity-payloads';
-import { type TaskState, actorOf, stepState } from './state';
+import { type TaskState, actorOf, stepState } from '../event-log/state';
 import { omitUndefined } from '../omit-undefined';
 
 /** Returns the data that an agent receives to run or undo a step. */

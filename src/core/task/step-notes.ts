@@ -6,10 +6,10 @@ import { formatCount, formatEndings } from '../delegation/report-line';
 import type { WorkReport } from '../delegation/work-report';
 import { displayAgent } from '../display-names';
 import { isDismissed } from '../thread/dismissal';
-import type { Compensation } from './compensation-stack';
+import type { Compensation } from '../saga/compensation-stack';
 import type { Step } from './plan';
 import { isOnStack, isReplaced, listReplacedAgents } from './replacement';
-import { type TaskState, assignmentOf, isOpen, stepState } from './state';
+import { type TaskState, assignmentOf, isOpen, stepState } from '../event-log/state';
 
 export const UNDO_STATES = {
   running: 'being undone',

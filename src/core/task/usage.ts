@@ -3,8 +3,8 @@ import { type EnvelopeKind, idempotencyKey } from '../envelope';
 import { assertNever } from '../json';
 import { AGGREGATE_STEP, LEADER_WORK, PLAN_STEP } from '../names';
 import { type Step, type VoteStep, hasAgent } from './plan';
-import type { StackEntry } from './compensation-stack';
-import type { TaskEvent } from './event';
+import type { StackEntry } from '../saga/compensation-stack';
+import type { TaskEvent } from '../event-log/event';
 import {
   type StepState,
   type TaskState,
@@ -15,7 +15,7 @@ import {
   type KeyState,
   rootOfWork,
   stepState,
-} from './state';
+} from '../event-log/state';
 import { type ModelUsage, addUsage } from '../usage';
 import { ballotStep } from './vote';
 

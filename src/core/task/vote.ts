@@ -1,6 +1,6 @@
 /**
  * Votes: several agents answer the same question, and a quorum of equal answers decides. The quorum counts
- * all voters. `activities/leadership/arbitrate.ts` decides a vote that misses it.
+ * all voters. `activities/election/arbitrate.ts` decides a vote that misses it.
  */
 import { canonicalJson, isRecord, jsonBytes, parseJson } from '../json';
 import { CadreError } from '../failures';

@@ -6,7 +6,7 @@ import { isRecord } from '../json';
 import type { Resume } from '../resume';
 import type { TaskInput } from './input';
 import type { DatePaths } from './input-dates';
-import type { TaskState } from './state';
+import type { TaskState } from '../event-log/state';
 
 export interface WorkflowSettings
   extends Partial<

@@ -7,11 +7,11 @@
 import { callersOf } from '../delegation/call-tree';
 import { type Action, nextActions } from '../engine/next-actions';
 import type { FailureInfo } from '../failures';
-import type { TaskEvent } from '../task/event';
+import type { TaskEvent } from '../event-log/event';
 import { answerEvents, withdrawnEvent } from '../task/human-input';
 import type { Step } from '../task/plan';
 import { readPurpose } from '../task/question-purpose';
-import { type TaskState, mustComplete, stepState } from '../task/state';
+import { type TaskState, mustComplete, stepState } from '../event-log/state';
 import type { TurnOutcome } from './records';
 import { ANSWER_STEP } from './turn';
 

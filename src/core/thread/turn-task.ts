@@ -5,7 +5,7 @@ import type { FailureInfo } from '../failures';
 import { canonicalJson } from '../json';
 import { oneLine } from '../one-line';
 import type { TaskInput } from '../task/input';
-import type { TaskState } from '../task/state';
+import type { TaskState } from '../event-log/state';
 import type { SentText } from './records';
 import { hashOf } from './turn';
 

@@ -10,8 +10,8 @@ import type { TaskInput } from '../task/input';
 import { isTurn } from './turn-of-task';
 import { omitUndefined } from '../omit-undefined';
 import { type SpanReference, readSpanReference } from '../task-trace';
-import type { SaveState } from '../task/save-state';
-import type { Compensation } from '../task/compensation-stack';
+import type { SaveState } from '../crdt/saving/save-state';
+import type { Compensation } from '../saga/compensation-stack';
 
 /** Id of the step that answers in a turn. */
 export const ANSWER_STEP = 'answer';

@@ -1,7 +1,7 @@
 /** Builds the timeline of a task or a row from its events and its recorded calls. */
 import { isRecord } from '../json';
 import { omitUndefined } from '../omit-undefined';
-import type { LoggedTaskEvent } from '../task/projection';
+import type { LoggedTaskEvent } from '../event-log/projection';
 import { listStepNotes } from '../task/step-notes';
 import { usageRows } from '../task/usage';
 import { type ModelUsage, addUsage, totalOf } from '../usage';

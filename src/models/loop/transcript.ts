@@ -11,7 +11,7 @@ import type { ModelMessage } from 'ai';
 import type { AgentContext } from '../../activities/agent-context';
 import type { Call } from '../../activities/calls/call';
 import type { OpenedCalls, Placed } from '../../activities/calls/placed-call';
-import type { Decision } from '../../core/decision';
+import type { Decision } from '../../core/event-log/decision';
 import { omitUndefined } from '../../core/omit-undefined';
 import type { Exchange } from '../../core/thread/records';
 import { usesEarlierLayout } from '../../storage/owner-folder';

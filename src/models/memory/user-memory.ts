@@ -9,7 +9,7 @@ import { z } from 'zod';
 import type { AgentContext } from '../../activities/agent-context';
 import { invalid } from '../../activities/agent-fields';
 import type { KnowledgeOf } from '../../core/crdt/handles';
-import { FACTS, UNTRUSTED_FACTS, memoryRecordName } from '../../core/facts';
+import { FACTS, UNTRUSTED_FACTS, memoryRecordName } from '../../core/crdt/facts';
 import { FIELD_EXPECTED, isContextField } from '../../storage/knowledge/user-key';
 import { digest } from '../../util/digest';
 import { untrusted } from '../../util/untrusted';

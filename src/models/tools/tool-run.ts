@@ -10,7 +10,7 @@ import type { AttemptState } from '../../activities/attempt/attempt-state';
 import type { AnyAgent } from '../../activities/define-agent';
 import type { HandoffOptions } from '../../activities/delegation/call';
 import type { CallPromise } from '../../activities/delegation/call-promise';
-import type { Learning } from '../../activities/knowledge/learning';
+import type { Learning } from '../../activities/crdt/learning';
 import type { AgentLike } from '../../activities/tasks/step';
 import { LIMIT_REASONS } from '../../core/delegation/call-limits';
 import type { CallLimit } from '../../core/delegation/types';

@@ -3,7 +3,7 @@ import type { ToolSet } from 'ai';
 import type { AgentContext } from '../../activities/agent-context';
 import type { AgentLike } from '../../activities/tasks/step';
 import type { CallLimit } from '../../core/delegation/types';
-import type { Decision } from '../../core/decision';
+import type { Decision } from '../../core/event-log/decision';
 import type { SourceField } from '../../core/source/error-source';
 import type { StreamMark } from '../../core/streams/entry';
 import type { ToolApproval } from './tool-approval';

@@ -4,7 +4,7 @@
  * 1. A note is named after the CRDT and the time of its write, and holds the name of the receipt. It has no key or value.
  * 2. A note outlasts the deletion of its task. The values that the write replaced are then gone with the receipt.
  */
-import type { Replicas } from '../../core/agent/replicas';
+import type { Replicas } from '../../core/crdt/replicas/replicas';
 import type { Place } from '../../core/crdt/knowledge';
 import {
   type KeyReversal,

@@ -8,7 +8,7 @@
  */
 import type { LanguageModelV3CallOptions } from '@ai-sdk/provider';
 import type { ModelMessage } from 'ai';
-import type { Decision } from '../../core/decision';
+import type { Decision } from '../../core/event-log/decision';
 import type { FailedSummary, History } from '../../core/thread/records';
 import type { Packed } from './packed';
 import type { StoredFolder } from '../../core/stored-folder';

@@ -28,9 +28,9 @@ import { type Place, APPROVAL, LIMIT, QUESTION, TIMER } from './schedule';
 import type { AttemptScope } from '../../activities/attempt/scope';
 import type { AgentStores } from '../../activities/attempt/run-attempt';
 import type { AgentStep } from '../../core/task/plan';
-import { planStep, policyOf } from '../../core/task/state';
+import { planStep, policyOf } from '../../core/event-log/state';
 import type { Envelope } from '../../core/envelope';
-import type { TaskEvent } from '../../core/task/event';
+import type { TaskEvent } from '../../core/event-log/event';
 import type { MemoryRecord } from '../local-task/memory-record';
 
 /** The data that outlives a worker, and the schedule that decides its faults. */

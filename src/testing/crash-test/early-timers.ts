@@ -4,7 +4,7 @@ import { callStep, openCalls } from '../../core/delegation/call-tree';
 import { RUN_STEP } from '../../core/delegation/types';
 import { isWaiting } from '../../core/delegation/waits';
 import type { Step } from '../../core/task/plan';
-import { type TaskState, stepState } from '../../core/task/state';
+import { type TaskState, stepState } from '../../core/event-log/state';
 
 /** Returns the timers of the function `caller` that are open together with another call, or with a message that has arrived. */
 export function racingTimers(state: TaskState, caller: string): string[] {

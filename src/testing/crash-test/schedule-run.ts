@@ -4,7 +4,7 @@ import type { LocalOutcome } from '../../activities/local-run/local-run';
 import { waitOverEvents } from '../../core/delegation/waits';
 import { failureInfo } from '../../core/failure-info';
 import { CadreError, type FailureInfo } from '../../core/failures';
-import type { TaskEvent } from '../../core/task/event';
+import type { TaskEvent } from '../../core/event-log/event';
 import type { Step } from '../../core/task/plan';
 import { MemoryLedger } from '../../storage/memory-ledger';
 import { MemoryArtifacts } from '../memory-artifacts';

@@ -1,6 +1,6 @@
 /** Chooses the advice for a schedule that failed, or that waits for a person. */
 import type { FailureInfo } from '../../core/failures';
-import { stepState } from '../../core/task/state';
+import { stepState } from '../../core/event-log/state';
 import type { Place } from './schedule';
 import type { Happening, ScheduleRun } from './schedule-run';
 import { actorOf } from './tell-story';

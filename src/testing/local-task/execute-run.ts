@@ -1,7 +1,7 @@
 import { CancelledFailure } from '@temporalio/common';
 import type { LocalOutcome, LocalRun } from '../../activities/local-run/local-run';
 import { timeLimitReached } from '../../core/engine/ending';
-import type { TaskState } from '../../core/task/state';
+import type { TaskState } from '../../core/event-log/state';
 import { TIMER_MAXIMUM } from '../../util/waiting';
 
 /** Executes `run`, and stops it at `signal` or at the end of `wallTime`. `full`: a stopped task is undone. */

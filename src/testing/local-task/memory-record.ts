@@ -1,6 +1,6 @@
 import type { RunRecord } from '../../activities/local-run/run-record';
 import { type RunChange, RunState } from '../../core/engine/run-state';
-import type { TaskEvent } from '../../core/task/event';
+import type { TaskEvent } from '../../core/event-log/event';
 
 /** The record of a task that no other process continues. */
 export class MemoryRecord extends RunState implements RunRecord {

@@ -4,7 +4,7 @@ import { stepFailure, timeLimitReached } from '../../core/engine/ending';
 import { failureInfo } from '../../core/failure-info';
 import { CadreError } from '../../core/failures';
 import { omitUndefined } from '../../core/omit-undefined';
-import { type TaskState, stepState } from '../../core/task/state';
+import { type TaskState, stepState } from '../../core/event-log/state';
 import { CANCELLED } from '../../core/engine/step-failure';
 import type { Action } from '../../core/engine/next-actions';
 import type { Step } from '../../core/task/plan';

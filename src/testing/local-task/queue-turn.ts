@@ -1,6 +1,6 @@
 import { orAborted } from '../../core/or-aborted';
 import { queueId } from '../../core/task/queue';
-import type { TaskState } from '../../core/task/state';
+import type { TaskState } from '../../core/event-log/state';
 
 /** The end of the last task of each busy queue in this process. */
 const tails = new Map<string, Promise<unknown>>();

@@ -1,7 +1,7 @@
 import { Client } from '@temporalio/client';
 import type { NativeConnection } from '@temporalio/worker';
 import { extendClient, extensionsOf, keyringOf } from '../../client/extensions/extend-client';
-import { Leader } from '../../client/leader';
+import { Leader } from '../../client/election/leader';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import type { EffectLedger } from '../../storage/effect-ledger';
 import { encryptArtifacts } from '../../storage/encryption/encrypt-artifacts';

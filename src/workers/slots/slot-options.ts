@@ -2,7 +2,7 @@
 import type { WorkerOptions } from '@temporalio/worker';
 import { hasWorkspace, isModelAgent } from '../../activities/model-agent-mark';
 import { CadreError } from '../../core/failures';
-import { GatedSlots } from '../leadership/gated-slots';
+import { GatedSlots } from '../election/gated-slots';
 import { CONCURRENCY, type Settled } from '../worker-options';
 import { StepSlots } from './step-slots';
 

@@ -1,9 +1,9 @@
 import { condition } from '@temporalio/workflow';
 import type { QuestionCall } from '../../core/hook-request';
 import { type Question, openQuestions } from '../../core/task/details';
-import { type TaskState, actorOf, planStep, resolutionsOf, undoStep } from '../../core/task/state';
+import { type TaskState, actorOf, planStep, resolutionsOf, undoStep } from '../../core/event-log/state';
 import { approvalSubject } from '../../core/task/step-inputs';
-import type { TaskRecord } from '../task/task-record';
+import type { TaskRecord } from '../event-log/task-record';
 import { hasHook, startHook } from './start-hook';
 
 /** Starts `onQuestion` once for each wait for a person. */

@@ -1,8 +1,8 @@
 import { CancellationScope, condition } from '@temporalio/workflow';
 import { CANCELLED } from '../../core/engine/step-failure';
 import { failureInfo } from '../../core/failure-info';
-import { mustComplete } from '../../core/task/state';
-import type { TaskRecord } from '../task/task-record';
+import { mustComplete } from '../../core/event-log/state';
+import type { TaskRecord } from '../event-log/task-record';
 
 /**
  * Runs `work` in a scope that a cancellation does not reach while the pivot may have taken effect. Timers and

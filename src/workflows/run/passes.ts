@@ -16,7 +16,7 @@ import { PASS_ACTIVITY } from '../../core/names';
 import type { AgentStep } from '../../core/task/plan';
 import { inOrder } from '../local-order';
 import type { QueuePlace } from '../task/queue-place';
-import type { TaskRecord } from '../task/task-record';
+import type { TaskRecord } from '../event-log/task-record';
 import { LOCAL_RETRY_THRESHOLD } from '../until-permitted';
 
 type Activities = { [PASS_ACTIVITY](request: PassRequest): Promise<PassOutcome> };

@@ -3,7 +3,7 @@ import { CancellationScope, condition, sleep } from '@temporalio/workflow';
 import { backoff } from '../../core/backoff';
 import { callTimerEvents, isWaiting, recheckTimer, waitTimer } from '../../core/delegation/waits';
 import type { Step } from '../../core/task/plan';
-import type { TaskRecord } from '../task/task-record';
+import type { TaskRecord } from '../event-log/task-record';
 import { isDraining } from '../task/draining';
 
 /** First and longest time in ms between two checks whether the code has been rolled back. */

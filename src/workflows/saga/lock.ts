@@ -15,7 +15,7 @@ import {
   lockDetails,
   lockMemo,
   lockState,
-} from '../../core/lock';
+} from '../../core/saga/lock';
 import { HOLDER } from '../../core/names';
 import { holderQuery, releaseSignal } from '../messages';
 

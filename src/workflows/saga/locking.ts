@@ -12,7 +12,7 @@ import type { Envelope } from '../../core/envelope';
 import { toApplicationFailure, failureInfo } from '../../core/failure-info';
 import type { FailureType } from '../../core/failures';
 import { validKey } from '../../core/key';
-import type { LockRequest } from '../../core/lock';
+import type { LockRequest } from '../../core/saga/lock';
 import { lockId } from '../../core/names';
 import { oneLine } from '../../core/one-line';
 import { SUMMARY_MAXIMUM_LENGTH } from '../../core/task/activity-payloads';

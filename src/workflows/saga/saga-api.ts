@@ -13,20 +13,20 @@ import {
   type SagaOptions,
   sagaOptionProblems,
   storedSagaOptions,
-} from '../../core/task/compensation-stack';
+} from '../../core/saga/compensation-stack';
 import { findResume } from '../../core/task/resume';
-import { type TaskState } from '../../core/task/state';
-import { earliest, startEvents } from '../../core/task/start-events';
+import { type TaskState } from '../../core/event-log/state';
+import { earliest, startEvents } from '../../core/event-log/start-events';
 import type { AgentInput, AgentName, AgentOutput, AnyTeam } from '../../core/team';
 import { HumanInput } from '../task/human-input';
-import { claimLock, giveLockBack } from './claim';
+import { claimLock, giveLockBack } from './acquire-lock';
 import { ObservedPromise } from '../observed-promise';
 import { timeLimitReached } from '../../core/engine/ending';
 import { endOf } from '../task/ending';
 import { pinPolicies } from '../task/pin';
-import { saveCompleted, saveFailed, savesUnderLock } from '../knowledge/remembering';
+import { saveCompleted, saveFailed, savesUnderLock } from '../crdt/remembering';
 import { handleMessages } from '../task/task';
-import { TaskRecord } from '../task/task-record';
+import { TaskRecord } from '../event-log/task-record';
 import { startedAt, startTimeLimit } from '../task/time-limit';
 import { undoGivenUp, unwind } from './unwinding';
 import { omitUndefined } from '../../core/omit-undefined';

@@ -1,7 +1,7 @@
 /** The state that the worker's interceptor and the `Saga` of one workflow share. */
 import { AsyncLocalStorage, type CancellationScope } from '@temporalio/workflow';
 import type { WorkflowSettings } from '../../core/task/workflow-settings';
-import type { TaskState } from '../../core/task/state';
+import type { TaskState } from '../../core/event-log/state';
 
 /** The methods of a `Saga` that the interceptor calls. */
 interface GuardedSaga {

@@ -1,5 +1,5 @@
 /** The types of a step that workflow code gives to a `Saga`. */
-import type { StepOutcome } from '../../core/task/compensation-stack';
+import type { StepOutcome } from '../../core/saga/compensation-stack';
 import type { FailureInfo } from '../../core/failures';
 import type { AgentStep } from '../../core/task/plan';
 import type { AgentInput, AgentName } from '../../core/team';

@@ -18,12 +18,12 @@ import {
   addedStepProblem,
   stepNeeds,
 } from '../../core/task/plan';
-import { type TaskState, isUnwinding, pivotPassed, planStep, stepState } from '../../core/task/state';
+import { type TaskState, isUnwinding, pivotPassed, planStep, stepState } from '../../core/event-log/state';
 import type { AnyTeam } from '../../core/team';
 import type { HumanInput } from '../task/human-input';
 import type { CompensationContext, SagaCompensation, SagaStep } from './saga-step';
 import { StepRun } from '../task/step-run';
-import type { TaskRecord } from '../task/task-record';
+import type { TaskRecord } from '../event-log/task-record';
 import { unknownOptions } from '../../core/ignored-options';
 import { StepScheduler } from '../task/step-scheduler';
 import { callsOf } from '../../core/delegation/call-tree';

@@ -1,6 +1,6 @@
 import type { Resume } from '../../core/resume';
-import type { SagaInput } from '../../core/task/saga-input';
-import type { TaskResult, TaskState } from '../../core/task/state';
+import type { SagaInput } from '../../core/saga/saga-input';
+import type { TaskResult, TaskState } from '../../core/event-log/state';
 import { runTask } from '../task/task';
 
 /**

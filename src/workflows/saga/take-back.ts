@@ -1,16 +1,16 @@
 /** Undoes a task that had completed. Like any undo, it cannot be cancelled. */
 import { CancellationScope, sleep } from '@temporalio/workflow';
 import type { Resume } from '../../core/resume';
-import { resultEvents } from '../../core/task/local-decisions';
-import { safeToResumeAt } from '../../core/task/saga-resume';
-import type { TaskResult, TaskState } from '../../core/task/state';
-import { UNDO_REQUESTED, completedEvent, countUndone } from '../../core/task/take-back';
-import { hasSaves, selectAll } from '../../core/task/saves';
-import { takeBackSaves } from '../knowledge/remembering';
+import { resultEvents } from '../../core/election/local-decisions';
+import { safeToResumeAt } from '../../core/saga/saga-resume';
+import type { TaskResult, TaskState } from '../../core/event-log/state';
+import { UNDO_REQUESTED, completedEvent, countUndone } from '../../core/saga/take-back';
+import { hasSaves, selectAll } from '../../core/crdt/saving/saves';
+import { takeBackSaves } from '../crdt/remembering';
 import type { HumanInput } from '../task/human-input';
 import type { QueuePlace } from '../task/queue-place';
-import type { TaskRecord } from '../task/task-record';
-import { claimLock, giveLockBack } from './claim';
+import type { TaskRecord } from '../event-log/task-record';
+import { claimLock, giveLockBack } from './acquire-lock';
 import { unwind } from './unwinding';
 import { notifyThread } from './notify-thread';
 

@@ -27,21 +27,21 @@ import { heartbeatTimeoutOf } from '../../core/policy';
 import { agentQueue, compensateActivityName } from '../../core/names';
 import { jsonBytes } from '../../core/json';
 import type { Step } from '../../core/task/plan';
-import { type StackEntry, UndoOrder } from '../../core/task/compensation-stack';
+import { type StackEntry, UndoOrder } from '../../core/saga/compensation-stack';
 import {
   type CompensateRequest,
   type UndoOutcome,
   type UndoneStep,
   stepSummary,
 } from '../../core/task/activity-payloads';
-import { undoEvents } from '../../core/task/step-events';
-import { policyOf, undoStep } from '../../core/task/state';
+import { undoEvents } from '../../core/event-log/step-events';
+import { policyOf, undoStep } from '../../core/event-log/state';
 import { formatUndoSummary } from '../../core/task/step-notes';
 import { callAgent } from '../task/agent-call';
 import type { HumanInput } from '../task/human-input';
 import { handingBackMissed } from '../task/missed-retries';
 import { retryPolicy } from '../task/retry-policy';
-import type { TaskRecord } from '../task/task-record';
+import type { TaskRecord } from '../event-log/task-record';
 import { storedActivityId } from '../opaque-ids';
 import { runMap } from '../run/map-step';
 import { isDiscardedEntry } from '../../core/task/replacement';

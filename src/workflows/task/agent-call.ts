@@ -14,7 +14,7 @@ import type { Step } from '../../core/task/plan';
 import { allowedAttempts } from '../../core/missed-retries';
 import { type ResolvedPolicy, heartbeatTimeoutOf, policyOfStep, splitPerCall } from '../../core/policy';
 import { type ActOutcome, type ActRequest, stepSummary } from '../../core/task/activity-payloads';
-import { type TaskState, policyOf } from '../../core/task/state';
+import { type TaskState, policyOf } from '../../core/event-log/state';
 import { inOrder, ordersResults } from '../local-order';
 import { handingBackMissed } from './missed-retries';
 import { retryPolicy } from './retry-policy';

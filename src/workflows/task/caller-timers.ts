@@ -2,8 +2,8 @@
 import { CancellationScope, sleep } from '@temporalio/workflow';
 import { type Driver, stepsOf } from '../../core/engine/ending';
 import { callerLimitTimer, timerEvents } from '../../core/task/human-input';
-import { mustComplete } from '../../core/task/state';
-import type { TaskRecord } from './task-record';
+import { mustComplete } from '../../core/event-log/state';
+import type { TaskRecord } from '../event-log/task-record';
 import { patched } from '../patches';
 
 /** Keeps the timers for the steps of `driver`. Calls `expired` after one has fired. The returned function stops them. */

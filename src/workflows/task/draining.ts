@@ -1,6 +1,6 @@
 import { workflowInfo } from '@temporalio/workflow';
-import { type StepState, mustComplete, pivotPassed } from '../../core/task/state';
-import type { TaskRecord } from './task-record';
+import { type StepState, mustComplete, pivotPassed } from '../../core/event-log/state';
+import type { TaskRecord } from '../event-log/task-record';
 
 /** Less than half of Temporal's limits for a history. */
 const EVENTS_MAXIMUM = 20_000;

@@ -3,8 +3,8 @@ import { ApplicationFailure } from '@temporalio/common';
 import { isCancellation } from '@temporalio/workflow';
 import { toApplicationFailure, failureDetails, failureInfo } from '../../core/failure-info';
 import { isRecord } from '../../core/json';
-import type { TaskState } from '../../core/task/state';
-import type { TaskRecord } from './task-record';
+import type { TaskState } from '../../core/event-log/state';
+import type { TaskRecord } from '../event-log/task-record';
 
 /**
  * Records that the task ended with `error`. Returns the failure to throw, with the outcome of each

@@ -18,7 +18,7 @@ import { canonicalJson } from '../../core/json';
 import { HAS_ATTRIBUTE, NEEDS_ATTENTION, NEEDS_ATTENTION_ATTRIBUTE } from '../../core/names';
 import { waitId } from '../../core/task/bulk-retry';
 import { openQuestions } from '../../core/task/details';
-import { type TaskPhase, isUnwinding, pivotPassed, stepState, planStep } from '../../core/task/state';
+import { type TaskPhase, isUnwinding, pivotPassed, stepState, planStep } from '../../core/event-log/state';
 import {
   ASKED_MEMO,
   type AttemptWithQuestion,
@@ -37,7 +37,7 @@ import {
 import { omitUndefined } from '../../core/omit-undefined';
 import { dismissalEvents, waitsOnlyForUser } from '../../core/thread/dismissal';
 import { isTurn } from '../../core/thread/turn-of-task';
-import type { TaskRecord } from './task-record';
+import type { TaskRecord } from '../event-log/task-record';
 import { QuestionHook } from '../hooks/question-hook';
 
 export class HumanInput {

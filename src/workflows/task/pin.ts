@@ -1,7 +1,7 @@
 import { proxyLocalActivities } from '@temporalio/workflow';
 import { PIN_ACTIVITY } from '../../core/names';
 import type { PinOutcome, PinRequest } from '../../core/task/activity-payloads';
-import type { TaskRecord } from './task-record';
+import type { TaskRecord } from '../event-log/task-record';
 
 type PinActivities = { [PIN_ACTIVITY](request: PinRequest): Promise<PinOutcome> };
 

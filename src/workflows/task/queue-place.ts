@@ -28,10 +28,10 @@ import {
   noticeEvents,
   queueId,
 } from '../../core/task/queue';
-import { mustComplete } from '../../core/task/state';
+import { mustComplete } from '../../core/event-log/state';
 import { sleepOrUntil } from '../sleep-or-until';
 import { isDraining } from './draining';
-import type { TaskRecord } from './task-record';
+import type { TaskRecord } from '../event-log/task-record';
 import { startedAt } from './time-limit';
 
 /** First and longest time in ms between two joins of a waiting task. */

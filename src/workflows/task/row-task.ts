@@ -17,10 +17,10 @@ import {
 import { failureInfo } from '../../core/failure-info';
 import { CadreError } from '../../core/failures';
 import { NEEDS_SLOT_MEMO, WAITS_MEMO } from '../../core/names';
-import { type RowAddress, mustComplete } from '../../core/task/state';
+import { type RowAddress, mustComplete } from '../../core/event-log/state';
 import type { HumanInput } from './human-input';
 import { batchStoppedSignal, rowChangedSignal, slotGrantedSignal } from '../messages';
-import type { TaskRecord } from './task-record';
+import type { TaskRecord } from '../event-log/task-record';
 import { rowTaskId } from '../../core/rows';
 
 export class RowTask {

@@ -14,7 +14,7 @@ import { type FailureInfo, isHandedBack, type FailureType } from '../../core/fai
 import type { AgentStep } from '../../core/task/plan';
 import { approvalSubject } from '../../core/task/step-inputs';
 import type { ActOutcome, ActRequest } from '../../core/task/activity-payloads';
-import { outcomeEvents, failureEvent, refusalEvents } from '../../core/task/step-events';
+import { outcomeEvents, failureEvent, refusalEvents } from '../../core/event-log/step-events';
 import { type HandedBack, hasProgressed, readHandedBack } from '../../core/handed-back';
 import {
   type TaskState,
@@ -23,13 +23,13 @@ import {
   mustComplete,
   planStep,
   stepState,
-} from '../../core/task/state';
+} from '../../core/event-log/state';
 import { usageField } from '../../core/usage';
 import { formatActSummary } from '../../core/task/step-notes';
 import { callAgent } from './agent-call';
 import type { HumanInput } from './human-input';
-import { sleepAfterRefusal } from './sleep-after-refusal';
-import type { TaskRecord } from './task-record';
+import { sleepAfterRefusal } from '../breaker/sleep-after-refusal';
+import type { TaskRecord } from '../event-log/task-record';
 import { withRecheck } from '../run/timers';
 import { carriesWaits, isDraining } from './draining';
 import { callsOf } from '../../core/delegation/call-tree';

@@ -12,7 +12,7 @@ import type { FailureInfo } from '../../core/failures';
 import { type Driver, type Ending, type Stop, stepFailure, stopOf } from '../../core/engine/ending';
 import { findEnding, isStepAction, nextActions } from '../../core/engine/next-actions';
 import { assignRequest, stepAction } from '../../core/engine/step-action';
-import { type AssignOutcome, type AssignRequest, assignEvents } from '../../core/task/leader-requests';
+import { type AssignOutcome, type AssignRequest, assignEvents } from '../../core/election/leader-requests';
 import {
   type AgentStep,
   type Plan,
@@ -22,16 +22,16 @@ import {
   stepAgents,
 } from '../../core/task/plan';
 import { stepInputs } from '../../core/task/step-inputs';
-import { type TaskState, mustComplete, pivotPassed, stepState } from '../../core/task/state';
+import { type TaskState, mustComplete, pivotPassed, stepState } from '../../core/event-log/state';
 import { ballotStep } from '../../core/task/vote';
 import { callAgent } from './agent-call';
 import type { QueuePlace } from './queue-place';
 import type { RowTask } from './row-task';
 import type { HumanInput } from './human-input';
-import { localWork } from '../../core/task/local-decisions';
-import { onLeader } from './on-leader';
+import { localWork } from '../../core/election/local-decisions';
+import { onLeader } from '../election/on-leader';
 import { type StepSlots, StepRun } from './step-run';
-import type { TaskRecord } from './task-record';
+import type { TaskRecord } from '../event-log/task-record';
 import { VoteRun } from './vote-run';
 import { omitUndefined } from '../../core/omit-undefined';
 import { CANCELLED } from '../../core/engine/step-failure';

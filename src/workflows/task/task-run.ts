@@ -1,6 +1,6 @@
 /**
  * One run of a task or saga: the plan, its steps, then the result. `step-scheduler.ts` runs the steps.
- * `core/task/event.ts` defines the events.
+ * `core/event-log/event.ts` defines the events.
  *
  * 1. Every change of state is an event, recorded at the point where history records the same fact.
  * 2. After the pivot, neither a failure nor a cancellation stops the task.
@@ -25,12 +25,12 @@ import {
   type PlanRequest,
   aggregateEvents,
   planEvents,
-} from '../../core/task/leader-requests';
+} from '../../core/election/leader-requests';
 import { AGGREGATE_STEP, LONG_WORKFLOW_TASK_TIMEOUT, PLAN_STEP } from '../../core/names';
 import { agentsOf, kindProblem } from '../../core/task/plan';
 import { isDismissed } from '../../core/thread/dismissal';
 import type { Resume } from '../../core/resume';
-import { parseSagaInput } from '../../core/task/saga-input';
+import { parseSagaInput } from '../../core/saga/saga-input';
 import {
   type TaskResult,
   type TaskState,
@@ -39,27 +39,27 @@ import {
   finalOutputs,
   mustComplete,
   resultOf,
-} from '../../core/task/state';
+} from '../../core/event-log/state';
 import { type TaskInput, parseTaskInput } from '../../core/task/input';
-import { startEvents, taskRoot } from '../../core/task/start-events';
+import { startEvents, taskRoot } from '../../core/event-log/start-events';
 import { readResume } from '../../core/task/resume';
 import { QueuePlace } from './queue-place';
 import { RowTask } from './row-task';
 import { TurnTask } from './turn-task';
 import type { TurnInput } from '../../core/thread/turn-task';
 import { HumanInput } from './human-input';
-import { claimLock, giveLockBack } from '../saga/claim';
-import { resultEvents } from '../../core/task/local-decisions';
+import { claimLock, giveLockBack } from '../saga/acquire-lock';
+import { resultEvents } from '../../core/election/local-decisions';
 import { endOf } from './ending';
-import { decidesLocally, onLeader } from './on-leader';
+import { decidesLocally, onLeader } from '../election/on-leader';
 import { pinPolicies } from './pin';
-import { saveCompleted, saveFailed, savesUnderLock, takeBackSaves } from '../knowledge/remembering';
-import { selectGivenUp } from '../../core/task/saves';
-import { TaskRecord } from './task-record';
+import { saveCompleted, saveFailed, savesUnderLock, takeBackSaves } from '../crdt/remembering';
+import { selectGivenUp } from '../../core/crdt/saving/saves';
+import { TaskRecord } from '../event-log/task-record';
 import { startedAt, startTimeLimit } from './time-limit';
 import { undoGivenUp, unwind } from '../saga/unwinding';
 import { omitUndefined } from '../../core/omit-undefined';
-import { withRemainingSleep } from './sleep-after-refusal';
+import { withRemainingSleep } from '../breaker/sleep-after-refusal';
 import { StepScheduler, errorOf, shieldPastPivot } from './step-scheduler';
 import { messageSignal } from '../messages';
 import { messageEvent } from '../../core/delegation/waits';

@@ -1,6 +1,6 @@
 import { setHandler, workflowInfo } from '@temporalio/workflow';
 import type { Resume } from '../../core/resume';
-import type { TaskResult, TaskState } from '../../core/task/state';
+import type { TaskResult, TaskState } from '../../core/event-log/state';
 import type { TaskInput } from '../../core/task/input';
 import type { HumanInput } from './human-input';
 import { answerUpdate, bulkRetryQuery, dismissUpdate, resolveUpdate, stateQuery } from '../messages';

@@ -4,7 +4,7 @@
  */
 import { CancellationScope, sleep, workflowInfo } from '@temporalio/workflow';
 import { TIME_LIMIT_TIMER, timerEvents } from '../../core/task/human-input';
-import type { TaskRecord } from './task-record';
+import type { TaskRecord } from '../event-log/task-record';
 
 /** Share of Temporal's workflow timeout that is reserved for compensations, up to {@link RESERVE_MAXIMUM}. */
 const RESERVE_SHARE = 0.2;

@@ -24,10 +24,10 @@ import {
 import { backoff } from '../../core/backoff';
 import { failureInfo } from '../../core/failure-info';
 import { DENIED_MEMO, LEFT_THREAD_MEMO, TURN_MEMO } from '../../core/names';
-import type { TaskEvent } from '../../core/task/event';
-import { evolve } from '../../core/task/fold';
+import type { TaskEvent } from '../../core/event-log/event';
+import { evolve } from '../../core/event-log/fold';
 import type { TaskInput } from '../../core/task/input';
-import { stepState } from '../../core/task/state';
+import { stepState } from '../../core/event-log/state';
 import { isDismissed } from '../../core/thread/dismissal';
 import { ANSWER_STEP, UNDO_CHECK_INTERVALS, UNDO_WAIT } from '../../core/thread/turn';
 import type { TurnInput, TurnPlace, TurnTaskActivities } from '../../core/thread/turn-task';
@@ -35,7 +35,7 @@ import { inOrder } from '../local-order';
 import { patched } from '../patches';
 import { reportUndo } from '../saga/notify-thread';
 import { UNTIL_STORED, untilPermitted } from '../until-permitted';
-import type { TaskRecord } from './task-record';
+import type { TaskRecord } from '../event-log/task-record';
 
 const activities = proxyLocalActivities<TurnTaskActivities>(UNTIL_STORED);
 

@@ -8,18 +8,18 @@ import {
   arbitrateEvents,
   ballotEvent,
   quorumEvents,
-} from '../../core/task/leader-requests';
+} from '../../core/election/leader-requests';
 import type { VoteStep } from '../../core/task/plan';
 import type { ActOutcome } from '../../core/task/activity-payloads';
 import { type HandedBack, readHandedBack } from '../../core/handed-back';
-import { ballotRefusal, chooseOnOpen } from '../../core/task/step-events';
-import { policyOf, stepState } from '../../core/task/state';
+import { ballotRefusal, chooseOnOpen } from '../../core/event-log/step-events';
+import { policyOf, stepState } from '../../core/event-log/state';
 import { stepInputs } from '../../core/task/step-inputs';
 import { VOTE_TIME_LIMIT, ballotStep, verdictOf, voteTimer } from '../../core/task/vote';
-import { localWork } from '../../core/task/local-decisions';
-import { onLeader } from './on-leader';
-import { sleepAfterRefusal } from './sleep-after-refusal';
-import type { TaskRecord } from './task-record';
+import { localWork } from '../../core/election/local-decisions';
+import { onLeader } from '../election/on-leader';
+import { sleepAfterRefusal } from '../breaker/sleep-after-refusal';
+import type { TaskRecord } from '../event-log/task-record';
 import { omitUndefined } from '../../core/omit-undefined';
 import { STORES } from '../../core/store-outage';
 import { patched } from '../patches';

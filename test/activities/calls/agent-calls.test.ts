@@ -13,13 +13,13 @@ import { agentActivity, compensateActivity } from '../../../src/activities/agent
 import type { AgentContext } from '../../../src/activities/agent-context';
 import type { Budgets } from '../../../src/activities/budget/budgets';
 import type { AnyAgent } from '../../../src/activities/define-agent';
-import { createLeaderActivities } from '../../../src/activities/leadership';
+import { createLeaderActivities } from '../../../src/activities/election';
 import { afterRefusal, readRefusal } from '../../../src/core/breaker/refusal';
 import type { Envelope } from '../../../src/core/envelope';
 import { failureDetails, failureInfo } from '../../../src/core/failure-info';
 import { CadreError } from '../../../src/core/failures';
 import type { ActRequest, CompensateRequest } from '../../../src/core/task/activity-payloads';
-import { compensatedEvent } from '../../../src/core/task/step-events';
+import { compensatedEvent } from '../../../src/core/event-log/step-events';
 import { readHandedBack } from '../../../src/core/handed-back';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { MemoryLedger, callAgent } from '../../../src/testing';

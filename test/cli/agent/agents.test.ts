@@ -1,9 +1,9 @@
 // Runs `cadre agents` and `cadre agent` against a real server, with real worker processes.
-import { TemporalReplicas } from '../../../src/client/knowledge/temporal-replicas';
-import type { AgentStatus } from '../../../src/client/knowledge/agents';
+import { TemporalReplicas } from '../../../src/client/crdt/temporal-replicas';
+import type { AgentStatus } from '../../../src/client/crdt/replicas';
 import type { CadreClient } from '../../../src/assembly/cadre-client';
-import type { DatedDecision } from '../../../src/core/agent/agent-state';
-import { MESSAGE_VERSION } from '../../../src/core/agent/agent-messages';
+import type { DatedDecision } from '../../../src/core/crdt/replicas/replica-state';
+import { MESSAGE_VERSION } from '../../../src/core/crdt/replicas/replica-messages';
 import { pickPort } from '../../../src/features/dev-server/worker';
 import { step } from '../../support/agents';
 import { type CliProcess, type Ended, jsonLines, sane, until } from '../../support/cli';

@@ -1,7 +1,7 @@
 // Runs `cadre breakers` and `cadre breaker` against a real server, with real worker processes.
 import { join } from 'node:path';
 import type { CadreClient } from '../../../src/assembly/cadre-client';
-import type { BreakerStatus } from '../../../src/client/breakers';
+import type { BreakerStatus } from '../../../src/client/breaker/breakers';
 import { pickPort } from '../../../src/features/dev-server/worker';
 import { step } from '../../support/agents';
 import { waitForAnswers } from '../../support/breaker-answers';

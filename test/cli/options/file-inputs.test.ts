@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { readFileOption } from '../../../src/cli/options/file-option';
 import { parseJsonOption } from '../../../src/cli/options/json-option';
 import { readTemporalConfig } from '../../../src/client/connection/temporal-config';
-import { fileLines } from '../../../src/client/history/file-lines';
+import { fileLines } from '../../../src/client/event-log/file-lines';
 import { loadSagaFile } from '../../../src/client/saga/saga-file';
 import { rowsOfFile } from '../../../src/features/batch/client/rows';
 import { readPrices } from '../../../src/models/cost/price-file';

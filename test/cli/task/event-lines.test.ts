@@ -1,7 +1,7 @@
 import { EventLines } from '../../../src/cli/task/event-lines';
 import { Output } from '../../../src/cli/output';
-import type { Decision } from '../../../src/core/decision';
-import type { LoggedTaskEvent } from '../../../src/core/task/projection';
+import type { Decision } from '../../../src/core/event-log/decision';
+import type { LoggedTaskEvent } from '../../../src/core/event-log/projection';
 import { EventFormatter } from '../../../src/format/event';
 
 const planned = (decisions: readonly Decision[]): LoggedTaskEvent =>

@@ -1,7 +1,7 @@
 import { Output } from '../../../src/cli/output';
 import { StreamLines } from '../../../src/cli/task/stream-lines';
 import type { StreamedText } from '../../../src/client/streams/task-stream';
-import type { LoggedTaskEvent } from '../../../src/core/task/projection';
+import type { LoggedTaskEvent } from '../../../src/core/event-log/projection';
 
 let written: string[];
 let lines: StreamLines;

@@ -8,7 +8,7 @@ import {
 import { NativeConnection, Worker } from '@temporalio/worker';
 import { CadreClient } from '../../../src/assembly/cadre-client';
 import { connect } from '../../../src/client/connection/connection';
-import type { LeaderReport } from '../../../src/client/leader';
+import type { LeaderReport } from '../../../src/client/election/leader';
 import {
   type Announcement,
   type ElectionState,
@@ -24,7 +24,7 @@ import {
   taskQueue,
 } from '../../../src/core/names';
 import { PREBUILT_BUNDLE } from '../../../src/workers/build-id';
-import { ensureElection } from '../../../src/workers/leadership/ensure-election';
+import { ensureElection } from '../../../src/workers/election/ensure-election';
 import { installRuntime } from '../../../src/workers/runtime';
 import { until } from '../../support/cli';
 import { type DevServer, startDevServer } from '../../support/dev-server';

@@ -12,11 +12,11 @@ import {
   taskBudget,
 } from '../../../src/core/budget/budget';
 import { raisedBudget, raisedState } from '../../../src/core/budget/raise';
-import { forkOf, withRoot } from '../../../src/core/log/fork';
+import { forkOf, withRoot } from '../../../src/core/event-log/fork';
 import { parseTaskInput } from '../../../src/core/task/input';
-import { startEvents } from '../../../src/core/task/start-events';
+import { startEvents } from '../../../src/core/event-log/start-events';
 import { readResume } from '../../../src/core/task/resume';
-import { INITIAL_TASK_STATE, type TaskState } from '../../../src/core/task/state';
+import { INITIAL_TASK_STATE, type TaskState } from '../../../src/core/event-log/state';
 
 const T = 1_700_000_000_000;
 const ROOT = 'task/run';

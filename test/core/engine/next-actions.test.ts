@@ -1,8 +1,8 @@
 import { policiesOf } from '../../../src/activities/pin';
 import { nextActions } from '../../../src/core/engine/next-actions';
-import type { TaskEvent } from '../../../src/core/task/event';
-import { foldTask } from '../../../src/core/task/fold';
-import type { TaskState } from '../../../src/core/task/state';
+import type { TaskEvent } from '../../../src/core/event-log/event';
+import { foldTask } from '../../../src/core/event-log/fold';
+import type { TaskState } from '../../../src/core/event-log/state';
 import { agent, step } from '../../support/agents';
 
 const policies = policiesOf(['a'], new Map([['a', agent('a', () => null, { compensate: () => undefined })]]));

@@ -1,7 +1,7 @@
 import { StepClocks } from '../../../src/core/engine/step-clocks';
-import type { TaskEvent } from '../../../src/core/task/event';
-import { evolve } from '../../../src/core/task/fold';
-import { INITIAL_TASK_STATE } from '../../../src/core/task/state';
+import type { TaskEvent } from '../../../src/core/event-log/event';
+import { evolve } from '../../../src/core/event-log/fold';
+import { INITIAL_TASK_STATE } from '../../../src/core/event-log/state';
 
 const lead = { id: 'lead', agent: 'a', instruction: '', policy: { scheduleToClose: 1000 } };
 const calls = ['x', 'y'].map((id) => ({

@@ -8,9 +8,9 @@ import {
   readHumanAnswer,
 } from '../../../src/core/task/approval';
 import { approvalSubject } from '../../../src/core/task/step-inputs';
-import { evolve, foldTask } from '../../../src/core/task/fold';
-import type { TaskState } from '../../../src/core/task/state';
-import { sagaPlan } from '../../../src/core/task/saga-input';
+import { evolve, foldTask } from '../../../src/core/event-log/fold';
+import type { TaskState } from '../../../src/core/event-log/state';
+import { sagaPlan } from '../../../src/core/saga/saga-input';
 import type { AgentStep } from '../../../src/core/task/plan';
 
 const DAY = 24 * 60 * 60 * 1000;

@@ -1,8 +1,8 @@
 // Unit tests of the details that the Web UI and the commands show about a task.
 import { openQuestions, formatQuestion, formatStatus, taskDetails } from '../../../src/core/task/details';
-import type { TaskEvent } from '../../../src/core/task/event';
-import { foldTask } from '../../../src/core/task/fold';
-import type { TaskState } from '../../../src/core/task/state';
+import type { TaskEvent } from '../../../src/core/event-log/event';
+import { foldTask } from '../../../src/core/event-log/fold';
+import type { TaskState } from '../../../src/core/event-log/state';
 import { step } from '../../support/agents';
 
 const failure = { type: 'Error', message: 'no | answer' };

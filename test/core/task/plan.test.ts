@@ -12,8 +12,8 @@ import {
   stepNeeds,
   validatePlan,
 } from '../../../src/core/task/plan';
-import { evolve } from '../../../src/core/task/fold';
-import { type TaskState, INITIAL_TASK_STATE } from '../../../src/core/task/state';
+import { evolve } from '../../../src/core/event-log/fold';
+import { type TaskState, INITIAL_TASK_STATE } from '../../../src/core/event-log/state';
 import { step } from '../../support/agents';
 
 const AGENTS = new Set(['echo']);

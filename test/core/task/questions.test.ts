@@ -4,8 +4,8 @@ import {
   readQuestionFailure,
 } from '../../../src/core/task/questions';
 import { openQuestions, formatQuestion, taskDetails } from '../../../src/core/task/details';
-import type { TaskEvent } from '../../../src/core/task/event';
-import { evolve, foldTask } from '../../../src/core/task/fold';
+import type { TaskEvent } from '../../../src/core/event-log/event';
+import { evolve, foldTask } from '../../../src/core/event-log/fold';
 import {
   ASKED_MEMO,
   answerEvents,
@@ -15,7 +15,7 @@ import {
   timerEvents,
 } from '../../../src/core/task/human-input';
 import { readResume } from '../../../src/core/task/resume';
-import { type TaskState, answersTo, stepState } from '../../../src/core/task/state';
+import { type TaskState, answersTo, stepState } from '../../../src/core/event-log/state';
 import { usageOf } from '../../../src/core/task/usage';
 
 const question = { name: 'refund', question: 'May I refund 40 €?', options: ['yes', 'no'], from: ['ada'] };

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
-import { fileSource } from '../../../src/client/history/history-file';
+import { fileSource } from '../../../src/client/event-log/history-file';
 import type { ResumeOrigin } from '../../../src/core/resume';
-import type { TaskEvent } from '../../../src/core/task/event';
-import { foldTask } from '../../../src/core/task/fold';
-import { TaskProjection } from '../../../src/core/task/projection';
+import type { TaskEvent } from '../../../src/core/event-log/event';
+import { foldTask } from '../../../src/core/event-log/fold';
+import { TaskProjection } from '../../../src/core/event-log/projection';
 import { recordsOf, unreportedUsage, usageOf, usageRows } from '../../../src/core/task/usage';
 import { type ModelUsage, addUsage, readUsage } from '../../../src/core/usage';
 import { step } from '../../support/agents';

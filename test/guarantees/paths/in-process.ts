@@ -2,8 +2,8 @@
 import { defineTeam } from 'cadre';
 import { Replica } from 'cadre/knowledge';
 import { callTask } from 'cadre/testing';
-import type { TaskEvent } from '../../../src/core/task/event';
-import { foldTask } from '../../../src/core/task/fold';
+import type { TaskEvent } from '../../../src/core/event-log/event';
+import { foldTask } from '../../../src/core/event-log/fold';
 import { usageOf } from '../../../src/core/task/usage';
 import { totalOf } from '../../../src/core/usage';
 import { options as teamOptions } from '../team/options';

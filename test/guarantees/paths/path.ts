@@ -1,7 +1,7 @@
 import type { Amount, Budget, CadreConfig } from '../../../src';
 import type { CadreClient } from '../../../src/assembly/cadre-client';
-import type { Resolution } from '../../../src/core/task/compensation-stack';
-import type { UndoResult } from '../../../src/core/task/take-back';
+import type { Resolution } from '../../../src/core/saga/compensation-stack';
+import type { UndoResult } from '../../../src/core/saga/take-back';
 import type { TemporaryFolder } from '../../support/temporary-folder';
 import type { HostKind } from '../stage/hosts';
 import type { Service } from '../stage/service';

@@ -4,7 +4,7 @@ import { stringify } from 'yaml';
 import type { FailureInfo } from '../../../src';
 import { readSagaFile } from '../../../src/client/saga/saga-file';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
-import type { UndoResult } from '../../../src/core/task/take-back';
+import type { UndoResult } from '../../../src/core/saga/take-back';
 import { pollServer } from '../stage/poll-server';
 import type { JobStep } from '../team/job';
 import type { Outcome, PathContext, Run, RunOptions, Start, UndoRun } from './path';

@@ -1,5 +1,5 @@
 import type { CadreConfig } from '../../../src';
-import type { UndoResult } from '../../../src/core/task/take-back';
+import type { UndoResult } from '../../../src/core/saga/take-back';
 import { PATH_IDS, type PathId } from '../paths';
 import type { PathContext, Start } from '../paths/path';
 import type { Sandboxes } from '../stage/sandboxes';

@@ -1,5 +1,5 @@
 /** Each tenant has its own throttles, and the tenant is the cell. The agent `exclusive` has one permit. */
-import { readFacts } from '../../../src/client/history/history-reader';
+import { readFacts } from '../../../src/client/event-log/history-reader';
 import { throttleId } from '../../../src/core/names';
 import type { Run } from '../paths/path';
 import { pollServer } from '../stage/poll-server';

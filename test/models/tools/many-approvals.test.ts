@@ -7,7 +7,7 @@ import { executeRun } from '../../../src/testing/local-task/execute-run';
 import { LocalTask } from '../../../src/testing/local-task/local-task';
 import { jsonBytes } from '../../../src/core/json';
 import { answerEvents, checkAnswer } from '../../../src/core/task/human-input';
-import { stepState } from '../../../src/core/task/state';
+import { stepState } from '../../../src/core/event-log/state';
 import { longTest } from '../../support/long';
 import { modelOfFile } from '../scripted';
 

@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { TestWorkflowEnvironment } from '@temporalio/testing';
 import { Worker } from '@temporalio/worker';
-import { TemporalBreakers } from '../../../src/client/breakers';
+import { TemporalBreakers } from '../../../src/client/breaker/breakers';
 import type { BreakerState } from '../../../src/core/breaker/breaker';
 import type { BreakerReply, BreakerReport } from '../../../src/core/breaker/report';
 import { BREAKER_DEFAULTS, type BreakerSettings } from '../../../src/core/breaker/settings';

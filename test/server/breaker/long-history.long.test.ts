@@ -1,12 +1,12 @@
 // Steps of sagas wait for breakers until the histories are so long that the sagas continue as new, on a real
 // server.
 import type { AgentContext } from '../../../src/activities/agent-context';
-import { readFacts } from '../../../src/client/history/history-reader';
+import { readFacts } from '../../../src/client/event-log/history-reader';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
-import type { SagaInput } from '../../../src/core/task/saga-input';
-import type { TaskEventType } from '../../../src/core/task/event';
-import type { LoggedTaskEvent } from '../../../src/core/task/projection';
-import type { TaskState } from '../../../src/core/task/state';
+import type { SagaInput } from '../../../src/core/saga/saga-input';
+import type { TaskEventType } from '../../../src/core/event-log/event';
+import type { LoggedTaskEvent } from '../../../src/core/event-log/projection';
+import type { TaskState } from '../../../src/core/event-log/state';
 import { agent } from '../../support/agents';
 import { rounds } from '../../support/long';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';

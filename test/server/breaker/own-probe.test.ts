@@ -1,5 +1,5 @@
 // A real server, and a worker whose reports do not reach the shared breaker for a while.
-import { TemporalBreakers } from '../../../src/client/breakers';
+import { TemporalBreakers } from '../../../src/client/breaker/breakers';
 import { agent } from '../../support/agents';
 import { breakerOrUndefined, waitForAnswers } from '../../support/breaker-answers';
 import { until } from '../../support/cli';

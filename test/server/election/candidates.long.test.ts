@@ -6,13 +6,13 @@ import { ApplicationFailure } from '@temporalio/common';
 import { tsToMs } from '@temporalio/common/lib/time';
 import { NativeConnection, Worker } from '@temporalio/worker';
 import type { AgentContext } from '../../../src/activities/agent-context';
-import { createLeaderActivities } from '../../../src/activities/leadership';
+import { createLeaderActivities } from '../../../src/activities/election';
 import { CadreClient } from '../../../src/assembly/cadre-client';
 import { LEASE_DURATION, PAST_TERMS } from '../../../src/core/election/election';
 import { electionId, leaderQueue } from '../../../src/core/names';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { CadreWorker } from '../../../src/assembly/cadre-worker';
-import { ensureElection } from '../../../src/workers/leadership/ensure-election';
+import { ensureElection } from '../../../src/workers/election/ensure-election';
 import { resignUpdate } from '../../../src/workflows/messages';
 import { agent, step } from '../../support/agents';
 import { Candidates } from '../../support/candidates';
@@ -93,7 +93,7 @@ function exitingSource(cadre: string): string {
   return `
 const { NativeConnection } = require(${JSON.stringify(join(ROOT, 'node_modules', '@temporalio', 'worker'))});
 const { Client } = require(${JSON.stringify(join(ROOT, 'node_modules', '@temporalio', 'client'))});
-const { Candidate } = require(${JSON.stringify(join(ROOT, 'dist', 'workers', 'leadership', 'candidate.js'))});
+const { Candidate } = require(${JSON.stringify(join(ROOT, 'dist', 'workers', 'election', 'candidate.js'))});
 void (async () => {
   const connection = await NativeConnection.connect({ address: process.env.TEMPORAL_ADDRESS });
   await new Candidate({

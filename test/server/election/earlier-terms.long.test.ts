@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import type { AgentContext } from '../../../src/activities/agent-context';
 import { CadreClient } from '../../../src/assembly/cadre-client';
-import type { LeaderReport } from '../../../src/client/leader';
+import type { LeaderReport } from '../../../src/client/election/leader';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
 import { electionId } from '../../../src/core/names';
 import { CadreWorker } from '../../../src/assembly/cadre-worker';

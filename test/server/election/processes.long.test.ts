@@ -1,7 +1,7 @@
 // Leaders and candidates run as separate processes that are killed, paused and disconnected, on a real
 // server.
 import { setTimeout as delay } from 'node:timers/promises';
-import { type LeaderReport, readLeader } from '../../../src/client/leader';
+import { type LeaderReport, readLeader } from '../../../src/client/election/leader';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
 import { LEASE_DURATION, LEASE_RENEWAL_INTERVAL } from '../../../src/core/election/election';
 import { AGGREGATE_STEP, electionId } from '../../../src/core/names';

@@ -1,10 +1,10 @@
 // Three worker processes are killed, paused and disconnected at random while tasks run, on a real server.
 import { setTimeout as delay } from 'node:timers/promises';
-import { readFacts } from '../../../src/client/history/history-reader';
+import { readFacts } from '../../../src/client/event-log/history-reader';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
 import { isRecord } from '../../../src/core/json';
 import { LEADER_WORK } from '../../../src/core/names';
-import type { LoggedTaskEvent } from '../../../src/core/task/projection';
+import type { LoggedTaskEvent } from '../../../src/core/event-log/projection';
 import type { CliProcess } from '../../support/cli';
 import { type LoggedTerm, expectOneHolderATerm } from '../../support/election-log';
 import { LONG, rounds } from '../../support/long';

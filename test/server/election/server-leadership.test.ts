@@ -5,7 +5,7 @@ import { defineTeam } from '../../../src/activities/team/define-team';
 import { resolveConfig } from '../../../src/assembly/config';
 import { CadreClient } from '../../../src/assembly/cadre-client';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
-import type { LoggedTaskEvent } from '../../../src/core/task/projection';
+import type { LoggedTaskEvent } from '../../../src/core/event-log/projection';
 import { electionId } from '../../../src/core/names';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { MemoryLedger } from '../../../src/storage/memory-ledger';

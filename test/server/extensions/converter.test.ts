@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import type { PayloadCodec } from '@temporalio/common';
 import { z } from 'zod';
 import { type TemporalPlugin, defineAgent, defineTask } from '../../../src';
-import { checkExport } from '../../../src/client/history/export-check';
-import { fileSource } from '../../../src/client/history/history-file';
-import { TaskLog } from '../../../src/client/history/task-log';
+import { checkExport } from '../../../src/client/event-log/export-check';
+import { fileSource } from '../../../src/client/event-log/history-file';
+import { TaskLog } from '../../../src/client/event-log/task-log';
 import { until } from '../../support/cli';
 import { all, key, useStage } from './stage';
 

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { modelAgent } from '../../../src/models/model-agent';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
-import type { LoggedTaskEvent } from '../../../src/core/task/projection';
+import type { LoggedTaskEvent } from '../../../src/core/event-log/projection';
 import type { Script, ScriptedModel } from '../../../src/testing/scripted-model';
 import { startModel } from '../../models/scripted';
 import { agent } from '../../support/agents';

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { CadreClient } from '../../../src/assembly/cadre-client';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
-import { stepState } from '../../../src/core/task/state';
+import { stepState } from '../../../src/core/event-log/state';
 import { usageOf } from '../../../src/core/task/usage';
 import { type Script, ScriptedModel } from '../../../src/testing/scripted-model';
 import { step } from '../../support/agents';

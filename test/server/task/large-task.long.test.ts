@@ -1,8 +1,8 @@
 // Tasks on a real server with lowered history limits, so that they continue as new within seconds.
 import { ApplicationFailure } from '@temporalio/common';
-import type { TaskState } from '../../../src/core/task/state';
-import { foldTask } from '../../../src/core/task/fold';
-import type { LoggedTaskEvent } from '../../../src/core/task/projection';
+import type { TaskState } from '../../../src/core/event-log/state';
+import { foldTask } from '../../../src/core/event-log/fold';
+import type { LoggedTaskEvent } from '../../../src/core/event-log/projection';
 import { agent, step } from '../../support/agents';
 import { longTest, rounds } from '../../support/long';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';

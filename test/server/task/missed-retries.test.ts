@@ -4,7 +4,7 @@ import { ApplicationFailure } from '@temporalio/common';
 import type { AnyAgent } from '../../../src/activities/define-agent';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
 import { poolQueue } from '../../../src/core/names';
-import type { TaskState } from '../../../src/core/task/state';
+import type { TaskState } from '../../../src/core/event-log/state';
 import { CadreWorker } from '../../../src/assembly/cadre-worker';
 import { agent, step } from '../../support/agents';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';

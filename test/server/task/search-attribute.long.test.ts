@@ -6,7 +6,7 @@ import { Worker } from '@temporalio/worker';
 import { hasAttentionAttribute } from '../../../src/client/task/attention-attribute';
 import { CadreClient } from '../../../src/assembly/cadre-client';
 import { NEEDS_ATTENTION, NEEDS_ATTENTION_ATTRIBUTE, SAGA_WORKFLOW } from '../../../src/core/names';
-import type { SagaInput } from '../../../src/core/task/saga-input';
+import type { SagaInput } from '../../../src/core/saga/saga-input';
 import { PREBUILT_BUNDLE } from '../../../src/workers/build-id';
 import { agent, step } from '../../support/agents';
 import { until } from '../../support/cli';

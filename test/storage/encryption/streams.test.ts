@@ -3,7 +3,7 @@ import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { hasRedis, startRedis } from '../../../scripts/redis-server';
 import { readOutput } from '../../../src/client/streams/output-reader';
-import type { LoggedTaskEvent } from '../../../src/core/task/projection';
+import type { LoggedTaskEvent } from '../../../src/core/event-log/projection';
 import { type ArtifactStore, FileArtifactStore } from '../../../src/storage/artifact-store';
 import type { Environment } from '../../../src/storage/folders';
 import { openArtifacts } from '../../../src/storage/open-artifacts';

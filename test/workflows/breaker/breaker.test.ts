@@ -2,8 +2,8 @@
 // does not.
 import { TestCadre } from '../../../src/testing/test-cadre';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
-import type { TaskEventType } from '../../../src/core/task/event';
-import type { LoggedTaskEvent } from '../../../src/core/task/projection';
+import type { TaskEventType } from '../../../src/core/event-log/event';
+import type { LoggedTaskEvent } from '../../../src/core/event-log/projection';
 import { agent } from '../../support/agents';
 
 /** `downFor`: number of calls for which the provider is down. */

@@ -6,7 +6,7 @@ import { ActivityFailure, ApplicationFailure } from '@temporalio/common';
 import { Worker } from '@temporalio/worker';
 import { TemporalLocks, staleLocks } from '../../../src/client/saga/locks';
 import type { Envelope } from '../../../src/core/envelope';
-import type { LockRequest, LockStart, LockState } from '../../../src/core/lock';
+import type { LockRequest, LockStart, LockState } from '../../../src/core/saga/lock';
 import { lockId } from '../../../src/core/names';
 import { TestCadre } from '../../../src/testing';
 import { bundleWorkflowCode } from '../../../src/workers/sdk-bundler';

@@ -1,8 +1,8 @@
 // Unit tests of answers that arrive before the workflow has reached the step that asks.
-import { evolve, foldTask } from '../../../src/core/task/fold';
-import type { TaskState } from '../../../src/core/task/state';
+import { evolve, foldTask } from '../../../src/core/event-log/fold';
+import type { TaskState } from '../../../src/core/event-log/state';
 import { HumanInput } from '../../../src/workflows/task/human-input';
-import type { TaskRecord } from '../../../src/workflows/task/task-record';
+import type { TaskRecord } from '../../../src/workflows/event-log/task-record';
 
 const asking = (until: number): TaskState =>
   evolve(foldTask([{ type: 'taskStarted', root: 'task/run', goal: 'a goal' }]), {

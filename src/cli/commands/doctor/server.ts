@@ -11,7 +11,7 @@ import { hasAttentionAttribute } from '../../../client/task/attention-attribute'
 import { type ResolvedConnection, connect } from '../../../client/connection/connection';
 import { GRPC_STATUS, hasStatus } from '../../../client/connection/grpc-status';
 import { CadreError } from '../../../core/failures';
-import { type LeaderReport, readLeader } from '../../../client/leader';
+import { type LeaderReport, readLeader } from '../../../client/election/leader';
 import { heartbeatsPerMonth } from '../../../core/election/election';
 import { NEEDS_ATTENTION_ATTRIBUTE, agentQueue, taskQueue } from '../../../core/names';
 import { openLedger } from '../../../storage/open-ledger';

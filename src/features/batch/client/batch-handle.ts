@@ -32,7 +32,7 @@ import { contextOfPending, lastFailureOf } from '../../../client/task/pending-st
 import { type BatchTotals, NO_ROWS } from '../../../core/rows';
 import { readThroughOutage } from './read-through-outage';
 import { findUndo } from '../../../client/task/undo-status';
-import type { UndoStatus } from '../../../core/task/take-back';
+import type { UndoStatus } from '../../../core/saga/take-back';
 import { refuseMapped } from './refuse-mapped';
 
 /** The result of one row. */

@@ -15,7 +15,7 @@ import { lostTask, outcomeOfTask, resumedEvent } from '../core/row-snapshots';
 import { RowState } from '../core/row-state';
 import { HAND_OVER_MEMO } from '../../../core/names';
 import { addUsage } from '../../../core/usage';
-import { isOpen, mustComplete } from '../../../core/task/state';
+import { isOpen, mustComplete } from '../../../core/event-log/state';
 import { usageOf } from '../../../core/task/usage';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { type RangeHistory, readHistory } from '../storage/range-history';

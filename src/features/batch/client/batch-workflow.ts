@@ -6,7 +6,7 @@ import {
   type WorkflowOptions,
 } from '@temporalio/client';
 import { ActivityFailure } from '@temporalio/common';
-import { waitForResult } from '../../../client/history/waiting-reader';
+import { waitForResult } from '../../../client/event-log/waiting-reader';
 import { type BatchInput, type BatchProgress, batchGoal } from '../core/batch';
 import { failureInfo } from '../../../core/failure-info';
 import { BATCH_MEMO, BATCH_WORKFLOW } from '../../../core/names';

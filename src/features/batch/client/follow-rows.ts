@@ -5,7 +5,7 @@ import type { RowRecord } from '../core/batch';
 import { isBatchFault } from '../core/batch-fault';
 import { rowsIn } from '../core/row-revisions';
 import type { RowState } from '../core/row-state';
-import { rememberRequest, savesKnowledge } from '../../../core/task/memory';
+import { rememberRequest, savesKnowledge } from '../../../core/crdt/saving/memory';
 import { CadreError } from '../../../core/failures';
 import { orAborted } from '../../../core/or-aborted';
 import type { BatchReader, EndedRow, RangeRows } from './batch-reader';

@@ -1,4 +1,4 @@
-import type { TaskLog } from '../../../client/history/task-log';
+import type { TaskLog } from '../../../client/event-log/task-log';
 import type { TaskSource } from '../../../client/task/task-source';
 import { isCadreError } from '../../../core/failures';
 import { isRecord } from '../../../core/json';

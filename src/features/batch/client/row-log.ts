@@ -1,5 +1,5 @@
-import type { TaskEvent } from '../../../core/task/event';
-import type { LoggedTaskEvent } from '../../../core/task/projection';
+import type { TaskEvent } from '../../../core/event-log/event';
+import type { LoggedTaskEvent } from '../../../core/event-log/projection';
 import { type FoundRow, readRow } from './read-row';
 import type { TaskSource } from '../../../client/task/task-source';
 

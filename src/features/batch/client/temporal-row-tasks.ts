@@ -18,7 +18,7 @@ import {
 } from '../../../core/names';
 import { oneLine } from '../../../core/one-line';
 import type { Resume } from '../../../core/resume';
-import type { TaskState } from '../../../core/task/state';
+import type { TaskState } from '../../../core/event-log/state';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { executionStatus } from '../../../client/listing/execution-status';
 import { unlessNotFound } from '../../../client/connection/grpc-status';

@@ -6,7 +6,7 @@ import { subtractUsage } from '../../../core/cost';
 import type { FailureInfo } from '../../../core/failures';
 import { canonicalJson, isRecord } from '../../../core/json';
 import type { ArtifactReference, Stored } from '../../../core/stored';
-import type { TaskEvent } from '../../../core/task/event';
+import type { TaskEvent } from '../../../core/event-log/event';
 import type { DateOrders } from '../../../core/typed-date';
 import type { DecimalSeparator } from '../../../core/typed-number';
 import { type ModelUsage, addUsage } from '../../../core/usage';

@@ -4,7 +4,7 @@ import { callersOf } from '../../../core/delegation/call-tree';
 import { CANCELLED } from '../../../core/engine/step-failure';
 import { canonicalJson } from '../../../core/json';
 import { type Plan, stepNeeds } from '../../../core/task/plan';
-import { type TaskState, isUnsettled } from '../../../core/task/state';
+import { type TaskState, isUnsettled } from '../../../core/event-log/state';
 import { listResultCompensations } from '../../../core/task/replacement';
 
 /** Returns true if a result of an earlier generation still counts. Otherwise the row runs again. */

@@ -5,9 +5,9 @@ import { type Ending, resultOutput, stopOf } from '../../../core/engine/ending';
 import type { RunState } from '../../../core/engine/run-state';
 import type { FailureInfo, FailureType } from '../../../core/failures';
 import { handedBackOf } from '../../../core/handed-back';
-import type { TaskEvent } from '../../../core/task/event';
+import type { TaskEvent } from '../../../core/event-log/event';
 import { type Step, stepNeeds } from '../../../core/task/plan';
-import { type StepState, type TaskState, agentOf, planStep, stepState } from '../../../core/task/state';
+import { type StepState, type TaskState, agentOf, planStep, stepState } from '../../../core/event-log/state';
 import { readKey, usageKey } from '../../../core/task/usage';
 import { changedSteps, standingSteps } from './row-revisions';
 import type { RowChange, RowState } from './row-state';
@@ -16,8 +16,8 @@ import { rewindCalls, withCallers } from '../../../core/delegation/rewind';
 import { CANCELLED } from '../../../core/engine/step-failure';
 import { canonicalJson } from '../../../core/json';
 import { omitUndefined } from '../../../core/omit-undefined';
-import { withoutSaved } from '../../../core/task/learned';
-import type { Compensation } from '../../../core/task/compensation-stack';
+import { withoutSaved } from '../../../core/crdt/saving/learned';
+import type { Compensation } from '../../../core/saga/compensation-stack';
 import { isReplaced } from '../../../core/task/replacement';
 
 /** Returns the event that replaces the state of a row. */

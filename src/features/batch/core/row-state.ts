@@ -3,7 +3,7 @@ import { type RowEvents, type RowOutcome, type RowRecord, addByAgent, subtractBy
 import type { BlockNotes } from '../../../core/budget/block-notes';
 import { usageMemo } from '../../../core/cost';
 import { type RunChange, RunState } from '../../../core/engine/run-state';
-import { mustComplete } from '../../../core/task/state';
+import { mustComplete } from '../../../core/event-log/state';
 import type { BatchTotals } from '../../../core/rows';
 
 type Usage = BatchTotals['usage'];

@@ -1,4 +1,4 @@
-import type { TaskState } from '../../../core/task/state';
+import type { TaskState } from '../../../core/event-log/state';
 
 /** The task that has a row, or had it last. */
 export interface RowTaskStatus {

@@ -1,9 +1,9 @@
 /** Reads the rows that the map of a fork reuses from the map of the original task. */
 import { canonicalJson } from '../../../core/json';
-import { forkedStep } from '../../../core/log/fork';
-import { withoutUndone } from '../../../core/log/undone';
+import { forkedStep } from '../../../core/event-log/fork';
+import { withoutUndone } from '../../../core/event-log/undone';
 import { omitUndefined } from '../../../core/omit-undefined';
-import type { TaskState } from '../../../core/task/state';
+import type { TaskState } from '../../../core/event-log/state';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import type { RangeRequest } from '../core/batch';
 import { RowState } from '../core/row-state';

@@ -4,7 +4,7 @@
  */
 import { Context } from '@temporalio/activity';
 import { ApplicationFailure, ApplicationFailureCategory } from '@temporalio/common';
-import type { Replicas } from '../../../core/agent/replicas';
+import type { Replicas } from '../../../core/crdt/replicas/replicas';
 import {
   type RangeOutcome,
   type RangeRequest,
@@ -27,7 +27,7 @@ import { StoredRange, readInputs, readRanges } from '../storage/stored-range';
 import { CountsWriter } from './counts-writer';
 import { limitLocalRows } from './limit-local-rows';
 import { RangeBlocks } from './range-blocks';
-import { Memory } from '../../../activities/knowledge/memory';
+import { Memory } from '../../../activities/crdt/memory';
 import { type LocalTeam, type LocalTeamOptions, localTeam } from '../../../activities/local-run/local-team';
 import { StoreRetries } from '../../../activities/attempt/store-retries';
 import { writeResults } from '../../../activities/attempt/unwritten-results';

@@ -1,6 +1,6 @@
 /** The reads of the team's knowledge in a batch. */
-import type { Member } from '../../../core/agent/members';
-import { READ_WAIT_MAXIMUM, type Replicas } from '../../../core/agent/replicas';
+import type { Member } from '../../../core/crdt/replicas/members';
+import { READ_WAIT_MAXIMUM, type Replicas } from '../../../core/crdt/replicas/replicas';
 
 /** Time in ms for which rows share one read of a replica. */
 const READ_AGE_MAXIMUM = 1000;

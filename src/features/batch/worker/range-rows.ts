@@ -5,7 +5,7 @@ import { outcomeOfTask, resumedEvent } from '../core/row-snapshots';
 import { type RowEntry, RowState, entriesByRow } from '../core/row-state';
 import type { RowTasks } from '../core/row-tasks';
 import { CadreError } from '../../../core/failures';
-import { rememberRequest } from '../../../core/task/memory';
+import { rememberRequest } from '../../../core/crdt/saving/memory';
 import { EntryArchive } from '../storage/entry-archive';
 import { readHistory } from '../storage/range-history';
 import type { StoredRange } from '../storage/stored-range';

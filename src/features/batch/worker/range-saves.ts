@@ -8,8 +8,8 @@
  */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
-import { READS_AT_ONCE } from '../../../activities/knowledge/learned-steps';
-import { saveTask } from '../../../activities/knowledge/remember';
+import { READS_AT_ONCE } from '../../../activities/crdt/learned-steps';
+import { saveTask } from '../../../activities/crdt/remember';
 import {
   MESSAGE_MAXIMUM_BYTES,
   REPLICA_STUCK,
@@ -20,13 +20,13 @@ import {
   saveForAgent,
   saveForUser,
   unlessOutage,
-} from '../../../activities/knowledge/save';
+} from '../../../activities/crdt/save';
 import {
   type Learned,
   type TaskKnowledge,
   type UserStep,
   loadTaskKnowledge,
-} from '../../../activities/knowledge/task-knowledge';
+} from '../../../activities/crdt/task-knowledge';
 import { jsonBytes } from '../../../core/json';
 import { rowTaskId } from '../../../core/rows';
 import {
@@ -35,9 +35,9 @@ import {
   rememberRequest,
   saveEvent,
   savesKnowledge,
-} from '../../../core/task/memory';
-import type { Save, Saving } from '../../../core/task/save-state';
-import type { TaskState } from '../../../core/task/state';
+} from '../../../core/crdt/saving/memory';
+import type { Save, Saving } from '../../../core/crdt/saving/save-state';
+import type { TaskState } from '../../../core/event-log/state';
 import { backoff } from '../../../core/backoff';
 import { ApplicationFailure } from '@temporalio/common';
 import type { RowChange } from '../core/row-state';

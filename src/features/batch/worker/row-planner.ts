@@ -1,9 +1,9 @@
 import { type BatchInput, JUDGE_TASK, rowRoot } from '../core/batch';
 import { CadreError } from '../../../core/failures';
-import type { TaskEvent } from '../../../core/task/event';
+import type { TaskEvent } from '../../../core/event-log/event';
 import { makeGoal } from '../../../core/task/input';
 import { stepNeeds, type Plan, validatePlan } from '../../../core/task/plan';
-import type { TaskState } from '../../../core/task/state';
+import type { TaskState } from '../../../core/event-log/state';
 import type { AnyAgent } from '../../../activities/define-agent';
 import { checkedPolicies } from '../../../activities/pin';
 import { type Task, planOf } from '../../../activities/tasks/define-task';

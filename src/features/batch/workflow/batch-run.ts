@@ -36,7 +36,7 @@ import { CadreError } from '../../../core/failures';
 import { PROGRESS_MEMO, RANGE_ACTIVITY, USAGE_MEMO } from '../../../core/names';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { DEFAULT_HEARTBEAT_TIMEOUT } from '../../../core/policy';
-import type { RowAddress } from '../../../core/task/state';
+import type { RowAddress } from '../../../core/event-log/state';
 import { type BatchTotals, NO_ROWS } from '../../../core/rows';
 import { patched } from '../../../workflows/patches';
 

@@ -8,7 +8,7 @@ import { withRepairWorker } from '../../../cli/repair/with-repair-worker';
 import { type Session, openSession } from '../../../cli/session';
 import { readIdleSince } from '../../../client/task/user-wait';
 import { CadreError } from '../../../core/failures';
-import { isOpen } from '../../../core/task/state';
+import { isOpen } from '../../../core/event-log/state';
 import { threadKey } from '../../../core/thread/turn';
 import { isTurn } from '../../../core/thread/turn-of-task';
 import { Transcript } from '../../../storage/thread/thread-store';

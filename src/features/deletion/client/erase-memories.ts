@@ -3,7 +3,7 @@ import { inputInvalid } from '../../../core/failures';
 import { isRecord } from '../../../core/json';
 import { omitUndefined } from '../../../core/omit-undefined';
 import type { TaskScope } from '../../../core/task-scope';
-import { UserKnowledge } from '../../../client/knowledge/user-knowledge';
+import { UserKnowledge } from '../../../client/crdt/user-knowledge';
 import { isContextField } from '../../../storage/knowledge/user-key';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import type { BatchClient } from '../../batch/client/batch-index';

@@ -1,8 +1,8 @@
 /** Collects the roots, actions and artifacts that histories and journals mention. */
 import { AGGREGATE_STEP, PLAN_STEP } from '../../../core/names';
-import type { TaskEvent } from '../../../core/task/event';
-import { TaskFold } from '../../../core/task/fold';
-import { type TaskState, agentOf, stepState } from '../../../core/task/state';
+import type { TaskEvent } from '../../../core/event-log/event';
+import { TaskFold } from '../../../core/event-log/fold';
+import { type TaskState, agentOf, stepState } from '../../../core/event-log/state';
 import { ballotStep } from '../../../core/task/vote';
 import { recordsOf, undoKey, unreportedUsage, usageKey } from '../../../core/task/usage';
 import { ownerOfRoot } from '../../../storage/owner-folder';

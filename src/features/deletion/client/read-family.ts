@@ -1,7 +1,7 @@
 /** Reads a family: all runs of one workflow id, and of the tasks that resumed it. */
 import type { Client } from '@temporalio/client';
 import type { BatchInput } from '../../batch/core/batch';
-import type { HistoryFact } from '../../../core/history-facts';
+import type { HistoryFact } from '../../../core/event-log/history-facts';
 import { isRecord } from '../../../core/json';
 import {
   BATCH_WORKFLOW,
@@ -11,18 +11,18 @@ import {
   taskQueue,
   MAP_WORKFLOW,
 } from '../../../core/names';
-import type { TaskEvent } from '../../../core/task/event';
-import { TaskProjection } from '../../../core/task/projection';
-import type { TaskState } from '../../../core/task/state';
-import { needsResume } from '../../../core/task/saga-resume';
-import { makeRoot } from '../../../core/task/start-events';
+import type { TaskEvent } from '../../../core/event-log/event';
+import { TaskProjection } from '../../../core/event-log/projection';
+import type { TaskState } from '../../../core/event-log/state';
+import { needsResume } from '../../../core/saga/saga-resume';
+import { makeRoot } from '../../../core/event-log/start-events';
 import type { ThreadStart } from '../../../core/thread/turn';
 import { failedHooksFolder } from '../../../storage/failed-hooks';
 import { decodingError } from '../../../client/extensions/unreadable-payload';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
-import { type HistoryEvent, factsOf } from '../../../client/history/history-decoder';
-import { readRun } from '../../../client/history/history-reader';
-import { SerializationContexts } from '../../../client/history/serialization-contexts';
+import { type HistoryEvent, factsOf } from '../../../client/event-log/history-decoder';
+import { readRun } from '../../../client/event-log/history-reader';
+import { SerializationContexts } from '../../../client/event-log/serialization-contexts';
 import { TemporalLocks } from '../../../client/saga/locks';
 import { type Run, describeRun } from '../../../client/workflow-runs';
 import { Footprint } from './footprint';

@@ -10,7 +10,7 @@ import { describeRun } from '../../../client/workflow-runs';
 import { HOOK_WORKFLOW, TURN_HOOK_MEMO } from '../../../core/hook-names';
 import { NEEDS_ATTENTION, THREAD_WORKFLOW, originalId } from '../../../core/names';
 import { openQuestions } from '../../../core/task/details';
-import { isOpen, isUnwinding, pivotPassed } from '../../../core/task/state';
+import { isOpen, isUnwinding, pivotPassed } from '../../../core/event-log/state';
 import { isDismissed, waitsOnlyForUser } from '../../../core/thread/dismissal';
 import { isTurn } from '../../../core/thread/turn-of-task';
 import { TurnRecords } from '../../../storage/thread/thread-store';

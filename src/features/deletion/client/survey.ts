@@ -28,7 +28,7 @@ import { type OwnerNote, canDelete, idFolder, ownerOfRoot, teamNote } from '../.
 import { Transcript, transcriptFolder, turnFolder } from '../../../storage/thread/thread-store';
 import { type BatchClient, BatchIndex } from '../../batch/client/batch-index';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
-import { findRuns } from '../../../client/history/history-reader';
+import { findRuns } from '../../../client/event-log/history-reader';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { readOtherInputs, readRows } from './batch-data';
 import { type Run, describeRun } from '../../../client/workflow-runs';

@@ -31,7 +31,7 @@ import { omitUndefined } from '../../../core/omit-undefined';
 import { warnOfIgnored, warnOfUnknown } from '../../../util/warn-of-options';
 import { flushTraces } from '../../../workers/telemetry/tracing';
 import { FLUSH_TIME_LIMIT } from '../../../workers/telemetry/worker-telemetry';
-import { warnOfNoElection } from '../../../workers/leadership/warn-of-no-election';
+import { warnOfNoElection } from '../../../workers/election/warn-of-no-election';
 
 export interface LambdaWorkerOptions {
   /** Time without work after which an invocation ends. Default: 3 s. */

@@ -3,7 +3,7 @@ import type { CadreClient } from '../../../assembly/cadre-client';
 import type { InboxItem } from '../../../client/task/inbox';
 import { type FailureInfo, inputInvalid, isCadreError } from '../../../core/failures';
 import { rootCause } from '../../../core/engine/ending';
-import { type TaskState, planStep, stepState } from '../../../core/task/state';
+import { type TaskState, planStep, stepState } from '../../../core/event-log/state';
 import { ANSWER_STEP } from '../../../core/thread/turn';
 import { readScope } from '../../../core/task-scope';
 import { cellOf } from '../../../format/field';

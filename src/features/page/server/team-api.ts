@@ -8,7 +8,7 @@ import { readRow } from '../../batch/client/read-row';
 import { readTaskInput } from '../../batch/client/read-task-input';
 import { retryBatch } from '../../batch/client/retry-batch';
 import { listBlockingTasks } from '../../queue/client/holders';
-import { TemporalBreakers } from '../../../client/breakers';
+import { TemporalBreakers } from '../../../client/breaker/breakers';
 import { TemporalBudgets } from '../../../client/budget/budgets';
 import type { CadreClient } from '../../../assembly/cadre-client';
 import { readEvaluation } from '../../evaluation/client/read-evaluation';

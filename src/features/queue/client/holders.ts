@@ -6,7 +6,7 @@ import type { InboxItem } from '../../../client/task/inbox';
 import type { TaskDescription } from '../../../client/task/task-description';
 import { QUEUE_WORKFLOW, resumeId, taskQueue } from '../../../core/names';
 import { type QueueEntry, queueId } from '../../../core/task/queue';
-import { isOpen } from '../../../core/task/state';
+import { isOpen } from '../../../core/event-log/state';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { HOLDER_MEMO, isEntry } from '../core/line';
 

@@ -1,11 +1,11 @@
 import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
-import { readFacts } from '../../../client/history/history-reader';
+import { readFacts } from '../../../client/event-log/history-reader';
 import { LEAVE_SIGNAL } from '../../../core/names';
 import { heartbeatTimeoutOf } from '../../../core/policy';
-import { TaskProjection } from '../../../core/task/projection';
+import { TaskProjection } from '../../../core/event-log/projection';
 import type { CheckHolder } from '../../../core/task/queue';
-import { needsResume } from '../../../core/task/saga-resume';
-import { stepState } from '../../../core/task/state';
+import { needsResume } from '../../../core/saga/saga-resume';
+import { stepState } from '../../../core/event-log/state';
 import { describeHolder, isCutOff, readHolderEntry } from '../client/holders';
 
 /** Statuses of a task that will not leave its queue any more, and cannot be resumed as its holder. */

@@ -5,7 +5,7 @@ import type { TaskSource } from '../../../client/task/task-source';
 import { CadreError, inputInvalid } from '../../../core/failures';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { hasAgent } from '../../../core/task/plan';
-import { type TaskState, agentOf, assignmentOf, rootOfStep } from '../../../core/task/state';
+import { type TaskState, agentOf, assignmentOf, rootOfStep } from '../../../core/event-log/state';
 import { readKey, recordsOf, unreportedUsage, usageKey, withoutMappedUsage } from '../../../core/task/usage';
 import { callStoreOfRow } from '../../../storage/call-places';
 import { digest } from '../../../util/digest';

@@ -18,7 +18,7 @@ import { isDataFailure } from './not-rehearsed';
 import { NO_EFFECT } from './read-only-context';
 import { RecordedClock } from './recorded-clock';
 import { describeRemembering } from '../../../core/delegation/remembered-calls';
-import { planStep } from '../../../core/task/state';
+import { planStep } from '../../../core/event-log/state';
 import { readEarlierCalls, withEarlierCalls } from '../../../models/delegation/earlier-calls';
 
 /** Returns a sentence about the change, or undefined if the local agent begins the conversation in the same way. */

@@ -2,7 +2,7 @@
 import type { LanguageModelV3CallOptions } from '@ai-sdk/provider';
 import { deepCopy } from '../../../core/deep-copy';
 import { canonicalJson, isRecord, parseJson, valueAt } from '../../../core/json';
-import { agentOf, planStep, stepState } from '../../../core/task/state';
+import { agentOf, planStep, stepState } from '../../../core/event-log/state';
 import { aiSdk } from '../../../models/ai-sdk';
 import type { Answer } from '../../../models/loop/conversation-options';
 import { hashSettings } from '../../../models/loop/request-settings';

@@ -3,7 +3,7 @@ import type { ModelMessage, ToolResultPart } from 'ai';
 import { loadInput } from '../../../activities/agent-activity';
 import { valueAt } from '../../../core/json';
 import type { StepInputs } from '../../../core/task/activity-payloads';
-import { type TaskState, planStep } from '../../../core/task/state';
+import { type TaskState, planStep } from '../../../core/event-log/state';
 import { stepInputs } from '../../../core/task/step-inputs';
 import { readKey, recordsOf } from '../../../core/task/usage';
 import { readBallotStep } from '../../../core/task/vote';

@@ -5,7 +5,7 @@ import { NO_MODELS } from '../../../activities/attempt/attempt-models';
 import { readBuiltIn } from '../../../activities/built-in-mark';
 import type { AnyAgent } from '../../../activities/define-agent';
 import { wholeTeam } from '../../../activities/delegation/whole-team';
-import { Learning, NO_KNOWLEDGE } from '../../../activities/knowledge/learning';
+import { Learning, NO_KNOWLEDGE } from '../../../activities/crdt/learning';
 import { validate } from '../../../activities/validate';
 import { CadreError, inputInvalid } from '../../../core/failures';
 import { valueAt } from '../../../core/json';

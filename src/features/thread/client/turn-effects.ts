@@ -8,7 +8,7 @@ import { callersOf } from '../../../core/delegation/call-tree';
 import { isRecord } from '../../../core/json';
 import { truncate } from '../../../core/one-line';
 import type { Step } from '../../../core/task/plan';
-import { type TaskState, actorOf, planStep, stepState } from '../../../core/task/state';
+import { type TaskState, actorOf, planStep, stepState } from '../../../core/event-log/state';
 import { type MessagePart, type ToolPart, UNFINISHED_TOOL, identifyCall } from '../../../core/thread/message';
 import type { TurnEffects } from '../../../core/thread/records';
 import type { ArtifactStore } from '../../../storage/artifact-store';

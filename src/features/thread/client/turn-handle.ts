@@ -1,7 +1,7 @@
 /** The handle of a turn. Its task does not exist while the turn is queued, and after Temporal's retention. */
 import type { Client } from '@temporalio/client';
 import { CadreError, isCadreError } from '../../../core/failures';
-import type { HistoryFact } from '../../../core/history-facts';
+import type { HistoryFact } from '../../../core/event-log/history-facts';
 import { DENIED_MEMO } from '../../../core/names';
 import { readOutcome } from '../../../core/thread/entry-outcome';
 import type { TurnOutcome, TurnStart } from '../../../core/thread/records';

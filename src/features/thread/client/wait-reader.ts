@@ -10,7 +10,7 @@ import type { FailureType } from '../../../core/failures';
 import { valueAt } from '../../../core/json';
 import { tsToMs } from '../../../core/sdk-time';
 import { openQuestions } from '../../../core/task/details';
-import { type TaskState, isUnwinding } from '../../../core/task/state';
+import { type TaskState, isUnwinding } from '../../../core/event-log/state';
 import { type WaitReason, classifyRefusal } from '../../../core/thread/wait-reason';
 import { isRunning } from './thread-client';
 import type { ThreadQueue } from './thread-queue';

@@ -2,7 +2,7 @@
 import type { Client } from '@temporalio/client';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { hasNoWorker } from '../../../client/deployment/no-worker';
-import { type ReadOptions, readRun } from '../../../client/history/history-reader';
+import { type ReadOptions, readRun } from '../../../client/event-log/history-reader';
 import { CadreError } from '../../../core/failures';
 import { taskQueue } from '../../../core/names';
 import { isTurn } from '../../../core/thread/turn-of-task';

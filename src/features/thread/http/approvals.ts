@@ -3,7 +3,7 @@ import type { TaskHandle } from '../../../assembly/task-handle';
 import { isCadreError } from '../../../core/failures';
 import { isRecord, valueAt } from '../../../core/json';
 import { readPurpose } from '../../../core/task/question-purpose';
-import { type TaskState, isOpen } from '../../../core/task/state';
+import { type TaskState, isOpen } from '../../../core/event-log/state';
 import type { QuestionPart } from '../../../core/streams/part';
 import { TurnRecords } from '../../../storage/thread/thread-store';
 

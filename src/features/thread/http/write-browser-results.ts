@@ -1,6 +1,6 @@
 import type { TaskHandle } from '../../../assembly/task-handle';
 import { isCadreError } from '../../../core/failures';
-import { isOpen } from '../../../core/task/state';
+import { isOpen } from '../../../core/event-log/state';
 import { BrowserResults } from '../../../storage/browser-results';
 import { ownerOfRoot } from '../../../storage/owner-folder';
 import { type DELETED, writeUnlessDeleted } from '../../../storage/write-unless-deleted';

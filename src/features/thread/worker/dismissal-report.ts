@@ -6,7 +6,7 @@ import { listEffects, openJournalOf } from '../../../client/task/effects';
 import { canonicalJson } from '../../../core/json';
 import { truncate } from '../../../core/one-line';
 import type { Step } from '../../../core/task/plan';
-import type { TaskState } from '../../../core/task/state';
+import type { TaskState } from '../../../core/event-log/state';
 import { DISMISSED_TURN } from '../../../core/thread/dismissal';
 import {
   type MessagePart,

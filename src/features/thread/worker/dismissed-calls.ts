@@ -4,7 +4,7 @@ import { callsOf } from '../../../core/delegation/call-tree';
 import type { ToolOutcome } from '../../../core/streams/entry';
 import { type UiCall, endCall, hasEnded, isCall, toolNameOf } from '../../../core/streams/ui-part';
 import type { Step } from '../../../core/task/plan';
-import { type TaskState, planStep, stepState } from '../../../core/task/state';
+import { type TaskState, planStep, stepState } from '../../../core/event-log/state';
 import { type AnswerView, type AskedEvent, formatApprovalId } from '../../../core/thread/answer-view';
 import { type AskedCall, listAskedCalls } from '../../../core/thread/browser-calls';
 import { isDismissed } from '../../../core/thread/dismissal';

@@ -7,7 +7,7 @@ import { describeTask } from '../../../client/task/task-description';
 import { usageByAgent } from '../../../core/cost';
 import { isCadreError } from '../../../core/failures';
 import { omitUndefined } from '../../../core/omit-undefined';
-import { type TaskState, INITIAL_TASK_STATE, isOpen, stepState } from '../../../core/task/state';
+import { type TaskState, INITIAL_TASK_STATE, isOpen, stepState } from '../../../core/event-log/state';
 import type { EndedTurn, History, ThreadState } from '../../../core/thread/records';
 import { readOutcome, shortenOutcome } from '../../../core/thread/entry-outcome';
 import type { ThreadMessage } from '../../../core/thread/message';

@@ -4,7 +4,7 @@ import { callersOf } from '../../../core/delegation/call-tree';
 import type { FailureInfo } from '../../../core/failures';
 import { oneLine, truncate } from '../../../core/one-line';
 import type { Step } from '../../../core/task/plan';
-import { type TaskState, actorOf, stepState } from '../../../core/task/state';
+import { type TaskState, actorOf, stepState } from '../../../core/event-log/state';
 import { type MessagePart, joinTexts, markUndone } from '../../../core/thread/message';
 import type { ChatMessage } from '../../../core/thread/records';
 import { WITHOUT_TEXT } from '../../../core/thread/user-message';

@@ -3,7 +3,7 @@ import { lastState } from '../../../client/task/last-state';
 import type { TaskSource } from '../../../client/task/task-source';
 import { isTrusted } from '../../../core/delegation/call-results';
 import type { ArtifactStore } from '../../../storage/artifact-store';
-import { type TaskState, planStep, resultOf } from '../../../core/task/state';
+import { type TaskState, planStep, resultOf } from '../../../core/event-log/state';
 import type { JobRecord, Notice } from '../../../core/thread/job';
 import { truncateBytes } from '../../../models/cut-bytes';
 import { unlessMissing } from '../../../storage/copies/find-copy';

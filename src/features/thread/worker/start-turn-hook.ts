@@ -14,7 +14,7 @@ import { HOOK_WORKFLOW, TURN_HOOK_MEMO, turnHookId } from '../../../core/hook-na
 import type { HookRequest, TurnEndCall } from '../../../core/hook-request';
 import { taskQueue } from '../../../core/names';
 import { type TaskScope, fairnessOf } from '../../../core/task-scope';
-import type { TaskState } from '../../../core/task/state';
+import type { TaskState } from '../../../core/event-log/state';
 import { traceMemo } from '../../../core/task-trace';
 import type { EndedTurn } from '../../../core/thread/records';
 import { hashOf } from '../../../core/thread/turn';

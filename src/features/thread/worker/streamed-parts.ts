@@ -1,7 +1,7 @@
 /** Reads the message of an ended turn as its page has seen it. */
 import { log } from '@temporalio/activity';
-import { readFacts } from '../../../client/history/history-reader';
-import { TaskLog } from '../../../client/history/task-log';
+import { readFacts } from '../../../client/event-log/history-reader';
+import { TaskLog } from '../../../client/event-log/task-log';
 import { readChatEvents } from '../../../client/streams/chat-events';
 import { isCadreError } from '../../../core/failures';
 import { limitValue } from '../../../core/streams/items';

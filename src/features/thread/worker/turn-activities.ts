@@ -1,11 +1,11 @@
 /** The local activities of turns, and of their undo. All are safe to repeat. */
 import { activityInfo } from '@temporalio/activity';
-import { readFacts } from '../../../client/history/history-reader';
-import { TaskLog } from '../../../client/history/task-log';
+import { readFacts } from '../../../client/event-log/history-reader';
+import { TaskLog } from '../../../client/event-log/task-log';
 import { BEGIN_TURN_ACTIVITY, END_TURN_ACTIVITY, TURN_UNDONE_ACTIVITY } from '../../../core/names';
 import { omitUndefined } from '../../../core/omit-undefined';
 import { toDeniedFailure } from '../../../core/store-outage';
-import type { TaskState } from '../../../core/task/state';
+import type { TaskState } from '../../../core/event-log/state';
 import { ANSWER_STEP, type BeginTurn, type EndTurn, type TurnUndone } from '../../../core/thread/turn';
 import {
   type JobTaskActivities,

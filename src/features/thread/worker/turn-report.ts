@@ -3,7 +3,7 @@ import { idempotencyKey } from '../../../core/envelope';
 import { omitUndefined } from '../../../core/omit-undefined';
 import type { Stored } from '../../../core/stored';
 import type { Step } from '../../../core/task/plan';
-import { type TaskState, actorOf, planStep, rootOfStep, stepState } from '../../../core/task/state';
+import { type TaskState, actorOf, planStep, rootOfStep, stepState } from '../../../core/event-log/state';
 import { type MessagePart, type ThreadMessage, joinTexts, markUndone } from '../../../core/thread/message';
 import type {
   Exchange,

@@ -1,5 +1,5 @@
 import type { AnyAgent } from '../../../activities/define-agent';
-import { LEADER_AGENTS } from '../../../activities/leadership/roster';
+import { LEADER_AGENTS } from '../../../activities/election/roster';
 import { type AgentThrottle, KEY_EXPECTED } from '../../../activities/throttle';
 import { CadreError, fieldError } from '../../../core/failures';
 import { isKey } from '../../../core/key';

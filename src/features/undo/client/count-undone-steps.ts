@@ -1,14 +1,14 @@
 /** Counts the steps of a completed undo as its preview does: a map by the steps of its rows, and a job by its own. */
 import type { Client } from '@temporalio/client';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
-import { waitForResult } from '../../../client/history/waiting-reader';
+import { waitForResult } from '../../../client/event-log/waiting-reader';
 import { lastState } from '../../../client/task/last-state';
 import { describeResumes, undoStatusOf } from '../../../client/task/undo-status';
 import { callStep, isDiscarded } from '../../../core/delegation/call-tree';
 import { mapBatchId } from '../../../core/delegation/map';
 import { resumeId } from '../../../core/names';
-import { type TaskState, rootOfStep } from '../../../core/task/state';
-import { type UndoResult, countUndone } from '../../../core/task/take-back';
+import { type TaskState, rootOfStep } from '../../../core/event-log/state';
+import { type UndoResult, countUndone } from '../../../core/saga/take-back';
 import { jobOfStep } from '../core/job-of-step';
 import { listResultCompensations } from '../../../core/task/replacement';
 

@@ -1,5 +1,5 @@
 import type { TaskSource } from '../../../client/task/task-source';
-import type { TaskState } from '../../../core/task/state';
+import type { TaskState } from '../../../core/event-log/state';
 
 /** The source of a preview. An undo by selection sets the optional fields. */
 export interface PreviewSource extends TaskSource {

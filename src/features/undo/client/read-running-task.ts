@@ -6,7 +6,7 @@ import { describeTask } from '../../../client/task/task-description';
 import { BATCH_WORKFLOW } from '../../../core/names';
 import { mayRetryInBulk, waitId } from '../../../core/task/bulk-retry';
 import { formatQuestion, openQuestions } from '../../../core/task/details';
-import { isOpen, isUnwinding, mayBeCancelled } from '../../../core/task/state';
+import { isOpen, isUnwinding, mayBeCancelled } from '../../../core/event-log/state';
 import { turnOfTask } from '../../../core/thread/turn-of-task';
 
 export interface Wait {

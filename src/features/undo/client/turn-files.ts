@@ -1,7 +1,7 @@
 /** Finds out what the undo of a turn does to the workspace of its thread. The next turn restores the files. */
 import type { TaskSource } from '../../../client/task/task-source';
 import { findUndo } from '../../../client/task/undo-status';
-import type { TaskState } from '../../../core/task/state';
+import type { TaskState } from '../../../core/event-log/state';
 import type { StartedTurn } from '../../../core/thread/records';
 import { isTurn } from '../../../core/thread/turn-of-task';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';

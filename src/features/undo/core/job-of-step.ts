@@ -1,5 +1,5 @@
 import { valueAt } from '../../../core/json';
-import { type TaskState, stepState } from '../../../core/task/state';
+import { type TaskState, stepState } from '../../../core/event-log/state';
 import { jobOfTask } from '../../../core/thread/job';
 
 /** Returns the id of the job that the step has started. */

@@ -1,5 +1,5 @@
 /** The data that the workflow of a batch's undo exchanges with its activity. */
-import type { UndoResult } from '../../../core/task/take-back';
+import type { UndoResult } from '../../../core/saga/take-back';
 import { type BatchInput, addByAgent } from '../../batch/core/batch';
 import type { BatchTotals } from '../../../core/rows';
 

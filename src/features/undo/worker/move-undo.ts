@@ -8,8 +8,8 @@ import { displayAgent } from '../../../core/display-names';
 import { compensateRequest, makeEnvelope, stepToUndo, undoRequest } from '../../../core/engine/requests';
 import { failureInfo } from '../../../core/failure-info';
 import { SAGA_WORKFLOW, TASK_WORKFLOW } from '../../../core/names';
-import type { TaskState } from '../../../core/task/state';
-import { UNDO_REQUESTED } from '../../../core/task/take-back';
+import type { TaskState } from '../../../core/event-log/state';
+import { UNDO_REQUESTED } from '../../../core/saga/take-back';
 import { listMissing, listOpenEntries } from '../client/selection/missing-compensations';
 import type { UndoWorker } from './undo-worker';
 

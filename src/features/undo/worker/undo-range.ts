@@ -11,8 +11,8 @@ import { describeResumes, undoStatusOf } from '../../../client/task/undo-status'
 import { backoff } from '../../../core/backoff';
 import { NEEDS_ATTENTION, TASK_WORKFLOW } from '../../../core/names';
 import { rowTaskId } from '../../../core/rows';
-import type { TaskState } from '../../../core/task/state';
-import { countUndone } from '../../../core/task/take-back';
+import type { TaskState } from '../../../core/event-log/state';
+import { countUndone } from '../../../core/saga/take-back';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { listRowSaves, readCompletedRows } from '../client/batch-undo';
 import { continueUndo, hasStepsToUndo, startUndo } from '../client/task-undo';

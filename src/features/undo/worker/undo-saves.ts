@@ -5,11 +5,11 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { Context } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
-import { READS_AT_ONCE } from '../../../activities/knowledge/learned-steps';
-import { REPLICA_STUCK, type SaveDependencies } from '../../../activities/knowledge/save';
-import { groupSaves, takeBackGroup } from '../../../activities/knowledge/take-back';
+import { READS_AT_ONCE } from '../../../activities/crdt/learned-steps';
+import { REPLICA_STUCK, type SaveDependencies } from '../../../activities/crdt/save';
+import { groupSaves, takeBackGroup } from '../../../activities/crdt/take-back';
 import type { TaskSource } from '../../../client/task/task-source';
-import type { Save } from '../../../core/task/save-state';
+import type { Save } from '../../../core/crdt/saving/save-state';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { listRowSaves, readCompletedRows } from '../client/batch-undo';
 import type { UndoSaves } from '../core/undo-range';

@@ -1,12 +1,12 @@
 /** Finds the version of a folder that a task, row, turn or step has returned. */
-import type { TaskLog } from '../../../client/history/task-log';
+import type { TaskLog } from '../../../client/event-log/task-log';
 import type { TaskSource } from '../../../client/task/task-source';
 import { findUndo } from '../../../client/task/undo-status';
 import { someOf } from '../../../core/delegation/call-format';
 import { inputOfCall } from '../../../core/delegation/call-results';
 import { CadreError, inputInvalid } from '../../../core/failures';
 import { type StoredFolder, isStoredFolder, isWithWorkspace } from '../../../core/stored-folder';
-import { type TaskState, isOpen, planStep, resultOf, stepState } from '../../../core/task/state';
+import { type TaskState, isOpen, planStep, resultOf, stepState } from '../../../core/event-log/state';
 import { isTurn, turnOfTask } from '../../../core/thread/turn-of-task';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { load, loadAll } from '../../../storage/stored-values';

@@ -5,7 +5,7 @@ import type { TaskSource } from '../../../client/task/task-source';
 import { findUndo } from '../../../client/task/undo-status';
 import { CadreError } from '../../../core/failures';
 import type { StoredFolder } from '../../../core/stored-folder';
-import { type TaskState, isOpen } from '../../../core/task/state';
+import { type TaskState, isOpen } from '../../../core/event-log/state';
 import type { AppliedDraft, ThreadState } from '../../../core/thread/records';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { FolderVersion } from '../../../storage/folder/version';

@@ -3,7 +3,7 @@ import { idempotencyKey } from '../../../core/envelope';
 import { valueAt } from '../../../core/json';
 import { type StoredFolder, isStoredFolder } from '../../../core/stored-folder';
 import type { Step } from '../../../core/task/plan';
-import { type TaskState, actorOf, rootOfStep, stepState } from '../../../core/task/state';
+import { type TaskState, actorOf, rootOfStep, stepState } from '../../../core/event-log/state';
 import { isDismissed, keepsWork } from '../../../core/thread/dismissal';
 import { ANSWER_STEP } from '../../../core/thread/turn';
 import type { ArtifactStore } from '../../../storage/artifact-store';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { NativeConnection } from '@temporalio/worker';
 import type { TaskHandle } from '../../../../src/assembly/task-handle';
-import { stepState } from '../../../../src/core/task/state';
+import { stepState } from '../../../../src/core/event-log/state';
 import { FileArtifactStore } from '../../../../src/storage/artifact-store';
 import { MemoryLedger } from '../../../../src/testing';
 import { CadreWorker } from '../../../../src/assembly/cadre-worker';

@@ -2,8 +2,8 @@
 import { type Server, createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Locator, Page } from 'playwright-core';
-import type { LoggedTaskEvent } from '../../../../src/core/task/projection';
-import type { TaskEvent } from '../../../../src/core/task/event';
+import type { LoggedTaskEvent } from '../../../../src/core/event-log/projection';
+import type { TaskEvent } from '../../../../src/core/event-log/event';
 import { buildTimeline } from '../../../../src/core/timeline/build-timeline';
 import type { PageApi } from '../../../../src/features/page/api';
 import { type PageServer, servePage } from '../../../../src/features/page/server/serve-page';

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { loadavg } from 'node:os';
 import { join } from 'node:path';
 import type { CadreClient } from '../../../../src/assembly/cadre-client';
-import { readFacts } from '../../../../src/client/history/history-reader';
+import { readFacts } from '../../../../src/client/event-log/history-reader';
 import { opaqueName } from '../../../../src/core/opaque-names';
 import { type QueueEntry, queueId } from '../../../../src/core/task/queue';
 import { mapConcurrently } from '../../../../src/util/map-concurrently';

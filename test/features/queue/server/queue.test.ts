@@ -7,7 +7,7 @@ import type { TaskHandle } from '../../../../src/assembly/task-handle';
 import { QUEUE_SIGNAL } from '../../../../src/core/names';
 import { opaqueName } from '../../../../src/core/opaque-names';
 import { queueId } from '../../../../src/core/task/queue';
-import type { TaskState } from '../../../../src/core/task/state';
+import type { TaskState } from '../../../../src/core/event-log/state';
 import { joinQueueActivity } from '../../../../src/features/queue/worker/join-queue';
 import { agent } from '../../../support/agents';
 import { until } from '../../../support/cli';

@@ -1,7 +1,7 @@
 // Runs the built-in team with a model on a real server, also if the model fails.
 import { join } from 'node:path';
 import type { TaskHandle } from '../../../../src/assembly/task-handle';
-import type { LoggedTaskEvent } from '../../../../src/core/task/projection';
+import type { LoggedTaskEvent } from '../../../../src/core/event-log/projection';
 import { modelTeam } from '../../../../src/features/research/worker/model-team';
 import { type Script, ScriptedModel } from '../../../../src/testing/scripted-model';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';

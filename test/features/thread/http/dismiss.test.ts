@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { defineTeam, modelAgent } from '../../../../src';
 import type { TaskHandle } from '../../../../src/assembly/task-handle';
 import { formatStatus } from '../../../../src/core/task/details';
-import type { TaskState } from '../../../../src/core/task/state';
+import type { TaskState } from '../../../../src/core/event-log/state';
 import { DISMISS_UPDATE, waitsOnlyForUser } from '../../../../src/core/thread/dismissal';
 import { dismissTurn } from '../../../../src/features/thread/client/dismiss-turn';
 import { chatHandler } from '../../../../src/http';

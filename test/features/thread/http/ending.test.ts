@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { defineAgent, modelAgent } from '../../../../src';
 import { TaskHandle } from '../../../../src/assembly/task-handle';
-import { TaskLog } from '../../../../src/client/history/task-log';
+import { TaskLog } from '../../../../src/client/event-log/task-log';
 import { CadreError } from '../../../../src/core/failures';
 import { threadKey } from '../../../../src/core/thread/turn';
 import { type ChatHandler, chatHandler } from '../../../../src/http';

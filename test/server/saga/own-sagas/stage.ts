@@ -11,7 +11,7 @@ import { TestWorkflowEnvironment } from '@temporalio/testing';
 import { z } from 'zod';
 import type { AgentContext } from '../../../../src/activities/agent-context';
 import { type Undo, defineAgent } from '../../../../src/activities/define-agent';
-import type { TaskState } from '../../../../src/core/task/state';
+import type { TaskState } from '../../../../src/core/event-log/state';
 import { TestCadre } from '../../../../src/testing';
 import { installRuntime } from '../../../../src/workers/runtime';
 import { agent } from '../../../support/agents';

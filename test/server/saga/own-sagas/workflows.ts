@@ -12,7 +12,7 @@ import {
   sleep,
 } from '@temporalio/workflow';
 import type { Resume } from '../../../../src/core/resume';
-import type { TaskState } from '../../../../src/core/task/state';
+import type { TaskState } from '../../../../src/core/event-log/state';
 import { Saga } from '../../../../src/workflows';
 
 export * from '../../../../src/workflows';

@@ -1,7 +1,7 @@
 /** Differences between two states of a task, or of a task and its fork, in words that a person can compare. */
 import { canonicalJson } from '../../../../core/json';
 import type { Stored } from '../../../../core/stored';
-import { type TaskState, actorOf, planStep } from '../../../../core/task/state';
+import { type TaskState, actorOf, planStep } from '../../../../core/event-log/state';
 import { phaseLook, stepLook } from '../parts/tone';
 import { inputOfCall } from '../../../../core/delegation/call-results';
 import { displayAgent, displayStep } from '../../../../core/display-names';

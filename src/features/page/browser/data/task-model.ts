@@ -1,9 +1,9 @@
 /** Everything that the page knows about a task. Its state at any event is computed here, without the server. */
 import type { StreamedText } from '../../../../client/streams/task-stream';
 import type { PendingStep } from '../../../../client/task/task-description';
-import { TaskFold } from '../../../../core/task/fold';
-import type { LoggedTaskEvent } from '../../../../core/task/projection';
-import { INITIAL_TASK_STATE, type TaskState } from '../../../../core/task/state';
+import { TaskFold } from '../../../../core/event-log/fold';
+import type { LoggedTaskEvent } from '../../../../core/event-log/projection';
+import { INITIAL_TASK_STATE, type TaskState } from '../../../../core/event-log/state';
 import { eventSentence } from '../../../../format/event-sentences';
 import { Replacements } from '../../../../format/replacements';
 import { whoOf } from '../../../../format/event';

@@ -1,7 +1,7 @@
 /** Reads the timeline of a task and the calls of its selected step, and keeps the selection in the address. */
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { causingStep } from '../../../../core/source/causing-step';
-import type { TaskState } from '../../../../core/task/state';
+import type { TaskState } from '../../../../core/event-log/state';
 import { isTeamwork } from '../../../../format/team';
 import { type PageError, call } from './call';
 import {

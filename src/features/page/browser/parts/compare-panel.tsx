@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { displayStep } from '../../../../core/display-names';
-import { firstDivergence } from '../../../../core/log/diff';
+import { firstDivergence } from '../../../../core/event-log/diff';
 import { stateDifferences } from '../data/state-differences';
 import type { TaskModel } from '../data/task-model';
 import { useTask } from '../data/use-task';

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Step } from '../../../../core/task/plan';
-import type { TaskState } from '../../../../core/task/state';
+import type { TaskState } from '../../../../core/event-log/state';
 import { call } from '../data/call';
 import { go, taskPath } from '../data/route';
 import { usePolled } from '../data/use-polled';

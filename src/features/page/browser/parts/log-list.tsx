@@ -1,7 +1,7 @@
 /** The log of a task. Only the visible rows exist in the page, so 50,000 events are as fast as 50. */
 import type { JSX, RefObject } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import type { LoggedTaskEvent } from '../../../../core/task/projection';
+import type { LoggedTaskEvent } from '../../../../core/event-log/projection';
 import { duration } from '../../../../format/units';
 import { addsCall, whoOf } from '../../../../format/event';
 import { displayStep } from '../../../../core/display-names';

@@ -1,7 +1,7 @@
 /** What matters about a task while no step is chosen: its result or failure, and what its agents are saying. */
 import type { JSX } from 'preact';
 import { fixFor } from '../../../../core/failures';
-import { type TaskState, resultOf } from '../../../../core/task/state';
+import { type TaskState, resultOf } from '../../../../core/event-log/state';
 import { usageRows } from '../../../../core/task/usage';
 import { addRows, totalCost } from '../../../../core/cost';
 import { formatCost } from '../../../../format/usage';

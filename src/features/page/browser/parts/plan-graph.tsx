@@ -3,7 +3,7 @@ import { memo } from 'preact/compat';
 import type { JSX } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { PendingStep } from '../../../../client/task/task-description';
-import { type TaskState, actorOf } from '../../../../core/task/state';
+import { type TaskState, actorOf } from '../../../../core/event-log/state';
 import { type PlacedStep, type PlanLayout, layoutPlan, predecessors } from '../data/plan-layout';
 import { Sign, type Tone, stepLook } from './tone';
 import { displayAgent, displayStep } from '../../../../core/display-names';

@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { type Question, isCodeChanged, shortHash } from '../../../../core/task/details';
 import { ANSWERS } from '../../../../core/task/approval';
-import type { Resolution } from '../../../../core/task/compensation-stack';
+import type { Resolution } from '../../../../core/saga/compensation-stack';
 import { displayAgent, displayMessage, displayStep } from '../../../../core/display-names';
 import { fixFor } from '../../../../core/failures';
 import { call } from '../data/call';

@@ -2,7 +2,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { suggestLimit } from '../../../../core/budget/account';
 import { type Budget, taskAccount } from '../../../../core/budget/budget';
-import type { TaskState } from '../../../../core/task/state';
+import type { TaskState } from '../../../../core/event-log/state';
 import { call } from '../data/call';
 import { go, taskPath } from '../data/route';
 import { Action } from './action';

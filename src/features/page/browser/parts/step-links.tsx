@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { displayStep } from '../../../../core/display-names';
 import type { Step } from '../../../../core/task/plan';
-import type { TaskState } from '../../../../core/task/state';
+import type { TaskState } from '../../../../core/event-log/state';
 import { Badge, stepLook } from './tone';
 
 interface StepLinksProps {

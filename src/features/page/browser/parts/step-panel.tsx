@@ -1,11 +1,11 @@
 /** Everything about one step: what its agent says, its output, its calls, its attempts and its decisions. */
 import type { JSX } from 'preact';
 import type { PendingStep } from '../../../../client/task/task-description';
-import type { Decision } from '../../../../core/decision';
+import type { Decision } from '../../../../core/event-log/decision';
 import { fixFor } from '../../../../core/failures';
 import type { Stored } from '../../../../core/stored';
 import type { AgentStep, Step } from '../../../../core/task/plan';
-import { type TaskState, actorOf, planStep, stepState } from '../../../../core/task/state';
+import { type TaskState, actorOf, planStep, stepState } from '../../../../core/event-log/state';
 import { usageRows } from '../../../../core/task/usage';
 import { addUsage } from '../../../../core/usage';
 import { formatUsage } from '../../../../format/usage';

@@ -6,7 +6,7 @@ import { displayMessage, displayStep } from '../../../../core/display-names';
 import { oneLine } from '../../../../core/one-line';
 import type { ArtifactReference } from '../../../../core/stored';
 import { BallotBox } from '../../../../core/task/ballot-box';
-import { type TaskState, stepState } from '../../../../core/task/state';
+import { type TaskState, stepState } from '../../../../core/event-log/state';
 import {
   type ReadValues,
   type TeamRow,

@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import type { LoggedTaskEvent } from '../../../../core/task/projection';
+import type { LoggedTaskEvent } from '../../../../core/event-log/projection';
 import { duration } from '../../../../format/units';
 
 interface TimeBarProps {

@@ -2,12 +2,12 @@
 import { waitsFor } from '../../../../core/breaker/refusal';
 import type { JSX } from 'preact';
 import type { TaskSummary } from '../../../../client/task/list-tasks';
-import { type StepState, type TaskPhase, type TaskState, planStep } from '../../../../core/task/state';
+import { type StepState, type TaskPhase, type TaskState, planStep } from '../../../../core/event-log/state';
 import { formatCallState, formatIdle } from '../../../../core/delegation/call-format';
 import { callStep } from '../../../../core/delegation/call-tree';
 import { localTime } from '../data/local-time';
 import { formatUndo } from '../../../../format/undo';
-import { isTakenBack } from '../../../../core/task/take-back';
+import { isTakenBack } from '../../../../core/saga/take-back';
 import { formatEnding } from '../../../../core/task/step-notes';
 import { isReplaced } from '../../../../core/task/replacement';
 import { isDismissed } from '../../../../core/thread/dismissal';

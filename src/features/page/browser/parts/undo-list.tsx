@@ -1,7 +1,7 @@
 /** What a task has done that can be undone, and what it has undone, each in its order. */
 import type { JSX } from 'preact';
-import type { LoggedTaskEvent } from '../../../../core/task/projection';
-import { type TimelineEntry, sagaTimeline } from '../../../../core/task/saga-timeline';
+import type { LoggedTaskEvent } from '../../../../core/event-log/projection';
+import { type TimelineEntry, sagaTimeline } from '../../../../core/saga/saga-timeline';
 import { countOf } from '../../../../core/count-of';
 import { duration } from '../../../../format/units';
 import { Badge, type Tone } from './tone';

@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import type { BreakerStatus } from '../../../../client/breakers';
+import type { BreakerStatus } from '../../../../client/breaker/breakers';
 import type { BreakerCommandKind } from '../../../../core/breaker/report';
 import { NEXT, formatProbe, stateWord, whyLine } from '../../../../format/breaker';
 import { call } from '../data/call';

@@ -1,6 +1,6 @@
 /** The knowledge that agents share. */
 import type { JSX } from 'preact';
-import type { CrdtStatus, Written } from '../../../../client/knowledge/knowledge-status';
+import type { CrdtStatus, Written } from '../../../../client/crdt/knowledge-status';
 import { countOf } from '../../../../core/count-of';
 import { agreementLine, formatBy, conflictsOf, formatCrdt, isCollection } from '../../../../format/agent';
 import { call } from '../data/call';

@@ -1,7 +1,7 @@
 /** The agents and tasks of the team. */
 import type { JSX } from 'preact';
 import { useContext } from 'preact/hooks';
-import type { AgentStatus } from '../../../../client/knowledge/agents';
+import type { AgentStatus } from '../../../../client/crdt/replicas';
 import { countOf } from '../../../../core/count-of';
 import { displayAgent } from '../../../../core/display-names';
 import { call } from '../data/call';

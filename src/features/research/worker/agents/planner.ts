@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { CadreError } from '../../../../core/failures';
-import { TIME_EXPECTED } from '../../../../core/decision';
+import { TIME_EXPECTED } from '../../../../core/event-log/decision';
 import type { Json } from '../../../../core/json';
 import { EMBEDDED_PREFIX } from '../../../../core/names';
 import type { Plan, Step } from '../../../../core/task/plan';
@@ -12,7 +12,7 @@ import type { Survey } from '../worker-threads/survey';
 import { analysis } from './analysis';
 import { countOf } from '../../../../core/count-of';
 import { indexFolder } from './index-folder';
-import { planWithoutPlanner } from '../../../../activities/leadership/without-planner';
+import { planWithoutPlanner } from '../../../../activities/election/without-planner';
 import { person } from '../../../../activities/person';
 import { research } from './research';
 import { writer } from './writer';

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { CadreError } from '../../../../core/failures';
 import type { AgentContext } from '../../../../activities/agent-context';
 import { defineAgent } from '../../../../activities/define-agent';
-import type { AgentKnowledge } from '../../../../activities/knowledge/learning';
+import type { AgentKnowledge } from '../../../../activities/crdt/learning';
 import { runInWorkerThread } from '../worker-thread-pool';
 import type { FindPassagesResult, PassageRequest, ShardFindings } from '../worker-threads/find-passages';
 import { countOf } from '../../../../core/count-of';

@@ -4,7 +4,7 @@ import type { AgentContext } from '../../../../activities/agent-context';
 import { defineAgent } from '../../../../activities/define-agent';
 import type { Survey } from '../worker-threads/survey';
 import { BREAKER_WORDS } from '../../../../core/breaker/details';
-import type { Decision } from '../../../../core/decision';
+import type { Decision } from '../../../../core/event-log/decision';
 import { isRecord } from '../../../../core/json';
 import { type Plan, planProblems } from '../../../../core/task/plan';
 import type { Roster } from '../../../../core/policy';

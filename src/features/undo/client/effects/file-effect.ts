@@ -1,5 +1,5 @@
 /** Reads the changes of a turn in the workspace of its thread, as one effect. */
-import type { TaskState } from '../../../../core/task/state';
+import type { TaskState } from '../../../../core/event-log/state';
 import { isTurn } from '../../../../core/thread/turn-of-task';
 import type { ArtifactStore } from '../../../../storage/artifact-store';
 import { FolderVersion } from '../../../../storage/folder/version';

@@ -1,7 +1,7 @@
 /** Reads the effects of a task, turn or batch, with those of its maps and jobs. */
 import type { Client } from '@temporalio/client';
 import { unlessNotFound } from '../../../../client/connection/grpc-status';
-import { PRESENT_RUN, readFacts } from '../../../../client/history/history-reader';
+import { PRESENT_RUN, readFacts } from '../../../../client/event-log/history-reader';
 import { readThreadOfTask } from '../../../../client/listing/read-thread';
 import { sharedSteps } from '../../../../client/saga/undone';
 import { lastState } from '../../../../client/task/last-state';
@@ -10,9 +10,9 @@ import { idempotencyKey } from '../../../../core/envelope';
 import { BATCH_MEMO, BATCH_WORKFLOW } from '../../../../core/names';
 import { omitUndefined } from '../../../../core/omit-undefined';
 import { rowTaskId } from '../../../../core/rows';
-import type { TaskEvent } from '../../../../core/task/event';
-import { TaskProjection } from '../../../../core/task/projection';
-import { type TaskState, rootOfStep } from '../../../../core/task/state';
+import type { TaskEvent } from '../../../../core/event-log/event';
+import { TaskProjection } from '../../../../core/event-log/projection';
+import { type TaskState, rootOfStep } from '../../../../core/event-log/state';
 import { jobOfTask } from '../../../../core/thread/job';
 import { callStoreOfRow } from '../../../../storage/call-places';
 import { isInIndex } from '../../../../storage/task-index';

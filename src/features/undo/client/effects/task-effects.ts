@@ -13,7 +13,7 @@ import {
   pivotPassed,
   policyOf,
   stepState,
-} from '../../../../core/task/state';
+} from '../../../../core/event-log/state';
 import { actInput, stepInputs } from '../../../../core/task/step-inputs';
 import type { ArtifactStore } from '../../../../storage/artifact-store';
 import type { CallJournal } from '../../../../storage/call-journal';

@@ -1,5 +1,5 @@
 /** Reads the calls of write tools without `compensate`, with their inputs, from the journal of a step. */
-import { memoryRecordName } from '../../../../core/facts';
+import { memoryRecordName } from '../../../../core/crdt/facts';
 import { isRecord, parseJson, valueAt } from '../../../../core/json';
 import {
   type CallEntry,

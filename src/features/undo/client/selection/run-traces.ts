@@ -1,11 +1,11 @@
 /** Collects what a run shares with other runs, and what its undo cannot bring back. Keys and owners are never stored. */
 import type { Client } from '@temporalio/client';
-import { PRESENT_RUN, readFacts } from '../../../../client/history/history-reader';
+import { PRESENT_RUN, readFacts } from '../../../../client/event-log/history-reader';
 import { isRemoval } from '../../../../core/crdt/collection';
 import { addressOf } from '../../../../core/crdt/reversal';
-import { TaskProjection } from '../../../../core/task/projection';
-import { userOfTarget } from '../../../../core/task/saves';
-import type { TaskState } from '../../../../core/task/state';
+import { TaskProjection } from '../../../../core/event-log/projection';
+import { userOfTarget } from '../../../../core/crdt/saving/saves';
+import type { TaskState } from '../../../../core/event-log/state';
 import type { ArtifactStore } from '../../../../storage/artifact-store';
 import { readReceipt } from '../../../../storage/knowledge/receipts';
 import { unlessDamaged } from '../../../../storage/unless-damaged';

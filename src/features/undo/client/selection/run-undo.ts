@@ -1,6 +1,6 @@
 /** Starts and watches the undo of one run in a selection. */
 import { type Client, type WorkflowExecutionDescription, isGrpcServiceError } from '@temporalio/client';
-import { waitForResult } from '../../../../client/history/waiting-reader';
+import { waitForResult } from '../../../../client/event-log/waiting-reader';
 import { unlessNotFound } from '../../../../client/connection/grpc-status';
 import { executionStatus } from '../../../../client/listing/execution-status';
 import { lastState } from '../../../../client/task/last-state';
@@ -10,7 +10,7 @@ import { failureInfo } from '../../../../core/failure-info';
 import { errorChain } from '../../../../core/key-failure';
 import { NEEDS_ATTENTION, TASK_WORKFLOW, UNDO_BATCH_WORKFLOW } from '../../../../core/names';
 import { outageOf } from '../../../../core/store-outage';
-import type { UndoResult } from '../../../../core/task/take-back';
+import type { UndoResult } from '../../../../core/saga/take-back';
 import { mapConcurrently } from '../../../../util/map-concurrently';
 import { countEffects } from '../../core/preview';
 import type { RunProgress, RunToUndo, RunUndoStatus, SelectionUndoPreview } from '../../core/selection-undo';

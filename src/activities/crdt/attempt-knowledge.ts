@@ -1,0 +1,97 @@
+/**
+ * The knowledge of one attempt of a step, from its first read to its outcome.
+ *
+ * A tool with `compensate` is a step, but its knowledge is that of any other tool call: a branch of its caller's. It
+ * returns its changes with its output, and the caller makes them its own.
+ */
+import { ReplicaState } from '../../core/crdt/replica';
+import { type Decision, KNOWLEDGE_INCOMPLETE } from '../../core/event-log/decision';
+import type { Envelope } from '../../core/envelope';
+import { omitUndefined } from '../../core/omit-undefined';
+import type { ActOutcome, ActRequest } from '../../core/task/activity-payloads';
+import type { Step } from '../../core/task/plan';
+import { store } from '../../storage/stored-values';
+import type { AgentDependencies } from '../attempt/run-attempt';
+import type { AttemptScope } from '../attempt/scope';
+import type { AnyAgent } from '../define-agent';
+import { isToolAgent } from '../model-agent-mark';
+import { UNSAVED } from './knowledge-draft';
+import { Learning } from './learning';
+import type { ReadLimits } from './memory';
+import { StepKnowledge } from './step-knowledge';
+
+export class AttemptKnowledge {
+  /** The knowledge in the agent's context. */
+  readonly learning: Learning;
+  readonly limits: ReadLimits;
+  private readonly source: StepKnowledge;
+  /** For a tool, the knowledge of its caller. Otherwise the same as {@link learning}. */
+  private readonly base: Learning;
+  /** The agent and the step that own the changes. */
+  private readonly owner: { readonly agent: AnyAgent; readonly envelope: Envelope };
+
+  /** `refusal`: the reason why the attempt cannot write. */
+  constructor(
+    scope: AttemptScope,
+    agent: AnyAgent,
+    private readonly envelope: Envelope,
+    private readonly request: Pick<ActRequest, 'learned' | 'knowledgeOf'>,
+    private readonly dependencies: AgentDependencies,
+    refusal?: string,
+  ) {
+    const { learned, knowledgeOf: caller } = request;
+    const { artifacts, memory, agents } = dependencies;
+    const owner = (this.owner = {
+      agent: (caller && agents?.get(caller.agent)) ?? agent,
+      envelope: caller ? { ...envelope, root: caller.root, step: caller.step } : envelope,
+    });
+    this.limits = { signal: scope.signal, readCancellation: scope.readCancellation };
+    this.source = new StepKnowledge({
+      scope,
+      envelope: owner.envelope,
+      learned,
+      artifacts,
+      readTeam: async (onBehind) =>
+        memory?.read(owner.agent, owner.envelope.root, this.limits, onBehind) ?? ReplicaState.create(UNSAVED),
+    });
+    this.base = new Learning(this.source, refusal);
+    this.learning = caller ? this.base.branch() : this.base;
+  }
+
+  /** Gives a tool the changes of its caller. Call it before the agent runs. */
+  async inherit(): Promise<void> {
+    this.base.add(await this.source.steps.receive(this.request.knowledgeOf?.changes ?? []));
+  }
+
+  /** Returns the new calls of a step that waits for them. Its tools get its changes so far. */
+  async passOn(calls: readonly Step[]): Promise<readonly Step[]> {
+    const isTool = ({ agent = '' }: Step): boolean => isToolAgent(this.dependencies.agents?.get(agent) ?? {});
+    if (!calls.some(isTool)) return calls;
+    const callerChanges = await this.source.steps.handOver(this.learning.changes);
+    return calls.map((call) => (isTool(call) ? { ...call, callerChanges } : call));
+  }
+
+  /** Checks and stores the changes. Throws KnowledgeFull. */
+  async store(
+    output: unknown,
+    inlineMaximum: number,
+  ): Promise<{ output: unknown } & Pick<ActOutcome, 'knowledge'>> {
+    const { memory, artifacts } = this.dependencies;
+    const changes = await this.learning.settle();
+    const ofTeam = changes.filter(({ user }) => user === undefined);
+    await memory?.checkRoom(this.owner.agent, this.owner.envelope.root, ofTeam);
+    if (this.request.knowledgeOf === undefined || changes.length === 0)
+      return { output, ...omitUndefined({ knowledge: await this.source.store(changes, inlineMaximum) }) };
+    const marked = changes.map((change) => ({ ...change, call: this.envelope.step }));
+    // Always an artifact, because the values of users never enter a history.
+    return { output: { ...(output as object), storedKnowledge: await store(artifacts, marked, 0) } };
+  }
+
+  /** Returns the decision that tells the log of an incomplete read, if there was one. */
+  listDecisions(): Decision[] {
+    const { behind } = this.source;
+    if (behind === undefined) return [];
+    const rationale = `The replica "${behind}" had not processed its messages in time, so the step read the team's knowledge without them`;
+    return [{ type: KNOWLEDGE_INCOMPLETE, rationale }];
+  }
+}

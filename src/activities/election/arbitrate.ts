@@ -1,0 +1,113 @@
+import { budgetReached } from '../../core/budget/budget';
+import { CadreError } from '../../core/failures';
+import { isRecord, shownJson, valueAt } from '../../core/json';
+import type { ArbitrateOutcome, ArbitrateRequest } from '../../core/election/leader-requests';
+import { type CastBallot, ballotOf, ballotsNeeded, dependsOnAbsent, tallyOf } from '../../core/task/vote';
+import { type LeaderActivity, type LeaderDependencies, leaderActivity } from './leader-activity';
+import { inputSteps } from '../../core/task/step-inputs';
+import { loadInput } from '../agent-activity';
+import type { AnyAgent } from '../define-agent';
+import { jsonSchemaOf } from '../json-schema';
+import { type Role, describeChoices } from './role';
+import { countOf } from '../../core/count-of';
+import { omitUndefined } from '../../core/omit-undefined';
+
+type Choice = Omit<ArbitrateOutcome, 'term' | 'decisions'>;
+
+/** Makes the activity that decides a vote without a quorum: by the team's `arbiter`, or as {@link plurality} does. */
+export function arbitrateActivity(
+  dependencies: LeaderDependencies,
+): LeaderActivity<ArbitrateRequest, ArbitrateOutcome> {
+  return leaderActivity(dependencies, 'decide the vote', async (request: ArbitrateRequest, leaderAgents) => {
+    if (request.short !== undefined) throw budgetReached(request.short);
+    if (!leaderAgents.has('arbiter')) return plurality(request);
+    checkRequiredQuorum(request);
+    const role = makeArbiterRole(request);
+    const { output } = await leaderAgents.ask(
+      'arbiter',
+      await makeArbitersInput(request, dependencies),
+      role,
+    );
+    return role.read(output);
+  });
+}
+
+async function makeArbitersInput(
+  { rule: _rule, voted, ...request }: ArbitrateRequest,
+  { agents, artifacts }: LeaderDependencies,
+): Promise<unknown> {
+  // The request has the ballots in the order of their arrival.
+  const ballots = request.ballots
+    .map(({ countsAs: _countsAs, ...ballot }) => ballot)
+    .sort((a, b) => a.voter - b.voter);
+  if (voted === undefined || refusesInput(agents.get('arbiter'))) return { ...request, ballots };
+  return { ...request, ballots, input: await loadInput(voted, artifacts) };
+}
+
+/** Returns true if the arbiter has a strict schema without the field `input`, which earlier releases did not pass. */
+function refusesInput(arbiter: AnyAgent | undefined): boolean {
+  const schema = arbiter && jsonSchemaOf(arbiter.input);
+  return schema?.['additionalProperties'] === false && valueAt(schema, ['properties', 'input']) === undefined;
+}
+
+function makeArbiterRole(request: ArbitrateRequest): Role<Choice> {
+  const { choices, voted = {} } = request;
+  const task = 'You decide a vote that has missed its quorum. Put your decision into `choice`.';
+  return {
+    rules: choices === undefined ? task : `${task}\n${describeChoices(choices, inputSteps(voted))}`,
+    read: (output) => arbitersChoice(output, request),
+  };
+}
+
+/** Parses the output of an `arbiter`: `{ choice, reason? }`. */
+function arbitersChoice(output: unknown, { choices }: ArbitrateRequest): Choice {
+  if (!isRecord(output) || !('choice' in output)) {
+    const got = JSON.stringify(output)?.slice(0, 80) ?? 'nothing';
+    throw new CadreError('AgentOutputInvalid', `Expected the arbiter to return { choice }, got ${got}`);
+  }
+  const { choice, reason = 'the arbiter gave no reason' } = ballotOf(output, choices);
+  return { choice, by: 'arbiter', reason };
+}
+
+/**
+ * Returns the answer with the most ballots. In a tie, the earliest voter's answer wins. Throws VoteUndecided if the vote
+ * requires its quorum, has no ballots, or might have ended differently with the missing ones.
+ */
+export function plurality(request: ArbitrateRequest): Choice {
+  const { ballots, why, rule } = request;
+  const [first, second] = tallyOf(ballots);
+  if (first === undefined) throw undecided(`No voter returned a valid answer (${why})`, request);
+  checkRequiredQuorum(request);
+  // A program that sets a time limit has chosen to decide without the slow voters.
+  const isCutOffOnPurpose = why === 'timeLimit' && rule?.timeLimit !== undefined;
+  if (rule !== undefined && !isCutOffOnPurpose && dependsOnAbsent(rule.voters, ballots)) {
+    const tally = formatTally(ballots, rule.voters);
+    throw undecided(`The missing ballots could have changed the result of the vote: ${tally}`, request);
+  }
+  const tied = second?.ballots === first.ballots;
+  const votes = countOf(first.ballots, 'ballot');
+  return {
+    choice: first.choice,
+    by: 'leader',
+    reason: tied ? `tie with ${votes} each: the earliest voter's answer wins` : `most ballots: ${votes}`,
+  };
+}
+
+function checkRequiredQuorum(request: ArbitrateRequest): void {
+  const { ballots, rule } = request;
+  if (rule?.requireQuorum !== true) return;
+  const { voters, quorum = 'majority' } = rule;
+  const needed = `${ballotsNeeded(quorum, voters)} equal ballots of ${voters} (${quorum})`;
+  throw undecided(`The vote needs ${needed}, and got: ${formatTally(ballots, voters)}`, request);
+}
+
+function formatTally(ballots: readonly CastBallot[], voters: number): string {
+  const counts = tallyOf(ballots).map(({ choice, ballots: count }) => `${count} for ${shownJson(choice)}`);
+  const missing = voters - ballots.length;
+  return [...counts, ...(missing === 0 ? [] : [`${missing} missing`])].join(', ');
+}
+
+function undecided(message: string, { ballots, rule }: ArbitrateRequest): CadreError {
+  const details = { tally: tallyOf(ballots), ...omitUndefined({ voters: rule?.voters }) };
+  return new CadreError('VoteUndecided', message, { details });
+}

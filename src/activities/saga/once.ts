@@ -1,0 +1,249 @@
+/**
+ * Runs an external effect once, over all attempts. The ledger records the intent before the effect, and the
+ * outcome after it.
+ *
+ * 1. If there is an outcome, nothing runs.
+ * 2. If there is only an intent, the effect runs again only if `reconcile` reports that it did not happen, or
+ *    if a person chose `retry`. An attempt that is older than the intent does not call `reconcile`.
+ * 3. If the action was undone, no effect starts and no outcome is returned.
+ * 4. If the ledger has lost the last effect of earlier attempts, no effect starts.
+ * 5. An effect that a replaced agent has begun under the same name starts only if a person agrees.
+ */
+import { randomUUID } from 'node:crypto';
+import { CadreError } from '../../core/failures';
+import { assertNever } from '../../core/json';
+import type { RecordedEffect } from '../../core/recorded';
+import { INLINE_MAXIMUM_BYTES, type Stored } from '../../core/stored';
+import type { ArtifactStore } from '../../storage/artifact-store';
+import type { Effect, EffectLedger, EffectStanding, Intent } from '../../storage/effect-ledger';
+import { readEffect } from '../../storage/read-effect';
+import { load, store } from '../../storage/stored-values';
+import type { AgentLog } from '../agent-log';
+import type { RecordCheck } from '../attempt/record-check';
+
+/** Options of {@link Once}. All fields are optional. */
+export interface OnceOptions<Result> {
+  /**
+   * Checks whether the effect happened, if an earlier attempt started it and recorded no outcome. It must not
+   * change anything. Its errors are retried like those of `act`. Default: the step fails with
+   * `OutcomeUnknown` and waits for a person.
+   */
+  reconcile?: () => Promise<Reconciled<Result>>;
+  /**
+   * Returns true if the effect certainly did not happen after this error of `run`, such as a refused
+   * connection. The next attempt then runs the effect again. Default: always false.
+   */
+  notApplied?: (error: unknown) => boolean;
+}
+
+export type Reconciled<Result> = { done: true; result: Result } | { done: false };
+
+export type Once = <Result>(
+  name: string,
+  run: () => Promise<Result> | Result,
+  options?: OnceOptions<Result>,
+) => Promise<Result>;
+
+/** Runs before a new effect, and throws if it must not start. Returns an outcome if that replaces the effect. */
+export type EffectCheck = (name: string) => Promise<Stored | undefined>;
+
+/** Action to which the effects belong, and the dependencies of its attempt. */
+export interface OnceScope
+  extends Pick<Effect, 'action' | 'agent'>,
+    Pick<Intent, 'resolutions' | 'attemptAt'> {
+  readonly ledger: EffectLedger;
+  readonly artifacts: ArtifactStore;
+  /** Aborts when no more effects may start. */
+  readonly signal: AbortSignal;
+  readonly log: AgentLog;
+  /** Runs before the ledger gets an intent. */
+  readonly onBegin?: () => Promise<void>;
+  /** Absent: a lost record counts as an effect that never began. */
+  readonly check?: RecordCheck | undefined;
+  /** Present if the agent has taken the step over from another. */
+  readonly checkRepeat?: EffectCheck | undefined;
+  /** Called when an outcome has been recorded. */
+  readonly onSettled?: () => void;
+}
+
+/** Makes the `once` function of one attempt. */
+export function makeOnce(scope: OnceScope): Once {
+  const taken = new Set<string>();
+  const last = new LastEffect(scope);
+  return async (name, run, options = {}) => {
+    checkEffect(name, run);
+    if (taken.has(name)) {
+      throw new CadreError(
+        'EffectInvalid',
+        `The effect "${name}" has already run in this attempt: use a different name for each effect`,
+      );
+    }
+    taken.add(name);
+    try {
+      return await new EffectRun(scope, last, name, run, options).execute();
+    } catch (error) {
+      taken.delete(name);
+      throw error;
+    }
+  };
+}
+
+/**
+ * Rejects every effect. For agents of the leader, which only decide: no person could be asked about an
+ * unknown outcome.
+ */
+export const refuseEffect: Once = (name) =>
+  Promise.reject(
+    new CadreError(
+      'EffectInvalid',
+      `Only an agent that runs a step can have effects, so "${name}" did not run`,
+    ),
+  );
+
+const NAME_MAXIMUM_LENGTH = 100;
+
+function checkEffect(name: unknown, run: unknown): void {
+  if (typeof name !== 'string' || name === '' || name.length > NAME_MAXIMUM_LENGTH) {
+    const got = JSON.stringify(name)?.slice(0, 80) ?? typeof name;
+    throw new CadreError(
+      'EffectInvalid',
+      `Expected the name of an effect to be a text of 1 to ${NAME_MAXIMUM_LENGTH} characters, got ${got}`,
+    );
+  }
+  if (typeof run !== 'function') {
+    throw new CadreError('EffectInvalid', `Expected \`run\` of the effect "${name}" to be a function`);
+  }
+}
+
+/** Finds out whether the ledger still has the last effect of earlier attempts. */
+class LastEffect {
+  private isKept: Promise<boolean> | undefined;
+
+  constructor(private readonly scope: OnceScope) {}
+
+  /**
+   * Throws RecordsMissing unless the effect `name` may continue. An agent that runs again from its start reaches the
+   * last effect before any new one, and then needs no request.
+   */
+  async check(name: string, standing: EffectStanding): Promise<void> {
+    const { check } = this.scope;
+    const last = check?.expected.effect;
+    if (check === undefined || last === undefined) return;
+    if (name === last.name) this.isKept ??= Promise.resolve(shows(standing, last));
+    if (standing.kind === 'done' || standing.kind === 'undone') return;
+    if (!(await (this.isKept ??= this.read(last)))) check.failForEffect(last);
+  }
+
+  private async read(last: RecordedEffect): Promise<boolean> {
+    const { ledger, action, agent } = this.scope;
+    return shows(await readEffect(ledger, { action, agent, name: last.name }, this.scope), last);
+  }
+}
+
+/** Returns true if the ledger has all that an attempt wrote of the effect. An erased action counts as undone. */
+function shows({ kind }: EffectStanding, { settled }: RecordedEffect): boolean {
+  return kind === 'unknown' ? settled !== true : kind !== 'fresh';
+}
+
+class EffectRun<Result> {
+  private readonly effect: Effect;
+  private readonly intent: Intent;
+
+  constructor(
+    private readonly scope: OnceScope,
+    private readonly last: LastEffect,
+    name: string,
+    private readonly run: () => Promise<Result> | Result,
+    private readonly options: OnceOptions<Result>,
+  ) {
+    const { action, agent, resolutions, attemptAt } = scope;
+    this.effect = { action, agent, name };
+    this.intent = { id: randomUUID(), resolutions, attemptAt };
+  }
+
+  async execute(replaces?: string): Promise<Result> {
+    const { ledger, artifacts, signal, onBegin } = this.scope;
+    signal.throwIfAborted();
+    await onBegin?.();
+    signal.throwIfAborted();
+    const standing = await ledger.begin(this.effect, this.intent, replaces);
+    let reused: Stored | undefined;
+    try {
+      await this.last.check(this.effect.name, standing);
+      if (standing.kind === 'fresh') reused = await this.scope.checkRepeat?.(this.effect.name);
+    } catch (error) {
+      if (standing.kind === 'fresh') await ledger.withdraw(this.effect, this.intent.id);
+      throw error;
+    }
+    switch (standing.kind) {
+      case 'fresh':
+        this.scope.check?.effectBegun(this.effect.name);
+        return this.settle(
+          await (reused === undefined ? this.act() : load(artifacts, reused as Stored<Result>)),
+        );
+      case 'done':
+        this.scope.check?.effectFound(this.effect.name);
+        return load(artifacts, standing.outcome as Stored<Result>);
+      case 'unknown':
+        return this.resume(standing.intent);
+      case 'undone':
+        throw actionUndone(this.effect.action);
+      default:
+        return assertNever(standing);
+    }
+  }
+
+  private async act(): Promise<Result> {
+    try {
+      return await this.run();
+    } catch (error) {
+      if (this.options.notApplied?.(error) === true) {
+        this.scope.check?.effectWithdrawn(this.effect.name);
+        await this.scope.ledger.withdraw(this.effect, this.intent.id);
+      }
+      throw error;
+    }
+  }
+
+  /** Continues after an intent without an outcome. */
+  private async resume(open: Intent): Promise<Result> {
+    const { resolutions, attemptAt } = this.intent;
+    if (open.resolutions < resolutions) return this.execute(open.id);
+    const older = open.resolutions > resolutions || open.attemptAt > attemptAt;
+    if (older || this.options.reconcile === undefined) throw this.outcomeUnknown(open);
+    const reconciled = await this.options.reconcile();
+    return reconciled.done ? this.settle(reconciled.result) : this.execute(open.id);
+  }
+
+  /** Records the result as JSON, so that every attempt returns the same value. */
+  private async settle(result: Result): Promise<Result> {
+    const { ledger, artifacts, log, onSettled } = this.scope;
+    const given: Stored<Result> =
+      result === undefined ? { value: result } : await store(artifacts, result, INLINE_MAXIMUM_BYTES);
+    const { outcome, undone } = await ledger.settle(this.effect, given);
+    this.scope.check?.effectSettled(this.effect.name);
+    if (undone) {
+      log.warn('An effect finished after its action was undone, and may still be in place', {
+        ...this.effect,
+      });
+      throw actionUndone(this.effect.action);
+    }
+    onSettled?.();
+    return load(artifacts, outcome as Stored<Result>);
+  }
+
+  private outcomeUnknown(open: Intent): CadreError {
+    const { name } = this.effect;
+    const begun = new Date(open.attemptAt).toISOString();
+    return new CadreError(
+      'OutcomeUnknown',
+      `It is unknown whether the effect "${name}" happened: the attempt of ${begun} started it but recorded no outcome`,
+      { details: { effect: name, attemptAt: begun } },
+    );
+  }
+}
+
+/** Returns the error of an attempt whose action was undone. `action`: its idempotency key. */
+export function actionUndone(action: string): CadreError {
+  return new CadreError('ActionUndone', `The action ${action} was undone before this attempt ended`);
+}

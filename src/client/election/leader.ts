@@ -1,0 +1,251 @@
+/** Reads the leader of a cadre, and asks it to resign. */
+import {
+  type Client,
+  type WorkflowExecutionDescription,
+  WorkflowNotFoundError,
+  WorkflowUpdateFailedError,
+  isGrpcServiceError,
+  WorkflowUpdateRPCTimeoutOrCancelledError,
+} from '@temporalio/client';
+import { ApplicationFailure } from '@temporalio/common';
+import { temporal } from '@temporalio/proto';
+import type { Announcement, ElectionState, PastTerm, Resignation } from '../../core/election/election';
+import { ElectionProjection } from '../../core/election/projection';
+import { CadreError, isCadreError } from '../../core/failures';
+import { LEAD_ACTIVITY, RESIGN_UPDATE, candidatesQueue, electionId, leaderQueue } from '../../core/names';
+import { tsToMs } from '../../core/sdk-time';
+import { isServerless } from '../deployment/awake';
+import { GRPC_STATUS, answers } from '../connection/grpc-status';
+import { readFacts } from '../event-log/history-reader';
+import { DECIDER, type Poller, describeQueue, isGone, workerOf } from '../deployment/queue';
+import { type WatchOptions, watchChanges } from '../watch';
+
+/** The leader of a cadre, the candidates, and the past terms. */
+export interface LeaderReport {
+  readonly cadre: string;
+  /** Workflow id of the election. */
+  readonly election: string;
+  /** `none`: there is no election, or it was ended. The next worker that is a candidate starts it again. */
+  readonly status: 'running' | 'none';
+  /** Number of the current term, or of the last one. 0 before the first term. */
+  readonly term: number;
+  /** Absent if there is no leader. */
+  readonly leader?: {
+    readonly identity: string;
+    /** Start of its leadership in ms since 1970. */
+    readonly since: number;
+  };
+  /** The leader first, then all workers that have asked for a term in the last 70 s. */
+  readonly candidates: readonly Candidacy[];
+  /** Past terms, latest first. */
+  readonly past: readonly PastTerm[];
+  /**
+   * Identities of workers that make decisions without an election (`leadership: 'server'`). Absent if there
+   * are none. Functions are not in the list, because Temporal invokes one for each decision.
+   */
+  readonly deciders?: readonly string[];
+}
+
+export interface Candidacy {
+  readonly identity: string;
+  readonly leads: boolean;
+  /**
+   * Milliseconds since the worker last asked for a term. For the leader: milliseconds since it last renewed
+   * its lease.
+   */
+  readonly age: number;
+}
+
+/** Time limit in ms for a request to resign if no worker runs workflows. */
+const RESIGN_TIME_LIMIT = 5000;
+/** Maximum difference between this clock and the server's, in ms. */
+const CLOCK_TOLERANCE = 10_000;
+
+/** Returns the leader of `cadre`. Needs no worker. */
+export async function readLeader(client: Client, cadre: string): Promise<LeaderReport> {
+  const election = electionId(cadre);
+  const description = await describeElection(client, election);
+  const [polled, deciders, functions] = await Promise.all([
+    readCandidates(client, cadre),
+    readDeciders(client, cadre),
+    isServerless(client, cadre),
+  ]);
+  const decide = deciders.length === 0 && !functions ? {} : { deciders };
+  if (description === undefined)
+    return { cadre, election, status: 'none', term: 0, candidates: polled, past: [], ...decide };
+  const { term, past } = await readElection(client, description);
+  const candidates = polled.filter((candidate) => !hasLeft(candidate, past));
+  const running = description.status.name === 'RUNNING';
+  const holder = running ? holderOf(description) : undefined;
+  return {
+    cadre,
+    election,
+    status: running ? 'running' : 'none',
+    term,
+    ...(holder === undefined ? {} : { leader: { identity: holder.identity, since: holder.since } }),
+    candidates: [
+      ...(holder === undefined ? [] : [{ identity: holder.identity, leads: true, age: holder.age }]),
+      ...candidates.filter(({ identity }) => identity !== holder?.identity),
+    ],
+    past,
+    ...decide,
+  };
+}
+
+/** The leader of one cadre. */
+export class Leader {
+  constructor(
+    private readonly client: Client,
+    private readonly cadre: string,
+  ) {}
+
+  /** Reads the current leader, the candidates and past terms. Needs no worker. */
+  read(): Promise<LeaderReport> {
+    return readLeader(this.client, this.cadre);
+  }
+
+  /**
+   * Yields {@link read} now and whenever the leader or the term changes, until `signal` aborts. Polls every
+   * `interval` ms (default 500).
+   */
+  watch(options: WatchOptions = {}): AsyncGenerator<LeaderReport> {
+    return watchChanges(
+      () => this.read(),
+      ({ term, leader, status, deciders }) => [term, leader?.identity, status, deciders],
+      options,
+    );
+  }
+
+  /**
+   * Asks the leader to resign. Resolves with its term and identity when the election has received the
+   * request. The request expires soon after. Throws NoLeader if there is no leader, or if no worker that runs
+   * workflows forwards the request within 5 s. Throws ServerUnreachable.
+   */
+  async resign(): Promise<Announcement> {
+    const by = Date.now() + RESIGN_TIME_LIMIT;
+    try {
+      const { term, leader, status, election } = await this.client.withDeadline(by, () => this.read());
+      if (leader === undefined) {
+        const why = status === 'none' ? 'there is no election' : `term ${term} is vacant`;
+        throw new CadreError('NoLeader', `"${this.cadre}" has no leader: ${why}`);
+      }
+      const args: [Resignation] = [{ term, until: by + CLOCK_TOLERANCE }];
+      return await this.client.withDeadline(by, () =>
+        this.client.workflow
+          .getHandle(election)
+          .executeUpdate<Announcement, [Resignation]>(RESIGN_UPDATE, { args }),
+      );
+    } catch (error) {
+      throw await refusal(error, this.client, this.cadre);
+    }
+  }
+}
+
+async function refusal(error: unknown, client: Client, cadre: string): Promise<unknown> {
+  if (error instanceof WorkflowUpdateFailedError && error.cause instanceof ApplicationFailure) {
+    return new CadreError('NoLeader', error.cause.message, { cause: error });
+  }
+  if (error instanceof WorkflowNotFoundError) {
+    return new CadreError('NoLeader', `"${cadre}" has no leader: there is no election`, { cause: error });
+  }
+  if (isCadreError(error)) return error;
+  if (!(await answers(client))) {
+    return new CadreError('ServerUnreachable', 'Lost the Temporal server', { cause: error });
+  }
+  // At the deadline, the server's status CANCELLED may arrive before the client's own DEADLINE_EXCEEDED.
+  if (!(error instanceof WorkflowUpdateRPCTimeoutOrCancelledError)) return error;
+  return new CadreError(
+    'NoLeader',
+    `No worker that runs workflows of "${cadre}" forwarded the request: start one with \`cadre worker\``,
+    { cause: error },
+  );
+}
+
+/** Returns the server's description of an election, or undefined if there is none. */
+export async function describeElection(
+  client: Client,
+  election: string,
+): Promise<WorkflowExecutionDescription | undefined> {
+  try {
+    return await client.workflow.getHandle(election).describe();
+  } catch (error) {
+    if (error instanceof WorkflowNotFoundError) return undefined;
+    throw error;
+  }
+}
+
+/**
+ * Returns the state of the election at the time of its description. Later events might not match the holder
+ * in the description.
+ */
+export async function readElection(
+  client: Client,
+  { workflowId, runId, historyLength }: WorkflowExecutionDescription,
+): Promise<ElectionState> {
+  const projection = new ElectionProjection();
+  for await (const fact of readFacts(client, workflowId, { firstRunId: runId })) {
+    if (fact.runId !== runId || fact.eventId > historyLength) break;
+    projection.next(fact);
+  }
+  return projection.state;
+}
+
+/**
+ * Returns the worker that runs the activity `lead`. The server knows this worker before it has announced
+ * itself as the leader.
+ */
+function holderOf(
+  description: WorkflowExecutionDescription,
+): { identity: string; since: number; age: number } | undefined {
+  const pending = (description.raw.pendingActivities ?? []).find(isHeld);
+  if (pending === undefined) return undefined;
+  const since = pending.lastStartedTime ? tsToMs(pending.lastStartedTime) : 0;
+  const heardAt = pending.lastHeartbeatTime ? tsToMs(pending.lastHeartbeatTime) : since;
+  return {
+    identity: pending.lastWorkerIdentity ?? '',
+    since,
+    age: Math.max(0, Date.now() - Math.max(heardAt, since)),
+  };
+}
+
+function isHeld({ activityType, state }: temporal.api.workflow.v1.IPendingActivityInfo): boolean {
+  const { PendingActivityState } = temporal.api.enums.v1;
+  switch (state) {
+    case PendingActivityState.PENDING_ACTIVITY_STATE_STARTED:
+    // The worker still holds the activity until it has handed it over or returned it.
+    case PendingActivityState.PENDING_ACTIVITY_STATE_CANCEL_REQUESTED:
+    case PendingActivityState.PENDING_ACTIVITY_STATE_PAUSE_REQUESTED:
+      return activityType?.name === LEAD_ACTIVITY;
+    default:
+      return false;
+  }
+}
+
+/**
+ * Returns true for a worker that has led since it last asked for a term. It has resigned, and is no longer a
+ * candidate.
+ */
+function hasLeft({ identity, age }: Candidacy, past: readonly PastTerm[]): boolean {
+  return past.some(({ leader, to }) => leader === identity && to > Date.now() - age);
+}
+
+async function readCandidates(client: Client, cadre: string): Promise<Candidacy[]> {
+  const pollers = await pollersOf(client, candidatesQueue(cadre));
+  return pollers.map(({ identity, age }) => ({ identity, leads: false, age }));
+}
+
+async function readDeciders(client: Client, cadre: string): Promise<string[]> {
+  const pollers = await pollersOf(client, leaderQueue(cadre));
+  const deciders = pollers.filter(({ identity }) => identity.endsWith(DECIDER)).map(workerOf);
+  return deciders.filter((identity) => !isGone(identity));
+}
+
+/** Returns the pollers of `queue`, sorted by identity. */
+async function pollersOf(client: Client, queue: string): Promise<readonly Poller[]> {
+  const { pollers } = await describeQueue(client, queue, 'activity').catch((error: unknown) => {
+    // The time-skipping test server does not list pollers.
+    if (isGrpcServiceError(error) && error.code === GRPC_STATUS.unimplemented) return { pollers: [] };
+    throw error;
+  });
+  return [...pollers].sort((a, b) => (a.identity < b.identity ? -1 : 1));
+}

@@ -1,0 +1,50 @@
+import type { Remember } from './replica-messages';
+import type { AgentReport, KnowledgePart } from './replica-report';
+import type { Applied } from './replica-state';
+import type { Member } from './members';
+
+/**
+ * A step must see what earlier tasks have saved. So its wait, in ms, covers two workflow tasks of the replica: one
+ * that a dead worker holds, and the next one.
+ */
+export const READ_WAIT_MAXIMUM = 20_000;
+
+/** Limits a read's wait for the replica to process earlier messages. */
+export interface ReadWait {
+  /** Time in ms after which the read returns what the replica has. Default: {@link READ_WAIT_MAXIMUM}. */
+  readonly timeLimit?: number | undefined;
+  /** Rejects a read that is waiting. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** The knowledge for a step. `isBehind`: the replica has not processed its earlier messages in time. */
+export type TeamKnowledge = KnowledgePart & { readonly isBehind?: true };
+
+/**
+ * Access to the replicas of a cadre's agents, for programs that run agents. Each method rejects with
+ * Temporal's errors.
+ */
+export interface Replicas {
+  /** Identifies the team in a store that several teams share. */
+  readonly team?: { readonly namespace: string; readonly cadre: string };
+  /** Sends a message to `member`. Starts `member` if it does not exist. */
+  remember(member: Member, message: Remember): Promise<void>;
+  /**
+   * Returns the outcome of the message `id`, which has `whole` or `reversals`. Returns `waits` if `member` does not
+   * process it within half a second, and undefined if `member` has not received it.
+   */
+  confirm(member: Member, id: string): Promise<Applied | 'waits' | undefined>;
+  /** Sends `member` the saves that only other replicas have, so that its next operations can replace them. */
+  catchUp(member: Member): Promise<void>;
+  /** Starts `member` if it does not exist. */
+  ensure(member: Member): Promise<void>;
+  /** Returns true if `member` has left the cadre and has received no message since. */
+  hasLeft(member: Member): Promise<boolean>;
+  /**
+   * Returns the knowledge of `member`, with the saves that gossip has not brought to it yet. Starts `member` if it
+   * does not exist.
+   */
+  read(member: Member, wait?: ReadWait): Promise<TeamKnowledge>;
+  /** Returns the state of `member`, or undefined if it does not exist. */
+  report(member: Member): Promise<AgentReport | undefined>;
+}

@@ -1,0 +1,138 @@
+/** Saves the knowledge of a task that ends, and takes saves back. `core/crdt/saving/saves.ts` has the rules. */
+import { CancelledFailure } from '@temporalio/common';
+import { CancellationScope, proxyLocalActivities, sleep } from '@temporalio/workflow';
+import { backoff } from '../../core/backoff';
+import { failureInfo } from '../../core/failure-info';
+import { CadreError, type FailureInfo } from '../../core/failures';
+import { REMEMBER_ACTIVITY } from '../../core/names';
+import {
+  type RememberOutcome,
+  type RememberRequest,
+  type TakeBackOutcome,
+  type TakeBackRequest,
+  type Unfinished,
+  rememberRequest,
+  saveEvent,
+  savesKnowledge,
+  takeBackRequest,
+} from '../../core/crdt/saving/memory';
+import { SAVE_STEP, type SaveSelection, selectAfterFailure } from '../../core/crdt/saving/saves';
+import type { TaskState } from '../../core/event-log/state';
+import type { HumanInput } from '../task/human-input';
+import type { TaskRecord } from '../event-log/task-record';
+import { patched } from '../patches';
+import { LOCAL_RETRY_THRESHOLD } from '../until-permitted';
+
+type RememberActivities = { [REMEMBER_ACTIVITY](request: object): Promise<object | Unfinished> };
+
+const TEN_ATTEMPTS = { maximumAttempts: 10, maximumInterval: '1 second' } as const;
+const UNTIL_SAVED = { maximumInterval: '30 seconds' } as const;
+/** First and longest time in ms between two checks of a replica that has not processed a save. */
+const CHECK_INTERVALS = [100, 60_000] as const;
+/** The Web UI truncates summaries at 200 bytes. */
+const SUMMARY_MAXIMUM_LENGTH = 180;
+
+/** Returns true if the task must keep its lock until it has saved, so that the next holder reads its changes. */
+export function savesUnderLock(state: TaskState): boolean {
+  const request = state.locked && rememberRequest(state);
+  const isSaving = (request !== undefined && savesKnowledge(request)) || state.rowSaves !== undefined;
+  return state.locked === true && isSaving && patched('saves-under-lock');
+}
+
+/**
+ * Saves the decisions and changes of a task that completes. Returns undefined if there are none, so that the workflow
+ * awaits nothing. Rejects with KnowledgeFull, or if the task is cancelled while the save waits for a person.
+ */
+export function saveCompleted(task: TaskRecord, humanInput: HumanInput): Promise<void> | undefined {
+  return rememberRequest(task.state) && save(task, humanInput, true);
+}
+
+/** Saves what a failed task keeps, and takes back what it must not keep. */
+export async function saveFailed(
+  task: TaskRecord,
+  humanInput: HumanInput,
+  reason: FailureInfo,
+): Promise<void> {
+  if (rememberRequest(task.state) !== undefined) await save(task, humanInput, false);
+  await takeBackSaves(task, humanInput, selectAfterFailure(task.state, reason));
+}
+
+/** Takes back the selected saves. Returns undefined if there are none. */
+export function takeBackSaves(
+  task: TaskRecord,
+  humanInput: HumanInput,
+  selected: SaveSelection,
+): Promise<void> | undefined {
+  const takeBack = async (): Promise<void> => {
+    for (;;) {
+      const request = takeBackRequest(task.state, selected) as TakeBackRequest;
+      const outcome = await callUntilFinished<TakeBackOutcome>(
+        request,
+        'take back the saved knowledge',
+        true,
+      );
+      task.record(saveEvent(task.state, outcome));
+      if (task.state.parkedSave === undefined) return;
+      await humanInput.resolution(SAVE_STEP);
+    }
+  };
+  return takeBackRequest(task.state, selected) && CancellationScope.nonCancellable(takeBack);
+}
+
+async function save(task: TaskRecord, humanInput: HumanInput, completes: boolean): Promise<void> {
+  for (;;) {
+    const request = makeRequest(task, completes);
+    const failure = await CancellationScope.nonCancellable(() => trySave(task, request));
+    if (failure === undefined || request.isLast) return;
+    if (task.state.parkedSave === undefined) {
+      if (completes) throw new CadreError('KnowledgeFull', failure.message);
+      return;
+    }
+    await CancellationScope.nonCancellable(() => humanInput.resolution(SAVE_STEP));
+    if (completes && task.state.cancellation !== undefined) throw new CancelledFailure('Workflow cancelled');
+  }
+}
+
+function makeRequest({ state, startedAt }: TaskRecord, completes: boolean): RememberRequest {
+  const request = rememberRequest(state) as RememberRequest;
+  const isCancelled = !completes && state.cancellation !== undefined;
+  const isLast = state.saving?.isSkipped === true || isCancelled || !savesKnowledge(request);
+  return { ...request, ...(completes && { completion: { startedAt } }), ...(isLast && { isLast }) };
+}
+
+/** Records the outcome of one try. Returns its failure if the task has to react. */
+async function trySave(task: TaskRecord, request: RememberRequest): Promise<FailureInfo | undefined> {
+  const summary = `tell ${request.agents.map(({ agent }) => agent).join(', ')}`;
+  try {
+    const outcome = await callUntilFinished<RememberOutcome>(request, summary, savesKnowledge(request));
+    task.record(saveEvent(task.state, outcome));
+    return outcome.failed?.failure;
+  } catch (error) {
+    // Only a request without knowledge, or a history of an earlier release, gets here.
+    task.record({ type: 'rememberFailed', failure: failureInfo(error) });
+    return undefined;
+  }
+}
+
+/** `outlastsOutages`: the activity is retried without a limit. It returns the failures that a retry cannot fix. */
+async function callUntilFinished<Outcome>(
+  request: object,
+  summary: string,
+  outlastsOutages: boolean,
+): Promise<Outcome> {
+  const { [REMEMBER_ACTIVITY]: call } = proxyLocalActivities<RememberActivities>({
+    startToCloseTimeout: '30 seconds',
+    retry: { initialInterval: 100, ...(outlastsOutages ? UNTIL_SAVED : TEN_ATTEMPTS) },
+    localRetryThreshold: LOCAL_RETRY_THRESHOLD,
+    summary: summary.slice(0, SUMMARY_MAXIMUM_LENGTH),
+  });
+  let outcome = await call(request);
+  for (let checks = 1, from = 0; 'isUnfinished' in outcome; checks += 1) {
+    const { from: reached = 0 } = outcome;
+    if (reached > from) [checks, from] = [1, reached];
+    // The timer frees this workflow's slot, which the replica may be waiting for.
+    await sleep(backoff(checks, ...CHECK_INTERVALS), { summary: 'wait for the replica' });
+    outcome = await call({ ...request, checks, from });
+  }
+  return outcome as Outcome;
+}

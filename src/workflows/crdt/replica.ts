@@ -1,0 +1,32 @@
+import { setDefaultSignalHandler, setHandler } from '@temporalio/workflow';
+import type { AgentStart } from '../../core/crdt/replicas/replica-start';
+import { AgentRun } from './replica-run';
+import { agentQuery, gossipSignal, knowledgeQuery, leaveSignal, rememberSignal } from '../messages';
+
+/**
+ * One replica of an agent's state: the agent's decisions and the knowledge that all agents share. Runs until
+ * the replica leaves the cadre. Fails as InputInvalid if the input is not valid for an agent.
+ */
+export async function agent(start: AgentStart): Promise<void> {
+  const run = new AgentRun(start);
+  const remember = (message: unknown): void => run.remember(message);
+  const hear = (message: unknown): void => run.hear(message);
+  const leave = (): void => run.leave();
+  // Signals that arrived before the handlers were set would be delivered grouped by handler. The default
+  // handler receives them in their original order.
+  setDefaultSignalHandler((name, message) => {
+    if (name === rememberSignal.name) remember(message);
+    else if (name === gossipSignal.name) hear(message);
+    else if (name === leaveSignal.name) leave();
+  });
+  setHandler(rememberSignal, remember, { description: 'Decisions and findings of this agent from one task' });
+  setHandler(gossipSignal, hear, { description: 'Knowledge of another replica, and what it lacks' });
+  setHandler(leaveSignal, leave, { description: 'Passes its knowledge on, leaves the cadre and ends' });
+  setHandler(agentQuery, () => run.report(), {
+    description: "The agent's decisions, version vector and size",
+  });
+  setHandler(knowledgeQuery, (seen) => run.knowledge(seen), {
+    description: "The agent's knowledge: everything, or only what is newer than a given context",
+  });
+  await run.execute();
+}
