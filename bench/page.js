@@ -1,7 +1,7 @@
 // Measures how fast the page shows large tasks, in a real browser, and how fast it reacts. The data is synthetic.
 const { chromium } = require('playwright-core');
-const { servePage } = require('../dist/features/page/server/serve-page');
-const { TaskSearch } = require('../dist/features/page/server/task-search');
+const { servePage } = require('../dist/features/workbench/server/serve-page');
+const { TaskSearch } = require('../dist/features/workbench/server/task-search');
 const { findBrowser } = require('../scripts/find-browser');
 const { printTable, summary } = require('./measure');
 

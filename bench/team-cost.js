@@ -3,7 +3,7 @@
 const { setTimeout: delay } = require('node:timers/promises');
 const { costQuery, readCost } = require('../dist/client/budget/cadre-cost');
 const { TASK_WORKFLOW, USAGE_MEMO, taskQueue } = require('../dist/core/names');
-const { TeamCost } = require('../dist/features/page/server/team-cost');
+const { TeamCost } = require('../dist/features/workbench/server/team-cost');
 const { printTable, summary } = require('./measure');
 const { cpuBetween, usage } = require('./peers/accounting');
 const { mapConcurrently } = require('./peers/work');

@@ -1,13 +1,13 @@
 /**
- * Bundles the workbench of `cadre ui` into dist/features/page/assets, with the licenses of the packages in the bundle. Users of the package
+ * Bundles the workbench of `cadre ui` into dist/features/workbench/assets, with the licenses of the packages in the bundle. Users of the package
  * install none of them.
  */
 const { copyFileSync, existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } = require('node:fs');
 const path = require('node:path');
 
 const ROOT = path.join(__dirname, '..');
-const PAGE = path.join(ROOT, 'src', 'features', 'page', 'browser');
-const ASSETS = path.join(ROOT, 'dist', 'features', 'page', 'assets');
+const PAGE = path.join(ROOT, 'src', 'features', 'workbench', 'browser');
+const ASSETS = path.join(ROOT, 'dist', 'features', 'workbench', 'assets');
 
 /** The AI SDK imports all of Zod, of which the translations are the largest part. */
 const withoutZodLocales = {

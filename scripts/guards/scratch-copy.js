@@ -7,7 +7,7 @@ const { ROOT } = require('../prepare');
 
 const NOT_COPIED = ['node_modules', '.git', '.cache', '.next'];
 const BUNDLE = 'dist/workflow-bundle.js';
-const ASSETS = 'dist/features/page/assets';
+const ASSETS = 'dist/features/workbench/assets';
 const BUILD_WORKFLOWS = `require('./dist/workers/workflow-bundle.js').buildPrebuilt()`;
 /** Syntax errors and unknown names. Other type errors are normal after a change such as `if (false)`. */
 const COMPILE_ERROR = /error TS(1\d{3}|2304|2552):.*/g;
@@ -68,7 +68,7 @@ class ScratchCopy {
 
   /** Compiles one file without reading its imports. Returns its errors. */
   async compile(file) {
-    const isPage = file.startsWith('src/features/page/browser/');
+    const isPage = file.startsWith('src/features/workbench/browser/');
     const config = {
       extends: isPage ? './src/features/page/browser/tsconfig.json' : './tsconfig.json',
       compilerOptions: { noResolve: true, declaration: false, types: [] },

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import type { Payload, PayloadCodec } from '@temporalio/common';
 import { CadreError, isCadreError } from '../core/failures';
 import { isRecord } from '../core/json';
-import { Guard } from '../features/page/server/guard';
+import { Guard } from '../features/workbench/server/guard';
 
 export interface CodecServerOptions {
   readonly codec: PayloadCodec;

@@ -42,7 +42,7 @@ export const EVERYDAY: Commands = {
   ui: {
     usage: '[options]',
     description: 'serve a page on this machine that shows the tasks, and answers their questions',
-    load: async () => (await import('../features/page/cli/ui.js')).uiCommand,
+    load: async () => (await import('../features/workbench/cli/ui.js')).uiCommand,
   },
   list: {
     usage: '[options]',

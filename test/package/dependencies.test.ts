@@ -38,7 +38,7 @@ test('the built types, including inferred ones, name only packages that users ge
   expect(listUndeclared('dist', /\.d\.m?ts$/, SHIPPED)).toEqual([]);
 });
 
-test.each(['src/features/page/browser', 'scripts', 'test/support/jest'])(
+test.each(['src/features/workbench/browser', 'scripts', 'test/support/jest'])(
   '%s imports only declared packages',
   (folder) => {
     expect(listUndeclared(folder, /\.[jt]sx?$/, [...SHIPPED, ...DEVELOPMENT])).toEqual([]);

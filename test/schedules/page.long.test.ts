@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { defineTask } from '../../src/activities/tasks/define-task';
-import { servePage } from '../../src/features/page/server/serve-page';
-import { TeamApi } from '../../src/features/page/server/team-api';
+import { servePage } from '../../src/features/workbench/server/serve-page';
+import { TeamApi } from '../../src/features/workbench/server/team-api';
 import { agent } from '../support/agents';
 import { browserTest, useBrowser } from '../support/browser';
 import { startServerCadre } from '../support/server-cadre';

@@ -183,6 +183,6 @@ test('each test file of this repository is in a suite, and each long part too', 
   );
   // The folder does not decide: only the second file starts a program.
   expect(main).toContain('test/released/cassettes/texts.test.ts');
-  expect(system).toContain('test/features/page/server/hostile.test.ts');
+  expect(system).toContain('test/features/workbench/server/hostile.test.ts');
   expect(findLongPart('test/guarantees/cells.test.ts')).toBe('everything');
 });

@@ -5,7 +5,7 @@
 import type { TaskHandle } from '../../assembly/task-handle';
 import type { CadreWorker } from '../../assembly/cadre-worker';
 import type { TemporalServer } from '../../features/dev-server/worker';
-import type { PageServer } from '../../features/page/server/serve-page';
+import type { PageServer } from '../../features/workbench/server/serve-page';
 import { omitUndefined } from '../../core/omit-undefined';
 import type { CommonFlags } from '../options/connection-options';
 import type { WorkerFlags } from '../options/worker-flags';
@@ -73,7 +73,7 @@ export async function withTeam(
     // Loading the workbench's server takes a moment, so load it only if it is needed.
     const page =
       flags.ui && !flags.detach
-        ? await (await import('../../features/page/cli/page.js')).openPage(session)
+        ? await (await import('../../features/workbench/cli/page.js')).openPage(session)
         : undefined;
     try {
       const workThenLinger = async () => {

@@ -1,7 +1,7 @@
 import fs, { chmodSync, mkdirSync, readdirSync, rmSync, statSync, symlinkSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { openTaskFiles } from '../../../src/features/workspace/client/task-files';
-import { readFolderChanges } from '../../../src/features/page/server/folder-changes';
+import { readFolderChanges } from '../../../src/features/workbench/server/folder-changes';
 import { type Tree, changesOf } from '../../support/folders';
 import { TemporaryFolder } from '../../support/temporary-folder';
 import { prepare, snapshot } from './trees';

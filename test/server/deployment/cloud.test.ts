@@ -5,7 +5,7 @@ import { CadreClient } from '../../../src/assembly/cadre-client';
 import { connect } from '../../../src/client/connection/connection';
 import { NOTHING_SPENT } from '../../../src/core/budget/account';
 import { budgetId } from '../../../src/core/names';
-import { TeamApi } from '../../../src/features/page/server/team-api';
+import { TeamApi } from '../../../src/features/workbench/server/team-api';
 import { CadreWorker } from '../../../src/assembly/cadre-worker';
 import type { CadreWorkerOptions } from '../../../src/workers/worker-options';
 import { accountQuery } from '../../../src/workflows/messages';

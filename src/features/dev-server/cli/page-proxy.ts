@@ -4,7 +4,7 @@ import { type IncomingMessage, type ServerResponse, createServer, request as sen
 import type { AddressInfo } from 'node:net';
 import { pipeline } from 'node:stream';
 import { setTimeout } from 'node:timers/promises';
-import { HOST, listen } from '../../page/server/serve-page';
+import { HOST, listen } from '../../workbench/server/serve-page';
 import type { PageAccess } from './worker-messages';
 
 /** Time in ms for which a replaced process may finish its responses. The workbench then reconnects. */

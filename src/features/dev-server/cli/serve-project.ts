@@ -8,7 +8,7 @@ import { configOf } from '../../../cli/session';
 import { findOperatorWaits } from '../../../models/tools/operator-waits';
 import { extensionsIn } from '../../../storage/temporal-extensions';
 import { WorkflowThreads } from '../../../workers/workflow-worker-threads';
-import { openPage } from '../../page/cli/page';
+import { openPage } from '../../workbench/cli/page';
 import { listWorkflowModules } from './workflow-modules';
 import type { PageAccess, WorkerReport } from './worker-messages';
 

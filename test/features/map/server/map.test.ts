@@ -5,8 +5,8 @@ import { type CadreError, defineTask } from '../../../../src';
 import type { TaskHandle } from '../../../../src/assembly/task-handle';
 import { modelOfFile } from '../../../models/scripted';
 import { book, broken, echo, hang, lead, mail, origin, stepIs, useStage, world } from '../../../run/stage';
-import { type PageServer, servePage } from '../../../../src/features/page/server/serve-page';
-import { TeamApi } from '../../../../src/features/page/server/team-api';
+import { type PageServer, servePage } from '../../../../src/features/workbench/server/serve-page';
+import { TeamApi } from '../../../../src/features/workbench/server/team-api';
 import { browserTest, useBrowser } from '../../../support/browser';
 import { longTest } from '../../../support/long';
 import {

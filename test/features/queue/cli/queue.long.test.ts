@@ -1,8 +1,8 @@
 // A queue on the command line and on the page, with encryption and a worker process.
 import { join } from 'node:path';
 import { CadreClient } from '../../../../src/assembly/cadre-client';
-import { servePage } from '../../../../src/features/page/server/serve-page';
-import { TeamApi } from '../../../../src/features/page/server/team-api';
+import { servePage } from '../../../../src/features/workbench/server/serve-page';
+import { TeamApi } from '../../../../src/features/workbench/server/team-api';
 import { FileArtifactStore } from '../../../../src/storage/artifact-store';
 import { checkAccessible } from '../../../support/accessible';
 import { browserTest, useBrowser } from '../../../support/browser';

@@ -2,7 +2,7 @@ import type { ListedExecution } from '../../../src/client/listing/list-execution
 import type { TaskUsage } from '../../../src/core/cost';
 import { BATCH_WORKFLOW, TASK_WORKFLOW, UNDO_MEMO } from '../../../src/core/names';
 import { END_LABELS_MEMO } from '../../../src/core/task/labels';
-import { type TeamRun, summarizeDays, toTeamRun } from '../../../src/features/page/server/team-days';
+import { type TeamRun, summarizeDays, toTeamRun } from '../../../src/features/workbench/server/team-days';
 
 const DAY = 86_400_000;
 const MIDNIGHT = Date.UTC(2026, 2, 2);

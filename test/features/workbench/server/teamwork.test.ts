@@ -1,8 +1,8 @@
 // A supervisor with five delegates and a vote, on the command line, in Temporal's Web UI and in the workbench.
 import { join } from 'node:path';
 import type { CadreClient } from '../../../../src/assembly/cadre-client';
-import { type PageServer, servePage } from '../../../../src/features/page/server/serve-page';
-import { TeamApi } from '../../../../src/features/page/server/team-api';
+import { type PageServer, servePage } from '../../../../src/features/workbench/server/serve-page';
+import { TeamApi } from '../../../../src/features/workbench/server/team-api';
 import { ScriptedModel, type ScriptedReply } from '../../../../src/testing/scripted-model';
 import { checkAccessible } from '../../../support/accessible';
 import { browserTest, useBrowser } from '../../../support/browser';

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { AgentContext } from '../../../../src/activities/agent-context';
-import { omitAddedParagraphs } from '../../../../src/features/page/cli/added-paragraphs';
+import { omitAddedParagraphs } from '../../../../src/features/workbench/cli/added-paragraphs';
 import { completeInstructions, withLastCallRule } from '../../../../src/models/loop/instructions';
 import { MEMORY_RULE } from '../../../../src/models/memory/user-memory';
 import { structured } from '../../../../src/models/output/structured';

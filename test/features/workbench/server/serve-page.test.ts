@@ -1,12 +1,12 @@
 // The server of the page, without a browser: who may use it, and what it refuses.
 import { type IncomingHttpHeaders, request as httpRequest } from 'node:http';
-import type { PageApi } from '../../../../src/features/page/api';
+import type { PageApi } from '../../../../src/features/workbench/api';
 import {
   DEFAULT_PORT,
   type PageServer,
   type PageServerOptions,
   servePage,
-} from '../../../../src/features/page/server/serve-page';
+} from '../../../../src/features/workbench/server/serve-page';
 import { step } from '../../../support/agents';
 import { jsonLines } from '../../../support/cli';
 import { CliStage } from '../../../support/cli-stage';

@@ -1,8 +1,8 @@
 // Live updates and large values for the page, with a real server and without a browser.
 import { setTimeout as delay } from 'node:timers/promises';
-import type { FeedItem } from '../../../../src/features/page/api';
-import { taskFeed } from '../../../../src/features/page/server/task-feed';
-import { TeamApi } from '../../../../src/features/page/server/team-api';
+import type { FeedItem } from '../../../../src/features/workbench/api';
+import { taskFeed } from '../../../../src/features/workbench/server/task-feed';
+import { TeamApi } from '../../../../src/features/workbench/server/team-api';
 import { agent, step } from '../../../support/agents';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
 

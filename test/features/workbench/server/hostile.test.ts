@@ -5,8 +5,8 @@ import type { Locator, Page } from 'playwright-core';
 import type { LoggedTaskEvent } from '../../../../src/core/event-log/projection';
 import type { TaskEvent } from '../../../../src/core/event-log/event';
 import { buildTimeline } from '../../../../src/core/timeline/build-timeline';
-import type { PageApi } from '../../../../src/features/page/api';
-import { type PageServer, servePage } from '../../../../src/features/page/server/serve-page';
+import type { PageApi } from '../../../../src/features/workbench/api';
+import { type PageServer, servePage } from '../../../../src/features/workbench/server/serve-page';
 import { browserTest, useBrowser } from '../../../support/browser';
 import { LONG } from '../../../support/long';
 
