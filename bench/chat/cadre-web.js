@@ -1,6 +1,6 @@
 /** Cadre's web server. The id of a chat is `USER_NAME`. */
 const { CadreClient } = require('../../dist/client');
-const { chatHandler } = require('../../dist/http');
+const { chatHandler } = require('../../dist/entries/http');
 const { serve } = require('./serve');
 
 function accessOf(thread) {

@@ -12,7 +12,7 @@ import { describeRun } from '../../src/client/workflow-runs';
 import { turnHookId } from '../../src/core/hook-names';
 import { threadKey, threadWorkflowId } from '../../src/core/thread/turn';
 import { takeHold } from '../../src/client/deletion-hold';
-import { chatHandler } from '../../src/http';
+import { chatHandler } from '../../src/entries/http';
 import { MemoryLedger } from '../../src/storage/memory-ledger';
 import { installRuntime } from '../../src/workers/runtime';
 import { Store } from '../features/deletion/server/store';

@@ -49,7 +49,7 @@ const FORBIDDEN: readonly Import[] = [
   ['client', '../testing'],
   ['client', '@temporalio/worker'],
   ['workers', '../cli/output'],
-  ['workers', '../lambda'],
+  ['workers', '../entries/lambda'],
   ['workers', '../workflows/task'],
   ['workers', '../cli'],
   ['workers', '../testing'],

@@ -81,7 +81,7 @@ const { appendFileSync, readFileSync } = require('node:fs');
 const { setTimeout: delay } = require('node:timers/promises');
 const { z } = require(${JSON.stringify(join(ROOT, 'node_modules', 'zod'))});
 const { defineAgent, modelAgent } = require(${JSON.stringify(join(ROOT, 'dist'))});
-const { lambdaWorker } = require(${JSON.stringify(join(ROOT, 'dist', 'lambda'))});
+const { lambdaWorker } = require(${JSON.stringify(join(ROOT, 'dist', 'entries', 'lambda'))});
 const note = (text) => appendFileSync(${JSON.stringify(join(folder, 'notes'))}, text + '\\n');
 const isNoted = (text) => readFileSync(${JSON.stringify(join(folder, 'notes'))}, 'utf8').includes(text + '\\n');
 const agent = (name, act, more = {}) =>

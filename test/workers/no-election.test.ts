@@ -1,5 +1,5 @@
-import { researchTeam } from '../../src/research';
-import { lambdaWorker } from '../../src/lambda';
+import { researchTeam } from '../../src/entries/research';
+import { lambdaWorker } from '../../src/entries/lambda';
 import { defineTeam } from '../../src';
 import { type CadreWorkerOptions, warnOfOptions } from '../../src/workers/worker-options';
 import { agent } from '../support/agents';

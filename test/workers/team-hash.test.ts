@@ -23,7 +23,7 @@ import { resolveConfig } from '../../src/assembly/config';
 import { POLICY_FIELDS } from '../../src/core/policy';
 import { TEAM_DIGITS, findCommonTeam, isSameTeam } from '../../src/core/same-team';
 import { DEFAULT_FILE_TYPES } from '../../src/core/stored-file';
-import { researchTeam } from '../../src/research';
+import { researchTeam } from '../../src/entries/research';
 import type { PlannedStep } from '../../src/activities/tasks/step';
 import { modelAgent } from '../../src/models/model-agent';
 import { workerIdentity } from '../../src/workers/build-id';

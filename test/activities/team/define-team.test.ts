@@ -10,7 +10,7 @@ import {
 } from '../../../src';
 import { resolveConfig, workerOptions } from '../../../src/assembly/config';
 import { checkGoalAllowed } from '../../../src/cli/task/plan-check';
-import { researchTeam } from '../../../src/research';
+import { researchTeam } from '../../../src/entries/research';
 import { callTask } from '../../../src/testing';
 
 const common = { description: 'For tests', input: z.any() };

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { defineAgent, defineTask } from '../../../src';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
-import { chatHandler } from '../../../src/http';
+import { chatHandler } from '../../../src/entries/http';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { encryptArtifacts } from '../../../src/storage/encryption/encrypt-artifacts';
 import { TestCadre } from '../../../src/testing';

@@ -4,7 +4,7 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { CadreConfig } from '../../../activities/define-config';
-import type { LambdaHandler } from '../../../lambda';
+import type { LambdaHandler } from '../../../entries/lambda';
 import { CODE_FOLDER, readCode } from './function-code';
 
 let loaded: Promise<LambdaHandler> | undefined;
@@ -26,7 +26,7 @@ async function load(folder: string): Promise<LambdaHandler> {
 
 /** Loads a version that an earlier release has stored, so that its tasks can finish. */
 async function legacyHandler(folder: string, cadre: string): Promise<LambdaHandler> {
-  const { lambdaWorker } = await import('../../../lambda/index.js');
+  const { lambdaWorker } = await import('../../../entries/lambda.js');
   const { defaultOf } = await import('../../../assembly/config.js');
   const { BUNDLED } = await import('../../../workers/own-bundle.js');
   const file = join(folder, 'config.cjs');

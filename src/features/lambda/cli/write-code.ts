@@ -33,7 +33,7 @@ export async function writeCode(
   const { team, hasShell, workflowsPath, cadre: configured, workflows: extended } = summary;
   const cadre = validName('cadre', flags.cadre ?? configured);
   const entry = `
-    import { lambdaWorker } from ${JSON.stringify(join(DIST, 'lambda', 'index.js'))};
+    import { lambdaWorker } from ${JSON.stringify(join(DIST, 'entries', 'lambda.js'))};
     import { defaultOf } from ${JSON.stringify(join(DIST, 'assembly', 'config.js'))};
     ${file === undefined ? 'const config = {}' : `import * as config from ${JSON.stringify(file)}`};
     export const handler = lambdaWorker({ ...defaultOf(defaultOf(config)), cadre: ${JSON.stringify(cadre)} });`;

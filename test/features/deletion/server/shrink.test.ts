@@ -12,7 +12,7 @@ import { connect } from '../../../../src/client/connection/connection';
 import { takeHold } from '../../../../src/client/deletion-hold';
 import { describeRun, listRuns } from '../../../../src/client/workflow-runs';
 import { threadKey, threadWorkflowId } from '../../../../src/core/thread/turn';
-import { chatHandler } from '../../../../src/http';
+import { chatHandler } from '../../../../src/entries/http';
 import { FileArtifactStore } from '../../../../src/storage/artifact-store';
 import type { EffectLedger } from '../../../../src/storage/effect-ledger';
 import { layersOf } from '../../../../src/storage/encryption/overlay';

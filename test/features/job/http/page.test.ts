@@ -1,8 +1,8 @@
 // A page follows the jobs of its chat through `cadre/chat`.
 import { z } from 'zod';
 import { defineTeam, modelAgent } from '../../../../src';
-import { type ChatJob, chatTransport } from '../../../../src/chat';
-import { type ChatAccess, chatHandler } from '../../../../src/http';
+import { type ChatJob, chatTransport } from '../../../../src/entries/chat';
+import { type ChatAccess, chatHandler } from '../../../../src/entries/http';
 import { ScriptedModel } from '../../../../src/testing';
 import { until } from '../../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';

@@ -6,7 +6,7 @@ import { NoticeDelivery } from '../../../../src/features/thread/worker/deliver-n
 import { CadreError } from '../../../../src/core/failures';
 import type { ThreadMessage } from '../../../../src/core/thread/message';
 import { nextTurnWorkflowId, threadKey } from '../../../../src/core/thread/turn';
-import { type ChatHandler, chatHandler } from '../../../../src/http';
+import { type ChatHandler, chatHandler } from '../../../../src/entries/http';
 import type { ScriptedReply, ScriptedRequest } from '../../../../src/testing/scripted-model';
 import { Claims } from '../../../../src/storage/thread/claims';
 import { pollUntil } from '../../../../src/util/waiting';

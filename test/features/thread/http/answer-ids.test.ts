@@ -1,6 +1,6 @@
 // The random lives also run with `answerId`, on two pages. These are its rules for repeats and mistakes.
 import { defineTeam } from '../../../../src';
-import { chatHandler } from '../../../../src/http';
+import { chatHandler } from '../../../../src/entries/http';
 import { deriveAnswerId } from '../../../../src/storage/thread/answer-ids';
 import { agent } from '../../../support/agents';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';

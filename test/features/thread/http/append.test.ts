@@ -2,7 +2,7 @@
 import { type UIMessage, validateUIMessages } from 'ai';
 import { z } from 'zod';
 import { defineTeam, modelAgent } from '../../../../src';
-import { type ChatHandler, chatHandler } from '../../../../src/http';
+import { type ChatHandler, chatHandler } from '../../../../src/entries/http';
 import { modelOfFile } from '../../../models/scripted';
 import { until } from '../../../support/cli';
 import { longTest } from '../../../support/long';

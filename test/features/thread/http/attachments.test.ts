@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { type Server, createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { modelAgent, storeFile } from '../../../../src';
-import { type ChatHandler, type ChatHandlerOptions, chatHandler } from '../../../../src/http';
+import { type ChatHandler, type ChatHandlerOptions, chatHandler } from '../../../../src/entries/http';
 import { modelOfFile } from '../../../models/scripted';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
 import { BrowserChat } from './browser-chat';

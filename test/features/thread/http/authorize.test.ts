@@ -6,10 +6,10 @@ import {
 } from 'ai';
 import { z } from 'zod';
 import { defineTeam, modelAgent } from '../../../../src';
-import { chatTransport } from '../../../../src/chat';
+import { chatTransport } from '../../../../src/entries/chat';
 import type { ChatIntent } from '../../../../src/features/thread/http/authorize';
 import { listOpenQuestions } from '../../../../src/features/thread/http/approvals';
-import { type ChatAccess, type ChatMessage, chatHandler } from '../../../../src/http';
+import { type ChatAccess, type ChatMessage, chatHandler } from '../../../../src/entries/http';
 import { modelOfFile } from '../../../models/scripted';
 import { until } from '../../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';

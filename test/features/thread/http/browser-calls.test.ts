@@ -6,7 +6,7 @@ import type { TaskHandle } from '../../../../src/assembly/task-handle';
 import type { QuestionPart } from '../../../../src/core/streams/part';
 import { type BrowserCall, readBrowserError } from '../../../../src/core/thread/browser-calls';
 import { answerBrowserCalls, settleBrowserCalls } from '../../../../src/features/thread/http/browser-calls';
-import { chatHandler } from '../../../../src/http';
+import { chatHandler } from '../../../../src/entries/http';
 import { idFolder } from '../../../../src/storage/owner-folder';
 import type { ScriptedReply } from '../../../../src/testing/scripted-model';
 import { modelOfFile } from '../../../models/scripted';

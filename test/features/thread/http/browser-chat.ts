@@ -7,7 +7,7 @@ import {
   isToolUIPart,
   lastAssistantMessageIsCompleteWithApprovalResponses,
 } from 'ai';
-import type { ChatMessage } from '../../../../src/http';
+import type { ChatMessage } from '../../../../src/entries/http';
 import { until } from '../../../support/cli';
 
 // The SDK infers the data parts of `ChatMessage`, which released pages rely on.

@@ -7,8 +7,8 @@ import {
 } from 'ai';
 import { z } from 'zod';
 import { defineTeam, modelAgent } from '../../../../src';
-import { chatTransport } from '../../../../src/chat';
-import { type ChatMessage, chatHandler } from '../../../../src/http';
+import { chatTransport } from '../../../../src/entries/chat';
+import { type ChatMessage, chatHandler } from '../../../../src/entries/http';
 import { ScriptedModel } from '../../../../src/testing';
 import { until } from '../../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';

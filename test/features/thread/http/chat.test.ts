@@ -2,7 +2,7 @@
 import { validateUIMessages } from 'ai';
 import { z } from 'zod';
 import { modelAgent } from '../../../../src';
-import { type ChatAccess, type ChatHandler, chatHandler } from '../../../../src/http';
+import { type ChatAccess, type ChatHandler, chatHandler } from '../../../../src/entries/http';
 import type { ScriptedAnswer, ScriptedReply } from '../../../../src/testing/scripted-model';
 import { modelOfFile } from '../../../models/scripted';
 import { until } from '../../../support/cli';

@@ -6,7 +6,7 @@ import { formatStatus } from '../../../../src/core/task/details';
 import type { TaskState } from '../../../../src/core/event-log/state';
 import { DISMISS_UPDATE, waitsOnlyForUser } from '../../../../src/core/thread/dismissal';
 import { dismissTurn } from '../../../../src/features/thread/client/dismiss-turn';
-import { chatHandler } from '../../../../src/http';
+import { chatHandler } from '../../../../src/entries/http';
 import type { TaskReport } from '../../../../src/workflows/messages';
 import { modelOfFile } from '../../../models/scripted';
 import { until } from '../../../support/cli';

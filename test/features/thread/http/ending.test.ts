@@ -5,7 +5,7 @@ import { TaskHandle } from '../../../../src/assembly/task-handle';
 import { TaskLog } from '../../../../src/client/event-log/task-log';
 import { CadreError } from '../../../../src/core/failures';
 import { threadKey } from '../../../../src/core/thread/turn';
-import { type ChatHandler, chatHandler } from '../../../../src/http';
+import { type ChatHandler, chatHandler } from '../../../../src/entries/http';
 import { Transcript, TurnRecords } from '../../../../src/storage/thread/thread-store';
 import type { ScriptedReply } from '../../../../src/testing/scripted-model';
 import { endTurn } from '../../../../src/features/thread/worker/end-turn';

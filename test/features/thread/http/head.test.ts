@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { defineTeam, modelAgent } from '../../../../src';
 import { threadKey, turnId } from '../../../../src/core/thread/turn';
-import { chatHandler } from '../../../../src/http';
+import { chatHandler } from '../../../../src/entries/http';
 import { TurnRecords } from '../../../../src/storage/thread/thread-store';
 import { modelOfFile } from '../../../models/scripted';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';

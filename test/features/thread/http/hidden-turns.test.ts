@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { modelAgent } from '../../../../src';
 import { listOpenQuestions } from '../../../../src/features/thread/http/approvals';
-import { chatHandler } from '../../../../src/http';
+import { chatHandler } from '../../../../src/entries/http';
 import { ScriptedModel } from '../../../../src/testing';
 import { until } from '../../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';

@@ -2,7 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
 import { modelAgent, storeFile } from '../../../../src';
-import { type ChatAccess, type ChatHandler, chatHandler } from '../../../../src/http';
+import { type ChatAccess, type ChatHandler, chatHandler } from '../../../../src/entries/http';
 import type { ScriptedReply, ScriptedRequest } from '../../../../src/testing/scripted-model';
 import { modelOfFile } from '../../../models/scripted';
 import { until } from '../../../support/cli';

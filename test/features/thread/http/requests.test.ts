@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { CadreError } from '../../../../src/core/failures';
-import { type ChatHandlerOptions, chatHandler } from '../../../../src/http';
+import { type ChatHandlerOptions, chatHandler } from '../../../../src/entries/http';
 import { readBody } from '../../../../src/features/thread/http/read-body';
 
 const URL = 'http://app.test/api/chat';

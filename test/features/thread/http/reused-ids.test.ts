@@ -9,7 +9,7 @@ import {
 } from 'ai';
 import { z } from 'zod';
 import { defineTeam, modelAgent } from '../../../../src';
-import { chatHandler } from '../../../../src/http';
+import { chatHandler } from '../../../../src/entries/http';
 import { until } from '../../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
 import { BrowserChat } from './browser-chat';

@@ -8,8 +8,8 @@ import {
 import { build } from 'esbuild';
 import { z } from 'zod';
 import { defineTeam, modelAgent } from '../../../../src';
-import { chatTransport } from '../../../../src/chat';
-import { chatHandler } from '../../../../src/http';
+import { chatTransport } from '../../../../src/entries/chat';
+import { chatHandler } from '../../../../src/entries/http';
 import type { ScriptedAnswer, ScriptedReply } from '../../../../src/testing/scripted-model';
 import { modelOfFile } from '../../../models/scripted';
 import { until } from '../../../support/cli';
@@ -254,12 +254,12 @@ test('the worker warns once of a model object that does not stream', async () =>
 
 test('the entry point bundles for a browser without any package', async () => {
   const { metafile } = await build({
-    entryPoints: ['src/chat/index.ts'],
+    entryPoints: ['src/entries/chat.ts'],
     bundle: true,
     write: false,
     metafile: true,
   });
   expect(Object.keys(metafile.inputs).filter((path) => !path.includes('/transport/'))).toEqual([
-    'src/chat/index.ts',
+    'src/entries/chat.ts',
   ]);
 });

@@ -1,6 +1,6 @@
 // Who may answer the question of the trust rule in a chat.
 import { defineTeam } from '../../../../src';
-import { type ChatAccess, chatHandler } from '../../../../src/http';
+import { type ChatAccess, chatHandler } from '../../../../src/entries/http';
 import { QUESTION, makeSupport, refunds } from '../../../activities/team/shop';
 import { until } from '../../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';

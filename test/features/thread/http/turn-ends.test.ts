@@ -6,7 +6,7 @@ import {
 } from 'ai';
 import { z } from 'zod';
 import { defineTeam, modelAgent } from '../../../../src';
-import { chatHandler } from '../../../../src/http';
+import { chatHandler } from '../../../../src/entries/http';
 import { imitateHostedMcp } from '../../../models/tools/hosted-mcp';
 import { until } from '../../../support/cli';
 import { rounds } from '../../../support/long';

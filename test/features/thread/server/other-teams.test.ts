@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Client } from '@temporalio/client';
 import { CadreClient } from '../../../../src/assembly/cadre-client';
 import { describeOtherTeams, findOtherTeams } from '../../../../src/client/other-teams';
-import { chatHandler } from '../../../../src/http';
+import { chatHandler } from '../../../../src/entries/http';
 import { type ArtifactStore, FileArtifactStore } from '../../../../src/storage/artifact-store';
 import { pollUntil } from '../../../../src/util/waiting';
 import { json } from '../../../support/cli';

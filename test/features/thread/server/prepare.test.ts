@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { defineTeam, modelAgent } from '../../../../src';
 import { AnswerMessages } from '../../../../src/features/thread/http/answer-message';
 import { FileArtifactStore } from '../../../../src/storage/artifact-store';
-import { chatHandler } from '../../../../src/http';
+import { chatHandler } from '../../../../src/entries/http';
 import type { PreparedSettings } from '../../../../src/models/prepare';
 import {
   ScriptedModel,

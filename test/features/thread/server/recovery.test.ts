@@ -7,7 +7,7 @@ import { unlessNotFound } from '../../../../src/client/connection/grpc-status';
 import type { Thread } from '../../../../src/features/thread/client/thread';
 import { nextTurnWorkflowId, threadKey, turnId } from '../../../../src/core/thread/turn';
 import { beginEarlierTurn } from '../../../../src/features/thread/worker/earlier-release-thread';
-import { chatHandler } from '../../../../src/http';
+import { chatHandler } from '../../../../src/entries/http';
 import { TurnRecords } from '../../../../src/storage/thread/thread-store';
 import { until } from '../../../support/cli';
 import { longTest } from '../../../support/long';

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { ApplicationFailure, defineTeam, modelAgent } from '../../../../src';
 import type { ThreadSendOptions } from '../../../../src/client';
-import { chatHandler } from '../../../../src/http';
+import { chatHandler } from '../../../../src/entries/http';
 import type { ScriptedReply, ScriptedRequest } from '../../../../src/testing/scripted-model';
 import { modelOfFile } from '../../../models/scripted';
 import { until } from '../../../support/cli';

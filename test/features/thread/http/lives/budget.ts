@@ -2,7 +2,7 @@
 import { unlessNotFound } from '../../../../../src/client/connection/grpc-status';
 import type { AccountState } from '../../../../../src/core/budget/account';
 import { budgetId } from '../../../../../src/core/names';
-import type { ChatMessage } from '../../../../../src/http';
+import type { ChatMessage } from '../../../../../src/entries/http';
 import { type Life, check } from './life';
 
 const DAY = 24 * 60 * 60_000;

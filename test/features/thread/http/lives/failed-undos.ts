@@ -1,5 +1,5 @@
 /** The operator who resolves failed compensations. The chat must come to rest before they help. */
-import type { ChatMessage } from '../../../../../src/http';
+import type { ChatMessage } from '../../../../../src/entries/http';
 import { type Life, check } from './life';
 import { listCalls } from './messages';
 

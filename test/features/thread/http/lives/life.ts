@@ -4,7 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { unlessNotFound } from '../../../../../src/client/connection/grpc-status';
 import { NEEDS_ATTENTION } from '../../../../../src/core/names';
 import type { Thread } from '../../../../../src/features/thread/client/thread';
-import { type ChatHandler, type ChatMessage, chatHandler } from '../../../../../src/http';
+import { type ChatHandler, type ChatMessage, chatHandler } from '../../../../../src/entries/http';
 import { readName } from './messages';
 import { Network, type Verdict } from './network';
 import { Page, type PageOptions } from './page';

@@ -1,5 +1,5 @@
 /** Reads the messages of a page. */
-import type { ChatMessage } from '../../../../../src/http';
+import type { ChatMessage } from '../../../../../src/entries/http';
 
 export interface Call {
   readonly type: string;

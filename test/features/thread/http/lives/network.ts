@@ -1,5 +1,5 @@
 /** Connects one page to the handler. It loses requests on demand, and records the handler's verdict on each message. */
-import type { ChatMessage } from '../../../../../src/http';
+import type { ChatMessage } from '../../../../../src/entries/http';
 import type { PageState } from '../../../../../src/features/thread/transport/protocol';
 import { readName } from './messages';
 

@@ -1,6 +1,6 @@
 /** Everything that can happen to a chat. To add an operation, add an entry to {@link OPERATIONS}. */
 import { unlessNotFound } from '../../../../../src/client/connection/grpc-status';
-import type { ChatMessage } from '../../../../../src/http';
+import type { ChatMessage } from '../../../../../src/entries/http';
 import { dismissTurn } from './dismissal';
 import { type Life, check } from './life';
 import { hasEnded, listCalls, readName } from './messages';

@@ -1,7 +1,7 @@
 /** One tab with the page of the guide: the AI SDK's chat, used as `useChat` uses it. */
 import type * as Sdk from 'ai';
-import { chatTransport } from '../../../../../src/chat';
-import type { ChatMessage } from '../../../../../src/http';
+import { chatTransport } from '../../../../../src/entries/chat';
+import type { ChatMessage } from '../../../../../src/entries/http';
 import { loadSdk } from '../../../../support/sdk-versions';
 import { type Call, formatMessage, hasEnded, listCalls, readName } from './messages';
 import type { Network } from './network';

@@ -1,7 +1,7 @@
 /** The rules that hold at the end of every life, whatever its timing was. They have no exceptions. */
 import { isDeepStrictEqual } from 'node:util';
 import { isOpenJob } from '../../../../../src/core/thread/job-status';
-import type { ChatMessage } from '../../../../../src/http';
+import type { ChatMessage } from '../../../../../src/entries/http';
 import { checkBudget } from './budget';
 import { resolveFailedUndos } from './failed-undos';
 import { type Life, check } from './life';
