@@ -2,7 +2,7 @@
 // is a terminated workflow with its usage in the memo.
 const { setTimeout: delay } = require('node:timers/promises');
 const { costQuery, readCost } = require('../dist/client/budget/cadre-cost');
-const { TASK_WORKFLOW, USAGE_MEMO, taskQueue } = require('../dist/core/names');
+const { TASK_WORKFLOW, USAGE_MEMO, taskQueue } = require('../dist/core/naming/names');
 const { TeamCost } = require('../dist/features/workbench/server/team-cost');
 const { printTable, summary } = require('./measure');
 const { cpuBetween, usage } = require('./peers/accounting');

@@ -6,7 +6,7 @@ const { spawn } = require('node:child_process');
 const { openSync, closeSync, readFileSync } = require('node:fs');
 const { join } = require('node:path');
 const { setTimeout: delay } = require('node:timers/promises');
-const { candidatesQueue, electionId } = require('../dist/core/names');
+const { candidatesQueue, electionId } = require('../dist/core/naming/names');
 
 const CLI = join(__dirname, '..', 'dist', 'cli', 'main.js');
 const PATIENCE = 60_000;

@@ -585,7 +585,7 @@ async function recordTurnHook(client, temporal) {
 async function recordMissedRetries(client, temporal, serving) {
   const id = 'retries-missed';
   if (isRecorded(id)) return;
-  const { poolQueue } = require('../dist/core/names');
+  const { poolQueue } = require('../dist/core/naming/names');
   await (await serving(['leader', 'workflows'], undefined)).runUntil(async () => {
     const steps = [{ id: 'a', agent: 'far', instruction: 'do it' }];
     const task = await client.start({ goal: 'miss retries', plan: { steps } }, { id });
@@ -604,7 +604,7 @@ async function recordMissedRetries(client, temporal, serving) {
 /** Records an agent that refuses a second value for the same write of a replica. */
 async function recordConflict(client, temporal) {
   if (isRecorded('agent-conflict')) return;
-  const { agentId, taskQueue } = require('../dist/core/names');
+  const { agentId, taskQueue } = require('../dist/core/naming/names');
   const { TemporalReplicas } = require('../dist/client/crdt/temporal-replicas');
   const { Replica } = require('../dist/knowledge');
   const member = 'archivist';
@@ -688,7 +688,7 @@ async function recordSaga(client, temporal, shape, { input, persons }) {
   await attend(task, persons);
   await writeRuns(task, temporal, shape);
   if (input.lock === undefined) return;
-  const { lockId } = require('../dist/core/names');
+  const { lockId } = require('../dist/core/naming/names');
   write('lock', await temporal.workflow.getHandle(lockId(client.cadre, input.lock)).fetchHistory());
 }
 
@@ -955,7 +955,7 @@ async function recordBreaker(client, temporal) {
   }
   for (const how of ['trip', 'isolate', 'release', 'trip', 'reset'])
     await client.operateBreaker(key, how, 'a note');
-  const { breakerId, breakersQueue } = require('../dist/core/names');
+  const { breakerId, breakersQueue } = require('../dist/core/naming/names');
   const id = breakerId(client.cadre, key);
   write('breaker', await temporal.workflow.getHandle(id).fetchHistory());
   const { state } = await client.breaker(key);
@@ -972,7 +972,7 @@ async function recordBreaker(client, temporal) {
 /** Records the throttle of the shape `throttled`. */
 async function recordThrottle(client, temporal) {
   if (isRecorded('throttle')) return;
-  const { throttleId } = require('../dist/core/names');
+  const { throttleId } = require('../dist/core/naming/names');
   write('throttle', await temporal.workflow.getHandle(throttleId(client.cadre, 'limited')).fetchHistory());
 }
 
@@ -982,7 +982,7 @@ async function recordThrottle(client, temporal) {
  */
 async function recordTenants(client, temporal, shape) {
   if (isRecorded(shape)) return;
-  const { throttleId } = require('../dist/core/names');
+  const { throttleId } = require('../dist/core/naming/names');
   const { reportToThrottle } = require('../dist/features/throttle/client/report-to-throttle');
   const { workflowId } = await temporal.workflow.start('sleeper', { workflowId: shape, taskQueue: 'none' });
   const claim = (id, tenant, throttled) => ({
@@ -1016,7 +1016,7 @@ async function recordTenants(client, temporal, shape) {
  */
 async function recordBudget(client, temporal) {
   if (isRecorded('budget')) return;
-  const { budgetId, taskQueue } = require('../dist/core/names');
+  const { budgetId, taskQueue } = require('../dist/core/naming/names');
   const plan = {
     steps: [
       { id: 'a', agent: 'echo', instruction: 'say it', input: 1 },
@@ -1074,7 +1074,7 @@ async function recordReopenedBudget(client, temporal) {
  */
 async function recordAgents(client, temporal) {
   if (isRecorded('agent')) return;
-  const { agentId, taskQueue } = require('../dist/core/names');
+  const { agentId, taskQueue } = require('../dist/core/naming/names');
   const { readFacts } = require('../dist/client/event-log/history-reader');
   const until = async (isSo) => {
     while (!(await isSo())) await new Promise((resolve) => setTimeout(resolve, 50));
@@ -1120,7 +1120,7 @@ async function recordAgents(client, temporal) {
  * from an earlier run.
  */
 async function recordElection(client, temporal) {
-  const { electionId, taskQueue } = require('../dist/core/names');
+  const { electionId, taskQueue } = require('../dist/core/naming/names');
   const id = electionId(client.cadre);
   if (existsSync(join(FOLDER, 'election.json')) && !process.argv.includes('--again')) return;
   const { term } = await client.resignLeader();
@@ -1218,7 +1218,7 @@ async function recordSelectionUndo(client, temporal) {
 /** Records a save under a lock, its undo, and the replica that applies both. */
 async function recordSaves(client, temporal) {
   if (isRecorded('saves')) return;
-  const { agentId } = require('../dist/core/names');
+  const { agentId } = require('../dist/core/naming/names');
   const saga = { name: 'saves', lock: 'saves', steps: [{ id: 'a', agent: 'learner', input: 1 }] };
   const task = await client.startSaga(saga, { id: 'saves', context: { user: 'bob' } });
   await writeRuns(task, temporal, 'saves');

@@ -23,7 +23,7 @@ export {
   type CommandContext,
   commandAgent,
 } from './activities/command-agent';
-export type { TaskContext } from './core/task-scope';
+export type { TaskContext } from './core/task/task-scope';
 export type { TenantBudget } from './activities/budget/tenant-budget';
 export type { Budget, DailyBudget, ParentTask } from './core/budget/budget';
 export type { BreakerPolicy, OnOpenPolicy } from './activities/breaker/policy';
@@ -38,8 +38,8 @@ export { type PlannedStep, type StepOptions, type VoteOptions, step } from './ac
 export type { OutputReference, ReferenceTo, WithReferences } from './activities/tasks/output';
 export type { ReceiveOptions, RunContext } from './activities/run/run-context';
 export type { AgentCallOptions, CallAgent, VoteCallOptions } from './activities/delegation/call';
-export type { Outcome } from './core/outcome';
-export type { Amount, ModelUsage } from './core/usage';
+export type { Outcome } from './core/errors/outcome';
+export type { Amount, ModelUsage } from './core/budget/usage';
 export type { AgentContext } from './activities/agent-context';
 export type { AgentLog } from './activities/agent-log';
 export type { Answer, Ask, Question } from './activities/ask';
@@ -80,21 +80,21 @@ export {
   type FailureType,
   fixFor,
   isCadreError,
-} from './core/failures';
+} from './core/errors/failures';
 export type { Decision } from './core/event-log/decision';
-export type { Json } from './core/json';
+export type { Json } from './core/values/json';
 export type { AgentStep, Plan, Step, VoteStep } from './core/task/plan';
 export type { Ballot, CastBallot, Quorum, Vote, VoteOutcome } from './core/task/vote';
-export type { OpenBreaker, Roster, RosterEntry } from './core/policy';
+export type { OpenBreaker, Roster, RosterEntry } from './core/attempt/policy';
 /** Temporal's own: `throw ApplicationFailure.nonRetryable('no such city', 'CityUnknown')`. */
 export { ApplicationFailure } from '@temporalio/common';
 export { type FileOptions, file } from './activities/file';
-export type { StoredFile } from './core/stored-file';
+export type { StoredFile } from './core/values/stored-file';
 export { storeFile } from './storage/store-file';
 export { mappedRows, readRows } from './features/map/storage/mapped-rows';
-export type { MappedRows } from './core/mapped-rows';
+export type { MappedRows } from './core/delegation/mapped-rows';
 export { folder } from './activities/folder';
-export type { StoredFolder } from './core/stored-folder';
+export type { StoredFolder } from './core/values/stored-folder';
 export { localFolder, storeFolder } from './storage/folder/store-folder';
 export { openFolder } from './storage/folder/open-folder';
 export { mergeFolders } from './models/workspace/merge-folders';
@@ -102,6 +102,6 @@ export type { WorkspaceOptions } from './models/workspace/options';
 export type { Sandbox } from './models/workspace/sandboxes/sandbox';
 export { bubblewrap } from './models/workspace/sandboxes/bubblewrap';
 export type { ArtifactStore } from './storage/artifact-store';
-export type { ArtifactReference, Stored } from './core/stored';
+export type { ArtifactReference, Stored } from './core/values/stored';
 export type { EncryptionKeys } from './storage/encryption/keyring';
 export type { TemporalExtensions, TemporalPlugin } from './storage/temporal-extensions';

@@ -1,6 +1,6 @@
-import { omitErrorFields } from '../core/error-fields';
-import { failureInfo } from '../core/failure-info';
-import type { Envelope } from '../core/envelope';
+import { omitErrorFields } from '../core/errors/error-fields';
+import { failureInfo } from '../core/errors/failure-info';
+import type { Envelope } from '../core/attempt/envelope';
 import { actInput, inputSteps } from '../core/task/step-inputs';
 import type {
   ActOutcome,
@@ -10,7 +10,7 @@ import type {
   UndoOutcome,
   UndoneStep,
 } from '../core/task/activity-payloads';
-import { usageField } from '../core/usage';
+import { usageField } from '../core/budget/usage';
 import { UNDO_REQUESTED } from '../core/saga/take-back';
 import type { ArtifactStore } from '../storage/artifact-store';
 import type { Attempt } from './attempt/attempt';
@@ -18,7 +18,7 @@ import { asAgentError } from './agent-error';
 import type { AnyAgent, Undo } from './define-agent';
 import { AttemptKnowledge } from './crdt/attempt-knowledge';
 import { load, loadAll, store, storeResult } from '../storage/stored-values';
-import { INLINE_MAXIMUM_BYTES, isArtifactReference } from '../core/stored';
+import { INLINE_MAXIMUM_BYTES, isArtifactReference } from '../core/values/stored';
 import { isParsed } from './attempt/parsed-values';
 import { checkToolInput, hasWorkspace } from './model-agent-mark';
 import { partWriterOf } from './part-writer';
@@ -37,7 +37,7 @@ import { fitOutput, readReplacedWrites } from './attempt/replaced-work';
 import { openCallStore } from '../storage/call-places';
 import { ANSWER_STEP } from '../core/thread/turn';
 import { isTurn } from '../core/thread/turn-of-task';
-import { omitUndefined } from '../core/omit-undefined';
+import { omitUndefined } from '../core/values/omit-undefined';
 
 /** Temporal activity that runs an agent. It has the agent's name. */
 export type AgentActivity = (envelope: Envelope, request: ActRequest) => Promise<ActOutcome>;

@@ -9,9 +9,9 @@ import type { RecordedCalls } from './calls/call';
 import type { ModelAccess } from './model-access';
 import type { Once } from './saga/once';
 import type { CallAgent } from './delegation/call';
-import type { Stored } from '../core/stored';
-import type { ScopeFields } from '../core/task-scope';
-import type { StoredFolder } from '../core/stored-folder';
+import type { Stored } from '../core/values/stored';
+import type { ScopeFields } from '../core/task/task-scope';
+import type { StoredFolder } from '../core/values/stored-folder';
 
 /** Context of one attempt: the second argument of an agent's `act` and `compensate`. */
 export interface AgentContext extends ScopeFields {

@@ -1,6 +1,6 @@
 import { ApplicationFailure } from '@temporalio/common';
 import { isRefusal } from '../core/breaker/refusal';
-import { failureInfo } from '../core/failure-info';
+import { failureInfo } from '../core/errors/failure-info';
 import { isQuestionFailure } from '../core/task/questions';
 
 /**

@@ -1,4 +1,4 @@
-import { CadreError } from '../core/failures';
+import { CadreError } from '../core/errors/failures';
 import type { AnyAgent } from './define-agent';
 
 /** Maps names to agents. Throws ConfigInvalid if two agents share a name. */

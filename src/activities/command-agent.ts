@@ -4,10 +4,10 @@
  */
 import { basename, isAbsolute } from 'node:path';
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import { CadreError } from '../core/failures';
-import { assertNever, shownJson } from '../core/json';
-import { truncate } from '../core/one-line';
-import type { Secrets } from '../core/secrets';
+import { CadreError } from '../core/errors/failures';
+import { assertNever, shownJson } from '../core/values/json';
+import { truncate } from '../core/text/one-line';
+import type { Secrets } from '../core/text/secrets';
 import type { AgentContext } from './agent-context';
 import { ANYTHING, invalid, without } from './agent-fields';
 import { commandFailed } from './command/command-failed';

@@ -1,6 +1,6 @@
 import { Context } from '@temporalio/activity';
-import { toApplicationFailure } from '../core/failure-info';
-import { CadreError } from '../core/failures';
+import { toApplicationFailure } from '../core/errors/failure-info';
+import { CadreError } from '../core/errors/failures';
 import type { Replicas } from '../core/crdt/replicas/replicas';
 import type { Locks } from '../core/saga/lock';
 import {
@@ -10,7 +10,7 @@ import {
   PIN_ACTIVITY,
   REMEMBER_ACTIVITY,
   compensateActivityName,
-} from '../core/names';
+} from '../core/naming/names';
 import {
   type AgentActivity,
   type CompensateActivity,
@@ -30,7 +30,7 @@ import {
 import { type LockActivity, lockActivity } from './saga/lock';
 import { type PinActivity, pinActivity } from './pin';
 import type { AgentDependencies } from './attempt/run-attempt';
-import type { Stored } from '../core/stored';
+import type { Stored } from '../core/values/stored';
 import type { ArtifactStore } from '../storage/artifact-store';
 import { load } from '../storage/stored-values';
 import { retryOnlyOutages } from './retry-only-outages';

@@ -1,12 +1,12 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { REPLICAS_MAXIMUM } from '../core/crdt/replicas/members';
 import { MAX_ENTRIES, MAX_ENTRIES_EXPECTED, isMaxEntries } from '../core/crdt/replica';
-import { CadreError, type FailureInfo } from '../core/failures';
+import { CadreError, type FailureInfo } from '../core/errors/failures';
 import type { BreakerSettings } from '../core/breaker/settings';
 import { type DailyBudget, budgetProblems } from '../core/budget/budget';
-import { fieldMessage } from '../core/json';
-import { MAIN, RESERVED_ACTIVITIES, validName } from '../core/names';
-import type { ResolvedPolicy } from '../core/policy';
+import { fieldMessage } from '../core/values/json';
+import { MAIN, RESERVED_ACTIVITIES, validName } from '../core/naming/names';
+import type { ResolvedPolicy } from '../core/attempt/policy';
 import type { StepOutcome } from '../core/saga/compensation-stack';
 import type { AgentContext } from './agent-context';
 import {
@@ -18,9 +18,9 @@ import {
 import { resolveBreaker } from './breaker/policy';
 import { refuseUnknown } from './policy-fields';
 import { type AgentThrottle, checkThrottle } from './throttle';
-import { type KnownOptions, unknownFields } from '../core/ignored-options';
+import { type KnownOptions, unknownFields } from '../core/errors/ignored-options';
 import { without } from './agent-fields';
-import { omitUndefined } from '../core/omit-undefined';
+import { omitUndefined } from '../core/values/omit-undefined';
 import { warnOfIgnored, warnOfUnknown } from '../util/warn-of-options';
 
 /** Definition of an agent, for {@link defineAgent}. `Input` and `Output` are inferred from the schemas. */

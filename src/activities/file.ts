@@ -1,7 +1,7 @@
 import { z } from 'zod';
-import { CadreError } from '../core/failures';
-import { DEFAULT_FILE_TYPES, FILE_MAXIMUM_BYTES, type StoredFile } from '../core/stored-file';
-import { shownJson } from '../core/json';
+import { CadreError } from '../core/errors/failures';
+import { DEFAULT_FILE_TYPES, FILE_MAXIMUM_BYTES, type StoredFile } from '../core/values/stored-file';
+import { shownJson } from '../core/values/json';
 import { warnOfUnknown } from '../util/warn-of-options';
 
 export interface FileOptions {

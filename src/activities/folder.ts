@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import type { StoredFolder } from '../core/stored-folder';
+import type { StoredFolder } from '../core/values/stored-folder';
 import type { LocalFolder } from '../storage/folder/store-folder';
 
 const NOT_A_FOLDER = 'Expected a folder: pass localFolder(path) to the client, or a path on the command line';

@@ -1,9 +1,9 @@
 import { log } from '@temporalio/activity';
-import { scopeFields } from '../core/task-scope';
-import { toApplicationFailure } from '../core/failure-info';
-import type { EndCall, FailedHookRequest, HookRequest, QuestionCall } from '../core/hook-request';
-import { HOOK_ACTIVITIES, HOOK_FAILED_ACTIVITY } from '../core/hook-names';
-import { omitUndefined } from '../core/omit-undefined';
+import { scopeFields } from '../core/task/task-scope';
+import { toApplicationFailure } from '../core/errors/failure-info';
+import type { EndCall, FailedHookRequest, HookRequest, QuestionCall } from '../core/hooks/hook-request';
+import { HOOK_ACTIVITIES, HOOK_FAILED_ACTIVITY } from '../core/hooks/hook-names';
+import { omitUndefined } from '../core/values/omit-undefined';
 import { ANSWERS } from '../core/task/approval';
 import { actInput } from '../core/task/step-inputs';
 import { isTurn } from '../core/thread/turn-of-task';

@@ -1,5 +1,5 @@
 /** The hooks of a configuration, and their arguments. */
-import type { ScopeFields } from '../core/task-scope';
+import type { ScopeFields } from '../core/task/task-scope';
 import type { Resolution } from '../core/saga/compensation-stack';
 import type { EndedAnswer } from '../core/thread/ended-answer';
 

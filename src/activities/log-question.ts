@@ -1,5 +1,5 @@
 /** Logs that a turn waits for an operator. Its user sees only a running answer, so the developer needs this hint. */
-import { valueAt } from '../core/json';
+import { valueAt } from '../core/values/json';
 import { readPurpose } from '../core/task/question-purpose';
 import type { AskedQuestion } from '../core/task/questions';
 import type { SentText } from '../core/thread/records';

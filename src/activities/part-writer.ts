@@ -1,7 +1,7 @@
 /** Writes the live output of one attempt. Only an invalid data part throws, and only `end` waits for the store. */
 import { randomBytes } from 'node:crypto';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { omitUndefined } from '../core/omit-undefined';
+import { omitUndefined } from '../core/values/omit-undefined';
 import {
   type DataItem,
   type PieceItem,

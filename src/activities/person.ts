@@ -1,8 +1,8 @@
 import type { Duration } from '@temporalio/common';
 import { z } from 'zod';
-import { PERSON } from '../core/names';
+import { PERSON } from '../core/naming/names';
 import { defineAgent } from './define-agent';
-import { omitUndefined } from '../core/omit-undefined';
+import { omitUndefined } from '../core/values/omit-undefined';
 import { markBuiltIn } from './built-in-mark';
 
 /**

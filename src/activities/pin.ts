@@ -1,6 +1,6 @@
-import { toApplicationFailure } from '../core/failure-info';
-import { CadreError } from '../core/failures';
-import { type ResolvedPolicy, fallbackOf } from '../core/policy';
+import { toApplicationFailure } from '../core/errors/failure-info';
+import { CadreError } from '../core/errors/failures';
+import { type ResolvedPolicy, fallbackOf } from '../core/attempt/policy';
 import type { PinOutcome, PinRequest } from '../core/task/activity-payloads';
 import { type Plan, agentsOf, kindProblem, validatePlan } from '../core/task/plan';
 import type { AnyAgent } from './define-agent';

@@ -1,6 +1,6 @@
 import { activityInfo } from '@temporalio/activity';
-import { toApplicationFailure } from '../core/failure-info';
-import { outageOf } from '../core/store-outage';
+import { toApplicationFailure } from '../core/errors/failure-info';
+import { outageOf } from '../core/errors/store-outage';
 
 /**
  * Runs the work of a local activity whose retry policy outlasts an outage of the store. Any other failure is final

@@ -5,7 +5,7 @@
  * 1. The state drops answers only with the event of a question, and they are durable before that question is asked.
  * 2. The state has the id of the stored answers. A step that starts again from a new state does not find them.
  */
-import { jsonBytes } from '../core/json';
+import { jsonBytes } from '../core/values/json';
 import type { GivenAnswer } from '../core/task/questions';
 import type { ArtifactStore } from '../storage/artifact-store';
 import { ownerFolder, ownerOfRoot, usesEarlierLayout } from '../storage/owner-folder';

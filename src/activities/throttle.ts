@@ -1,10 +1,10 @@
 /** The option `throttle` of an agent, and the interface through which an attempt gets its permit. */
-import type { Envelope } from '../core/envelope';
-import { fieldError } from '../core/failures';
-import type { HandedBack } from '../core/handed-back';
-import { isRecord } from '../core/json';
-import { isKey } from '../core/key';
-import type { ScopeFields } from '../core/task-scope';
+import type { Envelope } from '../core/attempt/envelope';
+import { fieldError } from '../core/errors/failures';
+import type { HandedBack } from '../core/attempt/handed-back';
+import { isRecord } from '../core/values/json';
+import { isKey } from '../core/naming/key';
+import type { ScopeFields } from '../core/task/task-scope';
 import type { AgentLog } from './agent-log';
 import { refuseUnknown } from './policy-fields';
 

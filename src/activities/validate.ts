@@ -1,6 +1,6 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import { CadreError, type FailureType } from '../core/failures';
-import { shownJson, valueAt } from '../core/json';
+import { CadreError, type FailureType } from '../core/errors/failures';
+import { shownJson, valueAt } from '../core/values/json';
 
 const ISSUES_SHOWN = 3;
 /** Zod's codes for `refine`, `max` and `min`. They refuse values that have the right shape. */

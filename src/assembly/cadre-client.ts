@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { type Client, WorkflowExecutionAlreadyStartedError } from '@temporalio/client';
-import { CadreError, inputInvalid, isCadreError } from '../core/failures';
+import { CadreError, inputInvalid, isCadreError } from '../core/errors/failures';
 import {
   BUILT_IN_WORKFLOWS,
   DEFAULT_CADRE,
@@ -10,13 +10,13 @@ import {
   taskQueue,
   validName,
   validTaskId,
-} from '../core/names';
-import type { CostKey } from '../core/cost';
+} from '../core/naming/names';
+import type { CostKey } from '../core/budget/cost';
 import type { LockState } from '../core/saga/lock';
-import { oneLine } from '../core/one-line';
+import { oneLine } from '../core/text/one-line';
 import { type SagaInput, parseSagaInput } from '../core/saga/saga-input';
 import { type TaskInput, makeGoal, parseTaskInput } from '../core/task/input';
-import type { InputOfTask, ResultOfTask, TypedTask } from '../core/typed-task';
+import type { InputOfTask, ResultOfTask, TypedTask } from '../core/team/typed-task';
 import type { ArtifactStore } from '../storage/artifact-store';
 import { encryptArtifacts } from '../storage/encryption/encrypt-artifacts';
 import { EXTENSION_FIELDS, type TemporalExtensions, extensionsIn } from '../storage/temporal-extensions';
@@ -38,7 +38,7 @@ import type * as undoing from '../features/undo/client/selection/undo-selection'
 import type { PreviewWithEffects } from '../features/undo/core/selection-undo';
 import type * as bulk from '../features/bulk/client/bulk';
 import type { BulkPreview, BulkReport } from '../features/bulk/core/bulk';
-import type { TaskSelection } from '../core/selection';
+import type { TaskSelection } from '../core/task/selection';
 import type * as erasing from '../features/deletion/client/erase';
 import type { EraseOptions, Erasure } from '../features/deletion/client/erasure';
 import type * as pruning from '../features/deletion/client/prune';
@@ -55,7 +55,7 @@ import { listBlockingTasks } from '../features/queue/client/holders';
 import { type InboxItem, readInbox } from '../client/task/inbox';
 import { type ListOptions, type TaskSummary, listTasks } from '../client/task/list-tasks';
 import { type SelectionSource, listSelected } from '../client/listing/select-tasks';
-import { SELECTION_FIELDS, fixSelection, isEmptySelection } from '../core/selection';
+import { SELECTION_FIELDS, fixSelection, isEmptySelection } from '../core/task/selection';
 import type { TaskLabels } from '../core/task/labels';
 import { readRowLabels } from '../features/batch/client/row-labels';
 import { type TaskLineage, readLineage } from '../client/task/task-lineage';
@@ -76,12 +76,12 @@ import { Leader } from '../client/election/leader';
 import { Schedules } from '../client/schedules';
 import { SharedKnowledge } from '../client/crdt/shared-knowledge';
 import { type Budget, type ParentTask, readBudget, readParent } from '../core/budget/budget';
-import { isRecord } from '../core/json';
+import { isRecord } from '../core/values/json';
 import { findDates } from '../core/task/input-dates';
 import { withSettings } from '../core/task/workflow-settings';
 import { warnOfIgnored, warnOfUnknown } from '../util/warn-of-options';
-import { omitUndefined } from '../core/omit-undefined';
-import { type TaskScope, fairnessOf, readScope, scopeOf } from '../core/task-scope';
+import { omitUndefined } from '../core/values/omit-undefined';
+import { type TaskScope, fairnessOf, readScope, scopeOf } from '../core/task/task-scope';
 import { startTaskWorkflow } from '../client/task/start-workflow';
 import { type ListedThread, listThreads } from '../features/thread/client/list-threads';
 import { Upload } from '../storage/copies/upload';

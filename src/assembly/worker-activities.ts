@@ -22,7 +22,7 @@ import {
   UNDO_RANGE_ACTIVITY,
   UNDO_ROUND_ACTIVITY,
   UNDO_SAVES_ACTIVITY,
-} from '../core/names';
+} from '../core/naming/names';
 import { NO_DEPLOYMENT, PROBE_ACTIVITIES, deploymentOf } from '../workers/deployment';
 import { makeReplayCheck } from '../workers/replay-check';
 import { ownActivities } from '../workers/own-activities';

@@ -1,4 +1,4 @@
-import { CadreError, isCadreError } from '../core/failures';
+import { CadreError, isCadreError } from '../core/errors/failures';
 import { plain } from '../format/agent';
 import type { Session } from './session';
 

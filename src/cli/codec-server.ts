@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { type IncomingMessage, type ServerResponse, createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Payload, PayloadCodec } from '@temporalio/common';
-import { CadreError, isCadreError } from '../core/failures';
-import { isRecord } from '../core/json';
+import { CadreError, isCadreError } from '../core/errors/failures';
+import { isRecord } from '../core/values/json';
 import { Guard } from '../features/workbench/server/guard';
 
 export interface CodecServerOptions {

@@ -1,6 +1,6 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { CadreError } from '../core/failures';
+import { CadreError } from '../core/errors/failures';
 import { readJsonFile } from '../storage/text-file';
 
 type Manifest = Partial<

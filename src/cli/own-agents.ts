@@ -1,5 +1,5 @@
 import { isToolAgent } from '../activities/model-agent-mark';
-import { PERSON } from '../core/names';
+import { PERSON } from '../core/naming/names';
 
 /** Returns the names of a team's agents, without those that Cadre adds for tools and for questions to people. */
 export function listOwnAgents(agents: readonly { readonly name: string }[]): string[] {

@@ -4,7 +4,7 @@ import { copyFile, cp, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { CadreError } from '../core/failures';
+import { CadreError } from '../core/errors/failures';
 import { PACKAGE } from '../util/package-folders';
 
 interface Manifest {

@@ -1,7 +1,7 @@
 /** `cadre show --step ID --messages`. */
 import type { TaskHandle } from '../assembly/task-handle';
-import { countOf } from '../core/count-of';
-import { type PromptMessage, type PromptPart, sharedLength } from '../core/prompt-message';
+import { countOf } from '../core/text/count-of';
+import { type PromptMessage, type PromptPart, sharedLength } from '../core/prompts/prompt-message';
 import { formatFile } from '../format/timeline';
 import type { Output } from './output';
 

@@ -6,13 +6,13 @@ import type { QueueUse, WorkerStatus, WorkersStatus } from '../client/status/wor
 import type { LeaderReport } from '../client/election/leader';
 import { isGone } from '../client/deployment/queue';
 import { BREAKER_WORDS, nextProbeAt, formatWhy } from '../core/breaker/details';
-import { oneLine } from '../core/one-line';
+import { oneLine } from '../core/text/one-line';
 import { openQuestions, formatQuestion, formatStatus } from '../core/task/details';
 import { agreementLine } from '../format/agent';
 import { breakerCommandLine } from '../format/breaker';
 import { count, duration, stamp } from './output';
 import { formatProgress } from '../core/task/progress';
-import { displayStep } from '../core/display-names';
+import { displayStep } from '../core/naming/display-names';
 
 /** One section of a status. Ages have their own fields, because a watch must not report them as changes. */
 export interface Section {

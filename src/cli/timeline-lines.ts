@@ -1,6 +1,6 @@
 /** `cadre show --timeline`. */
 import type { TaskHandle } from '../assembly/task-handle';
-import { oneLine } from '../core/one-line';
+import { oneLine } from '../core/text/one-line';
 import { flatSpans } from '../core/timeline/span';
 import { spanCost, spanDuration, spanName, spanOutcome } from '../format/timeline';
 import { type Output, duration, table } from './output';

@@ -1,4 +1,4 @@
-import { type TimeRange, formatRange, toIsoRange } from '../core/time-range';
+import { type TimeRange, formatRange, toIsoRange } from '../core/time/time-range';
 import type { Output } from './output';
 
 /** Echoes a range of time with its zone, and adds it to the later JSON values as `range`. `typed`: the flags. */

@@ -1,4 +1,4 @@
-import { type SpanReference, readSpanReference } from '../core/task-trace';
+import { type SpanReference, readSpanReference } from '../core/tracing/task-trace';
 import { isRegistered, otelApi } from '../util/otel-api';
 
 /** Returns the active span of the caller, which becomes the parent of the task that it starts. */

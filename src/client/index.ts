@@ -7,7 +7,7 @@ export {
   type StartWorkflowOptions,
 } from '../assembly/cadre-client';
 export type { TaskSummary } from './task/list-tasks';
-export type { TaskSelection } from '../core/selection';
+export type { TaskSelection } from '../core/task/selection';
 export {
   BatchHandle,
   type BatchOptions,
@@ -28,7 +28,7 @@ export type {
 export type { Evaluation, ScoredRow } from '../features/evaluation/client/read-evaluation';
 export type { ScorerInput } from '../features/evaluation/core/judge-task';
 export type { Rehearsal, RehearsalOptions } from '../features/rehearsal/client/rehearsal';
-export type { BatchTotals } from '../core/rows';
+export type { BatchTotals } from '../core/task/rows';
 export {
   type ConnectionFlags,
   type ResolvedConnection,
@@ -45,15 +45,15 @@ export type { BreakerStatus } from './breaker/breakers';
 export type { BreakerPhase, BreakerReason, BreakerState } from '../core/breaker/breaker';
 export type { BreakerCommandKind } from '../core/breaker/report';
 export type { BreakerSettings } from '../core/breaker/settings';
-export type { Schedule, ScheduleChange, ScheduleStatus } from '../core/schedule';
+export type { Schedule, ScheduleChange, ScheduleStatus } from '../core/time/schedule';
 export type { AccountStatus, AccountTask } from './budget/budgets';
 export type { AccountRow } from '../core/budget/format';
-export type { TaskContext } from '../core/task-scope';
+export type { TaskContext } from '../core/task/task-scope';
 export type { Budget, ParentTask } from '../core/budget/budget';
 export type { CadreCost, CostOptions } from './budget/cadre-cost';
 export type { CostChain, StepCost, TaskCost } from './task/task-cost';
-export type { Cost, CostKey } from '../core/cost';
-export type { ModelUsage } from '../core/usage';
+export type { Cost, CostKey } from '../core/budget/cost';
+export type { ModelUsage } from '../core/budget/usage';
 export type { Candidacy, LeaderReport } from './election/leader';
 export type { AgentAt, BreakerAt, FleetCut, FleetReach, TaskAt, UnreadAt } from './deployment/fleet';
 export type { CutSignals, SignalCount } from '../core/event-log/fleet';
@@ -69,7 +69,7 @@ export type { SweepReport, SweptExecution } from './task/resume';
 export type { Announcement, PastTerm, TermEnd } from '../core/election/election';
 export type { Ballot, CastBallot, Quorum, Tally, Vote, VoteOutcome } from '../core/task/vote';
 export type { CallsOptions, StepCall } from './task/step-calls';
-export type { PromptMessage, PromptPart } from '../core/prompt-message';
+export type { PromptMessage, PromptPart } from '../core/prompts/prompt-message';
 export type { TimelineSpan } from '../core/timeline/span';
 export type { AgentQuestion, ApprovalQuestion, StepQuestion } from './task/step-question';
 export type { PendingStep, TaskDescription } from './task/task-description';
@@ -93,16 +93,16 @@ export {
   type FailureType,
   fixFor,
   isCadreError,
-} from '../core/failures';
+} from '../core/errors/failures';
 export type { Decision } from '../core/event-log/decision';
 export type { Plan, Step } from '../core/task/plan';
-export type { Stored } from '../core/stored';
+export type { Stored } from '../core/values/stored';
 export type { TaskEvent } from '../core/event-log/event';
 export type { StepState, TaskPhase, TaskResult, TaskState } from '../core/event-log/state';
 export { evolve, foldTask } from '../core/event-log/fold';
 export { INITIAL_TASK_STATE } from '../core/event-log/state';
 export type { TaskInput } from '../core/task/input';
-export type { InputOfTask, ResultOfTask, TypedTask } from '../core/typed-task';
+export type { InputOfTask, ResultOfTask, TypedTask } from '../core/team/typed-task';
 export type { LogEntry, LoggedTaskEvent } from '../core/event-log/projection';
 /**
  * Classes that build a state from a history, for your own projections. Their method `next(fact)` takes the

@@ -3,7 +3,7 @@
  * them, because staging and production may share a store.
  */
 import type { Client } from '@temporalio/client';
-import { DEFAULT_CADRE } from '../core/names';
+import { DEFAULT_CADRE } from '../core/naming/names';
 import type { ArtifactStore } from '../storage/artifact-store';
 import { layersOf } from '../storage/encryption/overlay';
 import { type SampledThread, StoreSample, type TeamName, isThreadOf } from '../storage/sample-teams';

@@ -6,26 +6,32 @@ import {
   ScheduleNotFoundError,
   type ScheduleOptions,
 } from '@temporalio/client';
-import { failureInfo } from '../core/failure-info';
-import { CadreError, inputInvalid } from '../core/failures';
-import { canonicalJson } from '../core/json';
-import { HAS_ATTRIBUTE, NEEDS_ATTENTION_ATTRIBUTE, TASK_WORKFLOW, taskQueue, validName } from '../core/names';
-import { omitUndefined } from '../core/omit-undefined';
+import { failureInfo } from '../core/errors/failure-info';
+import { CadreError, inputInvalid } from '../core/errors/failures';
+import { canonicalJson } from '../core/values/json';
+import {
+  HAS_ATTRIBUTE,
+  NEEDS_ATTENTION_ATTRIBUTE,
+  TASK_WORKFLOW,
+  taskQueue,
+  validName,
+} from '../core/naming/names';
+import { omitUndefined } from '../core/values/omit-undefined';
 import {
   type DeclaredSchedule,
   type SchedulableTask,
   type ScheduleChange,
   type ScheduleStatus,
   scheduleWarning,
-} from '../core/schedule';
+} from '../core/time/schedule';
 import { type TaskInput, makeGoal, parseTaskInput } from '../core/task/input';
 import { labelsOfStart, startLabelsMemo } from '../core/task/labels';
 import { hasAttentionAttribute } from './task/attention-attribute';
 import { GRPC_STATUS, hasStatus } from './connection/grpc-status';
 import { reportLostServer } from './connection/lost-server';
 import { mapConcurrently } from '../util/map-concurrently';
-import { fairnessOf } from '../core/task-scope';
-import { opaquePriority } from '../core/opaque-names';
+import { fairnessOf } from '../core/task/task-scope';
+import { opaquePriority } from '../core/naming/opaque-names';
 import { keyringOf } from './extensions/extend-client';
 
 type Settings = DeclaredSchedule['settings'];

@@ -3,7 +3,7 @@
  * not work together.
  */
 import { readFileSync } from 'node:fs';
-import { CadreError } from '../core/failures';
+import { CadreError } from '../core/errors/failures';
 import { builtFunction } from '../util/built-function';
 
 const MINIMUM = [1, 24] as const;

@@ -4,10 +4,10 @@ import type { AgentStatus, ReplicaStatus } from '../client/crdt/replicas';
 import type { KnowledgeCheck } from '../client/crdt/knowledge-check';
 import type { CrdtStatus, EntryStatus, Written } from '../client/crdt/knowledge-status';
 import type { CrdtName } from '../core/crdt/types';
-import { assertNever } from '../core/json';
-import { oneLine } from '../core/one-line';
+import { assertNever } from '../core/values/json';
+import { oneLine } from '../core/text/one-line';
 import { clock } from './breaker';
-import { countOf as count } from '../core/count-of';
+import { countOf as count } from '../core/text/count-of';
 import { size, stamp } from './units';
 
 const CELL_MAXIMUM_LENGTH = 60;

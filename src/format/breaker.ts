@@ -4,8 +4,8 @@ import type { BreakerPhase, BreakerState } from '../core/breaker/breaker';
 import { BREAKER_WORDS, percent } from '../core/breaker/details';
 import type { BreakerCommandKind } from '../core/breaker/report';
 import type { BreakerSettings } from '../core/breaker/settings';
-import { assertNever } from '../core/json';
-import { countOf as count } from '../core/count-of';
+import { assertNever } from '../core/values/json';
+import { countOf as count } from '../core/text/count-of';
 import { duration, limit } from './units';
 import { shellWord } from './shell-word';
 

@@ -1,8 +1,8 @@
 /** Describes the events of a task in full sentences, for the workbench and `cadre log`. `EventFormatter` has a shorter form. */
 import { REFUSAL_WORDS, formatWaits, waitsFor, whyWaiting } from '../core/breaker/refusal';
-import { countOf } from '../core/count-of';
+import { countOf } from '../core/text/count-of';
 import { someOf, formatWait } from '../core/delegation/call-format';
-import { assertNever } from '../core/json';
+import { assertNever } from '../core/values/json';
 import type { Suspension } from '../core/task/activity-payloads';
 import type { Resolution, StackEntry } from '../core/saga/compensation-stack';
 import type { LoggedTaskEvent } from '../core/event-log/projection';
@@ -10,7 +10,7 @@ import { IGNORED, RETURNED, UNDECIDED, callsOf, choiceText, isStandIn, notesOf, 
 import { formatWorkReport } from '../core/task/step-notes';
 import type { Replacements } from './replacements';
 import { duration } from './units';
-import { displayAgent, displayMessage, displayStep } from '../core/display-names';
+import { displayAgent, displayMessage, displayStep } from '../core/naming/display-names';
 
 const RESOLVED = {
   retry: 'to try the step again',

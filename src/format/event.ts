@@ -1,12 +1,12 @@
 /** Describes the events of a task in one line each, for the command line. */
 import { REFUSAL_WORDS, formatWaits, waitsFor, whyWaiting } from '../core/breaker/refusal';
-import { countOf } from '../core/count-of';
+import { countOf } from '../core/text/count-of';
 import { CALL_REPEATED, type Decision, FELL_BACK, TIME_EXPECTED } from '../core/event-log/decision';
-import type { FailureInfo } from '../core/failures';
-import { assertNever } from '../core/json';
-import { EMBEDDED_PREFIX } from '../core/names';
-import { oneLine } from '../core/one-line';
-import type { Stored } from '../core/stored';
+import type { FailureInfo } from '../core/errors/failures';
+import { assertNever } from '../core/values/json';
+import { EMBEDDED_PREFIX } from '../core/naming/names';
+import { oneLine } from '../core/text/one-line';
+import type { Stored } from '../core/values/stored';
 import { ANSWERS } from '../core/task/approval';
 import { ONWARD, formatChoice, isCodeChanged, shortHash } from '../core/task/details';
 import type { Suspension } from '../core/task/activity-payloads';
@@ -22,7 +22,7 @@ import { duration } from './units';
 import { formatUsage } from './usage';
 import { someOf, formatRepeat, formatWait } from '../core/delegation/call-format';
 import { MESSAGES_MAXIMUM } from '../core/delegation/waits';
-import { displayAgent, displayMessage, displayStep } from '../core/display-names';
+import { displayAgent, displayMessage, displayStep } from '../core/naming/display-names';
 import { explainTimeout } from './explain-timeout';
 
 const LINE_MAXIMUM_LENGTH = 160;

@@ -1,7 +1,7 @@
-import { isStoredFile } from '../core/stored-file';
-import { isRecord } from '../core/json';
-import { oneLine } from '../core/one-line';
-import { isStoredFolder, nameFolder } from '../core/stored-folder';
+import { isStoredFile } from '../core/values/stored-file';
+import { isRecord } from '../core/values/json';
+import { oneLine } from '../core/text/one-line';
+import { isStoredFolder, nameFolder } from '../core/values/stored-folder';
 
 /** The name of a field, and its value on one line. */
 export type Field = readonly [name: string, text: string];

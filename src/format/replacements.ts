@@ -1,5 +1,5 @@
 /** Follows the replacements of a task, so that the text of an event can name the agent that it is about. */
-import { displayAgent } from '../core/display-names';
+import { displayAgent } from '../core/naming/display-names';
 import type { StackEntry } from '../core/saga/compensation-stack';
 import type { TaskEvent } from '../core/event-log/event';
 

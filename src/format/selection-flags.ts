@@ -1,5 +1,5 @@
 /** Formats a selection as options of the command line. */
-import { SELECTION_KEYS, type TaskSelection } from '../core/selection';
+import { SELECTION_KEYS, type TaskSelection } from '../core/task/selection';
 import { shellWord } from './shell-word';
 
 /** Returns the flags that repeat a selection, quoted for a shell. */

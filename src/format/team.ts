@@ -1,20 +1,20 @@
 /** Describes a task as a team: who called whom, with what, and at what cost. `cadre show` and the workbench share it. */
-import { countOf } from '../core/count-of';
+import { countOf } from '../core/text/count-of';
 import { inCallOrder } from '../core/delegation/call-format';
 import { inputOfCall } from '../core/delegation/call-results';
 import { callersOf, isMainFunction } from '../core/delegation/call-tree';
-import { displayAgent, displayMessage } from '../core/display-names';
-import { assertNever, isRecord } from '../core/json';
-import { PERSON } from '../core/names';
-import { firstCharacters, oneLine } from '../core/one-line';
-import { type ArtifactReference, type Stored, isArtifactReference } from '../core/stored';
+import { displayAgent, displayMessage } from '../core/naming/display-names';
+import { assertNever, isRecord } from '../core/values/json';
+import { PERSON } from '../core/naming/names';
+import { firstCharacters, oneLine } from '../core/text/one-line';
+import { type ArtifactReference, type Stored, isArtifactReference } from '../core/values/stored';
 import { BallotBox, type BallotEvent } from '../core/task/ballot-box';
 import { type Step, hasAgent } from '../core/task/plan';
 import { type TaskState, actorOf, stepState } from '../core/event-log/state';
 import { listStepNotes } from '../core/task/step-notes';
 import { usageRows } from '../core/task/usage';
 import { type VoteOutcome, readBallotStep } from '../core/task/vote';
-import { type ModelUsage, addUsage } from '../core/usage';
+import { type ModelUsage, addUsage } from '../core/budget/usage';
 import { choiceText } from './event';
 import { size } from './units';
 import { formatPrice } from './usage';

@@ -1,10 +1,10 @@
 /** Describes the spans of a timeline and the messages of a prompt, for the command line and the workbench. */
-import type { PromptPart } from '../core/prompt-message';
+import type { PromptPart } from '../core/prompts/prompt-message';
 import type { TimelineSpan } from '../core/timeline/span';
-import { totalOf } from '../core/usage';
+import { totalOf } from '../core/budget/usage';
 import { duration, size } from './units';
 import { formatCost } from './usage';
-import { displayAgent, displayMessage, displayStep } from '../core/display-names';
+import { displayAgent, displayMessage, displayStep } from '../core/naming/display-names';
 
 export function spanName({ kind, name, step, agent }: TimelineSpan): string {
   if (kind === 'model' || kind === 'tool') return `${kind} ${name}`;

@@ -1,5 +1,5 @@
 import type { UnreadableTask } from '../client/listing/unreadable-task';
-import { countOf } from '../core/count-of';
+import { countOf } from '../core/text/count-of';
 
 const IDS_SHOWN = 5;
 

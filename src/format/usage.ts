@@ -1,5 +1,5 @@
-import { MICRO, type MarkedCost, type ModelUsage, sumCost, totalOf } from '../core/usage';
-import { countOf } from '../core/count-of';
+import { MICRO, type MarkedCost, type ModelUsage, sumCost, totalOf } from '../core/budget/usage';
+import { countOf } from '../core/text/count-of';
 
 /**
  * Formats the usage of models: `3 calls, 1,234 tokens, $0.0123`. Adds the number of calls whose cost

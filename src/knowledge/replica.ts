@@ -25,8 +25,8 @@ import {
 } from '../core/crdt/replica';
 import { type KeyReversal, applyReversals, trackKeys } from '../core/crdt/reversal';
 import type { Entries } from '../core/crdt/sibling';
-import { inputInvalid } from '../core/failures';
-import { isRecord } from '../core/json';
+import { inputInvalid } from '../core/errors/failures';
+import { isRecord } from '../core/values/json';
 import { writeClaims } from './write-claims';
 
 export interface ReplicaOptions {

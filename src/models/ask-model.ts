@@ -9,7 +9,7 @@ import type {
   LanguageModelV3Message,
 } from '@ai-sdk/provider';
 import type { AgentLog } from '../activities/agent-log';
-import { isRecord, parseJson } from '../core/json';
+import { isRecord, parseJson } from '../core/values/json';
 import { hashJson } from '../util/hash-json';
 import { type Ask, withAnswerTool } from './output/answer-tool';
 import { finished } from './output/finish-reason';

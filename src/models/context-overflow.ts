@@ -8,11 +8,11 @@ import type {
   LanguageModelV3ToolResultPart,
   LanguageModelV3Usage,
 } from '@ai-sdk/provider';
-import { CadreError, isCadreError } from '../core/failures';
-import { isRecord } from '../core/json';
+import { CadreError, isCadreError } from '../core/errors/failures';
+import { isRecord } from '../core/values/json';
 import { describeContextShift, readWindowNote } from './context-window';
 import { splitFiles } from './file-tokens/split-files';
-import { firstCharacters, lastCharacters } from '../core/one-line';
+import { firstCharacters, lastCharacters } from '../core/text/one-line';
 import { splitReportLine } from '../core/delegation/report-line';
 
 /**

@@ -7,8 +7,8 @@ import type {
   LanguageModelV3GenerateResult as Answer,
   SharedV3ProviderMetadata,
 } from '@ai-sdk/provider';
-import { valueAt } from '../core/json';
-import { omitUndefined } from '../core/omit-undefined';
+import { valueAt } from '../core/values/json';
+import { omitUndefined } from '../core/values/omit-undefined';
 import { readMiddlewareLimit } from './call/middleware-limit';
 import type { ListedModel } from './cost/other-models';
 import { modelFacts } from './model-facts';

@@ -10,7 +10,7 @@
  */
 import type { ModelMessage } from 'ai';
 import type { AgentContext } from '../activities/agent-context';
-import { omitUndefined } from '../core/omit-undefined';
+import { omitUndefined } from '../core/values/omit-undefined';
 import { STOP_REASONS } from '../core/thread/stop-reason';
 import { joinMessages } from '../storage/transcript/view';
 import { aiSdk } from './ai-sdk';

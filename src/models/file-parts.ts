@@ -1,8 +1,8 @@
 /** Turns stored files into parts of a prompt. */
 import type { LanguageModelV3CallOptions, LanguageModelV3Message } from '@ai-sdk/provider';
 import type { FilePart, ModelMessage } from 'ai';
-import { type StoredFile, isStoredFile } from '../core/stored-file';
-import { isRecord } from '../core/json';
+import { type StoredFile, isStoredFile } from '../core/values/stored-file';
+import { isRecord } from '../core/values/json';
 import type { ArtifactStore } from '../storage/artifact-store';
 import { readOfficeText } from '../storage/office/office-text';
 import { warnOnce } from '../util/warn-of-options';

@@ -9,11 +9,11 @@ import { type ProviderOptions, checkProviderOptions } from './providers/provider
 import { requireModel } from './providers/providers';
 import { structured } from './output/structured';
 import { ToolRun } from './tools/tool-run';
-import { omitUndefined } from '../core/omit-undefined';
+import { omitUndefined } from '../core/values/omit-undefined';
 import { NO_MODELS } from '../activities/attempt/attempt-models';
 import { readAttemptState } from '../activities/attempt/attempt-state';
 import { refuseCall } from '../activities/delegation/agent-calls';
-import { scopeFields } from '../core/task-scope';
+import { scopeFields } from '../core/task/task-scope';
 import { StepTranscript } from './loop/transcript';
 import type { Model } from './loop/conversation-options';
 import { Learning, NO_KNOWLEDGE } from '../activities/crdt/learning';

@@ -1,8 +1,8 @@
 /** Passes the files of a conversation on in a handoff. Their references travel next to that of its text. */
 import type { ModelMessage } from 'ai';
 import type { AgentContext } from '../activities/agent-context';
-import { type StoredFile, filesIn } from '../core/stored-file';
-import type { Stored } from '../core/stored';
+import { type StoredFile, filesIn } from '../core/values/stored-file';
+import type { Stored } from '../core/values/stored';
 import { storedFilesOf, withFileContents } from './file-parts';
 
 /** Adds the files of `messages` to their stored text. */

@@ -6,8 +6,8 @@ import { findRole } from '../activities/attempt/attempt-state';
 import { ANYTHING, invalid, without } from '../activities/agent-fields';
 import { type Agent, defineAgent, type AnyAgent } from '../activities/define-agent';
 import { type JsonSchema, jsonSchemaOf } from '../activities/json-schema';
-import { CadreError } from '../core/failures';
-import { canonicalJson, isRecord, valueAt } from '../core/json';
+import { CadreError } from '../core/errors/failures';
+import { canonicalJson, isRecord, valueAt } from '../core/values/json';
 import { warnOfIgnored } from '../util/warn-of-options';
 import { act, markChecked } from './act';
 import type { AnyTools } from './tools/model-tools';
@@ -29,7 +29,7 @@ import { DEFAULT_STEPS, STEPS_RANGE } from './loop/step-count';
 import type { Model } from './loop/conversation-options';
 import type { ModelAgentDefinition, WorkspaceField, WrappedAgentDefinition } from './model-definition';
 import type { ToolRights } from './tools/tool-types';
-import type { WithWorkspace } from '../core/stored-folder';
+import type { WithWorkspace } from '../core/values/stored-folder';
 import {
   NEVER_ASK,
   type WorkspaceSettings,

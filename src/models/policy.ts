@@ -1,6 +1,6 @@
 import type { AgentPolicy } from '../activities/agent-policy';
-import { omitUndefined } from '../core/omit-undefined';
-import type { ResolvedPolicy } from '../core/policy';
+import { omitUndefined } from '../core/values/omit-undefined';
+import type { ResolvedPolicy } from '../core/attempt/policy';
 
 /**
  * Returns the policy of an agent that uses `model`: 5 minutes per attempt, 5 attempts, and a circuit breaker

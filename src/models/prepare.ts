@@ -4,10 +4,10 @@
  * The result can contain API keys. So it is never recorded, and errors name the type of a value instead of the value.
  */
 import type { AgentContext } from '../activities/agent-context';
-import { CadreError } from '../core/failures';
-import { isRecord } from '../core/json';
-import { isKey } from '../core/key';
-import { oneLine } from '../core/one-line';
+import { CadreError } from '../core/errors/failures';
+import { isRecord } from '../core/values/json';
+import { isKey } from '../core/naming/key';
+import { oneLine } from '../core/text/one-line';
 import type { Model } from './loop/conversation-options';
 import { STEPS_RANGE } from './loop/step-count';
 import { withoutSecrets } from './model-failure';

@@ -3,7 +3,7 @@
  * (`CADRE_PRICES`). For a model without a price, tokens are counted but money is not.
  */
 import { resolve } from 'node:path';
-import { type Amount, MICRO, type ModelUsage } from '../core/usage';
+import { type Amount, MICRO, type ModelUsage } from '../core/budget/usage';
 import { baseModel } from './providers/base-model';
 import { type Price, type Prices, RATES, type Rates, readPrices } from './cost/price-file';
 import type { ServiceTier } from './cost/service-tier';

@@ -1,7 +1,7 @@
 import type { ModelMessage } from 'ai';
 import type { AgentContext } from '../activities/agent-context';
-import { filesIn } from '../core/stored-file';
-import { isRecord } from '../core/json';
+import { filesIn } from '../core/values/stored-file';
+import { isRecord } from '../core/values/json';
 import { WORKFLOW_CODE } from '../core/task/step-inputs';
 import { withFileContents } from './file-parts';
 import { type DataPart, type MessageFunction, PromptFunctions } from './prompt-functions';

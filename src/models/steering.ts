@@ -6,9 +6,9 @@
  *    proves that there was none, and an unsteered step writes nothing.
  */
 import type { AgentContext } from '../activities/agent-context';
-import { oneLine } from '../core/one-line';
+import { oneLine } from '../core/text/one-line';
 import { StepInbox } from '../storage/step-inbox';
-import { parseRowId } from '../core/rows';
+import { parseRowId } from '../core/task/rows';
 import type { SteeringState } from '../storage/transcript/entries';
 import { readAttemptState } from '../activities/attempt/attempt-state';
 

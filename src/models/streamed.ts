@@ -10,10 +10,10 @@ import type {
   LanguageModelV3GenerateResult,
   LanguageModelV3StreamPart,
 } from '@ai-sdk/provider';
-import { isRecord } from '../core/json';
+import { isRecord } from '../core/values/json';
 import { answerToolOf } from './output/answer-tool';
 import { refusalIn, refusalAnswer } from './output/refusal';
-import { omitUndefined } from '../core/omit-undefined';
+import { omitUndefined } from '../core/values/omit-undefined';
 
 /** Receives a part of an answer's stream. */
 export type OnPiece = (part: LanguageModelV3StreamPart) => void;

@@ -2,8 +2,8 @@
  * Paths of artifacts and records below the root of a store. They are the same in a folder and in a bucket, so
  * a store can be copied from one to the other. No path can leave the root.
  */
-import { CadreError, inputInvalid } from '../core/failures';
-import type { ArtifactReference } from '../core/stored';
+import { CadreError, inputInvalid } from '../core/errors/failures';
+import type { ArtifactReference } from '../core/values/stored';
 import { sha256 } from '../util/digest';
 
 const RECORD_NAME_MAXIMUM_LENGTH = 500;

@@ -4,7 +4,7 @@
  */
 import type * as chain from '@aws-sdk/credential-provider-node';
 import type * as aws4fetch from 'aws4fetch';
-import { omitUndefined } from '../core/omit-undefined';
+import { omitUndefined } from '../core/values/omit-undefined';
 import type { Environment } from './folders';
 
 export interface AwsCredentials {

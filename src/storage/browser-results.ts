@@ -1,5 +1,5 @@
 /** The results of tools that run in the browser. They are too large for an answer, so they are records in the task's folder. */
-import { canonicalJson, jsonBytes } from '../core/json';
+import { canonicalJson, jsonBytes } from '../core/values/json';
 import { digest } from '../util/digest';
 import type { ArtifactStore } from './artifact-store';
 import { type Owner, ownerFolder } from './owner-folder';

@@ -11,12 +11,12 @@
  */
 import { randomUUID } from 'node:crypto';
 import type { MaximumCost } from '../core/budget/account';
-import { CadreError } from '../core/failures';
-import { type ModelUsage, NOTHING, addUsage } from '../core/usage';
+import { CadreError } from '../core/errors/failures';
+import { type ModelUsage, NOTHING, addUsage } from '../core/budget/usage';
 import { hashJson } from '../util/hash-json';
 import { type OwnerNote, ownerOfAction } from './owner-folder';
-import { omitUndefined } from '../core/omit-undefined';
-import type { SentPrompt } from '../core/sent-prompts';
+import { omitUndefined } from '../core/values/omit-undefined';
+import type { SentPrompt } from '../core/prompts/sent-prompts';
 import { type CallStore, chooseCallFolder, listCallFolders } from './call-places';
 import type { KnownRecords, RecordCache } from './record-cache';
 import { type TranscriptFields, conversationAt } from './transcript/entries';

@@ -16,7 +16,7 @@
  * 4. A late result becomes a record only if a later attempt finds none, so it never replaces a result that was used.
  */
 import { Buffer, isUtf8 } from 'node:buffer';
-import { CadreError } from '../core/failures';
+import { CadreError } from '../core/errors/failures';
 import { digest } from '../util/digest';
 import type { ArtifactStore } from './artifact-store';
 import { ownerFolder, ownerOfAction, usesEarlierLayout } from './owner-folder';

@@ -9,7 +9,7 @@
  * 4. A tombstone is permanent. No effect can begin under it. Effects that began earlier can still be settled,
  *    and the answer says that the action was undone.
  */
-import type { Stored } from '../core/stored';
+import type { Stored } from '../core/values/stored';
 
 /**
  * Storage for `context.once` and for compensations. Every worker of a cadre must use the same ledger. For

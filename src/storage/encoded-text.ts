@@ -1,6 +1,6 @@
 /** Decodes a file for editing. Unlike `decodeText`, it keeps the byte order mark, the line ends and invalid bytes. */
 import { isUtf8 } from 'node:buffer';
-import { CadreError } from '../core/failures';
+import { CadreError } from '../core/errors/failures';
 import { decodeLosslessly, encodeLosslessly } from '../util/lossless-utf8';
 import { decodeLabelled, decodeText } from './text-file';
 

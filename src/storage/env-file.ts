@@ -5,8 +5,8 @@
 import { existsSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { parseEnv } from 'node:util';
-import { CadreError } from '../core/failures';
-import { isRecord } from '../core/json';
+import { CadreError } from '../core/errors/failures';
+import { isRecord } from '../core/values/json';
 import { expandVariables, isNextProject, listNextEnvFiles } from './next-env';
 import { readJsonFile, readTextFile } from './text-file';
 

@@ -1,5 +1,5 @@
 /** Hooks that have run out of attempts. They are in the artifact store, because their task may have ended. */
-import type { FailedHook, FailedHookRequest } from '../core/hook-request';
+import type { FailedHook, FailedHookRequest } from '../core/hooks/hook-request';
 import type { ArtifactStore } from './artifact-store';
 import { hashJson } from '../util/hash-json';
 import { RecordList } from './record-list';

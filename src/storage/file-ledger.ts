@@ -2,8 +2,8 @@ import { mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Database, Statement } from 'libsql';
-import { CadreError } from '../core/failures';
-import type { Stored } from '../core/stored';
+import { CadreError } from '../core/errors/failures';
+import type { Stored } from '../core/values/stored';
 import type { ActionRecord, Effect, EffectLedger, EffectStanding, Intent, Settlement } from './effect-ledger';
 import { storedName } from './encryption/effect-name';
 

@@ -1,6 +1,6 @@
-import { codeOf } from '../core/error-code';
-import { CadreError } from '../core/failures';
-import { accessDenied } from '../core/store-outage';
+import { codeOf } from '../core/errors/error-code';
+import { CadreError } from '../core/errors/failures';
+import { accessDenied } from '../core/errors/store-outage';
 
 /** Returns the error of an artifact store in `folder`, for an error of the file system. */
 export function folderError(folder: string, cause: unknown): CadreError {

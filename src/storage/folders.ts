@@ -1,6 +1,6 @@
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { CadreError } from '../core/failures';
+import { CadreError } from '../core/errors/failures';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 

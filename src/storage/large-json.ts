@@ -2,7 +2,7 @@
  * Reads and writes large JSON values in parts. The event loop runs between the parts, so that a worker can
  * send its heartbeats.
  */
-import { lossOf, formatLoss } from '../core/strict-json';
+import { lossOf, formatLoss } from '../core/values/strict-json';
 import { Pauses } from '../util/pauses';
 
 /** Size of a part in characters or bytes. It takes about 10 ms. */

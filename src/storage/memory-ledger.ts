@@ -1,4 +1,4 @@
-import type { Stored } from '../core/stored';
+import type { Stored } from '../core/values/stored';
 import type { Effect, EffectLedger, EffectStanding, Intent, Settlement } from './effect-ledger';
 
 type Entry =

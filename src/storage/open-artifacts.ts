@@ -1,4 +1,4 @@
-import { CadreError } from '../core/failures';
+import { CadreError } from '../core/errors/failures';
 import { type ArtifactStore, FileArtifactStore } from './artifact-store';
 import { awsCredentials } from './aws-credentials';
 import { encryptArtifacts } from './encryption/encrypt-artifacts';

@@ -1,6 +1,6 @@
 /** Artifacts in an S3 bucket. `s3-bucket.ts` sends the requests, and `artifact-path.ts` defines the keys. */
-import { CadreError } from '../core/failures';
-import type { ArtifactReference } from '../core/stored';
+import { CadreError } from '../core/errors/failures';
+import type { ArtifactReference } from '../core/values/stored';
 import { artifactPath, recordName, recordPath, referenceOf } from './artifact-path';
 import type { ArtifactStore, ListedRecord } from './artifact-store';
 import { S3Bucket, type S3BucketOptions } from './s3-bucket';

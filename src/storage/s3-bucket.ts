@@ -9,14 +9,14 @@
  *    followed.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import { CadreError, type FailureType, inputInvalid } from '../core/failures';
-import { accessDenied, toDeniedFailure } from '../core/store-outage';
+import { CadreError, type FailureType, inputInvalid } from '../core/errors/failures';
+import { accessDenied, toDeniedFailure } from '../core/errors/store-outage';
 import { type AwsCredentials, lacksCredentials } from './aws-credentials';
 import { type ListedObject, parseListing } from './s3-listing';
 import { type UnsignedRequest, signS3Request } from './s3-signature';
 import { PROBE_PATIENCE, StoreHealth, markUnsent } from './store-health';
 import { sha256 } from '../util/digest';
-import { omitUndefined } from '../core/omit-undefined';
+import { omitUndefined } from '../core/values/omit-undefined';
 
 export type S3Credentials = AwsCredentials;
 

@@ -1,18 +1,18 @@
 /** Moves the bytes of files to the artifact store. */
 import { readFile, stat } from 'node:fs/promises';
 import { basename } from 'node:path';
-import { codeOf } from '../core/error-code';
-import { CadreError, inputInvalid } from '../core/failures';
-import { checkFileSize } from '../core/file-field';
-import type { StoredFile } from '../core/stored-file';
+import { codeOf } from '../core/errors/error-code';
+import { CadreError, inputInvalid } from '../core/errors/failures';
+import { checkFileSize } from '../core/values/file-field';
+import type { StoredFile } from '../core/values/stored-file';
 import { referenceOf } from './artifact-path';
 import type { ArtifactStore } from './artifact-store';
 import { mediaTypeOf } from './media-type';
-import { lastCharacters } from '../core/one-line';
+import { lastCharacters } from '../core/text/one-line';
 import { ADOPT } from './copies/owned-store';
-import { type ArtifactReference, isArtifactReference } from '../core/stored';
+import { type ArtifactReference, isArtifactReference } from '../core/values/stored';
 import { unlessMissing } from './copies/find-copy';
-import { type StoredFolder, isStoredFolder, localPathOf } from '../core/stored-folder';
+import { type StoredFolder, isStoredFolder, localPathOf } from '../core/values/stored-folder';
 import { listFolderParts, storeFolder } from './folder/store-folder';
 import type { FolderStore } from './folder/packs';
 

@@ -1,5 +1,5 @@
 /** Lets a worker find out whether it can reach a database or a bucket. */
-import { CadreError, type FailureType } from '../core/failures';
+import { CadreError, type FailureType } from '../core/errors/failures';
 
 /** Registered symbols, because a configuration may load another copy of this module. */
 export const HEALTH = Symbol.for('cadre.store.health');

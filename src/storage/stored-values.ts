@@ -1,6 +1,6 @@
-import { CadreError } from '../core/failures';
-import { type Stored, isArtifactReference } from '../core/stored';
-import { strictJson } from '../core/strict-json';
+import { CadreError } from '../core/errors/failures';
+import { type Stored, isArtifactReference } from '../core/values/stored';
+import { strictJson } from '../core/values/strict-json';
 import type { ArtifactStore } from './artifact-store';
 import { isSmall, readJson, textBytes, writeJson } from './large-json';
 import { ADOPT, type OwningStore, putOwned } from './copies/owned-store';

@@ -7,9 +7,9 @@ import type {
   WorkerInterceptors,
   WorkerPlugin,
 } from '@temporalio/worker';
-import { CadreError } from '../core/failures';
-import { isRecord } from '../core/json';
-import { omitUndefined } from '../core/omit-undefined';
+import { CadreError } from '../core/errors/failures';
+import { isRecord } from '../core/values/json';
+import { omitUndefined } from '../core/values/omit-undefined';
 import type { EncryptionKeys } from './encryption/keyring';
 
 /** A plugin of Temporal's SDK. Cadre calls each hook that it has. */

@@ -4,8 +4,8 @@
  * workers write at the same time, one of them starts over.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import { CadreError } from '../core/failures';
-import type { Stored } from '../core/stored';
+import { CadreError } from '../core/errors/failures';
+import type { Stored } from '../core/values/stored';
 import type {
   ActionRecord,
   Effect,
@@ -16,7 +16,7 @@ import type {
   Settlement,
 } from './effect-ledger';
 import { storedName } from './encryption/effect-name';
-import { omitUndefined } from '../core/omit-undefined';
+import { omitUndefined } from '../core/values/omit-undefined';
 import { digest } from '../util/digest';
 
 /** The place that keeps the objects. */

@@ -11,7 +11,7 @@ import type { Info } from '@temporalio/activity';
 import type { Client } from '@temporalio/client';
 import { temporal } from '@temporalio/proto';
 import type { ActivityInterceptorsFactory } from '@temporalio/worker';
-import { isRecord } from '../core/json';
+import { isRecord } from '../core/values/json';
 import { pollUntil } from '../util/waiting';
 
 const { PENDING_ACTIVITY_STATE_SCHEDULED } = temporal.api.enums.v1.PendingActivityState;

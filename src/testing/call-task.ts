@@ -4,7 +4,7 @@ import { rememberRequest } from '../core/crdt/saving/memory';
 import { selectAll, selectGivenUp } from '../core/crdt/saving/saves';
 import type { LocalOutcome } from '../activities/local-run/local-run';
 import type { TaskEvent } from '../core/event-log/event';
-import type { InputOfTask, TypedTask } from '../core/typed-task';
+import type { InputOfTask, TypedTask } from '../core/team/typed-task';
 import type { Replica } from '../knowledge/replica';
 import { load } from '../storage/stored-values';
 import { warnOfUnknown } from '../util/warn-of-options';

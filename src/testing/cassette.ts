@@ -8,8 +8,8 @@
  */
 import type { IncomingHttpHeaders, IncomingMessage, Server, ServerResponse } from 'node:http';
 import { buffer } from 'node:stream/consumers';
-import { inputInvalid } from '../core/failures';
-import { canonicalJson, isRecord } from '../core/json';
+import { inputInvalid } from '../core/errors/failures';
+import { canonicalJson, isRecord } from '../core/values/json';
 import { type ProviderAccess, providerAccess } from '../models/providers/providers';
 import {
   CASSETTE_PROVIDERS,
@@ -23,7 +23,7 @@ import { forward } from './cassette/forward';
 import { secretsIn, withoutSecrets } from './cassette/secrets';
 import { type Nearest, Tape } from './cassette/tape';
 import { addressOf, listen, writePiece } from './loopback';
-import { omitUndefined } from '../core/omit-undefined';
+import { omitUndefined } from '../core/values/omit-undefined';
 
 const MODES = ['replay', 'record', 'auto'] as const;
 

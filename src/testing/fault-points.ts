@@ -1,5 +1,5 @@
 /** Wraps a worker's stores so that each write has two named fault points, such as `ledger.settle:before`. */
-import { CadreError } from '../core/failures';
+import { CadreError } from '../core/errors/failures';
 import type { ArtifactStore } from '../storage/artifact-store';
 import type { EffectLedger } from '../storage/effect-ledger';
 

@@ -1,5 +1,5 @@
-import { CadreError } from '../core/failures';
-import type { ArtifactReference } from '../core/stored';
+import { CadreError } from '../core/errors/failures';
+import type { ArtifactReference } from '../core/values/stored';
 import { referenceOf } from '../storage/artifact-path';
 import type { ArtifactStore } from '../storage/artifact-store';
 

@@ -5,7 +5,7 @@ import { saveTask, takeBackSaves } from '../activities/crdt/remember';
 import type { SaveDependencies } from '../activities/crdt/save';
 import type { Applied } from '../core/crdt/replicas/replica-state';
 import type { Replicas } from '../core/crdt/replicas/replicas';
-import { CadreError, type FailureInfo, type FailureType } from '../core/failures';
+import { CadreError, type FailureInfo, type FailureType } from '../core/errors/failures';
 import { type RememberOutcome, type RememberRequest, takeBackRequest } from '../core/crdt/saving/memory';
 import type { SaveSelection } from '../core/crdt/saving/saves';
 import type { TaskState } from '../core/event-log/state';

@@ -9,8 +9,8 @@ import type { IncomingHttpHeaders, IncomingMessage, Server, ServerResponse } fro
 import { setTimeout as wait } from 'node:timers/promises';
 import { buffer } from 'node:stream/consumers';
 import type { LanguageModelV3 } from '@ai-sdk/provider';
-import { inputInvalid } from '../core/failures';
-import { assertNever, isRecord } from '../core/json';
+import { inputInvalid } from '../core/errors/failures';
+import { assertNever, isRecord } from '../core/values/json';
 import { digest } from '../util/digest';
 import { addressOf, listen, writePiece } from './loopback';
 import { anthropicBody, anthropicError, anthropicEvents, parseAnthropic } from './scripted-model/anthropic';

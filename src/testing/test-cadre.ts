@@ -20,7 +20,7 @@ import { MemoryLedger } from '../storage/memory-ledger';
 import { CadreWorker } from '../assembly/cadre-worker';
 import { installRuntime } from '../workers/runtime';
 import { fetchTestServerBinary } from '../features/dev-server/worker';
-import { omitUndefined } from '../core/omit-undefined';
+import { omitUndefined } from '../core/values/omit-undefined';
 import { warnOfUnknown } from '../util/warn-of-options';
 import type { TenantBudget } from '../activities/budget/tenant-budget';
 import type { Hooks } from '../activities/hooks';

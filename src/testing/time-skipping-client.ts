@@ -16,7 +16,7 @@ import {
 } from '@temporalio/client';
 import { msToTs } from '@temporalio/common';
 import type { TestWorkflowEnvironment } from '@temporalio/testing';
-import { omitUndefined } from '../core/omit-undefined';
+import { omitUndefined } from '../core/values/omit-undefined';
 
 type TestConnection = TestWorkflowEnvironment['connection'];
 type TestService = NonNullable<TestConnection['testService']>;

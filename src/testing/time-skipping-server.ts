@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { basename } from 'node:path';
 import { TestWorkflowEnvironment } from '@temporalio/testing';
-import { CadreError } from '../core/failures';
+import { CadreError } from '../core/errors/failures';
 import { findOnPath } from '../features/dev-server/worker/install-methods';
 import { pickPort } from '../workers/ports';
 import { probe } from '../features/dev-server/worker/probe';

@@ -8,9 +8,9 @@
  */
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
-import { codeOf } from '../core/error-code';
-import { shownJson } from '../core/json';
-import { orAborted } from '../core/or-aborted';
+import { codeOf } from '../core/errors/error-code';
+import { shownJson } from '../core/values/json';
+import { orAborted } from '../core/time/or-aborted';
 import { type AddressKind, addressKind } from './addresses';
 import { type PinnedResponse, hostOf, pinnedRequest } from './pinned-request';
 

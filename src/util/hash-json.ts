@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { type Hash, createHash, randomUUID } from 'node:crypto';
-import { canonicalJson, isRecord } from '../core/json';
+import { canonicalJson, isRecord } from '../core/values/json';
 
 /**
  * Returns the SHA-256 of `canonicalJson(value)` in hexadecimal. Byte arrays are hashed in pieces: as JSON they

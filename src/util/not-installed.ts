@@ -1,5 +1,5 @@
-import { codeOf } from '../core/error-code';
-import { CadreError } from '../core/failures';
+import { codeOf } from '../core/errors/error-code';
+import { CadreError } from '../core/errors/failures';
 import { formatInstall } from './peer-version';
 
 /** Handles a missing optional package. Bundlers accept one only if `catch` follows its `import()` directly. */

@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { CadreError } from '../core/failures';
+import { CadreError } from '../core/errors/failures';
 
 type Range = `${'^' | '~'}${number}.${number}.0`;
 

@@ -1,5 +1,5 @@
 /** Process warnings about options without effect. They are in this folder because all Node code may import it. */
-import { type KnownOptions, ignoredOptions, unknownOptions } from '../core/ignored-options';
+import { type KnownOptions, ignoredOptions, unknownOptions } from '../core/errors/ignored-options';
 
 const warned = new Set<string>();
 

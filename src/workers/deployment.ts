@@ -1,7 +1,7 @@
 /** Worker deployment versions, with which Temporal keeps tasks on the code on which they started. */
 import type { WorkerOptions } from '@temporalio/worker';
-import { CadreError, inputInvalid } from '../core/failures';
-import { PROBE_ACTIVITY } from '../core/names';
+import { CadreError, inputInvalid } from '../core/errors/failures';
+import { PROBE_ACTIVITY } from '../core/naming/names';
 
 /** A version of a worker deployment. */
 export interface Deployment {

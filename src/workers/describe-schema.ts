@@ -1,5 +1,5 @@
-import { DEFAULT_FILE_TYPES } from '../core/stored-file';
-import { canonicalJson, isRecord, valueAt } from '../core/json';
+import { DEFAULT_FILE_TYPES } from '../core/values/stored-file';
+import { canonicalJson, isRecord, valueAt } from '../core/values/json';
 import { aiSdk } from '../models/ai-sdk';
 
 /** Matches a date, and a time in seconds or milliseconds since 1970. */

@@ -7,7 +7,7 @@ import type { AnyAgent } from '../activities/define-agent';
 import { without } from '../activities/agent-fields';
 import { jsonSchemaOf } from '../activities/json-schema';
 import type { Task } from '../activities/tasks/define-task';
-import { canonicalJson } from '../core/json';
+import { canonicalJson } from '../core/values/json';
 import { digest } from '../util/digest';
 import releases from './earlier-releases.json';
 

@@ -2,7 +2,7 @@
 import './check-sdk';
 export { CadreWorker } from '../assembly/cadre-worker';
 export type { CadreWorkerOptions } from './worker-options';
-export { MAIN } from '../core/names';
+export { MAIN } from '../core/naming/names';
 export { type LoadedConfig, importConfig, loadConfig } from '../assembly/config';
 export { embeddedAgents } from '../features/research/worker/agents';
 export { person } from '../activities/person';

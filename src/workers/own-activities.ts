@@ -1,5 +1,5 @@
-import { CadreError } from '../core/failures';
-import { RESERVED_ACTIVITIES } from '../core/names';
+import { CadreError } from '../core/errors/failures';
+import { RESERVED_ACTIVITIES } from '../core/naming/names';
 
 type Activities = Readonly<Record<string, (...args: never[]) => unknown>>;
 

@@ -1,7 +1,7 @@
 import type { Client } from '@temporalio/client';
 import type { QueueStatus } from '../activities/election/roster';
 import { describeQueue } from '../client/deployment/queue';
-import { omitUndefined } from '../core/omit-undefined';
+import { omitUndefined } from '../core/values/omit-undefined';
 
 /** Time for which a queue's status is cached, in ms. */
 const FRESH = 1000;

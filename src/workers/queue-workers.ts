@@ -1,10 +1,10 @@
 /** Decides which Temporal worker polls which task queue, with which activities and workflows. */
 import type { WorkerOptions, WorkflowBundleOption } from '@temporalio/worker';
 import type { AnyAgent } from '../activities/define-agent';
-import { CadreError } from '../core/failures';
-import { MAIN, breakersQueue, poolQueue, taskQueue } from '../core/names';
+import { CadreError } from '../core/errors/failures';
+import { MAIN, breakersQueue, poolQueue, taskQueue } from '../core/naming/names';
 import { builtFunction } from '../util/built-function';
-import type { Role } from '../core/roles';
+import type { Role } from '../core/team/roles';
 import { PREBUILT_BUNDLE } from './build-id';
 import type { TemporalExtensions } from '../storage/temporal-extensions';
 import { changesBundle } from './extensions/bundle-extensions';

@@ -1,6 +1,6 @@
 /** Finds the task, thread or batch for which the current activity stores data. */
 import { asyncLocalStorage } from '@temporalio/activity';
-import { SERVICE_WORKFLOWS, THREAD_WORKFLOW, originalId } from '../core/names';
+import { SERVICE_WORKFLOWS, THREAD_WORKFLOW, originalId } from '../core/naming/names';
 import { threadWorkflowId } from '../core/thread/turn';
 import { isTurn } from '../core/thread/turn-of-task';
 import type { ArtifactStore } from '../storage/artifact-store';

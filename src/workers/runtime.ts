@@ -6,8 +6,8 @@ import {
   Runtime,
   makeTelemetryFilterString,
 } from '@temporalio/worker';
-import type { FailureType } from '../core/failures';
-import { omitUndefined } from '../core/omit-undefined';
+import type { FailureType } from '../core/errors/failures';
+import { omitUndefined } from '../core/values/omit-undefined';
 import { hidesContent, telemetry } from '../activities/telemetry/telemetry';
 import { logFormat, logLine } from './telemetry/log-line';
 

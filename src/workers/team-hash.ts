@@ -4,7 +4,7 @@ import { wholeTeam } from '../activities/delegation/whole-team';
 import { isToolAgent } from '../activities/model-agent-mark';
 import type { Task } from '../activities/tasks/define-task';
 import { hasTeamDefaults } from '../activities/team/team-mark';
-import { EARLIER_DIGITS, TEAM_DIGITS } from '../core/same-team';
+import { EARLIER_DIGITS, TEAM_DIGITS } from '../core/team/same-team';
 import { digest } from '../util/digest';
 import { hashDefinition } from './definition-hash';
 import { listEarlierHashes } from './earlier-hashes';

@@ -12,7 +12,7 @@ import type { PartWriters } from '../activities/part-writers';
 import type { DailyBudget } from '../core/budget/budget';
 import type { ArtifactStore } from '../storage/artifact-store';
 import type { EffectLedger } from '../storage/effect-ledger';
-import type { Role } from '../core/roles';
+import type { Role } from '../core/team/roles';
 import { EXTENSION_FIELDS, type TemporalExtensions } from '../storage/temporal-extensions';
 import type { Deployment } from './deployment';
 import type { PresentTerm } from './election/leader-worker';

@@ -6,7 +6,7 @@ import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { DefaultLogger, Runtime } from '@temporalio/worker';
-import { isRecord } from '../core/json';
+import { isRecord } from '../core/values/json';
 import { WORKFLOWS_FILE, builtFunction } from '../util/built-function';
 import { cacheFolder } from '../storage/folders';
 import { PREBUILT_BUNDLE, buildId } from './build-id';

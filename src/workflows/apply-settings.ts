@@ -8,9 +8,9 @@ import {
   workflowInfo,
 } from '@temporalio/workflow';
 import { type ParentTask, readParent, spendingOf } from '../core/budget/budget';
-import { toApplicationFailure } from '../core/failure-info';
-import { isRecord } from '../core/json';
-import { BUILT_IN_WORKFLOWS, SAGA_WORKFLOW, TASK_WORKFLOW } from '../core/names';
+import { toApplicationFailure } from '../core/errors/failure-info';
+import { isRecord } from '../core/values/json';
+import { BUILT_IN_WORKFLOWS, SAGA_WORKFLOW, TASK_WORKFLOW } from '../core/naming/names';
 import { foldTask } from '../core/event-log/fold';
 import { type DatePaths, restoreDates } from '../core/task/input-dates';
 import { startEvents } from '../core/event-log/start-events';
@@ -21,8 +21,8 @@ import { guard } from './saga/saga-guard';
 import { delayUpdates, restoreSignals } from './early-messages';
 import { resolveTask } from './task/resolve-task';
 import { thisRun } from './this-run';
-import { scopeOf } from '../core/task-scope';
-import { HOOK_WORKFLOW } from '../core/hook-names';
+import { scopeOf } from '../core/task/task-scope';
+import { HOOK_WORKFLOW } from '../core/hooks/hook-names';
 import { patched } from './patches';
 
 export const applySettings: WorkflowInboundCallsInterceptor = {

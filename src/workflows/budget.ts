@@ -25,8 +25,8 @@ import {
   STORE_ACCOUNT_ACTIVITY,
 } from '../core/budget/closed-account';
 import { accountDetails } from '../core/budget/format';
-import { withApplicationFailure } from '../core/failure-info';
-import type { Resume } from '../core/resume';
+import { withApplicationFailure } from '../core/errors/failure-info';
+import type { Resume } from '../core/task/resume-input';
 import { maybeGetActivator } from './sdk-activator';
 import { sleepOrUntil } from './sleep-or-until';
 import { patched } from './patches';

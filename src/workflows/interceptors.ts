@@ -5,11 +5,11 @@ import {
   type WorkflowInterceptorsFactory,
   workflowInfo,
 } from '@temporalio/workflow';
-import { BUILT_IN_WORKFLOWS, TASK_WORKFLOW } from '../core/names';
+import { BUILT_IN_WORKFLOWS, TASK_WORKFLOW } from '../core/naming/names';
 import { guard, inHandler } from './saga/saga-guard';
 import { applySettings, passSettings, startState } from './apply-settings';
 import { startByName } from './task/start-by-name';
-import type { StoredOutcome } from '../core/hook-request';
+import type { StoredOutcome } from '../core/hooks/hook-request';
 import { outcomeOfError, outcomeOfValue, startEndHook } from './hooks/end-hook';
 import { failureOf } from './failure-of';
 

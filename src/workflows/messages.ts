@@ -28,7 +28,7 @@ import {
   RESIGN_UPDATE,
   RESOLVE_UPDATE,
   MESSAGE_SIGNAL,
-} from '../core/names';
+} from '../core/naming/names';
 import type { RowAddress, TaskState } from '../core/event-log/state';
 import type { HumanDecision } from '../core/task/human-input';
 import { DISMISS_UPDATE } from '../core/thread/dismissal';

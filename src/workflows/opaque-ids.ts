@@ -1,5 +1,5 @@
 import { workflowInfo } from '@temporalio/workflow';
-import { OPAQUE_IDS, opaqueActivityId } from '../core/opaque-names';
+import { OPAQUE_IDS, opaqueActivityId } from '../core/naming/opaque-names';
 import { maybeGetActivator } from './sdk-activator';
 import { patched } from './patches';
 

@@ -1,5 +1,5 @@
 import { proxySinks } from '@temporalio/workflow';
-import { TELEMETRY_ACTIVITY, type TelemetrySinks } from '../core/task-trace';
+import { TELEMETRY_ACTIVITY, type TelemetrySinks } from '../core/tracing/task-trace';
 import { maybeGetActivator } from './sdk-activator';
 
 const { cadreTelemetry } = proxySinks<TelemetrySinks>();

@@ -11,12 +11,12 @@ import {
   isCancellation,
   workflowInfo,
 } from '@temporalio/workflow';
-import { failureInfo } from '../core/failure-info';
-import { HOOK_WORKFLOW } from '../core/hook-names';
-import { isRecord } from '../core/json';
-import { BATCH_WORKFLOW, SERVICE_WORKFLOWS, TASK_WORKFLOW, TURN_MEMO } from '../core/names';
-import { truncate } from '../core/one-line';
-import { readHeader } from '../core/trace-headers';
+import { failureInfo } from '../core/errors/failure-info';
+import { HOOK_WORKFLOW } from '../core/hooks/hook-names';
+import { isRecord } from '../core/values/json';
+import { BATCH_WORKFLOW, SERVICE_WORKFLOWS, TASK_WORKFLOW, TURN_MEMO } from '../core/naming/names';
+import { truncate } from '../core/text/one-line';
+import { readHeader } from '../core/tracing/trace-headers';
 import {
   TRACE_HEADER,
   TRACE_MEMO,
@@ -26,7 +26,7 @@ import {
   readTraceparent,
   spanOfTask,
   traceMemo,
-} from '../core/task-trace';
+} from '../core/tracing/task-trace';
 import { threadWorkflowId } from '../core/thread/turn';
 import type { TurnPlace } from '../core/thread/turn-task';
 import { isTurn } from '../core/thread/turn-of-task';

@@ -1,6 +1,6 @@
 import { sleep } from '@temporalio/workflow';
-import { backoff } from '../core/backoff';
-import { failureInfo } from '../core/failure-info';
+import { backoff } from '../core/time/backoff';
+import { failureInfo } from '../core/errors/failure-info';
 import { inOrder } from './local-order';
 
 /** A longer pause between two attempts ends the workflow task, so the next attempt can go to another worker. */

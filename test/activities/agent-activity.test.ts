@@ -8,7 +8,7 @@ import { z } from 'zod';
 import { agentActivity, compensateActivity } from '../../src/activities/agent-activity';
 import type { AgentContext } from '../../src/activities/agent-context';
 import { type AnyAgent, defineAgent } from '../../src/activities/define-agent';
-import type { Envelope } from '../../src/core/envelope';
+import type { Envelope } from '../../src/core/attempt/envelope';
 import type { ActRequest, CompensateRequest } from '../../src/core/task/activity-payloads';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { MemoryLedger, callAgent, compensateAgent } from '../../src/testing';

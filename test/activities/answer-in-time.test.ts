@@ -1,5 +1,5 @@
 import { answerInTime } from '../../src/activities/budget/answer-in-time';
-import { CadreError } from '../../src/core/failures';
+import { CadreError } from '../../src/core/errors/failures';
 
 const never = () => new Promise<never>(() => undefined);
 const fail = () => Promise.reject(new CadreError('ArtifactsUnavailable', 'down'));

@@ -11,7 +11,7 @@ import {
   questionHash,
   readQuestionFailure,
 } from '../../src/core/task/questions';
-import { failureDetails, failureInfo } from '../../src/core/failure-info';
+import { failureDetails, failureInfo } from '../../src/core/errors/failure-info';
 import type { ActOutcome, ActRequest } from '../../src/core/task/activity-payloads';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { MemoryLedger } from '../../src/storage/memory-ledger';

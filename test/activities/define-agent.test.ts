@@ -4,11 +4,11 @@ import { z } from 'zod';
 import type { AgentPolicy } from '../../src/activities/agent-policy';
 import { type AgentDefinition, defineAgent } from '../../src/activities/define-agent';
 import { createActivities } from '../../src/activities/create-activities';
-import { CadreError } from '../../src/core/failures';
+import { CadreError } from '../../src/core/errors/failures';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { MemoryLedger } from '../../src/storage/memory-ledger';
-import { RESERVED_ACTIVITIES } from '../../src/core/names';
-import { POLICY_FIELDS } from '../../src/core/policy';
+import { RESERVED_ACTIVITIES } from '../../src/core/naming/names';
+import { POLICY_FIELDS } from '../../src/core/attempt/policy';
 import { agent } from '../support/agents';
 
 const valid: AgentDefinition<unknown, unknown> = {

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { findSource, markSource } from '../../src/activities/find-source';
-import { toApplicationFailure } from '../../src/core/failure-info';
+import { toApplicationFailure } from '../../src/core/errors/failure-info';
 import { sourceOfFailure } from '../../src/core/source/error-source';
 import { logLine } from '../../src/workers/telemetry/log-line';
 import { ROOT } from '../support/cli';

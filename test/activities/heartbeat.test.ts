@@ -1,5 +1,5 @@
 import { Heartbeat } from '../../src/activities/attempt/heartbeat';
-import { DEFAULT_HEARTBEAT_TIMEOUT } from '../../src/core/policy';
+import { DEFAULT_HEARTBEAT_TIMEOUT } from '../../src/core/attempt/policy';
 
 const started: Heartbeat[] = [];
 beforeEach(() => jest.useFakeTimers());

@@ -1,6 +1,6 @@
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { retryOnlyOutages } from '../../src/activities/retry-only-outages';
-import { CadreError } from '../../src/core/failures';
+import { CadreError } from '../../src/core/errors/failures';
 
 afterEach(() => jest.restoreAllMocks());
 

@@ -4,7 +4,7 @@ import type { CadreClient } from '../../src/assembly/cadre-client';
 import { describeQueue } from '../../src/client/deployment/queue';
 import type { CadreStatus } from '../../src/client/status/cadre-status';
 import type { Part } from '../../src/client/status/part';
-import { leaderQueue } from '../../src/core/names';
+import { leaderQueue } from '../../src/core/naming/names';
 import { step } from '../support/agents';
 import { type CliProcess, type Ended, ROOT, json, jsonLines, sane, until } from '../support/cli';
 import { CliStage } from '../support/cli-stage';

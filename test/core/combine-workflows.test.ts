@@ -1,4 +1,4 @@
-import { combineWorkflows } from '../../src/core/combine-workflows';
+import { combineWorkflows } from '../../src/core/team/combine-workflows';
 
 const cadres = { task: (): string => 'a task', lock: (): string => 'a lock', Saga: Map };
 

@@ -9,12 +9,12 @@ import {
   subtractUsage,
   usageByAgent,
   usageMemo,
-} from '../../src/core/cost';
+} from '../../src/core/budget/cost';
 import type { TaskEvent } from '../../src/core/event-log/event';
 import { evolve } from '../../src/core/event-log/fold';
 import { INITIAL_TASK_STATE, type TaskState } from '../../src/core/event-log/state';
 import { usageRows } from '../../src/core/task/usage';
-import type { ModelUsage } from '../../src/core/usage';
+import type { ModelUsage } from '../../src/core/budget/usage';
 
 /**
  * Returns the usage of a call with `tokens` input tokens and one output token, at a millionth of a dollar

@@ -1,4 +1,4 @@
-import { scheduleWarning } from '../../src/core/schedule';
+import { scheduleWarning } from '../../src/core/time/schedule';
 
 const NOW = Date.UTC(2025, 0, 10);
 const warn = (cron: string, timeZone: string): string | undefined =>

@@ -1,4 +1,4 @@
-import { isDeeperThan } from '../../src/core/json';
+import { isDeeperThan } from '../../src/core/values/json';
 import { planProblems } from '../../src/core/task/plan';
 import { parseTaskInput } from '../../src/core/task/input';
 import { step } from '../support/agents';

@@ -1,5 +1,5 @@
 import { taskAccount } from '../../src/core/budget/budget';
-import { displayAgent, displayMessage, displayStep, findStepId } from '../../src/core/display-names';
+import { displayAgent, displayMessage, displayStep, findStepId } from '../../src/core/naming/display-names';
 
 test.each([
   ['support.support--refund-2', 'support.refund-2'],

@@ -1,4 +1,4 @@
-import { oneLine, truncate } from '../../src/core/one-line';
+import { oneLine, truncate } from '../../src/core/text/one-line';
 
 test.each([
   [3, 'a…'],

@@ -1,8 +1,8 @@
 // Unit tests for the classification of a provider's errors, in tables.
 import { ApplicationFailure, CancelledFailure } from '@temporalio/common';
-import { toApplicationFailure } from '../../src/core/failure-info';
-import { CadreError, type FailureType } from '../../src/core/failures';
-import { NOT_SENT, type KnownOutcome, isUnpaid, outcomeOf } from '../../src/core/outcome';
+import { toApplicationFailure } from '../../src/core/errors/failure-info';
+import { CadreError, type FailureType } from '../../src/core/errors/failures';
+import { NOT_SENT, type KnownOutcome, isUnpaid, outcomeOf } from '../../src/core/errors/outcome';
 
 const NOW = Date.UTC(2026, 0, 2, 3, 4, 5);
 const SECONDS_20 = 'Fri, 02 Jan 2026 03:04:25 GMT';

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { fillInput, outputReferences, writeReference } from '../../src/core/output-reference';
+import { fillInput, outputReferences, writeReference } from '../../src/core/task/output-reference';
 
 const OUTPUT = { name: 'Ada', email: null, orders: [{ id: 'o-1' }, { id: 'o-2' }], 'a.b': { '\\': 1 } };
 const outputs = new Map<string, unknown>([

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
-import type { PromptMessage } from '../../src/core/prompt-message';
-import { type PromptEntry, packPrompt, readPrompts } from '../../src/core/sent-prompts';
+import type { PromptMessage } from '../../src/core/prompts/prompt-message';
+import { type PromptEntry, packPrompt, readPrompts } from '../../src/core/prompts/sent-prompts';
 import { promptMessage } from '../../src/storage/transcript/prompt-messages';
 
 const message = (text: string): PromptMessage => ({ role: 'user', content: [{ type: 'text', text }] });

@@ -1,4 +1,4 @@
-import { SECRET_NAME, Secrets } from '../../src/core/secrets';
+import { SECRET_NAME, Secrets } from '../../src/core/text/secrets';
 
 test('a secret is hidden everywhere, also in JSON', () => {
   const secrets = new Secrets();

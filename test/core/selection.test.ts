@@ -1,6 +1,6 @@
 import { selectionOfFlags } from '../../src/cli/options/selection-flags';
 import { flagsOfSelection } from '../../src/format/selection-flags';
-import { type TaskSelection, fixSelection, isEmptySelection } from '../../src/core/selection';
+import { type TaskSelection, fixSelection, isEmptySelection } from '../../src/core/task/selection';
 
 const NOW = Date.parse('2026-12-30T12:00Z');
 const TEN = Date.parse('2026-12-30T10:00Z');

@@ -1,5 +1,5 @@
-import { parseWhen } from '../../src/core/when';
-import { formatLocalTime, formatRange } from '../../src/core/time-range';
+import { parseWhen } from '../../src/core/time/when';
+import { formatLocalTime, formatRange } from '../../src/core/time/time-range';
 
 const TIME = Date.parse('2026-01-05T14:00Z');
 

@@ -2,7 +2,7 @@ import type { TaskEvent } from '../../src/core/event-log/event';
 import type { Step } from '../../src/core/task/plan';
 import { type TimelineCall, buildTimeline } from '../../src/core/timeline/build-timeline';
 import { flatSpans } from '../../src/core/timeline/span';
-import { totalOf } from '../../src/core/usage';
+import { totalOf } from '../../src/core/budget/usage';
 import { spanName, spanOutcome } from '../../src/format/timeline';
 import { step } from '../support/agents';
 import { ONE_CALL } from '../support/usage';

@@ -1,4 +1,4 @@
-import { correctNumber, readNumber } from '../../src/core/typed-number';
+import { correctNumber, readNumber } from '../../src/core/text/typed-number';
 
 test.each([
   ['50.000', '50000', '50000 or 50.0000'],

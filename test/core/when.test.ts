@@ -1,7 +1,7 @@
 // Unit tests of times that people type.
 import fc from 'fast-check';
-import { utc } from '../../src/core/details-text';
-import { assumesUtc, parseWhen } from '../../src/core/when';
+import { utc } from '../../src/core/text/details-text';
+import { assumesUtc, parseWhen } from '../../src/core/time/when';
 import { stamp } from '../../src/format/units';
 
 const NOW = Date.UTC(2026, 10, 21, 12);

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { FAILURES } from '../../src/core/failures';
+import { FAILURES } from '../../src/core/errors/failures';
 import { ROOT } from '../support/cli';
 
 const rows = readFileSync(join(ROOT, 'docs', 'reference', 'troubleshooting.md'), 'utf8').split('\n');

@@ -1,7 +1,7 @@
 // The reference pages name every flag, variable, event and reserved name of the code.
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { BUILT_IN_WORKFLOWS, RESERVED_ACTIVITIES } from '../../src/core/names';
+import { BUILT_IN_WORKFLOWS, RESERVED_ACTIVITIES } from '../../src/core/naming/names';
 
 const ROOT = join(__dirname, '..', '..');
 const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8');

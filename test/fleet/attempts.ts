@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { appendFileSync, readFileSync } from 'node:fs';
 import type { ActivityInterceptorsFactory } from '@temporalio/worker';
-import type { Envelope } from '../../src/core/envelope';
+import type { Envelope } from '../../src/core/attempt/envelope';
 import type { ActRequest } from '../../src/core/task/activity-payloads';
 
 export interface Attempt {

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { CadreClient } from '../../src/assembly/cadre-client';
 import { readFacts } from '../../src/client/event-log/history-reader';
-import { throttleId } from '../../src/core/names';
+import { throttleId } from '../../src/core/naming/names';
 import { until } from '../support/cli';
 import { type DevServer, startDevServer } from '../support/dev-server';
 import { HAS_POSTGRES } from '../support/postgres-server';

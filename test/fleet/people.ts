@@ -4,7 +4,7 @@ import type { FailureInfo, QuestionEvent } from 'cadre';
 import type { CadreClient } from '../../src/assembly/cadre-client';
 import type { TaskHandle } from '../../src/assembly/task-handle';
 import type { CrdtStatus } from '../../src/client/crdt/knowledge-status';
-import { resumeId } from '../../src/core/names';
+import { resumeId } from '../../src/core/naming/names';
 import { isTurn } from '../../src/core/thread/turn-of-task';
 import { type Chat, type Job, flatten } from './program';
 import type { World } from './world';

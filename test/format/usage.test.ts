@@ -1,5 +1,5 @@
 import { dollars, formatUsage } from '../../src/format/usage';
-import type { ModelUsage } from '../../src/core/usage';
+import type { ModelUsage } from '../../src/core/budget/usage';
 
 const row = (more: Partial<ModelUsage> = {}): ModelUsage => ({
   model: 'p/m',

@@ -318,7 +318,7 @@ const ERASURE = [
   },
   {
     title: 'an age in months is not read as minutes',
-    file: 'src/core/when.ts',
+    file: 'src/core/time/when.ts',
     text: 'if (AMBIGUOUS_UNIT.test(text))',
     replacement: 'if (false)',
     test: { file: 'test/core/when.test.ts', title: 'the unit M is refused in any spelling' },

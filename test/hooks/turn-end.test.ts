@@ -9,7 +9,7 @@ import { CadreWorker } from '../../src/assembly/cadre-worker';
 import { connect } from '../../src/client/connection/connection';
 import { failedHooksOf } from '../../src/client/task/failed-hooks';
 import { describeRun } from '../../src/client/workflow-runs';
-import { turnHookId } from '../../src/core/hook-names';
+import { turnHookId } from '../../src/core/hooks/hook-names';
 import { threadKey, threadWorkflowId } from '../../src/core/thread/turn';
 import { takeHold } from '../../src/client/deletion-hold';
 import { chatHandler } from '../../src/entries/http';

@@ -11,7 +11,7 @@ import {
 import { knowledgePart, writerReport } from '../../src/core/crdt/replicas/replica-report';
 import { decodeKnowledge } from '../../src/core/crdt/knowledge-json';
 import type { Operation } from '../../src/core/crdt/replica';
-import { jsonBytes } from '../../src/core/json';
+import { jsonBytes } from '../../src/core/values/json';
 import { Replica } from '../../src/knowledge';
 
 const T = 1_700_000_000_000;

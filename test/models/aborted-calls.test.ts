@@ -7,7 +7,7 @@ import type {
 } from '@ai-sdk/provider';
 import type { Charge } from '../../src/activities/calls/charge';
 import { AttemptCalls } from '../../src/activities/calls/recorded-calls';
-import type { Amount, ModelUsage } from '../../src/core/usage';
+import type { Amount, ModelUsage } from '../../src/core/budget/usage';
 import { estimateAborted } from '../../src/models/call/aborted-call';
 import { callForFramework } from '../../src/models/frameworks/framework-call';
 import { FileArtifactStore } from '../../src/storage/artifact-store';

@@ -1,7 +1,7 @@
 // Checks that an agent works the same with every provider. The scripted model rejects the requests that the
 // real APIs reject.
 import { z } from 'zod';
-import { outcomeOf } from '../../src/core/outcome';
+import { outcomeOf } from '../../src/core/errors/outcome';
 import { createAsk } from '../../src/models/ask-model';
 import { modelAgent } from '../../src/models/model-agent';
 import { modelFailure } from '../../src/models/model-failure';

@@ -2,7 +2,7 @@
 import { modelFailure } from '../../src/models/model-failure';
 import { modelAgent } from '../../src/models/model-agent';
 import { openModel } from '../../src/models/providers/providers';
-import { isUnpaid, outcomeOf } from '../../src/core/outcome';
+import { isUnpaid, outcomeOf } from '../../src/core/errors/outcome';
 import type { ScriptedReply } from '../../src/testing/scripted-model';
 import { callScripted, modelOfFile } from './scripted';
 

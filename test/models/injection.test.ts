@@ -10,7 +10,7 @@ import type { AnyAgent } from '../../src/activities/define-agent';
 import { modelAgent } from '../../src/models/model-agent';
 import { openModel } from '../../src/models/providers/providers';
 import type { Script, ScriptedRequest } from '../../src/testing/scripted-model';
-import type { Envelope } from '../../src/core/envelope';
+import type { Envelope } from '../../src/core/attempt/envelope';
 import type { ActRequest } from '../../src/core/task/activity-payloads';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { MemoryLedger } from '../../src/storage/memory-ledger';

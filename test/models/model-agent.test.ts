@@ -1,8 +1,8 @@
 // Uses the real AI SDK with a scripted model on loopback, without a Temporal server.
 import { z } from 'zod';
 import { ApplicationFailure } from '@temporalio/common';
-import { fixFor } from '../../src/core/failures';
-import { outcomeOf } from '../../src/core/outcome';
+import { fixFor } from '../../src/core/errors/failures';
+import { outcomeOf } from '../../src/core/errors/outcome';
 import { modelAgent } from '../../src/models/model-agent';
 import { modelFailure } from '../../src/models/model-failure';
 import type { Script } from '../../src/testing/scripted-model';

@@ -1,6 +1,6 @@
 import type { LanguageModelV3, LanguageModelV3CallOptions } from '@ai-sdk/provider';
 import type { Call, RecordedCalls } from '../../src/activities/calls/call';
-import type { ModelUsage } from '../../src/core/usage';
+import type { ModelUsage } from '../../src/core/budget/usage';
 import { callForFramework } from '../../src/models/frameworks/framework-call';
 import { priceOf } from '../../src/models/prices';
 

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { CadreError } from '../../src/core/failures';
+import { CadreError } from '../../src/core/errors/failures';
 import type { Price } from '../../src/models/cost/price-file';
 import { loadPrices, priceOf, reserveFor, usageOf } from '../../src/models/prices';
 import { TemporaryFolder } from '../support/temporary-folder';

@@ -3,7 +3,7 @@ import type { LanguageModelV3, LanguageModelV3StreamPart } from '@ai-sdk/provide
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { DefaultLogger } from '@temporalio/worker';
 import { agentActivity } from '../../src/activities/agent-activity';
-import type { Envelope } from '../../src/core/envelope';
+import type { Envelope } from '../../src/core/attempt/envelope';
 import { modelAgent } from '../../src/models/model-agent';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { MemoryLedger } from '../../src/storage/memory-ledger';

@@ -1,6 +1,6 @@
 /** Workflows with the histories that are recorded as `own-saga` and `own-saga-task`. */
 import { ApplicationFailure, continueAsNew } from '@temporalio/workflow';
-import type { Resume } from '../../src/core/resume';
+import type { Resume } from '../../src/core/task/resume-input';
 import type { TaskState } from '../../src/core/event-log/state';
 import { Saga } from '../../src/workflows';
 

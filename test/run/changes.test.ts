@@ -1,10 +1,10 @@
 // Functions that run again: after a deployment, in a fork, and in the retry of a row.
 import type { RunContext } from '../../src/activities/run/run-context';
 import type { BatchHandle } from '../../src/features/batch/client/batch-handle';
-import type { CadreError } from '../../src/core/failures';
+import type { CadreError } from '../../src/core/errors/failures';
 import { until } from '../support/cli';
 import { book, broken, lead, mail, stepIs, useStage, world } from './stage';
-import { rowTaskId } from '../../src/core/rows';
+import { rowTaskId } from '../../src/core/task/rows';
 
 const { start, end, client, batchId } = useStage({ cache: '0' });
 

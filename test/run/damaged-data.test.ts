@@ -6,7 +6,7 @@ import { z } from 'zod';
 import { passActivity } from '../../src/activities/run/pass-activity';
 import { defineTask } from '../../src/activities/tasks/define-task';
 import { passEvents } from '../../src/core/delegation/pass';
-import { CadreError } from '../../src/core/failures';
+import { CadreError } from '../../src/core/errors/failures';
 import { TaskFold } from '../../src/core/event-log/fold';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { store } from '../../src/storage/stored-values';

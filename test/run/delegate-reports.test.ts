@@ -14,7 +14,7 @@ import type { ScriptedReply } from '../../src/testing/scripted-model';
 import { untrusted } from '../../src/util/untrusted';
 import { modelOfFile } from '../models/scripted';
 import { type ServerCadre, startServerCadre } from '../support/server-cadre';
-import { CadreError } from '../../src/core/failures';
+import { CadreError } from '../../src/core/errors/failures';
 import { PromptShortener } from '../../src/models/context-overflow';
 import { until } from '../support/cli';
 

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
-import type { CadreError } from '../../src/core/failures';
+import type { CadreError } from '../../src/core/errors/failures';
 import { book, broken, echo, hang, lead, mail, origin, safe, stepIs, useStage, world } from './stage';
 import { until } from '../support/cli';
 import { LONG } from '../support/long';

@@ -2,7 +2,7 @@
 import { WithStartWorkflowOperation } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
 import type { TaskHandle } from '../../src/assembly/task-handle';
-import type { CadreError } from '../../src/core/failures';
+import type { CadreError } from '../../src/core/errors/failures';
 import { agent } from '../support/agents';
 import { until } from '../support/cli';
 import { longTest } from '../support/long';

@@ -7,7 +7,7 @@ import { defineTask } from '../../src/activities/tasks/define-task';
 import { defineTeam } from '../../src/activities/team/define-team';
 import type { TaskHandle } from '../../src/assembly/task-handle';
 import type { ThreadSendOptions } from '../../src/client';
-import type { ArtifactReference } from '../../src/core/stored';
+import type { ArtifactReference } from '../../src/core/values/stored';
 import { modelAgent } from '../../src/models/model-agent';
 import { callTask } from '../../src/testing/call-task';
 import type { ScriptedReply, ScriptedRequest } from '../../src/testing/scripted-model';

@@ -4,7 +4,7 @@ import { ApplicationFailure } from '@temporalio/common';
 import { z } from 'zod';
 import { type RunContext, defineTask } from '../../src';
 import type { AnyAgent } from '../../src/activities/define-agent';
-import type { CadreError, FailureInfo } from '../../src/core/failures';
+import type { CadreError, FailureInfo } from '../../src/core/errors/failures';
 import { callTask } from '../../src/testing/call-task';
 import { agent } from '../support/agents';
 

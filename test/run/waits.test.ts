@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
 import { defineTask } from '../../src/activities/tasks/define-task';
 import type { TaskHandle } from '../../src/assembly/task-handle';
-import type { CadreError } from '../../src/core/failures';
+import type { CadreError } from '../../src/core/errors/failures';
 import type { RunContext } from '../../src/activities/run/run-context';
 import { callTask } from '../../src/testing/call-task';
 import { agent } from '../support/agents';

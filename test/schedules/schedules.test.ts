@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { defineTask } from '../../src/activities/tasks/define-task';
 import { step } from '../../src/activities/tasks/step';
 import { CadreClient } from '../../src/assembly/cadre-client';
-import type { Schedule } from '../../src/core/schedule';
+import type { Schedule } from '../../src/core/time/schedule';
 import { agent } from '../support/agents';
 import { Cli, ROOT, until } from '../support/cli';
 import { longTest } from '../support/long';

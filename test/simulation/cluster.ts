@@ -19,7 +19,7 @@ import {
 import { taskAccount } from '../../src/core/budget/budget';
 import { readExchange } from '../../src/core/budget/start';
 import type { Operation } from '../../src/core/crdt/replica';
-import { failureInfo } from '../../src/core/failure-info';
+import { failureInfo } from '../../src/core/errors/failure-info';
 import type { TaskState } from '../../src/core/event-log/state';
 import type { ArtifactStore } from '../../src/storage/artifact-store';
 import { MemoryLedger } from '../../src/storage/memory-ledger';

@@ -1,5 +1,5 @@
 import type { TaskHandle } from '../../src/assembly/task-handle';
-import { failureInfo } from '../../src/core/failure-info';
+import { failureInfo } from '../../src/core/errors/failure-info';
 import { isParked } from '../../src/core/task/human-input';
 import { type TaskState, isOpen, stepState } from '../../src/core/event-log/state';
 import { rounds } from '../support/long';

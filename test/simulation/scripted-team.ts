@@ -5,7 +5,7 @@ import type { AgentContext } from '../../src/activities/agent-context';
 import { type AnyAgent, type Undo, defineAgent } from '../../src/activities/define-agent';
 import { defineTask } from '../../src/activities/tasks/define-task';
 import { type PlannedStep, type StepOptions, step } from '../../src/activities/tasks/step';
-import { failureInfo } from '../../src/core/failure-info';
+import { failureInfo } from '../../src/core/errors/failure-info';
 import type { FaultPoints } from '../../src/testing/fault-points';
 import type { RowScript, StepScript } from './scenario';
 import { sleep } from './virtual-clock';

@@ -7,7 +7,7 @@ import {
 } from '../../src/features/batch/core/batch';
 import { type RowEntry, RowState, entriesByRow } from '../../src/features/batch/core/row-state';
 import { taskAccount } from '../../src/core/budget/budget';
-import { totalOf } from '../../src/core/usage';
+import { totalOf } from '../../src/core/budget/usage';
 import { StoredRange } from '../../src/features/batch/storage/stored-range';
 import { load } from '../../src/storage/stored-values';
 import { Random } from '../support/random';
@@ -15,7 +15,7 @@ import { BATCH_ID, Cluster, type Fault } from './cluster';
 import { MemoryArtifacts } from '../../src/testing/memory-artifacts';
 import { type RowScript, type Scenario, type StepScript, allSteps, mayFail, scriptOf } from './scenario';
 import { World } from './world';
-import { rowTaskId } from '../../src/core/rows';
+import { rowTaskId } from '../../src/core/task/rows';
 
 /** A batch that stops or waits more often than this counts as endless. */
 const ROUNDS_MAXIMUM = 100;

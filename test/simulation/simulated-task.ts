@@ -4,7 +4,7 @@ import { LocalRun } from '../../src/activities/local-run/local-run';
 import { resumedEvent, stateForTask } from '../../src/features/batch/core/row-snapshots';
 import type { RowTaskStatus } from '../../src/features/batch/core/row-tasks';
 import type { Action } from '../../src/core/engine/next-actions';
-import { failureInfo } from '../../src/core/failure-info';
+import { failureInfo } from '../../src/core/errors/failure-info';
 import type { TaskEvent } from '../../src/core/event-log/event';
 import { answerEvents, resolvedEvent } from '../../src/core/task/human-input';
 import { type TaskState, mayBeCancelled, stepState } from '../../src/core/event-log/state';

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import type { SaidMessage, SayOptions } from '../../src/client';
 import type { TaskHandle } from '../../src/assembly/task-handle';
-import { idempotencyKey } from '../../src/core/envelope';
+import { idempotencyKey } from '../../src/core/attempt/envelope';
 import { modelAgent } from '../../src/models/model-agent';
 import { StepInbox } from '../../src/storage/step-inbox';
 import type { Script, ScriptedModel, ScriptedReply } from '../../src/testing/scripted-model';

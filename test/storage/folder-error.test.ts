@@ -1,4 +1,4 @@
-import { outageOf, toDeniedFailure } from '../../src/core/store-outage';
+import { outageOf, toDeniedFailure } from '../../src/core/errors/store-outage';
 import { folderError } from '../../src/storage/folder-error';
 
 const errorOf = (code: string): Error =>

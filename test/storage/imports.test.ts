@@ -1,5 +1,5 @@
-import { CadreError } from '../../src/core/failures';
-import { accessDenied } from '../../src/core/store-outage';
+import { CadreError } from '../../src/core/errors/failures';
+import { accessDenied } from '../../src/core/errors/store-outage';
 import type { ArtifactStore } from '../../src/storage/artifact-store';
 import { Imports } from '../../src/storage/thread/imports';
 

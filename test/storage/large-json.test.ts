@@ -1,6 +1,6 @@
 // Compares JSON of large values in parts with the results of JSON.stringify and JSON.parse.
 import fc from 'fast-check';
-import { strictJson } from '../../src/core/strict-json';
+import { strictJson } from '../../src/core/values/strict-json';
 import { isSmall, readJson, writeJson } from '../../src/storage/large-json';
 
 const UNLIMITED = Number.POSITIVE_INFINITY;

@@ -2,8 +2,8 @@
 // CADRE_TEST_S3 has the form of CADRE_ARTIFACTS and AWS_* have the credentials.
 import { randomUUID } from 'node:crypto';
 import { inspect } from 'node:util';
-import { toApplicationFailure } from '../../src/core/failure-info';
-import { outageOf } from '../../src/core/store-outage';
+import { toApplicationFailure } from '../../src/core/errors/failure-info';
+import { outageOf } from '../../src/core/errors/store-outage';
 import type { ArtifactStore } from '../../src/storage/artifact-store';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { openArtifacts } from '../../src/storage/open-artifacts';

@@ -5,7 +5,7 @@ import { FileArtifactStore } from '../../src/storage/artifact-store';
 import type { Decision } from '../../src/core/event-log/decision';
 import { NO_MODELS } from '../../src/activities/attempt/attempt-models';
 import { refuseCall } from '../../src/activities/delegation/agent-calls';
-import { scopeFields } from '../../src/core/task-scope';
+import { scopeFields } from '../../src/core/task/task-scope';
 
 /** {@link AgentContext} that stores the agent's decisions. */
 export interface FakeAgentContext extends AgentContext {

@@ -1,7 +1,7 @@
 import { AgentProjection } from '../../src/core/crdt/replicas/replica-projection';
 import { type AgentState, restoreAgent, snapshotOf } from '../../src/core/crdt/replicas/replica-state';
 import type { HistoryFact } from '../../src/core/event-log/history-facts';
-import { isRecord } from '../../src/core/json';
+import { isRecord } from '../../src/core/values/json';
 import { runsOf } from './agent-replicas';
 
 /** State of an agent after a completed workflow task. */

@@ -1,5 +1,5 @@
 import type { CadreClient } from '../../src/assembly/cadre-client';
-import { isCadreError } from '../../src/core/failures';
+import { isCadreError } from '../../src/core/errors/failures';
 
 type Update = (name: string, key: string, message: object, deadline: number) => Promise<unknown>;
 

@@ -4,7 +4,7 @@ import type { AgentPolicy } from '../../src/activities/agent-policy';
 import type { CadreClient } from '../../src/assembly/cadre-client';
 import type { TaskHandle } from '../../src/assembly/task-handle';
 import type { BreakerState } from '../../src/core/breaker/breaker';
-import type { Role } from '../../src/core/roles';
+import type { Role } from '../../src/core/team/roles';
 import { type CliProcess, ROOT, jsonLines } from './cli';
 import { CliStage } from './cli-stage';
 import { HttpAgent } from './http-agent';

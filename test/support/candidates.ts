@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { type Client, Connection } from '@temporalio/client';
 import { NativeConnection, Worker } from '@temporalio/worker';
 import { connect } from '../../src/client/connection/connection';
-import { candidatesQueue, taskQueue } from '../../src/core/names';
+import { candidatesQueue, taskQueue } from '../../src/core/naming/names';
 import { PREBUILT_BUNDLE } from '../../src/workers/build-id';
 import { Candidate, type CandidateOptions } from '../../src/workers/election/candidate';
 import { ensureElection } from '../../src/workers/election/ensure-election';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { CadreClient } from '../../src/assembly/cadre-client';
 import { connect } from '../../src/client/connection/connection';
-import { DEFAULT_CADRE } from '../../src/core/names';
+import { DEFAULT_CADRE } from '../../src/core/naming/names';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { HostedCli } from './hosted-cli';
 import { type DevServer, startDevServer } from './dev-server';

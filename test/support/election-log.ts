@@ -5,9 +5,9 @@ import { temporal } from '@temporalio/proto';
 import { readFacts } from '../../src/client/event-log/history-reader';
 import { ElectionProjection } from '../../src/core/election/projection';
 import type { ElectionState, TermEnd } from '../../src/core/election/election';
-import { isEnvelope } from '../../src/core/envelope';
+import { isEnvelope } from '../../src/core/attempt/envelope';
 import type { HistoryFact } from '../../src/core/event-log/history-facts';
-import { candidatesQueue, electionId } from '../../src/core/names';
+import { candidatesQueue, electionId } from '../../src/core/naming/names';
 import { until } from './cli';
 
 /** Interval in ms at which tests check an election. Each check reads its history. */

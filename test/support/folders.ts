@@ -1,6 +1,6 @@
 /** Stored folders as plain objects. A path that ends in `/` is a folder, `*` an executable, and `@` a link. */
 import { spawnSync } from 'node:child_process';
-import type { StoredFolder } from '../../src/core/stored-folder';
+import type { StoredFolder } from '../../src/core/values/stored-folder';
 import type { FileChange } from '../../src/storage/folder/entries';
 import type { FolderStore } from '../../src/storage/folder/packs';
 import { FolderVersion } from '../../src/storage/folder/version';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { CadreClient } from '../../src/assembly/cadre-client';
 import { connect } from '../../src/client/connection/connection';
 import { deployFunction } from '../../src/features/lambda/client/functions';
-import { LOCAL_FUNCTIONS } from '../../src/core/names';
+import { LOCAL_FUNCTIONS } from '../../src/core/naming/names';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { LambdaEmulator, type LambdaFunction } from '../../src/testing';
 import type { ServerArguments } from '../../src/features/dev-server/worker';

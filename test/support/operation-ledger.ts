@@ -1,7 +1,7 @@
 import type { CrdtStatus, KnowledgeStatus } from '../../src/client/crdt/knowledge-status';
 import type { Operation } from '../../src/core/crdt/replica';
 import type { CrdtName } from '../../src/core/crdt/types';
-import { type Json, assertNever, canonicalJson, isRecord } from '../../src/core/json';
+import { type Json, assertNever, canonicalJson, isRecord } from '../../src/core/values/json';
 import { Random } from './random';
 
 type Kind = (typeof KINDS)[number];

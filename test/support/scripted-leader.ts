@@ -1,7 +1,7 @@
 import { Worker } from '@temporalio/worker';
 import { createLeaderActivities } from '../../src/activities/election';
 import type { AnyAgent } from '../../src/activities/define-agent';
-import { LEADER_WORK, type LeaderWork, leaderQueue } from '../../src/core/names';
+import { LEADER_WORK, type LeaderWork, leaderQueue } from '../../src/core/naming/names';
 import type { ServerCadre } from './server-cadre';
 
 /** Attempt of an activity that a task requests from its leader. */

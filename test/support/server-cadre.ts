@@ -10,7 +10,7 @@ import { CadreWorker } from '../../src/assembly/cadre-worker';
 import type { CadreWorkerOptions } from '../../src/workers/worker-options';
 import { installRuntime } from '../../src/workers/runtime';
 import { type DevServer, startDevServer } from './dev-server';
-import { omitUndefined } from '../../src/core/omit-undefined';
+import { omitUndefined } from '../../src/core/values/omit-undefined';
 import { encryptArtifacts } from '../../src/storage/encryption/encrypt-artifacts';
 
 /** A team on a real server, for tests in which the time-skipping test server behaves differently. */

@@ -1,4 +1,4 @@
-import { assertNever } from '../../src/core/json';
+import { assertNever } from '../../src/core/values/json';
 import type { TaskPart } from '../../src/core/streams/part';
 
 /** Returns one line for each thing that a page shows after `parts`: it joins pieces and applies resets. */

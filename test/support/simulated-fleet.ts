@@ -23,8 +23,8 @@ import {
 } from '../../src/core/breaker/report';
 import type { BreakerSettings } from '../../src/core/breaker/settings';
 import { breakerStart } from '../../src/core/breaker/start';
-import type { Outcome } from '../../src/core/outcome';
-import type { OpenBreaker } from '../../src/core/policy';
+import type { Outcome } from '../../src/core/errors/outcome';
+import type { OpenBreaker } from '../../src/core/attempt/policy';
 import type { Random } from './random';
 
 export type Admitted = Admission & { kind: 'admitted' };

@@ -5,10 +5,10 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { inputHash } from '../../src/core/task/approval';
-import type { FailureInfo } from '../../src/core/failures';
+import type { FailureInfo } from '../../src/core/errors/failures';
 import { isStepAction, nextActions } from '../../src/core/engine/next-actions';
 import type { AgentStep, Plan } from '../../src/core/task/plan';
-import type { ResolvedPolicy } from '../../src/core/policy';
+import type { ResolvedPolicy } from '../../src/core/attempt/policy';
 import { type StackEntry, UndoOrder, sameEntry } from '../../src/core/saga/compensation-stack';
 import type { SagaInput } from '../../src/core/saga/saga-input';
 import { needsResume } from '../../src/core/saga/saga-resume';

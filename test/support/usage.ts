@@ -1,4 +1,4 @@
-import type { ModelUsage } from '../../src/core/usage';
+import type { ModelUsage } from '../../src/core/budget/usage';
 
 /** Usage of one call of a model that exists only in tests. */
 export const ONE_CALL: ModelUsage = {

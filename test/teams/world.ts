@@ -1,7 +1,7 @@
 /** Everything outside the worker for one task: the service, the model and the person. All of them write to the ledger. */
 import type { QuestionEvent } from 'cadre';
 import type { CadreClient } from '../../src/assembly/cadre-client';
-import { assertNever } from '../../src/core/json';
+import { assertNever } from '../../src/core/values/json';
 import type { ScriptedReply, ScriptedRequest, ScriptedToolCall } from '../../src/testing/scripted-model';
 import { digest } from '../../src/util/digest';
 import { VOTERS, findMember } from './cast';

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { generateText, streamText } from 'ai';
 import { z } from 'zod';
-import { isRecord } from '../../src/core/json';
+import { isRecord } from '../../src/core/values/json';
 import { createAsk } from '../../src/models/ask-model';
 import { modelAgent } from '../../src/models/model-agent';
 import { openModel } from '../../src/models/providers/providers';

@@ -2,9 +2,9 @@
 import { z } from 'zod';
 import { defineTask, modelAgent } from '../../src';
 import { taskAccount } from '../../src/core/budget/budget';
-import { USAGE_MEMO } from '../../src/core/names';
+import { USAGE_MEMO } from '../../src/core/naming/names';
 import { usageOf } from '../../src/core/task/usage';
-import { totalOf } from '../../src/core/usage';
+import { totalOf } from '../../src/core/budget/usage';
 import type { TaskHandle } from '../../src/assembly/task-handle';
 import { TestCadre } from '../../src/testing';
 import { modelOfFile } from '../models/scripted';

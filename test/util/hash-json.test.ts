@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import fc from 'fast-check';
-import { canonicalJson } from '../../src/core/json';
+import { canonicalJson } from '../../src/core/values/json';
 import { hashJson } from '../../src/util/hash-json';
 
 const expected = (value: unknown): string => createHash('sha256').update(canonicalJson(value)).digest('hex');

@@ -20,9 +20,9 @@ import {
   step,
 } from '../../src';
 import { resolveConfig } from '../../src/assembly/config';
-import { POLICY_FIELDS } from '../../src/core/policy';
-import { TEAM_DIGITS, findCommonTeam, isSameTeam } from '../../src/core/same-team';
-import { DEFAULT_FILE_TYPES } from '../../src/core/stored-file';
+import { POLICY_FIELDS } from '../../src/core/attempt/policy';
+import { TEAM_DIGITS, findCommonTeam, isSameTeam } from '../../src/core/team/same-team';
+import { DEFAULT_FILE_TYPES } from '../../src/core/values/stored-file';
 import { researchTeam } from '../../src/entries/research';
 import type { PlannedStep } from '../../src/activities/tasks/step';
 import { modelAgent } from '../../src/models/model-agent';

@@ -1,7 +1,7 @@
 import { type MetricMeter, noopMetricMeter } from '@temporalio/common';
 import type { LogEntry } from '@temporalio/worker';
 import { LABEL_VALUES_MAXIMUM, Metrics } from '../../src/activities/telemetry/metrics';
-import { readSpanReference, readTraceparent } from '../../src/core/task-trace';
+import { readSpanReference, readTraceparent } from '../../src/core/tracing/task-trace';
 import { logLine } from '../../src/workers/telemetry/log-line';
 import { metricsAddress } from '../../src/workers/telemetry/metrics-address';
 import { capturesContent, exporterKind, rootRatio } from '../../src/workers/telemetry/trace-settings';

@@ -4,7 +4,7 @@ import { ApplicationFailure } from '@temporalio/common';
 import { TaskFailedError } from '../../src/client/task/task-failed-error';
 import type { TaskHandle } from '../../src/assembly/task-handle';
 import { inputHash } from '../../src/core/task/approval';
-import { ANSWER_UPDATE, SAGA_WORKFLOW } from '../../src/core/names';
+import { ANSWER_UPDATE, SAGA_WORKFLOW } from '../../src/core/naming/names';
 import type { SagaInput, SagaStep } from '../../src/core/saga/saga-input';
 import type { TaskState } from '../../src/core/event-log/state';
 import { TestCadre } from '../../src/testing';

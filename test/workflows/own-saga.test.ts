@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { WorkflowFailedError, type WorkflowHandle } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
 import { inputHash } from '../../src/core/task/approval';
-import { ANSWER_UPDATE } from '../../src/core/names';
+import { ANSWER_UPDATE } from '../../src/core/naming/names';
 import type { TaskState } from '../../src/core/event-log/state';
 import { TestCadre } from '../../src/testing';
 import { until } from '../support/cli';

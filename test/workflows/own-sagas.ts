@@ -10,9 +10,9 @@ import {
 import { Saga } from '../../src/workflows';
 import type { SagaOptions } from '../../src/core/saga/compensation-stack';
 import type { TaskState } from '../../src/core/event-log/state';
-import type { Resume } from '../../src/core/resume';
+import type { Resume } from '../../src/core/task/resume-input';
 import type { OwnStep } from '../../src/workflows';
-import type { AnyTeam } from '../../src/core/team';
+import type { AnyTeam } from '../../src/core/team/team';
 import type * as team from './own-team';
 
 export * from '../../src/workflows';

@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto';
 import { ApplicationFailure } from '@temporalio/common';
 import type { TaskHandle } from '../../src/assembly/task-handle';
-import { SAGA_WORKFLOW } from '../../src/core/names';
+import { SAGA_WORKFLOW } from '../../src/core/naming/names';
 import type { SagaStep } from '../../src/core/saga/saga-input';
 import type { TaskEvent } from '../../src/core/event-log/event';
 import { foldTask } from '../../src/core/event-log/fold';

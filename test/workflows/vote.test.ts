@@ -4,7 +4,7 @@ import { ApplicationFailure } from '@temporalio/common';
 import { readFacts } from '../../src/client/event-log/history-reader';
 import type { TaskHandle } from '../../src/assembly/task-handle';
 import type { HistoryFact } from '../../src/core/event-log/history-facts';
-import { MAIN } from '../../src/core/names';
+import { MAIN } from '../../src/core/naming/names';
 import type { Step } from '../../src/core/task/plan';
 import type { TaskState } from '../../src/core/event-log/state';
 import { TaskProjection } from '../../src/core/event-log/projection';

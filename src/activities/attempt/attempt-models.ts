@@ -3,8 +3,8 @@
  * `src/models`, so the worker passes in an {@link OpenModelAccess}.
  */
 import { isRefusal } from '../../core/breaker/refusal';
-import { CadreError, isCadreError } from '../../core/failures';
-import type { HandedBack } from '../../core/handed-back';
+import { CadreError, isCadreError } from '../../core/errors/failures';
+import type { HandedBack } from '../../core/attempt/handed-back';
 import type { AgentContext } from '../agent-context';
 import { asAgentError } from '../agent-error';
 import { type ContentProgress, type Guard, runGuarded, withBegan } from '../breaker/guard';

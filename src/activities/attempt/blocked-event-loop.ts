@@ -5,7 +5,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { LEASE_DURATION } from '../../core/election/election';
-import { canonicalJson } from '../../core/json';
+import { canonicalJson } from '../../core/values/json';
 import type { AttemptScope } from './scope';
 import { digest } from '../../util/digest';
 

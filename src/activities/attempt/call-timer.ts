@@ -1,4 +1,4 @@
-import { CadreError } from '../../core/failures';
+import { CadreError } from '../../core/errors/failures';
 import { TIMER_MAXIMUM } from '../../util/waiting';
 
 /** The time limit of a step that applies to each of its calls. The worker keeps it, because Temporal cannot restart one. */

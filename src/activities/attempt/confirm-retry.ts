@@ -1,6 +1,6 @@
-import { toApplicationFailure } from '../../core/failure-info';
-import { CadreError } from '../../core/failures';
-import { begunAttempts } from '../../core/missed-retries';
+import { toApplicationFailure } from '../../core/errors/failure-info';
+import { CadreError } from '../../core/errors/failures';
+import { begunAttempts } from '../../core/attempt/missed-retries';
 import type { AttemptStart } from './attempt';
 import { readDetails } from './heartbeat';
 import type { AttemptScope } from './scope';
@@ -9,7 +9,7 @@ import type { AttemptScope } from './scope';
 const ACCEPTED: readonly string[] = ['ActivityCancelledError', 'ActivityPausedError', 'ActivityResetError'];
 
 /**
- * Tells the server that a retry begins (see `core/missed-retries.ts`). Throws HandedBack if earlier retries never
+ * Tells the server that a retry begins (see `core/attempt/missed-retries.ts`). Throws HandedBack if earlier retries never
  * began, or if the server does not accept the heartbeat, for example because it has given up on this attempt.
  */
 export async function confirmRetry(

@@ -1,10 +1,10 @@
 /** Ends an attempt without using it up, if the cause is an encryption key or one of Cadre's stores. */
 import { MISSING_KEY, type Refusal } from '../../core/breaker/refusal';
-import { failureInfo } from '../../core/failure-info';
-import { CadreError, type FailureType } from '../../core/failures';
-import type { HandedBack } from '../../core/handed-back';
-import { keyFailureOf } from '../../core/key-failure';
-import { DAMAGED, outageOf, storeFailureOf } from '../../core/store-outage';
+import { failureInfo } from '../../core/errors/failure-info';
+import { CadreError, type FailureType } from '../../core/errors/failures';
+import type { HandedBack } from '../../core/attempt/handed-back';
+import { keyFailureOf } from '../../core/errors/key-failure';
+import { DAMAGED, outageOf, storeFailureOf } from '../../core/errors/store-outage';
 import { telemetry } from '../telemetry/telemetry';
 
 /** Time in ms until the next try, which may reach another worker. */

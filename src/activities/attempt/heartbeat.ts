@@ -3,12 +3,12 @@
  * heartbeat does no harm. The details tell the next attempt whether it has to read records of earlier calls.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { CadreError } from '../../core/failures';
-import { isRecord, jsonBytes } from '../../core/json';
-import { omitUndefined } from '../../core/omit-undefined';
-import { DEFAULT_HEARTBEAT_TIMEOUT } from '../../core/policy';
-import { type Recorded, recordedField } from '../../core/recorded';
-import type { ModelUsage } from '../../core/usage';
+import { CadreError } from '../../core/errors/failures';
+import { isRecord, jsonBytes } from '../../core/values/json';
+import { omitUndefined } from '../../core/values/omit-undefined';
+import { DEFAULT_HEARTBEAT_TIMEOUT } from '../../core/attempt/policy';
+import { type Recorded, recordedField } from '../../core/attempt/recorded';
+import type { ModelUsage } from '../../core/budget/usage';
 import type { AttemptScope } from './scope';
 
 const CHECKPOINT_MAXIMUM_BYTES = 4 * 1024;

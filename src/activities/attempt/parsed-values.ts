@@ -4,7 +4,7 @@
  * agent has changed is still checked.
  */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import { canonicalJson } from '../../core/json';
+import { canonicalJson } from '../../core/values/json';
 import type { AgentContext } from '../agent-context';
 import { readAttemptState } from './attempt-state';
 

@@ -1,10 +1,10 @@
 /**
  * Notes how far an attempt's records have come, and finds out whether the stores still have those of earlier attempts.
- * The note travels with the heartbeats and results that Temporal gets anyway. See `core/recorded.ts`.
+ * The note travels with the heartbeats and results that Temporal gets anyway. See `core/attempt/recorded.ts`.
  */
-import { countOf } from '../../core/count-of';
-import { CadreError } from '../../core/failures';
-import type { Recorded, RecordedEffect } from '../../core/recorded';
+import { countOf } from '../../core/text/count-of';
+import { CadreError } from '../../core/errors/failures';
+import type { Recorded, RecordedEffect } from '../../core/attempt/recorded';
 import { digest } from '../../util/digest';
 
 /** Length of {@link Recorded.of} in hexadecimal digits. */

@@ -1,7 +1,7 @@
 /** Keeps a replacement from repeating the writes of the agents that had its step before, and checks its output. */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import { CadreError } from '../../core/failures';
-import { isRecord } from '../../core/json';
+import { CadreError } from '../../core/errors/failures';
+import { isRecord } from '../../core/values/json';
 import type { ReplacedAgent } from '../../core/task/activity-payloads';
 import { CallJournal, isWrite } from '../../storage/call-journal';
 import type { CallStore } from '../../storage/call-places';

@@ -1,6 +1,6 @@
 /** One attempt of a step or a compensation, from top to bottom. Tasks and batch rows both run it. */
-import { type Envelope, idempotencyKey } from '../../core/envelope';
-import { orAborted } from '../../core/or-aborted';
+import { type Envelope, idempotencyKey } from '../../core/attempt/envelope';
+import { orAborted } from '../../core/time/or-aborted';
 import type { ActRequest } from '../../core/task/activity-payloads';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { Attempt, type AttemptStart } from './attempt';

@@ -3,7 +3,7 @@
  * `local-run/work.ts`. The code of an attempt reads the scope, and never Temporal's `Context`.
  */
 import { Context } from '@temporalio/activity';
-import type { Envelope } from '../../core/envelope';
+import type { Envelope } from '../../core/attempt/envelope';
 import type { CallStore } from '../../storage/call-places';
 import type { AgentLog } from '../agent-log';
 import type { Draws } from '../budget/budgets';

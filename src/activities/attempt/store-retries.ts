@@ -1,9 +1,9 @@
 /** Repeats the requests to a store that is down or full, so that the worker keeps the results that it has to write. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { backoff } from '../../core/backoff';
-import { orAborted } from '../../core/or-aborted';
-import { CadreError } from '../../core/failures';
-import { STORES, type StoreOutage, outageOf } from '../../core/store-outage';
+import { backoff } from '../../core/time/backoff';
+import { orAborted } from '../../core/time/or-aborted';
+import { CadreError } from '../../core/errors/failures';
+import { STORES, type StoreOutage, outageOf } from '../../core/errors/store-outage';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import type { EffectLedger } from '../../storage/effect-ledger';
 import { telemetry } from '../telemetry/telemetry';

@@ -2,9 +2,9 @@
  * Outcomes of effects and results of calls that a store has not accepted yet. If the work ends first, they go through
  * Temporal to its next attempt, which writes them before anything else. The first write wins, so a repeat does no harm.
  */
-import type { UnwrittenResult } from '../../core/handed-back';
-import { jsonBytes } from '../../core/json';
-import type { Stored } from '../../core/stored';
+import type { UnwrittenResult } from '../../core/attempt/handed-back';
+import { jsonBytes } from '../../core/values/json';
+import type { Stored } from '../../core/values/stored';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { isResultName } from '../../storage/call-places';
 import type { Effect, EffectLedger } from '../../storage/effect-ledger';

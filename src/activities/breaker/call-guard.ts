@@ -1,7 +1,7 @@
 /** Runs each call of a model agent through a breaker, so that a long step does not count as one slow call. */
 import { isRefusal, isShortRefusal, readRefusal } from '../../core/breaker/refusal';
-import { failureInfo } from '../../core/failure-info';
-import { isCadreError } from '../../core/failures';
+import { failureInfo } from '../../core/errors/failure-info';
+import { isCadreError } from '../../core/errors/failures';
 import type { AttemptScope } from '../attempt/scope';
 import { type Guard, type GuardedAttempt, runGuarded, withBegan } from './guard';
 import type { AttemptCalls } from '../calls/recorded-calls';

@@ -3,7 +3,7 @@
  * Events that happen in the meantime go into the next report. A call waits for an answer only if it asked the
  * breaker for admission.
  */
-import { backoff } from '../../core/backoff';
+import { backoff } from '../../core/time/backoff';
 import type { BreakerReply, BreakerReport } from '../../core/breaker/report';
 import type { Unreported } from './unreported';
 

@@ -1,10 +1,10 @@
 /** Runs an agent's call through its circuit breaker: asks for admission first, and reports the outcome. */
 import { formatReason } from '../../core/breaker/details';
 import { REFUSAL_WORDS, type Refusal, isRefusal } from '../../core/breaker/refusal';
-import { failureInfo } from '../../core/failure-info';
-import { CadreError, isCadreError } from '../../core/failures';
-import type { HandedBack } from '../../core/handed-back';
-import { type KnownOutcome, type Outcome, outcomeOf } from '../../core/outcome';
+import { failureInfo } from '../../core/errors/failure-info';
+import { CadreError, isCadreError } from '../../core/errors/failures';
+import type { HandedBack } from '../../core/attempt/handed-back';
+import { type KnownOutcome, type Outcome, outcomeOf } from '../../core/errors/outcome';
 import type { Admission, LocalBreaker } from './local-breaker';
 import type { BreakerPolicy } from './policy';
 import { asNonRetryable } from '../agent-error';

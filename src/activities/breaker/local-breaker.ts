@@ -22,8 +22,8 @@ import type { RefusalCause } from '../../core/breaker/refusal';
 import type { BreakerReply } from '../../core/breaker/report';
 import type { BreakerSettings } from '../../core/breaker/settings';
 import { EMPTY_WINDOW, type Window, currentWindow, sliceOf } from '../../core/breaker/window';
-import type { KnownOutcome } from '../../core/outcome';
-import { omitUndefined } from '../../core/omit-undefined';
+import type { KnownOutcome } from '../../core/errors/outcome';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { type BreakerDependencies, FleetExchange, type SendReport } from './fleet-exchange';
 import { Unreported } from './unreported';
 

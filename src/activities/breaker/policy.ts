@@ -1,11 +1,11 @@
 import type { Duration } from '@temporalio/common';
 import { BREAKER_DEFAULTS, type BreakerSettings, settingsProblems } from '../../core/breaker/settings';
-import { CadreError } from '../../core/failures';
-import { isRecord, valueAt } from '../../core/json';
-import { isKey } from '../../core/key';
-import { omitUndefined } from '../../core/omit-undefined';
-import type { OnOpen, ResolvedBreaker } from '../../core/policy';
-import type { Outcome } from '../../core/outcome';
+import { CadreError } from '../../core/errors/failures';
+import { isRecord, valueAt } from '../../core/values/json';
+import { isKey } from '../../core/naming/key';
+import { omitUndefined } from '../../core/values/omit-undefined';
+import type { OnOpen, ResolvedBreaker } from '../../core/attempt/policy';
+import type { Outcome } from '../../core/errors/outcome';
 import { milliseconds, refuseUnknown } from '../policy-fields';
 
 /**

@@ -12,7 +12,7 @@ import {
   addCalls,
   currentWindow,
 } from '../../core/breaker/window';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 
 /** Calls and refusals of one report. */
 interface Counts {

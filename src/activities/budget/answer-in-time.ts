@@ -1,7 +1,7 @@
 /** Time limits for the answers of budget accounts. */
 import { isDaily } from '../../core/budget/account';
-import { CadreError } from '../../core/failures';
-import { orAborted } from '../../core/or-aborted';
+import { CadreError } from '../../core/errors/failures';
+import { orAborted } from '../../core/time/or-aborted';
 import { LATE, within } from '../../util/waiting';
 import { storeIsLate } from './slow-requests';
 

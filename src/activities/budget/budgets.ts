@@ -16,9 +16,9 @@ import {
   budgetReached,
   dailyLine,
 } from '../../core/budget/budget';
-import { type Envelope, idempotencyKey } from '../../core/envelope';
-import { CadreError } from '../../core/failures';
-import { type Amount, NOTHING } from '../../core/usage';
+import { type Envelope, idempotencyKey } from '../../core/attempt/envelope';
+import { CadreError } from '../../core/errors/failures';
+import { type Amount, NOTHING } from '../../core/budget/usage';
 import type { Charge } from '../calls/charge';
 import type { AnyAgent } from '../define-agent';
 import { type ReadStored, answerInTime, settlesSoon } from './answer-in-time';

@@ -2,7 +2,7 @@
  * Connection of one worker to one budget account. It sends one message at a time, with all operations since
  * the last one. It repeats a message unchanged until the account answers.
  */
-import { backoff } from '../../core/backoff';
+import { backoff } from '../../core/time/backoff';
 import {
   type AccountExchange,
   type AccountOperation,
@@ -13,7 +13,7 @@ import {
 } from '../../core/budget/account';
 import type { BudgetLine } from '../../core/budget/budget';
 import { isOperation } from '../../core/budget/start';
-import { inputInvalid, isCadreError } from '../../core/failures';
+import { inputInvalid, isCadreError } from '../../core/errors/failures';
 
 /**
  * Sends a message to an account. Rejects if there is no answer in time, and with InputInvalid if the account

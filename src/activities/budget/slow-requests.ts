@@ -1,4 +1,4 @@
-import { CadreError } from '../../core/failures';
+import { CadreError } from '../../core/errors/failures';
 import { LATE, within } from '../../util/waiting';
 
 /** Time in ms for which the attempt that starts a request waits for it. */

@@ -5,9 +5,9 @@ import {
   dailyLine,
   tenantAccount,
 } from '../../core/budget/budget';
-import { toApplicationFailure } from '../../core/failure-info';
-import { CadreError } from '../../core/failures';
-import { shownJson } from '../../core/json';
+import { toApplicationFailure } from '../../core/errors/failure-info';
+import { CadreError } from '../../core/errors/failures';
+import { shownJson } from '../../core/values/json';
 
 /** Daily budget (UTC) of each tenant, or a synchronous function that returns it. Undefined: no limit. */
 export type TenantBudget = DailyBudget | ((tenant: string) => DailyBudget | undefined);

@@ -5,8 +5,8 @@
  */
 import { readShortfall } from '../../core/budget/account';
 import type { Refusal } from '../../core/breaker/refusal';
-import { CadreError } from '../../core/failures';
-import type { HandedBack } from '../../core/handed-back';
+import { CadreError } from '../../core/errors/failures';
+import type { HandedBack } from '../../core/attempt/handed-back';
 
 /** First and maximum wait of a call in ms. Waits double. */
 const FIRST_DELAY = 1000;

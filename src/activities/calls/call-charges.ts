@@ -3,7 +3,7 @@
  * cost later.
  */
 import type { MaximumCost } from '../../core/budget/account';
-import type { Amount } from '../../core/usage';
+import type { Amount } from '../../core/budget/usage';
 import type { CallEntry } from '../../storage/call-journal';
 import type { AgentLog } from '../agent-log';
 import type { Charge } from './charge';

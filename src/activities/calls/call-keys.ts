@@ -1,4 +1,4 @@
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { callIndex, callKey } from '../../storage/call-journal';
 import type { Call } from './call';
 

@@ -1,7 +1,7 @@
 import type { MaximumCost, Shortfall } from '../../core/budget/account';
-import type { ModelUsage } from '../../core/usage';
+import type { ModelUsage } from '../../core/budget/usage';
 import type { CallTrace } from '../telemetry/call-trace';
-import type { PromptMessage } from '../../core/prompt-message';
+import type { PromptMessage } from '../../core/prompts/prompt-message';
 
 /** Call of a model or a tool, for {@link RecordedCalls}. */
 export interface Call<Result> {

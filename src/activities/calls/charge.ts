@@ -1,5 +1,5 @@
 import type { MaximumCost } from '../../core/budget/account';
-import type { Amount } from '../../core/usage';
+import type { Amount } from '../../core/budget/usage';
 
 /**
  * Accounts that pay for the calls of one attempt: those of the task, its parent tasks, the agent and the

@@ -5,8 +5,8 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { type Shortfall, mayFitLater, readShortfall, wouldFitAlone } from '../../core/budget/account';
 import { budgetReached } from '../../core/budget/budget';
-import { type CadreError, isCadreError } from '../../core/failures';
-import { orAborted } from '../../core/or-aborted';
+import { type CadreError, isCadreError } from '../../core/errors/failures';
+import { orAborted } from '../../core/time/or-aborted';
 import type { CallEntry } from '../../storage/call-journal';
 import type { Call } from './call';
 

@@ -1,4 +1,4 @@
-import type { Amount, ModelUsage } from '../../core/usage';
+import type { Amount, ModelUsage } from '../../core/budget/usage';
 import type { CallJournal } from '../../storage/call-journal';
 import type { TranscriptFields } from '../../storage/transcript/entries';
 import type { Call } from './call';

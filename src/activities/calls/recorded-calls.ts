@@ -12,12 +12,12 @@
 import { randomUUID } from 'node:crypto';
 import type { MaximumCost } from '../../core/budget/account';
 import type { Decision } from '../../core/event-log/decision';
-import { failureInfo } from '../../core/failure-info';
-import { CadreError } from '../../core/failures';
-import { omitUndefined } from '../../core/omit-undefined';
-import { isUnpaid } from '../../core/outcome';
-import { strictJson } from '../../core/strict-json';
-import { type Amount, type ModelUsage, NOTHING, addUsage, wholeAmounts } from '../../core/usage';
+import { failureInfo } from '../../core/errors/failure-info';
+import { CadreError } from '../../core/errors/failures';
+import { omitUndefined } from '../../core/values/omit-undefined';
+import { isUnpaid } from '../../core/errors/outcome';
+import { strictJson } from '../../core/values/strict-json';
+import { type Amount, type ModelUsage, NOTHING, addUsage, wholeAmounts } from '../../core/budget/usage';
 import {
   type CallEntry,
   type CallRecord,
@@ -36,7 +36,7 @@ import { CallKeys } from './call-keys';
 import type { Charge } from './charge';
 import { ConcurrentCalls, type ConcurrentCallsOptions } from './concurrent-calls';
 import { changedDecision, repeatedDecisions } from './repeated-calls';
-import { packPrompt } from '../../core/sent-prompts';
+import { packPrompt } from '../../core/prompts/sent-prompts';
 import { type CallStore, openCallStore } from '../../storage/call-places';
 import type { OwnerNote } from '../../storage/owner-folder';
 import type { RecordCache } from '../../storage/record-cache';

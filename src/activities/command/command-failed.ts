@@ -1,5 +1,5 @@
 import { ApplicationFailure } from '@temporalio/common';
-import type { FailureType } from '../../core/failures';
+import type { FailureType } from '../../core/errors/failures';
 
 /** Properties of a failure, in addition to its message. */
 export interface CommandFailure {

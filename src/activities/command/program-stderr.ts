@@ -3,8 +3,8 @@
  * variables are hidden in both.
  */
 import { stripVTControlCharacters } from 'node:util';
-import { firstCharacters, lastCharacters, oneLine } from '../../core/one-line';
-import { Secrets } from '../../core/secrets';
+import { firstCharacters, lastCharacters, oneLine } from '../../core/text/one-line';
+import { Secrets } from '../../core/text/secrets';
 import type { AgentLog } from '../agent-log';
 
 /** In characters. */

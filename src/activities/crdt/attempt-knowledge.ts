@@ -6,8 +6,8 @@
  */
 import { ReplicaState } from '../../core/crdt/replica';
 import { type Decision, KNOWLEDGE_INCOMPLETE } from '../../core/event-log/decision';
-import type { Envelope } from '../../core/envelope';
-import { omitUndefined } from '../../core/omit-undefined';
+import type { Envelope } from '../../core/attempt/envelope';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import type { ActOutcome, ActRequest } from '../../core/task/activity-payloads';
 import type { Step } from '../../core/task/plan';
 import { store } from '../../storage/stored-values';

@@ -3,7 +3,7 @@ import { elementKey, isRemoval } from '../../core/crdt/collection';
 import { dotsAt } from '../../core/crdt/handles';
 import type { Place } from '../../core/crdt/knowledge';
 import type { Operation, ReplicaState } from '../../core/crdt/replica';
-import { jsonBytes } from '../../core/json';
+import { jsonBytes } from '../../core/values/json';
 
 /** Knowledge as a step sees it. */
 export interface View {

@@ -2,7 +2,7 @@
  * Stores and reads the changes that the steps of one task pass on. Each step adds a bounded amount, and a worker reads
  * each artifact once, so storage and reads grow linearly with the steps.
  */
-import type { ArtifactReference, Stored } from '../../core/stored';
+import type { ArtifactReference, Stored } from '../../core/values/stored';
 import type { Change, ChangeChunk, LearnedStep, StepChanges } from '../../core/task/step-changes';
 import { referenceOf } from '../../storage/artifact-path';
 import type { ArtifactStore } from '../../storage/artifact-store';

@@ -4,8 +4,8 @@
  */
 import { type KnowledgeOf, type Port, knowledgeOf } from '../../core/crdt/handles';
 import { type Operation, ReplicaState, checkOperation } from '../../core/crdt/replica';
-import { CadreError, inputInvalid } from '../../core/failures';
-import { jsonBytes } from '../../core/json';
+import { CadreError, inputInvalid } from '../../core/errors/failures';
+import { jsonBytes } from '../../core/values/json';
 import type { Change } from '../../core/task/step-changes';
 import { checkUserSize } from '../../storage/knowledge/user-store';
 import { KnowledgeDraft, UNSAVED, type View } from './knowledge-draft';

@@ -5,7 +5,7 @@ import { REPLICA_MAXIMUM_BYTES, growthOf, replicaFull } from '../../core/crdt/re
 import { type Member, memberFor } from '../../core/crdt/replicas/members';
 import { READ_WAIT_MAXIMUM, type Replicas, type TeamKnowledge } from '../../core/crdt/replicas/replicas';
 import { type Operation, ReplicaState } from '../../core/crdt/replica';
-import { orAborted } from '../../core/or-aborted';
+import { orAborted } from '../../core/time/or-aborted';
 import { LATE, within } from '../../util/waiting';
 import type { AttemptScope } from '../attempt/scope';
 import type { AnyAgent } from '../define-agent';

@@ -1,8 +1,8 @@
 /** The activities that save a task's decisions and knowledge, take saves back, and start replicas. */
 import { memberOf, readMember } from '../../core/crdt/replicas/members';
 import type { Replicas } from '../../core/crdt/replicas/replicas';
-import { toApplicationFailure } from '../../core/failure-info';
-import type { FailureInfo, FailureType } from '../../core/failures';
+import { toApplicationFailure } from '../../core/errors/failure-info';
+import type { FailureInfo, FailureType } from '../../core/errors/failures';
 import type {
   RememberOutcome,
   RememberRequest,

@@ -7,10 +7,10 @@
  */
 import { type ReplicaJson, ReplicaState } from '../../core/crdt/replica';
 import { applySteps } from '../../core/crdt/step-operations';
-import { type Envelope, idempotencyKey } from '../../core/envelope';
-import { valueAt } from '../../core/json';
-import { omitUndefined } from '../../core/omit-undefined';
-import type { ArtifactReference, Stored } from '../../core/stored';
+import { type Envelope, idempotencyKey } from '../../core/attempt/envelope';
+import { valueAt } from '../../core/values/json';
+import { omitUndefined } from '../../core/values/omit-undefined';
+import type { ArtifactReference, Stored } from '../../core/values/stored';
 import type { ActOutcome } from '../../core/task/activity-payloads';
 import type {
   Change,

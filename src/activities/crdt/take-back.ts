@@ -2,8 +2,8 @@
 import { MESSAGE_VERSION } from '../../core/crdt/replicas/replica-messages';
 import { memberFor } from '../../core/crdt/replicas/members';
 import { type KeyReversal, type Reversal, newestFirst, reverseCounters } from '../../core/crdt/reversal';
-import { CadreError, type FailureInfo } from '../../core/failures';
-import { jsonBytes } from '../../core/json';
+import { CadreError, type FailureInfo } from '../../core/errors/failures';
+import { jsonBytes } from '../../core/values/json';
 import type { Save } from '../../core/crdt/saving/save-state';
 import { userOfTarget } from '../../core/crdt/saving/saves';
 import type { ArtifactStore } from '../../storage/artifact-store';

@@ -1,20 +1,20 @@
 /** Matches the calls that a caller makes with those that its task has recorded, and collects the new ones. */
 import { CALLS_MAXIMUM, tooManyCalls } from '../../core/delegation/call-limits';
 import type { CallOrigin, CallRecord, Wait } from '../../core/delegation/types';
-import { failureInfo } from '../../core/failure-info';
-import { CadreError, fieldError } from '../../core/failures';
-import { canonicalJson } from '../../core/json';
-import { omitUndefined } from '../../core/omit-undefined';
-import { strictJson } from '../../core/strict-json';
+import { failureInfo } from '../../core/errors/failure-info';
+import { CadreError, fieldError } from '../../core/errors/failures';
+import { canonicalJson } from '../../core/values/json';
+import { omitUndefined } from '../../core/values/omit-undefined';
+import { strictJson } from '../../core/values/strict-json';
 import type { Step } from '../../core/task/plan';
 import { type AgentLike, checkAgents, makeStep } from '../tasks/step';
 import type { HandoffOptions, VoteCallOptions, MapOptions } from './call';
 import { digest } from '../../util/digest';
 import type { Task } from '../tasks/define-task';
 import { isTask } from '../tasks/tasks-by-name';
-import { AT_ONCE, AT_ONCE_MAXIMUM, resolveAtOnce } from '../../core/rows';
-import { MAP_WORKFLOW } from '../../core/names';
-import { countOf } from '../../core/count-of';
+import { AT_ONCE, AT_ONCE_MAXIMUM, resolveAtOnce } from '../../core/task/rows';
+import { MAP_WORKFLOW } from '../../core/naming/names';
+import { countOf } from '../../core/text/count-of';
 import { MAP_ITEMS_MAXIMUM } from '../../core/delegation/map';
 import { queueRefused } from '../tasks/queue-key';
 

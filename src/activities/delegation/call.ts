@@ -8,9 +8,9 @@ import type {
   StepOutputOf,
   VoteOptions,
 } from '../tasks/step';
-import type { Stored } from '../../core/stored';
-import type { StoredFolder } from '../../core/stored-folder';
-import type { MapResult } from '../../core/mapped-rows';
+import type { Stored } from '../../core/values/stored';
+import type { StoredFolder } from '../../core/values/stored-folder';
+import type { MapResult } from '../../core/delegation/mapped-rows';
 
 interface Trust {
   /**

@@ -1,7 +1,7 @@
 /** Describes how the calls of a caller differ from the recorded ones. */
 import type { CallRecord } from '../../core/delegation/types';
-import { CadreError } from '../../core/failures';
-import { canonicalJson, shownJson } from '../../core/json';
+import { CadreError } from '../../core/errors/failures';
+import { canonicalJson, shownJson } from '../../core/values/json';
 import { type Step, stepActor } from '../../core/task/plan';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { load } from '../../storage/stored-values';

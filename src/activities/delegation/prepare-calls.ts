@@ -1,7 +1,7 @@
 /** Prepares new calls for history: checks them, stores large inputs, and adds the policies of their agents. */
 import { STEPS_MAXIMUM_BYTES, callsTooLarge, isModelCall } from '../../core/delegation/call-limits';
-import { CadreError } from '../../core/failures';
-import { isDeeperThan, jsonBytes } from '../../core/json';
+import { CadreError } from '../../core/errors/failures';
+import { isDeeperThan, jsonBytes } from '../../core/values/json';
 import type { Suspension } from '../../core/task/activity-payloads';
 import { type Step, agentsOf, kindProblem, planProblems, hasAgent } from '../../core/task/plan';
 import type { ArtifactStore } from '../../storage/artifact-store';
@@ -10,8 +10,8 @@ import type { AnyAgent } from '../define-agent';
 import { policiesOf } from '../pin';
 import type { Task } from '../tasks/define-task';
 import { functionInput } from '../tasks/function-input';
-import { omitUndefined } from '../../core/omit-undefined';
-import { MAP_WORKFLOW } from '../../core/names';
+import { omitUndefined } from '../../core/values/omit-undefined';
+import { MAP_WORKFLOW } from '../../core/naming/names';
 import { MAP_POLICY } from '../../core/delegation/map';
 import { warnOfLimitedVoters } from '../election/role-limits';
 import { warnOfLooseQuorum } from '../election/warn-of-quorum';

@@ -3,7 +3,7 @@
  * input of a tool's step contains the provider's id of the call.
  */
 import type { CallRecord } from '../../core/delegation/types';
-import { canonicalJson, valueAt } from '../../core/json';
+import { canonicalJson, valueAt } from '../../core/values/json';
 import type { Step } from '../../core/task/plan';
 import { load } from '../../storage/stored-values';
 import { isToolAgent } from '../model-agent-mark';

@@ -1,4 +1,4 @@
-import { PERSON } from '../../core/names';
+import { PERSON } from '../../core/naming/names';
 import type { AnyAgent } from '../define-agent';
 import type * as persons from '../person';
 import type { Task } from '../tasks/define-task';

@@ -1,6 +1,6 @@
 import type { AggregateOutcome, AggregateRequest } from '../../core/election/leader-requests';
-import { AGGREGATE_STEP } from '../../core/names';
-import { INLINE_MAXIMUM_BYTES } from '../../core/stored';
+import { AGGREGATE_STEP } from '../../core/naming/names';
+import { INLINE_MAXIMUM_BYTES } from '../../core/values/stored';
 import { loadAll, store } from '../../storage/stored-values';
 import { type LeaderActivity, type LeaderDependencies, leaderActivity } from './leader-activity';
 

@@ -1,6 +1,6 @@
 import { budgetReached } from '../../core/budget/budget';
-import { CadreError } from '../../core/failures';
-import { isRecord, shownJson, valueAt } from '../../core/json';
+import { CadreError } from '../../core/errors/failures';
+import { isRecord, shownJson, valueAt } from '../../core/values/json';
 import type { ArbitrateOutcome, ArbitrateRequest } from '../../core/election/leader-requests';
 import { type CastBallot, ballotOf, ballotsNeeded, dependsOnAbsent, tallyOf } from '../../core/task/vote';
 import { type LeaderActivity, type LeaderDependencies, leaderActivity } from './leader-activity';
@@ -9,8 +9,8 @@ import { loadInput } from '../agent-activity';
 import type { AnyAgent } from '../define-agent';
 import { jsonSchemaOf } from '../json-schema';
 import { type Role, describeChoices } from './role';
-import { countOf } from '../../core/count-of';
-import { omitUndefined } from '../../core/omit-undefined';
+import { countOf } from '../../core/text/count-of';
+import { omitUndefined } from '../../core/values/omit-undefined';
 
 type Choice = Omit<ArbitrateOutcome, 'term' | 'decisions'>;
 

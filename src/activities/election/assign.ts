@@ -1,8 +1,8 @@
-import { omitErrorFields } from '../../core/error-fields';
-import { CadreError } from '../../core/failures';
-import { isRecord } from '../../core/json';
+import { omitErrorFields } from '../../core/errors/error-fields';
+import { CadreError } from '../../core/errors/failures';
+import { isRecord } from '../../core/values/json';
 import type { AssignOutcome, AssignRequest } from '../../core/election/leader-requests';
-import type { Roster, RosterEntry } from '../../core/policy';
+import type { Roster, RosterEntry } from '../../core/attempt/policy';
 import { type LeaderActivity, type LeaderDependencies, leaderActivity } from './leader-activity';
 import type { Role } from './role';
 import { policiesOf } from '../pin';

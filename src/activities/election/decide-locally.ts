@@ -6,7 +6,7 @@
  */
 import type { LeaderOutcome } from '../../core/election/leader-requests';
 import type { LocalDecision, LocalDecisionRequest, LocalWork } from '../../core/election/local-decisions';
-import { assertNever } from '../../core/json';
+import { assertNever } from '../../core/values/json';
 import { plurality } from './arbitrate';
 import { assignBySkills, hasCandidate } from './assign';
 import type { LeaderDependencies } from './leader-activity';

@@ -1,4 +1,4 @@
-import type { LeaderWork } from '../../core/names';
+import type { LeaderWork } from '../../core/naming/names';
 import { agentsByName } from '../agents-by-name';
 import type { AnyAgent } from '../define-agent';
 import type { Task } from '../tasks/define-task';

@@ -1,4 +1,4 @@
-import { CadreError } from '../../core/failures';
+import { CadreError } from '../../core/errors/failures';
 import type { PlanOutcome, PlanRequest } from '../../core/election/leader-requests';
 import { agentsOf, kindProblem, validatePlan } from '../../core/task/plan';
 import { policiesOf } from '../pin';
@@ -13,10 +13,10 @@ import { queueField } from '../tasks/queue-key';
 import { taskNamed } from '../tasks/tasks-by-name';
 import { makeRoster, rosterAgents } from './roster';
 import { candidatesOf, planWithoutPlanner } from './without-planner';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { planFunction } from '../run/function-plan';
 import { warnOfLooseQuorum } from './warn-of-quorum';
-import type { Roster } from '../../core/policy';
+import type { Roster } from '../../core/attempt/policy';
 import type { Role } from './role';
 import { warnOfLimitedVoters } from './role-limits';
 

@@ -1,6 +1,6 @@
 /** Voters and leader agents run no step, so they cannot call agents, run tools with `compensate` or ask a person. */
-import { CadreError } from '../../core/failures';
-import { PERSON } from '../../core/names';
+import { CadreError } from '../../core/errors/failures';
+import { PERSON } from '../../core/naming/names';
 import type { Step } from '../../core/task/plan';
 import { warnOnce } from '../../util/warn-of-options';
 import type { Ask } from '../ask';

@@ -1,10 +1,10 @@
-import { agentQueue } from '../../core/names';
-import type { Roster, RosterEntry } from '../../core/policy';
+import { agentQueue } from '../../core/naming/names';
+import type { Roster, RosterEntry } from '../../core/attempt/policy';
 import type { Breakers } from '../breaker/breakers';
 import type { AnyAgent } from '../define-agent';
 import { jsonSchemaOf } from '../json-schema';
 import { policiesOf } from '../pin';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { isToolAgent } from '../model-agent-mark';
 
 /** Agents that make decisions for the leader. They run on the leader's worker, and plans cannot name them. */

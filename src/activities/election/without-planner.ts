@@ -1,11 +1,11 @@
-import { CadreError } from '../../core/failures';
-import { isRecord } from '../../core/json';
-import { PERSON } from '../../core/names';
+import { CadreError } from '../../core/errors/failures';
+import { isRecord } from '../../core/values/json';
+import { PERSON } from '../../core/naming/names';
 import type { Plan } from '../../core/task/plan';
-import type { RosterEntry } from '../../core/policy';
+import type { RosterEntry } from '../../core/attempt/policy';
 import type { AnyAgent } from '../define-agent';
 import { jsonSchemaOf } from '../json-schema';
-import { firstCharacters } from '../../core/one-line';
+import { firstCharacters } from '../../core/text/one-line';
 
 /** Agent that may get the goal. */
 type Candidate = Pick<RosterEntry, 'name' | 'input'>;

@@ -1,6 +1,6 @@
 /** Carries out single actions of a task in this process, and records their events. */
 import { ApplicationFailure } from '@temporalio/common';
-import { backoff } from '../../core/backoff';
+import { backoff } from '../../core/time/backoff';
 import { afterRefusal, isRefusal, readRefusal } from '../../core/breaker/refusal';
 import type { Spending } from '../../core/budget/budget';
 import { type Ending, discardReason, undoReason, type FailedStep } from '../../core/engine/ending';
@@ -14,10 +14,10 @@ import {
 } from '../../core/engine/requests';
 import { assignRequest } from '../../core/engine/step-action';
 import { StepClocks } from '../../core/engine/step-clocks';
-import type { Envelope } from '../../core/envelope';
-import { failureDetails, failureInfo } from '../../core/failure-info';
-import { CadreError, type FailureInfo, isHandedBack } from '../../core/failures';
-import { type ResolvedPolicy, policyOfStep, splitPerCall } from '../../core/policy';
+import type { Envelope } from '../../core/attempt/envelope';
+import { failureDetails, failureInfo } from '../../core/errors/failure-info';
+import { CadreError, type FailureInfo, isHandedBack } from '../../core/errors/failures';
+import { type ResolvedPolicy, policyOfStep, splitPerCall } from '../../core/attempt/policy';
 import type { ActOutcome } from '../../core/task/activity-payloads';
 import { inputHash } from '../../core/task/approval';
 import { type StackEntry, neverBegan, sameEntry } from '../../core/saga/compensation-stack';
@@ -37,7 +37,7 @@ import {
 } from '../../core/event-log/step-events';
 import { approvalSubject } from '../../core/task/step-inputs';
 import { recordsOf, undoKey, usageKey } from '../../core/task/usage';
-import { usageField } from '../../core/usage';
+import { usageField } from '../../core/budget/usage';
 import type { LocalAgent, LocalTeam } from './local-team';
 import { type ActivityCall, type ActivityEnd, Retries } from './retries';
 import type { RunRecord } from './run-record';
@@ -45,7 +45,7 @@ import type { HostActivity, Work } from './work';
 import { type PassOutcome, isAbandoned, passEvents, passRequest } from '../../core/delegation/pass';
 import { sourceOfFailure, withSource } from '../../core/source/error-source';
 import type { RowCallRecords } from '../attempt/scope';
-import { outageOf } from '../../core/store-outage';
+import { outageOf } from '../../core/errors/store-outage';
 import { telemetry } from '../telemetry/telemetry';
 import { separatesAgents } from '../../core/task/replacement';
 

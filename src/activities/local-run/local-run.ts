@@ -10,7 +10,7 @@
 import { CancelledFailure } from '@temporalio/common';
 import type { Ending } from '../../core/engine/ending';
 import { type Action, nextActions, findEnding } from '../../core/engine/next-actions';
-import { assertNever } from '../../core/json';
+import { assertNever } from '../../core/values/json';
 import type { Step } from '../../core/task/plan';
 import { isUnwinding, stepState } from '../../core/event-log/state';
 import { LocalActions, type LocalRunOptions } from './local-actions';

@@ -2,7 +2,7 @@
 import type { AssignOutcome, AssignRequest } from '../../core/election/leader-requests';
 import type { TaskState } from '../../core/event-log/state';
 import type { UsageRecords } from '../../core/task/usage';
-import type { ModelUsage } from '../../core/usage';
+import type { ModelUsage } from '../../core/budget/usage';
 import { CallJournal } from '../../storage/call-journal';
 import { runCompensation, runStep } from '../agent-activity';
 import { assignActivity } from '../election/assign';

@@ -8,14 +8,14 @@
  */
 import { ApplicationFailure } from '@temporalio/common';
 import type { Attempts } from '../../core/engine/run-state';
-import { failureDetails, failureInfo } from '../../core/failure-info';
-import { CadreError, isHandedBack } from '../../core/failures';
-import { type HandedBack, handedBackOf, hasProgressed, readHandedBack } from '../../core/handed-back';
-import { isRecord } from '../../core/json';
-import { omitUndefined } from '../../core/omit-undefined';
-import type { ResolvedPolicy, ResolvedRetry } from '../../core/policy';
-import { msToNumber } from '../../core/sdk-time';
-import { type ModelUsage, usageField } from '../../core/usage';
+import { failureDetails, failureInfo } from '../../core/errors/failure-info';
+import { CadreError, isHandedBack } from '../../core/errors/failures';
+import { type HandedBack, handedBackOf, hasProgressed, readHandedBack } from '../../core/attempt/handed-back';
+import { isRecord } from '../../core/values/json';
+import { omitUndefined } from '../../core/values/omit-undefined';
+import type { ResolvedPolicy, ResolvedRetry } from '../../core/attempt/policy';
+import { msToNumber } from '../../core/time/sdk-time';
+import { type ModelUsage, usageField } from '../../core/budget/usage';
 import type { Isolation } from './isolation';
 import type { RunRecord } from './run-record';
 import type { AttemptInfo, Work } from './work';

@@ -2,9 +2,9 @@
 import { callError } from '../../core/delegation/call-results';
 import type { PassRequest, Receipt } from '../../core/delegation/pass';
 import type { CallRecord, Delivery, TaskMessage } from '../../core/delegation/types';
-import { failureInfo } from '../../core/failure-info';
-import { truncate } from '../../core/one-line';
-import type { Stored } from '../../core/stored';
+import { failureInfo } from '../../core/errors/failure-info';
+import { truncate } from '../../core/text/one-line';
+import type { Stored } from '../../core/values/stored';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { load } from '../../storage/stored-values';
 import { validate } from '../validate';

@@ -1,6 +1,6 @@
 /** Keeps suspended functions between passes. Replaying each pass from the start would take quadratic time. */
 import { randomUUID } from 'node:crypto';
-import { CadreError } from '../../core/failures';
+import { CadreError } from '../../core/errors/failures';
 import { scaleToHeap } from '../../util/scale-to-heap';
 import type { TaskFunction } from './task-function';
 

@@ -4,7 +4,7 @@ import type { Plan } from '../../core/task/plan';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { inputFields } from '../delegation/prepare-calls';
 import type { Task } from '../tasks/define-task';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { functionInput } from '../tasks/function-input';
 
 /** Returns the first plan of a task with `run`: one step, which adds the others. Throws InputInvalid. */

@@ -1,11 +1,11 @@
 import { inlineBytesAt } from '../../core/delegation/call-limits';
 import type { PassOutcome, PassRequest } from '../../core/delegation/pass';
-import { errorFields } from '../../core/error-fields';
-import { failureInfo, toApplicationFailure } from '../../core/failure-info';
-import { CadreError, type FailureInfo, isCadreError } from '../../core/failures';
-import { omitUndefined } from '../../core/omit-undefined';
-import { DAMAGED, toDeniedFailure } from '../../core/store-outage';
-import { INLINE_MAXIMUM_BYTES } from '../../core/stored';
+import { errorFields } from '../../core/errors/error-fields';
+import { failureInfo, toApplicationFailure } from '../../core/errors/failure-info';
+import { CadreError, type FailureInfo, isCadreError } from '../../core/errors/failures';
+import { omitUndefined } from '../../core/values/omit-undefined';
+import { DAMAGED, toDeniedFailure } from '../../core/errors/store-outage';
+import { INLINE_MAXIMUM_BYTES } from '../../core/values/stored';
 import { store } from '../../storage/stored-values';
 import { type CallDependencies, prepareCalls } from '../delegation/prepare-calls';
 import type { Task } from '../tasks/define-task';

@@ -1,7 +1,7 @@
 import type { Replay } from '../../core/delegation/pass';
 import type { CallRecord } from '../../core/delegation/types';
-import { failureInfo } from '../../core/failure-info';
-import { CadreError } from '../../core/failures';
+import { failureInfo } from '../../core/errors/failure-info';
+import { CadreError } from '../../core/errors/failures';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { codeChanged } from '../delegation/code-changed';
 import { type Task, checkedTaskInput } from '../tasks/define-task';
@@ -9,7 +9,7 @@ import { checkCalledKey } from '../tasks/queue-key';
 import { loadFor, settledOf } from './deliveries';
 import { TaskFunction } from './task-function';
 import { formatRead } from './unrecorded-reads';
-import { scopeFields } from '../../core/task-scope';
+import { scopeFields } from '../../core/task/task-scope';
 
 /** Runs a task's function from its start, with the recorded results. Throws CodeChanged if it takes another path. */
 export async function replay(

@@ -2,7 +2,7 @@ import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { Duration } from '@temporalio/common';
 import type { Answer, Question } from '../ask';
 import type { CallAgent, MapTask } from '../delegation/call';
-import type { ScopeFields } from '../../core/task-scope';
+import type { ScopeFields } from '../../core/task/task-scope';
 
 /**
  * The second argument of a task's `run`. The function may await only these promises. It may run again from its

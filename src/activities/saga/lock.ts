@@ -1,7 +1,7 @@
 import { ApplicationFailure, ApplicationFailureCategory } from '@temporalio/common';
 import { Context } from '@temporalio/activity';
-import type { Envelope } from '../../core/envelope';
-import { failureInfo, toApplicationFailure } from '../../core/failure-info';
+import type { Envelope } from '../../core/attempt/envelope';
+import { failureInfo, toApplicationFailure } from '../../core/errors/failure-info';
 import type { LockRequest, Locks } from '../../core/saga/lock';
 
 /** Activity that locks a key for a saga. */

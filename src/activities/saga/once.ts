@@ -10,10 +10,10 @@
  * 5. An effect that a replaced agent has begun under the same name starts only if a person agrees.
  */
 import { randomUUID } from 'node:crypto';
-import { CadreError } from '../../core/failures';
-import { assertNever } from '../../core/json';
-import type { RecordedEffect } from '../../core/recorded';
-import { INLINE_MAXIMUM_BYTES, type Stored } from '../../core/stored';
+import { CadreError } from '../../core/errors/failures';
+import { assertNever } from '../../core/values/json';
+import type { RecordedEffect } from '../../core/attempt/recorded';
+import { INLINE_MAXIMUM_BYTES, type Stored } from '../../core/values/stored';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import type { Effect, EffectLedger, EffectStanding, Intent } from '../../storage/effect-ledger';
 import { readEffect } from '../../storage/read-effect';

@@ -1,10 +1,10 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { budgetProblems, readBudget } from '../../core/budget/budget';
-import { CadreError, fieldError } from '../../core/failures';
-import { type FieldProblem, isRecord, valueAt } from '../../core/json';
-import type { DeclaredSchedule, Schedule } from '../../core/schedule';
+import { CadreError, fieldError } from '../../core/errors/failures';
+import { type FieldProblem, isRecord, valueAt } from '../../core/values/json';
+import type { DeclaredSchedule, Schedule } from '../../core/time/schedule';
 import { validate } from '../validate';
-import { type TaskScope, readScope } from '../../core/task-scope';
+import { type TaskScope, readScope } from '../../core/task/task-scope';
 import { markBuiltIn } from '../built-in-mark';
 
 const FIELDS: readonly string[] = [

@@ -1,9 +1,9 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import { CadreError } from '../../core/failures';
-import { unknownFields } from '../../core/ignored-options';
-import { validName } from '../../core/names';
+import { CadreError } from '../../core/errors/failures';
+import { unknownFields } from '../../core/errors/ignored-options';
+import { validName } from '../../core/naming/names';
 import type { Plan } from '../../core/task/plan';
-import type { DeclaredSchedule, Schedule } from '../../core/schedule';
+import type { DeclaredSchedule, Schedule } from '../../core/time/schedule';
 import { declareSchedule } from './declare-schedule';
 import { without } from '../agent-fields';
 import { validate } from '../validate';

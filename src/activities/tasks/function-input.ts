@@ -1,4 +1,4 @@
-import { isJson } from '../../core/json';
+import { isJson } from '../../core/values/json';
 import { type Task, checkedTaskInput } from './define-task';
 
 /**

@@ -1,4 +1,4 @@
-import { isRecord } from '../../core/json';
+import { isRecord } from '../../core/values/json';
 import type { JsonSchema } from '../json-schema';
 import type { Task } from './define-task';
 

@@ -1,7 +1,7 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import { CadreError } from '../../core/failures';
-import { type FieldPath, writePath, writeReference } from '../../core/output-reference';
-import { isRecord, valueAt } from '../../core/json';
+import { CadreError } from '../../core/errors/failures';
+import { type FieldPath, writePath, writeReference } from '../../core/task/output-reference';
+import { isRecord, valueAt } from '../../core/values/json';
 import { type JsonSchema, jsonSchemaOf } from '../json-schema';
 
 declare const VALUE: unique symbol;

@@ -1,7 +1,7 @@
 import { inputOfCall } from '../../core/delegation/call-results';
 import type { Replay } from '../../core/delegation/pass';
-import { CadreError, fieldError } from '../../core/failures';
-import { opaqueName } from '../../core/opaque-names';
+import { CadreError, fieldError } from '../../core/errors/failures';
+import { opaqueName } from '../../core/naming/opaque-names';
 import type { Plan } from '../../core/task/plan';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { load } from '../../storage/stored-values';

@@ -1,6 +1,6 @@
 import { log } from '@temporalio/activity';
-import { failureInfo, toApplicationFailure, withApplicationFailure } from '../../core/failure-info';
-import { CadreError, isCadreError } from '../../core/failures';
+import { failureInfo, toApplicationFailure, withApplicationFailure } from '../../core/errors/failure-info';
+import { CadreError, isCadreError } from '../../core/errors/failures';
 import { findDates } from '../../core/task/input-dates';
 import type { ResolveTaskRequest, ResolvedTask } from '../../core/task/workflow-settings';
 import { type Task, checkedTaskInput } from './define-task';

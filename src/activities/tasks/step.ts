@@ -1,6 +1,6 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import { CadreError } from '../../core/failures';
-import { isRecord, shownJson } from '../../core/json';
+import { CadreError } from '../../core/errors/failures';
+import { isRecord, shownJson } from '../../core/values/json';
 import type { Approval } from '../../core/task/approval';
 import type { AgentStep, CompensatingAgent, Plan, Step } from '../../core/task/plan';
 import type { Vote, VoteOutcome } from '../../core/task/vote';

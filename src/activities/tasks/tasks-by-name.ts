@@ -1,5 +1,5 @@
-import { CadreError } from '../../core/failures';
-import { isRecord } from '../../core/json';
+import { CadreError } from '../../core/errors/failures';
+import { isRecord } from '../../core/values/json';
 import type { Task } from './define-task';
 
 /** Maps names to tasks. Throws ConfigInvalid if two tasks share a name. */

@@ -1,5 +1,5 @@
 /** Checks the names by which the agents of a team refer to each other. */
-import { CadreError } from '../../core/failures';
+import { CadreError } from '../../core/errors/failures';
 import { warnOnce } from '../../util/warn-of-options';
 import type { AnyAgent } from '../define-agent';
 import { isToolAgent, listNamedHandoffs } from '../model-agent-mark';

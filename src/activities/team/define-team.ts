@@ -1,4 +1,4 @@
-import { CadreError } from '../../core/failures';
+import { CadreError } from '../../core/errors/failures';
 import { EXTENSION_FIELDS } from '../../storage/temporal-extensions';
 import { type AnyAgent, unknownAgentFields } from '../define-agent';
 import type { CadreConfig } from '../define-config';

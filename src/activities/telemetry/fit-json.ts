@@ -1,4 +1,4 @@
-import { isRecord } from '../../core/json';
+import { isRecord } from '../../core/values/json';
 
 /** Length below which texts are not shortened. Ids, names and types stay complete. */
 const TEXT_MINIMUM = 200;

@@ -1,6 +1,6 @@
 /** Cadre's metrics. They use the meter of Temporal's runtime, so they are exported together with Temporal's. */
 import type { MetricCounter, MetricGauge, MetricHistogram, MetricMeter } from '@temporalio/common';
-import type { ModelUsage } from '../../core/usage';
+import type { ModelUsage } from '../../core/budget/usage';
 
 /** `waiting`: the work continues later and the attempt does not count, for example after a question. */
 export type WorkOutcome = 'completed' | 'failed' | 'cancelled' | 'waiting';

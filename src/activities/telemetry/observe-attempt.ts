@@ -1,8 +1,8 @@
 /** Reports one attempt of a step, a compensation or a decision of the leader as a span and in metrics. */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import type { Envelope } from '../../core/envelope';
-import type { HandedBack } from '../../core/handed-back';
-import { isRecord } from '../../core/json';
+import type { Envelope } from '../../core/attempt/envelope';
+import type { HandedBack } from '../../core/attempt/handed-back';
+import { isRecord } from '../../core/values/json';
 import { type WorkEnd, endOfError, endSpan, inSpan } from './spans';
 import { hidesContent, isTelemetryOn, telemetry } from './telemetry';
 import type { AttemptScope } from '../attempt/scope';

@@ -1,13 +1,13 @@
 /** Reports calls of models and tools. Only `run` is observed, so a call with a recorded result reports nothing. */
 import type { Span, SpanOptions } from '@opentelemetry/api';
-import { MICRO, type ModelUsage, readUsage, wholeAmounts } from '../../core/usage';
+import { MICRO, type ModelUsage, readUsage, wholeAmounts } from '../../core/budget/usage';
 import { otelApi } from '../../util/otel-api';
 import type { Call, RecordedCalls } from '../calls/call';
 import type { CallFacts, CallTrace } from './call-trace';
 import { observedWork } from './observe-attempt';
 import { type WorkEnd, addContent, endOfError, endSpan, inSpan } from './spans';
 import { telemetry } from './telemetry';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 
 /** Names of providers in the GenAI conventions, if they differ from Cadre's. */
 const PROVIDERS = new Map([

@@ -1,10 +1,10 @@
 /** Starts and ends spans, and classifies the outcome of the work in them. */
 import type { Attributes, Context, Span, SpanOptions } from '@opentelemetry/api';
 import { isRefusal } from '../../core/breaker/refusal';
-import { failureInfo } from '../../core/failure-info';
-import { isHandedBack } from '../../core/failures';
+import { failureInfo } from '../../core/errors/failure-info';
+import { isHandedBack } from '../../core/errors/failures';
 import { isQuestionFailure } from '../../core/task/questions';
-import type { SpanReference } from '../../core/task-trace';
+import type { SpanReference } from '../../core/tracing/task-trace';
 import { otelApi } from '../../util/otel-api';
 import { fitJson } from './fit-json';
 import type { WorkOutcome } from './metrics';

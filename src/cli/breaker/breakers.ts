@@ -3,7 +3,7 @@ import type { AnyAgent } from '../../activities/define-agent';
 import { type BreakerStatus, checkCommand } from '../../client/breaker/breakers';
 import { BREAKER_COMMANDS, type BreakerCommandKind } from '../../core/breaker/report';
 import type { BreakerSettings } from '../../core/breaker/settings';
-import { CadreError, inputInvalid, isCadreError } from '../../core/failures';
+import { CadreError, inputInvalid, isCadreError } from '../../core/errors/failures';
 import {
   NEXT,
   breakerCommandLine,
@@ -21,7 +21,7 @@ import { webUiLink } from '../links';
 import { type Output, count, stamp, table } from '../output';
 import { type Session, openSession } from '../session';
 import { instant, watchUntilInterrupted } from '../watch';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 
 interface BreakersFlags extends CommonFlags {
   readonly watch?: boolean;

@@ -12,7 +12,7 @@ import { EXIT } from '../exit';
 import { logLevel } from '../options/log-level';
 import type { Output } from '../output';
 import { configOf } from '../session';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { changesBundle } from '../../workers/extensions/bundle-extensions';
 
 interface BuildFlags extends CommonFlags {

@@ -6,7 +6,7 @@ import { EXIT } from '../exit';
 import type { Output } from '../output';
 import { configOf } from '../session';
 import { choiceLines, fieldsUsage } from '../task/task-fields';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 
 export function tasksCommand(program: Command, execute: Execute): void {
   withCommonOptions(program.command('tasks')).action((flags: CommonFlags) =>

@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 import type { CrdtStatus, EntryStatus, KnowledgeStatus } from '../../client/crdt/knowledge-status';
 import type { CadreClient } from '../../assembly/cadre-client';
-import { inputInvalid, isCadreError } from '../../core/failures';
-import { agentId, validName } from '../../core/names';
+import { inputInvalid, isCadreError } from '../../core/errors/failures';
+import { agentId, validName } from '../../core/naming/names';
 import { noReplicaText, readIfKnown } from '../agent-lookup';
 import {
   agreementLine,
@@ -22,7 +22,7 @@ import { webUiLink } from '../links';
 import { type Output, count } from '../output';
 import { type Session, openSession } from '../session';
 import { instant, watchUntilInterrupted } from '../watch';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { pause } from '../../util/waiting';
 import { crdtRows } from './crdt-rows';
 import { type UserFlags, checkUserFlags, runForUser, withUserOptions } from './user-knowledge';

@@ -3,8 +3,8 @@ import type { Command } from 'commander';
 import type { UserKnowledge, UserKnowledgeStatus } from '../../client/crdt/user-knowledge';
 import type { KnowledgeOf } from '../../core/crdt/handles';
 import { FACTS, UNTRUSTED_FACTS } from '../../core/crdt/facts';
-import { CadreError, inputInvalid } from '../../core/failures';
-import { type Json, parseJson, shownJson } from '../../core/json';
+import { CadreError, inputInvalid } from '../../core/errors/failures';
+import { type Json, parseJson, shownJson } from '../../core/values/json';
 import {
   type ShownUser,
   UNTRUSTED_NOTE,

@@ -11,7 +11,7 @@ import { type Output, duration, stamp } from '../output';
 import { type Session, openSession } from '../session';
 import { decidersText } from '../status-format';
 import { instant, watchUntilInterrupted } from '../watch';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 
 /** Time limit in ms for the next leader after a resignation. */
 const SUCCESSION_TIME_LIMIT = 10_000;

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
-import { isRecord } from '../../core/json';
+import { isRecord } from '../../core/values/json';
 import type { Difference, Divergence } from '../../core/event-log/diff';
-import { truncate } from '../../core/one-line';
+import { truncate } from '../../core/text/one-line';
 import type { LoggedTaskEvent } from '../../core/event-log/projection';
 import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
@@ -10,7 +10,7 @@ import { openLog, writeProblems } from './log-source';
 import { formatEvent, formatValue } from './log-format';
 import { type Output, count } from '../output';
 import { parsePoint } from './point';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 
 const CELL_MAXIMUM_LENGTH = 60;
 

@@ -1,15 +1,15 @@
 /** Implements `cadre state --fleet`, which shows the whole cadre at one time. */
 import type { AgentAt, BreakerAt, FleetCut, TaskAt } from '../../client/deployment/fleet';
 import { BREAKER_WORDS, formatWhy } from '../../core/breaker/details';
-import { inputInvalid } from '../../core/failures';
+import { inputInvalid } from '../../core/errors/failures';
 import type { SignalCount } from '../../core/event-log/fleet';
-import { oneLine } from '../../core/one-line';
+import { oneLine } from '../../core/text/one-line';
 import { formatStatus } from '../../core/task/details';
 import type { CommonFlags } from '../options/connection-options';
 import { EXIT } from '../exit';
 import { type Output, count, stamp } from '../output';
 import { openSession } from '../session';
-import { parseWhen } from '../../core/when';
+import { parseWhen } from '../../core/time/when';
 import { progressOf } from '../../core/task/progress';
 
 export interface FleetFlags extends CommonFlags {

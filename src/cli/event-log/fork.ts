@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import type { Forked } from '../../client/task/fork';
 import { TaskFailedError } from '../../client/task/task-failed-error';
-import { inputInvalid } from '../../core/failures';
+import { inputInvalid } from '../../core/errors/failures';
 import { BUDGET_FLAG, BUDGET_HELP, budgetOf } from '../options/budget-flag';
 import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import { type WorkerFlags, withWorkerOptions } from '../options/worker-flags';
@@ -14,8 +14,8 @@ import { type Output, count } from '../output';
 import { parsePoint } from './point';
 import { reportError } from '../report-error';
 import type { Session } from '../session';
-import { parseJson } from '../../core/json';
-import { displayStep } from '../../core/display-names';
+import { parseJson } from '../../core/values/json';
+import { displayStep } from '../../core/naming/display-names';
 
 interface ForkFlags extends CommonFlags, WorkerFlags {
   readonly at?: string;

@@ -1,17 +1,17 @@
 /** Formats a log for the commands `log`, `show --events`, `state`, `diff` and `why`. */
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { load } from '../../storage/stored-values';
-import { inputInvalid, isCadreError } from '../../core/failures';
+import { inputInvalid, isCadreError } from '../../core/errors/failures';
 import { TASK_EVENT_TYPES } from '../../core/event-log/diff';
-import { oneLine } from '../../core/one-line';
-import { type Stored, isArtifactReference } from '../../core/stored';
+import { oneLine } from '../../core/text/one-line';
+import { type Stored, isArtifactReference } from '../../core/values/stored';
 import type { LoggedTaskEvent } from '../../core/event-log/projection';
 import { EventFormatter, whoOf } from '../../format/event';
 import { eventSentence } from '../../format/event-sentences';
 import { Replacements } from '../../format/replacements';
 import type { OpenLog } from './log-source';
 import { type Output, count, size } from '../output';
-import { displayAgent, displayStep } from '../../core/display-names';
+import { displayAgent, displayStep } from '../../core/naming/display-names';
 
 /** Filter for the events of a log. Without a field, all events match. */
 export interface LogFilter {

@@ -1,6 +1,6 @@
-import { inputInvalid } from '../../core/failures';
+import { inputInvalid } from '../../core/errors/failures';
 import type { Point } from '../../core/event-log/point';
-import { parseWhen } from '../../core/when';
+import { parseWhen } from '../../core/time/when';
 
 /**
  * Parses a point of a log: the number of an event, `last`, or a time (see `when.ts`). Throws InputInvalid.

@@ -1,11 +1,11 @@
 import type { Command } from 'commander';
 import { readLeader } from '../../client/election/leader';
 import type { Decision } from '../../core/event-log/decision';
-import { inputInvalid } from '../../core/failures';
+import { inputInvalid } from '../../core/errors/failures';
 import type { TaskMoment } from '../../core/event-log/point';
-import { oneLine } from '../../core/one-line';
+import { oneLine } from '../../core/text/one-line';
 import type { Compensation } from '../../core/saga/compensation-stack';
-import type { Stored } from '../../core/stored';
+import type { Stored } from '../../core/values/stored';
 import { formatStatus } from '../../core/task/details';
 import { type TaskState, stepState } from '../../core/event-log/state';
 import { type CommonFlags, withCommonOptions } from '../options/connection-options';
@@ -17,11 +17,11 @@ import { type Output, count, stamp, table } from '../output';
 import { parsePoint } from './point';
 import { fleetState } from './fleet';
 import { formatState } from '../commands/show';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { formatTeam } from '../task/team-lines';
 import { describeTeam } from '../../format/team';
 import { progressOf } from '../../core/task/progress';
-import { displayAgent, displayStep } from '../../core/display-names';
+import { displayAgent, displayStep } from '../../core/naming/display-names';
 
 const CELL_MAXIMUM_LENGTH = 120;
 

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { type ExportCheck, checkExport } from '../../client/event-log/export-check';
-import { inputInvalid } from '../../core/failures';
+import { inputInvalid } from '../../core/errors/failures';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
 import { type Output, count, stamp } from '../output';

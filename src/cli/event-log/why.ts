@@ -1,10 +1,10 @@
 import type { Command } from 'commander';
-import { assertNever } from '../../core/json';
+import { assertNever } from '../../core/values/json';
 import type { Decision } from '../../core/event-log/decision';
 import type { Reason } from '../../core/event-log/why';
-import { oneLine } from '../../core/one-line';
-import type { ResumeOrigin } from '../../core/resume';
-import type { Stored } from '../../core/stored';
+import { oneLine } from '../../core/text/one-line';
+import type { ResumeOrigin } from '../../core/task/resume-input';
+import type { Stored } from '../../core/values/stored';
 import type { LoggedTaskEvent } from '../../core/event-log/projection';
 import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import { whoOf } from '../../format/event';
@@ -16,7 +16,7 @@ import { EXIT } from '../exit';
 import { openLog, writeProblems } from './log-source';
 import { type Loaded, artifactsOf, loaded, formatLoaded, formatValue } from './log-format';
 import type { Output } from '../output';
-import { displayAgent, displayStep } from '../../core/display-names';
+import { displayAgent, displayStep } from '../../core/naming/display-names';
 
 const LINE_MAXIMUM_LENGTH = 160;
 /** Maximum indentation. Deeper events are indented as much as this. */

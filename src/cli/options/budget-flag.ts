@@ -1,7 +1,7 @@
 /** Parses the option `--budget`. */
 import { BUDGET_FIELDS, type Budget, readBudget } from '../../core/budget/budget';
-import { inputInvalid } from '../../core/failures';
-import { correctNumber } from '../../core/typed-number';
+import { inputInvalid } from '../../core/errors/failures';
+import { correctNumber } from '../../core/text/typed-number';
 
 /** Syntax of the option, for the help. */
 export const BUDGET_FLAG = '--budget <limits>';

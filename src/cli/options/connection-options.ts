@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import type { ConnectionFlags } from '../../client/connection/connection';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 
 export interface CommonFlags extends ConnectionFlags {
   readonly json?: boolean;

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { buffer } from 'node:stream/consumers';
-import { CadreError } from '../../core/failures';
+import { CadreError } from '../../core/errors/failures';
 import { unicodeText } from '../../storage/text-file';
 
 /** Reads the text file of an option, or standard input for `-`. Throws InputInvalid with the cause. */

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { CadreError } from '../../core/failures';
+import { CadreError } from '../../core/errors/failures';
 import { parseJson, readJsonFile } from '../../storage/text-file';
 
 /** Parses JSON, or a file with JSON. Files help in shells that remove quotation marks. Throws InputInvalid. */

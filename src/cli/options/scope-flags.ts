@@ -1,9 +1,9 @@
 /** Parses the options `--context` and `--tenant`. */
 import { inputSchemaOf } from '../../activities/tasks/input-schema';
 import type { Task } from '../../activities/tasks/define-task';
-import { type TaskScope, readScope } from '../../core/task-scope';
-import { CadreError } from '../../core/failures';
-import { isRecord } from '../../core/json';
+import { type TaskScope, readScope } from '../../core/task/task-scope';
+import { CadreError } from '../../core/errors/failures';
+import { isRecord } from '../../core/values/json';
 import { parseJsonOption } from './json-option';
 
 export interface ScopeFlags {

@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from 'commander';
-import { correctNumber } from '../../core/typed-number';
+import { correctNumber } from '../../core/text/typed-number';
 
 /**
  * Returns a parser for an option that accepts whole numbers from `minimum` to `maximum`. For other values,

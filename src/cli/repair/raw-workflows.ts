@@ -11,7 +11,7 @@ import {
   QUEUE_WORKFLOW,
   SWEEP_WORKFLOW,
   THROTTLE_WORKFLOW,
-} from '../../core/names';
+} from '../../core/naming/names';
 
 export type ListedWorkflow = temporal.api.workflow.v1.IWorkflowExecutionInfo;
 type HistoryEvent = temporal.api.history.v1.IHistoryEvent;

@@ -5,10 +5,10 @@
 import type { Client } from '@temporalio/client';
 import { currentVersion, describeQueue } from '../../client/deployment/queue';
 import { describeRun } from '../../client/workflow-runs';
-import { countOf } from '../../core/count-of';
-import { failureInfo } from '../../core/failure-info';
-import { DEFAULT_CADRE, agentQueue, candidatesQueue, taskQueue } from '../../core/names';
-import { tsToMs } from '../../core/sdk-time';
+import { countOf } from '../../core/text/count-of';
+import { failureInfo } from '../../core/errors/failure-info';
+import { DEFAULT_CADRE, agentQueue, candidatesQueue, taskQueue } from '../../core/naming/names';
+import { tsToMs } from '../../core/time/sdk-time';
 import { pause, pollFor } from '../../util/waiting';
 import type { Session } from '../session';
 import { findPollingMachines, findRecordedMachines } from './other-machines';

@@ -1,8 +1,8 @@
 /** Finds the work that a worker for a repair would take too. */
 import type { Client } from '@temporalio/client';
 import { unlessNotFound } from '../../client/connection/grpc-status';
-import { HOOK_WORKFLOW } from '../../core/hook-names';
-import { tsToMs } from '../../core/sdk-time';
+import { HOOK_WORKFLOW } from '../../core/hooks/hook-names';
+import { tsToMs } from '../../core/time/sdk-time';
 import { type ListedWorkflow, idOf, listWork, readEvents } from './raw-workflows';
 import { DUE_WITHIN, NAMES_SHOWN, type Repair } from './repair';
 import { WorkflowActivity } from './workflow-activity';

@@ -1,8 +1,8 @@
 /** Finds out whether an open workflow has work for a worker, now or soon. */
 import type { Client } from '@temporalio/client';
 import { unlessNotFound } from '../../client/connection/grpc-status';
-import { NEEDS_ATTENTION } from '../../core/names';
-import { tsToMs } from '../../core/sdk-time';
+import { NEEDS_ATTENTION } from '../../core/naming/names';
+import { tsToMs } from '../../core/time/sdk-time';
 import { readEvents } from './raw-workflows';
 import { DUE_WITHIN } from './repair';
 

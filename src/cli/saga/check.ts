@@ -9,7 +9,7 @@ import { EXIT } from '../exit';
 import { type Output, limit } from '../output';
 import { inputTypes, problemsFor, writeProblems, writeWarnings } from './saga-source';
 import { configOf } from '../session';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 
 export function sagaCheckCommand(saga: Command, execute: Execute): void {
   withCommonOptions(

@@ -1,5 +1,5 @@
 import { Argument, type Command } from 'commander';
-import { CadreError } from '../../core/failures';
+import { CadreError } from '../../core/errors/failures';
 import { RESOLUTIONS, type Resolution } from '../../core/saga/compensation-stack';
 import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import { type WorkerFlags, withWorkerOptions } from '../options/worker-flags';
@@ -9,7 +9,7 @@ import type { Output } from '../output';
 import { warnIfAnswerWaits } from '../no-worker-warning';
 import { withRepairWorker } from '../repair/with-repair-worker';
 import { openSession } from '../session';
-import { displayStep } from '../../core/display-names';
+import { displayStep } from '../../core/naming/display-names';
 
 interface ResolveFlags extends CommonFlags, WorkerFlags {
   readonly note: string;

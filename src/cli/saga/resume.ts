@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { TaskFailedError } from '../../client/task/task-failed-error';
 import type { TaskHandle } from '../../assembly/task-handle';
-import type { FailureType } from '../../core/failures';
+import type { FailureType } from '../../core/errors/failures';
 import { safeToResumeAt } from '../../core/saga/saga-resume';
 import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import { type WorkerFlags, withWorkerOptions } from '../options/worker-flags';

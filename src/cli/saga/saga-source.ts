@@ -6,11 +6,11 @@ import { type Plan, type PlanProblem, kindProblem, planProblems, stepNeeds } fro
 import { type SagaInput, sagaPlan } from '../../core/saga/saga-input';
 import type { AnyAgent } from '../../activities/define-agent';
 import { type JsonSchema, jsonSchemaOf } from '../../activities/json-schema';
-import { isRecord } from '../../core/json';
+import { isRecord } from '../../core/values/json';
 import type { CommonFlags } from '../options/connection-options';
 import type { Output } from '../output';
 import { configOf } from '../session';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 
 /**
  * Reads the file of a saga. Also checks it against `agents` if they are known. Throws InputInvalid or

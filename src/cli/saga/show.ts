@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import type { PendingStep, TaskDescription } from '../../client/task/task-description';
-import { oneLine } from '../../core/one-line';
+import { oneLine } from '../../core/text/one-line';
 import { type TimelineEntry, sagaTimeline } from '../../core/saga/saga-timeline';
 import { formatStatus } from '../../core/task/details';
 import { type TaskState, isOpen, planStep, stepState } from '../../core/event-log/state';
@@ -13,10 +13,10 @@ import { type Output, duration, limit, stamp } from '../output';
 import { type Subject, readSubjects, writeQuestions } from '../task/questions';
 import { writeResume } from '../task/resume-format';
 import { openSession } from '../session';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { formatCallState } from '../../core/delegation/call-format';
 import { writeMessages } from '../task/call-lines';
-import { displayAgent, displayMessage, displayStep } from '../../core/display-names';
+import { displayAgent, displayMessage, displayStep } from '../../core/naming/display-names';
 
 const CELL_MAXIMUM_LENGTH = 60;
 const HEADINGS = ['STATE', 'ATTEMPTS', 'TIME', 'KEY'];

@@ -1,5 +1,5 @@
 import type { Compensation } from '../../core/saga/compensation-stack';
-import { displayStep } from '../../core/display-names';
+import { displayStep } from '../../core/naming/display-names';
 
 /** Returns the undone steps of a saga, as a sentence without its full stop. */
 export function formatUndone(compensations: readonly Compensation[]): string {

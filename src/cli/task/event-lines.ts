@@ -1,6 +1,6 @@
 import type { PendingStep } from '../../client/task/task-description';
-import { LEADER_WORK } from '../../core/names';
-import { oneLine } from '../../core/one-line';
+import { LEADER_WORK } from '../../core/naming/names';
+import { oneLine } from '../../core/text/one-line';
 import { answerCommand, isCodeChanged, resolveCommand } from '../../core/task/details';
 import { SAVE_STEP } from '../../core/crdt/saving/saves';
 import type { LoggedTaskEvent } from '../../core/event-log/projection';
@@ -8,8 +8,8 @@ import { EventFormatter, whoOf } from '../../format/event';
 import { explainTimeout } from '../../format/explain-timeout';
 import { type Output, duration } from '../output';
 import { sendCommand } from '../../core/delegation/call-format';
-import { fixFor } from '../../core/failures';
-import { displayStep } from '../../core/display-names';
+import { fixFor } from '../../core/errors/failures';
+import { displayStep } from '../../core/naming/display-names';
 
 const LINE_MAXIMUM_LENGTH = 160;
 /** Time in ms before a wait for a leader is reported. A failover takes about this long. */

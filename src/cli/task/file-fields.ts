@@ -1,10 +1,10 @@
 /** Fields of a task that take files or folders, which the command line names by path. */
 import type { Task } from '../../activities/tasks/define-task';
 import { inputSchemaOf } from '../../activities/tasks/input-schema';
-import { fileFieldOf } from '../../core/file-field';
-import { isRecord } from '../../core/json';
+import { fileFieldOf } from '../../core/values/file-field';
+import { isRecord } from '../../core/values/json';
 import { type FileStore, storePath } from '../../storage/store-file';
-import { isFolderSchema } from '../../core/stored-folder';
+import { isFolderSchema } from '../../core/values/stored-folder';
 import { storeFolder } from '../../storage/folder/store-folder';
 
 /** Stores the files and folders whose paths are in the task's file fields, at any depth. Throws InputInvalid and InputTooLarge. */

@@ -6,7 +6,7 @@ import type { TaskHandle } from '../../assembly/task-handle';
 import type { CadreWorker } from '../../assembly/cadre-worker';
 import type { TemporalServer } from '../../features/dev-server/worker';
 import type { PageServer } from '../../features/workbench/server/serve-page';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import type { CommonFlags } from '../options/connection-options';
 import type { WorkerFlags } from '../options/worker-flags';
 import type { Repair } from '../repair/repair';

@@ -2,8 +2,8 @@ import { agentsByName } from '../../activities/agents-by-name';
 import { rosterAgents } from '../../activities/election/roster';
 import { candidatesOf, planWithoutPlanner } from '../../activities/election/without-planner';
 import { hasTeamDefaults } from '../../activities/team/team-mark';
-import { CadreError } from '../../core/failures';
-import { shownJson } from '../../core/json';
+import { CadreError } from '../../core/errors/failures';
+import { shownJson } from '../../core/values/json';
 import type { TaskInput } from '../../core/task/input';
 import type { LoadedConfig } from '../../assembly/config';
 

@@ -1,6 +1,6 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
-import { isRecord } from '../../core/json';
+import { isRecord } from '../../core/values/json';
 
 /** Returns the Markdown report from a task's outputs, or undefined if no final step has written one. */
 export function reportOf(outputs: Readonly<Record<string, unknown>>): string | undefined {

@@ -1,5 +1,5 @@
 import type { StartOptions } from '../../assembly/cadre-client';
-import { validTaskId } from '../../core/names';
+import { validTaskId } from '../../core/naming/names';
 import { budgetOf } from '../options/budget-flag';
 import { type ScopeFlags, scopeOfFlags } from '../options/scope-flags';
 

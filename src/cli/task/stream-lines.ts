@@ -1,9 +1,9 @@
 import type { StreamedText } from '../../client/streams/task-stream';
-import { AGGREGATE_STEP, PLAN_STEP } from '../../core/names';
+import { AGGREGATE_STEP, PLAN_STEP } from '../../core/naming/names';
 import type { LoggedTaskEvent } from '../../core/event-log/projection';
 import type { Output } from '../output';
-import { firstCharacters } from '../../core/one-line';
-import { displayStep } from '../../core/display-names';
+import { firstCharacters } from '../../core/text/one-line';
+import { displayStep } from '../../core/naming/display-names';
 
 /** Maximum length of a line in characters. Longer lines are split. */
 const LINE_LENGTH = 100;

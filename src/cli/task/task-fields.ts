@@ -2,12 +2,12 @@
 import type { JsonSchema } from '../../activities/json-schema';
 import { inputSchemaOf } from '../../activities/tasks/input-schema';
 import type { Task } from '../../activities/tasks/define-task';
-import { CadreError, inputInvalid } from '../../core/failures';
-import { isRecord } from '../../core/json';
-import { correctNumber } from '../../core/typed-number';
-import { fileFieldOf } from '../../core/file-field';
+import { CadreError, inputInvalid } from '../../core/errors/failures';
+import { isRecord } from '../../core/values/json';
+import { correctNumber } from '../../core/text/typed-number';
+import { fileFieldOf } from '../../core/values/file-field';
 import { parseJsonOption } from '../options/json-option';
-import { isFolderSchema } from '../../core/stored-folder';
+import { isFolderSchema } from '../../core/values/stored-folder';
 
 /** Options of `cadre run`. A field with one of these names must be passed in `--input`. */
 export const RUN_OPTIONS: readonly string[] = [

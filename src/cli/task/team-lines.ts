@@ -1,8 +1,8 @@
 /** Formats the steps of a task for `show` and `state`, with calls indented below their caller. */
 import type { TaskHandle } from '../../assembly/task-handle';
 import { formatCallState } from '../../core/delegation/call-format';
-import { displayStep } from '../../core/display-names';
-import { oneLine } from '../../core/one-line';
+import { displayStep } from '../../core/naming/display-names';
+import { oneLine } from '../../core/text/one-line';
 import { BallotBox } from '../../core/task/ballot-box';
 import type { Compensation } from '../../core/saga/compensation-stack';
 import { listResultCompensations } from '../../core/task/replacement';

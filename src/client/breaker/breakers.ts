@@ -12,10 +12,16 @@ import {
 } from '../../core/breaker/report';
 import type { BreakerSettings } from '../../core/breaker/settings';
 import { type BreakerMemo, breakerMemo, readBreakerMemo } from '../../core/breaker/start';
-import { validKey } from '../../core/key';
-import { BREAKER_WORKFLOW, OPERATE_UPDATE, REPORT_UPDATE, breakerId, breakersQueue } from '../../core/names';
-import { omitUndefined } from '../../core/omit-undefined';
-import type { OpenBreaker } from '../../core/policy';
+import { validKey } from '../../core/naming/key';
+import {
+  BREAKER_WORKFLOW,
+  OPERATE_UPDATE,
+  REPORT_UPDATE,
+  breakerId,
+  breakersQueue,
+} from '../../core/naming/names';
+import { omitUndefined } from '../../core/values/omit-undefined';
+import type { OpenBreaker } from '../../core/attempt/policy';
 import { type BreakerAnswer, breakerQuery } from '../../workflows/messages';
 import { answerBy, queryAwake } from '../deployment/awake';
 import { isNotFound, readError } from '../connection/grpc-status';

@@ -1,7 +1,7 @@
 /** The workflow ids of budget accounts. With encryption, the id of a tenant's account has a hash of its name. */
 import type { Client } from '@temporalio/client';
 import { tenantAccount } from '../../core/budget/budget';
-import { budgetId } from '../../core/names';
+import { budgetId } from '../../core/naming/names';
 import { keyringOf } from '../extensions/extend-client';
 import { storedNames } from '../extensions/stored-names';
 import { unlessNotFound } from '../connection/grpc-status';

@@ -13,14 +13,14 @@ import {
 import { taskAccount } from '../../core/budget/budget';
 import { accountMemo, readAccountMemo, validAccount } from '../../core/budget/start';
 import { type AccountRow, accountRows, shortfallMessage } from '../../core/budget/format';
-import { BUDGET_WORKFLOW, EXCHANGE_UPDATE, originalId, taskQueue } from '../../core/names';
+import { BUDGET_WORKFLOW, EXCHANGE_UPDATE, originalId, taskQueue } from '../../core/naming/names';
 import { taskRoot } from '../../core/event-log/start-events';
 import { isNotFound, readError } from '../connection/grpc-status';
 import { readAccountHistory } from '../event-log/account-history';
 import { NOT_A_SERVICE, listed } from '../listing/listed';
 import { mapConcurrently } from '../../util/map-concurrently';
 import { refusedUpdate } from '../task/refused-update';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { ClosedAccounts } from '../../storage/closed-accounts';
 import { AccountIds } from './account-ids';

@@ -18,8 +18,8 @@ import {
   totalCost,
   subtractUsage,
   usageByAgent,
-} from '../../core/cost';
-import { totalOf } from '../../core/usage';
+} from '../../core/budget/cost';
+import { totalOf } from '../../core/budget/usage';
 import {
   BATCH_MEMO,
   HAND_OVER_MEMO,
@@ -30,7 +30,7 @@ import {
   originalId,
   resumeId,
   taskQueue,
-} from '../../core/names';
+} from '../../core/naming/names';
 import { TaskProjection } from '../../core/event-log/projection';
 import type { TaskState } from '../../core/event-log/state';
 import { executionStatus } from '../listing/execution-status';
@@ -38,9 +38,9 @@ import { type ListedExecution, listExecutions } from '../listing/list-executions
 import { isNotFound } from '../connection/grpc-status';
 import { PRESENT_RUN, type ReadOptions, readFacts } from '../event-log/history-reader';
 import { type UnreadableTask, readEachTask } from '../listing/unreadable-task';
-import { omitUndefined } from '../../core/omit-undefined';
-import { isTenant } from '../../core/task-scope';
-import { parseRowId } from '../../core/rows';
+import { omitUndefined } from '../../core/values/omit-undefined';
+import { isTenant } from '../../core/task/task-scope';
+import { parseRowId } from '../../core/task/rows';
 import { withoutMappedUsage } from '../../core/task/usage';
 import type { Mapped } from '../../core/delegation/types';
 

@@ -5,14 +5,14 @@ import {
   defaultGrpcRetryOptions,
   makeGrpcRetryInterceptor,
 } from '@temporalio/client';
-import { CadreError } from '../../core/failures';
+import { CadreError } from '../../core/errors/failures';
 import { GRPC_STATUS } from './grpc-status';
 import { isRejected, orLostServer } from './lost-server';
 import { LOOPBACK, type ProxyConnection, proxyTo } from './proxy';
 import { ServerError } from './server-error';
 import { isLimitStatus, isOverLimit, startsWithFallback } from './server-limits';
 import { type TemporalConfig, readTemporalConfig } from './temporal-config';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import type { TemporalExtensions, TemporalPlugin } from '../../storage/temporal-extensions';
 
 /** Default address of the Temporal server. */

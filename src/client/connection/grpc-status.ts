@@ -1,5 +1,5 @@
 import { type Client, WorkflowNotFoundError } from '@temporalio/client';
-import { CadreError, isCadreError } from '../../core/failures';
+import { CadreError, isCadreError } from '../../core/errors/failures';
 
 /**
  * gRPC status codes that Cadre distinguishes (https://grpc.io/docs/guides/status-codes). The SDK does not

@@ -1,6 +1,6 @@
 /** Classifies the errors of requests to Temporal: a lost server, a limit, or rejected credentials. */
 import type { Client } from '@temporalio/client';
-import { isCadreError } from '../../core/failures';
+import { isCadreError } from '../../core/errors/failures';
 import { GRPC_STATUS, hasStatus } from './grpc-status';
 import { ServerError } from './server-error';
 import { isOverLimit } from './server-limits';

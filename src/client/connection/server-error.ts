@@ -1,4 +1,4 @@
-import { CadreError } from '../../core/failures';
+import { CadreError } from '../../core/errors/failures';
 
 /** The mark by which `instanceof` recognises a `ServiceError` of Temporal's SDK. */
 const SERVICE_ERROR = Symbol.for('__temporal_isServiceError');

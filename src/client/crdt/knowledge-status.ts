@@ -5,7 +5,7 @@ import { type Knowledge, entriesAt } from '../../core/crdt/knowledge';
 import { decodeContext, decodeKnowledge } from '../../core/crdt/knowledge-json';
 import { type Sibling, byTime, termOf, valueOf, winner } from '../../core/crdt/sibling';
 import { CRDT_TYPES, type CrdtName } from '../../core/crdt/types';
-import type { Json } from '../../core/json';
+import type { Json } from '../../core/values/json';
 
 /** The knowledge of one replica, by named CRDT. */
 export interface KnowledgeStatus {

@@ -33,7 +33,7 @@ import {
 } from '../../core/crdt/replicas/replicas';
 import type { Dot } from '../../core/crdt/causal-context';
 import type { ContextJson, KnowledgeJson } from '../../core/crdt/knowledge-json';
-import { CadreError, isCadreError } from '../../core/failures';
+import { CadreError, isCadreError } from '../../core/errors/failures';
 import {
   AGENT_WORKFLOW,
   GOSSIP_SIGNAL,
@@ -44,7 +44,7 @@ import {
   REMEMBER_SIGNAL,
   agentId,
   taskQueue,
-} from '../../core/names';
+} from '../../core/naming/names';
 import { answers, isNotFound, unlessNotFound } from '../connection/grpc-status';
 import { PRESENT_RUN, readFacts } from '../event-log/history-reader';
 import { listed, runningOf } from '../listing/listed';

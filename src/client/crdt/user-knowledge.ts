@@ -2,9 +2,9 @@
 import { randomUUID } from 'node:crypto';
 import { type KnowledgeOf, dotsAt, knowledgeOf } from '../../core/crdt/handles';
 import { type Operation, checkOperation } from '../../core/crdt/replica';
-import { CadreError, inputInvalid } from '../../core/failures';
-import { omitUndefined } from '../../core/omit-undefined';
-import { readScope } from '../../core/task-scope';
+import { CadreError, inputInvalid } from '../../core/errors/failures';
+import { omitUndefined } from '../../core/values/omit-undefined';
+import { readScope } from '../../core/task/task-scope';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { type UserName, userKey } from '../../storage/knowledge/user-key';
 import { UserStore, checkUserSize, measureKnowledge } from '../../storage/knowledge/user-store';

@@ -1,6 +1,6 @@
 /** Asks a current worker of a team which agents and compensations it has. */
 import type { Client } from '@temporalio/client';
-import { failureInfo } from '../../core/failure-info';
+import { failureInfo } from '../../core/errors/failure-info';
 import { pollFor } from '../../util/waiting';
 import { decodeArrayFromPayloads } from '../extensions/sdk-payloads';
 import { hasFunction } from './awake';

@@ -6,7 +6,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Client } from '@temporalio/client';
 import type { temporal } from '@temporalio/proto';
-import { taskQueue } from '../../core/names';
+import { taskQueue } from '../../core/naming/names';
 import { GRPC_STATUS, hasStatus } from '../connection/grpc-status';
 import { currentVersion } from './queue';
 

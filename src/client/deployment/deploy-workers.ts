@@ -1,7 +1,7 @@
 /** Makes a version of long-running workers current, as soon as they answer on all queues of the team. */
 import type { Client } from '@temporalio/client';
-import { CadreError } from '../../core/failures';
-import { breakersQueue, leaderQueue, poolQueue, taskQueue } from '../../core/names';
+import { CadreError } from '../../core/errors/failures';
+import { breakersQueue, leaderQueue, poolQueue, taskQueue } from '../../core/naming/names';
 import { pollFor } from '../../util/waiting';
 import { currentVersion } from './queue';
 import { type Queue, type Version, isSameQueue, readRouting, readVersionQueues } from './versions';

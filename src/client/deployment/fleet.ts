@@ -4,15 +4,15 @@
  */
 import type { Client, WorkflowExecutionInfo } from '@temporalio/client';
 import { readRetention } from '../listing/retention';
-import { breakersQueue, taskQueue } from '../../core/names';
+import { breakersQueue, taskQueue } from '../../core/naming/names';
 import type { AgentReport } from '../../core/crdt/replicas/replica-report';
 import type { AgentState } from '../../core/crdt/replicas/replica-state';
 import type { BreakerState } from '../../core/breaker/breaker';
 import { entriesAt } from '../../core/crdt/knowledge';
 import { CRDT_TYPES, type CrdtName } from '../../core/crdt/types';
 import type { ElectionState } from '../../core/election/election';
-import { inputInvalid } from '../../core/failures';
-import type { Json } from '../../core/json';
+import { inputInvalid } from '../../core/errors/failures';
+import type { Json } from '../../core/values/json';
 import { type CutSignals, type CutState, WorkflowCut, cutSignals } from '../../core/event-log/fleet';
 import { knownPlaces } from '../../core/crdt/replicas/members';
 import type { TaskState } from '../../core/event-log/state';
@@ -20,7 +20,7 @@ import { readFacts } from '../event-log/history-reader';
 import { compareBy } from '../compare-by';
 import { listExecutions } from '../listing/list-executions';
 import { mapConcurrently } from '../../util/map-concurrently';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 
 /** Snapshot of a cadre. Times are in ms since 1970, by the server's clock. */
 export interface FleetCut extends CutSignals {

@@ -9,7 +9,7 @@
 import { setMaxListeners } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Client } from '@temporalio/client';
-import { CadreError, isCadreError } from '../../core/failures';
+import { CadreError, isCadreError } from '../../core/errors/failures';
 import { isServerless } from './awake';
 import { answers, isRefusedForNow } from '../connection/grpc-status';
 import { livePollers } from './queue';

@@ -1,8 +1,8 @@
 /** Decides which versions are no longer needed after a deployment. */
 import type { Client } from '@temporalio/client';
 import { temporal } from '@temporalio/proto';
-import { NEEDS_ATTENTION } from '../../core/names';
-import { tsToMs } from '../../core/sdk-time';
+import { NEEDS_ATTENTION } from '../../core/naming/names';
+import { tsToMs } from '../../core/time/sdk-time';
 import { unlessNotFound } from '../connection/grpc-status';
 import { canBeDismissed } from '../task/user-wait';
 import {

@@ -5,8 +5,8 @@
 import { randomUUID } from 'node:crypto';
 import type { Client } from '@temporalio/client';
 import { temporal } from '@temporalio/proto';
-import { PROBE_ACTIVITY, QUEUE_WORKFLOW } from '../../core/names';
-import { tsToMs } from '../../core/sdk-time';
+import { PROBE_ACTIVITY, QUEUE_WORKFLOW } from '../../core/naming/names';
+import { tsToMs } from '../../core/time/sdk-time';
 import { GRPC_STATUS, hasStatus } from '../connection/grpc-status';
 import type { Queue, Version } from './versions';
 

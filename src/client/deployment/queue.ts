@@ -1,8 +1,8 @@
 import { hostname } from 'node:os';
 import type { Client } from '@temporalio/client';
 import { temporal } from '@temporalio/proto';
-import { omitUndefined } from '../../core/omit-undefined';
-import { tsToMs } from '../../core/sdk-time';
+import { omitUndefined } from '../../core/values/omit-undefined';
+import { tsToMs } from '../../core/time/sdk-time';
 
 /** Maximum time in ms since the last poll of a running worker. A long poll lasts a minute. */
 const POLLER_MAXIMUM_AGE = 70_000;

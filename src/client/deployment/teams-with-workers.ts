@@ -1,6 +1,6 @@
 /** Finds the teams of a namespace that have workers. A wrong team name is a common reason why a task waits. */
 import type { Client } from '@temporalio/client';
-import { DEFAULT_CADRE } from '../../core/names';
+import { DEFAULT_CADRE } from '../../core/naming/names';
 import { mapConcurrently } from '../../util/map-concurrently';
 import { livePollers, parseIdentity } from './queue';
 

@@ -2,7 +2,7 @@
 import type { Client } from '@temporalio/client';
 import { defaultPayloadConverter } from '@temporalio/common';
 import { temporal } from '@temporalio/proto';
-import { taskQueue } from '../../core/names';
+import { taskQueue } from '../../core/naming/names';
 import { hasFunction } from './awake';
 import { GRPC_STATUS, hasStatus, unlessNotFound } from '../connection/grpc-status';
 import { QUEUE_TYPES, currentVersion, describeQueue } from './queue';

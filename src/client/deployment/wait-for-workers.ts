@@ -7,7 +7,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Client } from '@temporalio/client';
-import { tsToMs } from '../../core/sdk-time';
+import { tsToMs } from '../../core/time/sdk-time';
 import { mapConcurrently } from '../../util/map-concurrently';
 import { unlessNotFound } from '../connection/grpc-status';
 import { PROBE_LIFETIME, endProbe, readProbe, sendProbe } from './probe';

@@ -1,7 +1,7 @@
 /** Warns a program that waits for a task whose team has no worker. Otherwise it would wait in silence. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Client } from '@temporalio/client';
-import { formatTeamsWithWorkers } from '../../core/format-teams';
+import { formatTeamsWithWorkers } from '../../core/team/format-teams';
 import { cached } from '../listing/list-running';
 import { hasNoWorker } from './no-worker';
 import { findTeamsWithWorkers } from './teams-with-workers';

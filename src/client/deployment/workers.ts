@@ -1,6 +1,6 @@
 import type { Client } from '@temporalio/client';
-import { CadreError, inputInvalid } from '../../core/failures';
-import { isRecord } from '../../core/json';
+import { CadreError, inputInvalid } from '../../core/errors/failures';
+import { isRecord } from '../../core/values/json';
 import { warnOfUnknown } from '../../util/warn-of-options';
 import { reportLostServer } from '../connection/lost-server';
 import { type DeployedWorkers, deployWorkers } from './deploy-workers';

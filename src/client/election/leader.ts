@@ -11,9 +11,15 @@ import { ApplicationFailure } from '@temporalio/common';
 import { temporal } from '@temporalio/proto';
 import type { Announcement, ElectionState, PastTerm, Resignation } from '../../core/election/election';
 import { ElectionProjection } from '../../core/election/projection';
-import { CadreError, isCadreError } from '../../core/failures';
-import { LEAD_ACTIVITY, RESIGN_UPDATE, candidatesQueue, electionId, leaderQueue } from '../../core/names';
-import { tsToMs } from '../../core/sdk-time';
+import { CadreError, isCadreError } from '../../core/errors/failures';
+import {
+  LEAD_ACTIVITY,
+  RESIGN_UPDATE,
+  candidatesQueue,
+  electionId,
+  leaderQueue,
+} from '../../core/naming/names';
+import { tsToMs } from '../../core/time/sdk-time';
 import { isServerless } from '../deployment/awake';
 import { GRPC_STATUS, answers } from '../connection/grpc-status';
 import { readFacts } from '../event-log/history-reader';

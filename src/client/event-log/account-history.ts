@@ -3,7 +3,7 @@ import { type AccountState, current, exchange, isDaily } from '../../core/budget
 import { LOAD_ACCOUNT_ACTIVITY, STORE_ACCOUNT_ACTIVITY } from '../../core/budget/closed-account';
 import { accountStart, readExchange } from '../../core/budget/start';
 import { type HistoryFact, isEnd } from '../../core/event-log/history-facts';
-import { EXCHANGE_UPDATE } from '../../core/names';
+import { EXCHANGE_UPDATE } from '../../core/naming/names';
 import { accountQuery } from '../../workflows/messages';
 import { PRESENT_RUN, readFacts } from './history-reader';
 

@@ -5,8 +5,8 @@
  * 2. Only the numbers and hashes of the items are held in memory.
  */
 import type { LoadedDataConverter } from '@temporalio/common';
-import { CadreError } from '../../core/failures';
-import { canonicalJson, isRecord, parseJson } from '../../core/json';
+import { CadreError } from '../../core/errors/failures';
+import { canonicalJson, isRecord, parseJson } from '../../core/values/json';
 import {
   type ExportEnd,
   type ExportHeader,
@@ -19,7 +19,7 @@ import { logProjection } from '../../core/event-log/logged-types';
 import type { LoggedTaskEvent } from '../../core/event-log/projection';
 import { type FileLine, fileLines } from './file-lines';
 import { factsOfJson } from './history-decoder';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { SerializationContexts } from './serialization-contexts';
 import { converterFor } from '../extensions/extend-client';
 

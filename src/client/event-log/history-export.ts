@@ -5,7 +5,7 @@
 import type { Client } from '@temporalio/client';
 import type { LoadedDataConverter } from '@temporalio/common';
 import { historyToJSON } from '@temporalio/common/lib/proto-utils';
-import { CadreError } from '../../core/failures';
+import { CadreError } from '../../core/errors/failures';
 import { EXPORT_FORMAT, type ExportHeader, ExportLines } from '../../core/event-log/export-format';
 import { HashChain } from '../../core/event-log/hash-chain';
 import { logProjection } from '../../core/event-log/logged-types';

@@ -4,9 +4,9 @@
  */
 import { open } from 'node:fs/promises';
 import type { LoadedDataConverter } from '@temporalio/common';
-import { CadreError, isCadreError } from '../../core/failures';
+import { CadreError, isCadreError } from '../../core/errors/failures';
 import type { HistoryFact } from '../../core/event-log/history-facts';
-import { isRecord, parseJson, valueAt } from '../../core/json';
+import { isRecord, parseJson, valueAt } from '../../core/values/json';
 import {
   EXPORT_FORMAT,
   type ExportEnd,

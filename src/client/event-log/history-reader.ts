@@ -1,7 +1,7 @@
 /** Reads a workflow's history from Temporal page by page, over all its runs. */
 import type { Client, Connection } from '@temporalio/client';
 import type { temporal } from '@temporalio/proto';
-import { CadreError } from '../../core/failures';
+import { CadreError } from '../../core/errors/failures';
 import type { HistoryFact } from '../../core/event-log/history-facts';
 import { pause } from '../../util/waiting';
 import { isNotFound } from '../connection/grpc-status';

@@ -2,13 +2,13 @@
  * The log of a task. It is a projection of the task's history, which comes from the server or from a file.
  * Reading it runs no workflow code and needs no worker.
  */
-import { inputInvalid } from '../../core/failures';
+import { inputInvalid } from '../../core/errors/failures';
 import type { HistoryFact } from '../../core/event-log/history-facts';
 import { type Difference, type LogComparison, compareLogs, diffStates } from '../../core/event-log/diff';
 import { type Point, type TaskMoment, momentAt } from '../../core/event-log/point';
 import { type Reason, whyOf } from '../../core/event-log/why';
 import { type LoggedTaskEvent, TaskProjection } from '../../core/event-log/projection';
-import { findStepId } from '../../core/display-names';
+import { findStepId } from '../../core/naming/display-names';
 
 /** Source of a history. */
 export interface FactSource {

@@ -6,7 +6,7 @@
  */
 import type { Client, WorkflowClient } from '@temporalio/client';
 import { temporal } from '@temporalio/proto';
-import { orAborted } from '../../core/or-aborted';
+import { orAborted } from '../../core/time/or-aborted';
 import { pause } from '../../util/waiting';
 import { unlessOverLimit, withFallback } from '../connection/server-limits';
 

@@ -6,10 +6,10 @@ import type {
   WorkflowClientInterceptor,
 } from '@temporalio/client';
 import type { LoadedDataConverter } from '@temporalio/common';
-import { inputInvalid } from '../../core/failures';
-import { ELECTION_WORKFLOW, electionId } from '../../core/names';
-import { omitUndefined } from '../../core/omit-undefined';
-import { opaquePriority } from '../../core/opaque-names';
+import { inputInvalid } from '../../core/errors/failures';
+import { ELECTION_WORKFLOW, electionId } from '../../core/naming/names';
+import { omitUndefined } from '../../core/values/omit-undefined';
+import { opaquePriority } from '../../core/naming/opaque-names';
 import { type EncryptionKeys, type Keyring, openKeyring } from '../../storage/encryption/keyring';
 import {
   type TemporalExtensions,

@@ -6,9 +6,9 @@ import type {
   ProtoFailure,
   SerializationContext,
 } from '@temporalio/common';
-import { CadreError } from '../../core/failures';
-import { isRecord } from '../../core/json';
-import { omitUndefined } from '../../core/omit-undefined';
+import { CadreError } from '../../core/errors/failures';
+import { isRecord } from '../../core/values/json';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import type { Keyring } from '../../storage/encryption/keyring';
 import { CadreCodec } from './payload-codec';
 import { isLoadedDataConverter, loadDataConverter } from './sdk-payloads';

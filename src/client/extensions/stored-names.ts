@@ -1,5 +1,5 @@
 import type { Client } from '@temporalio/client';
-import { opaqueName } from '../../core/opaque-names';
+import { opaqueName } from '../../core/naming/opaque-names';
 import { keyringOf } from './extend-client';
 
 /** Returns `name` as `client` writes it into ids, and as a client with or without keys writes it otherwise. */

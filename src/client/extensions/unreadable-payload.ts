@@ -1,6 +1,6 @@
 /** Typed errors for payloads that cannot be decoded. */
-import { CadreError, type FailureType, isCadreError } from '../../core/failures';
-import { errorChain, isKeyError } from '../../core/key-failure';
+import { CadreError, type FailureType, isCadreError } from '../../core/errors/failures';
+import { errorChain, isKeyError } from '../../core/errors/key-failure';
 
 /** Encoding in the metadata of an encrypted payload. */
 export const ENCRYPTED = 'binary/cadre-encrypted';

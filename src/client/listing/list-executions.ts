@@ -4,8 +4,8 @@
  */
 import type { Client, ListOptions, WorkflowClient, WorkflowExecutionInfo } from '@temporalio/client';
 import type { LoadedDataConverter, Payload } from '@temporalio/common';
-import type { CadreError } from '../../core/failures';
-import { SERVICE_WORKFLOWS } from '../../core/names';
+import type { CadreError } from '../../core/errors/failures';
+import { SERVICE_WORKFLOWS } from '../../core/naming/names';
 import { decodeMapFromPayloads } from '../extensions/sdk-payloads';
 import { orUnreadable } from './unreadable-task';
 

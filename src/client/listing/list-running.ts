@@ -9,7 +9,7 @@ import {
   THROTTLE_WORKFLOW,
   breakersQueue,
   taskQueue,
-} from '../../core/names';
+} from '../../core/naming/names';
 import { listExecutions } from './list-executions';
 import { GRPC_STATUS, hasStatus } from '../connection/grpc-status';
 

@@ -4,7 +4,7 @@
  */
 import type { Client, ListOptions, WorkflowExecutionInfo } from '@temporalio/client';
 import { GRPC_STATUS, hasStatus } from '../connection/grpc-status';
-import { SERVICE_WORKFLOWS } from '../../core/names';
+import { SERVICE_WORKFLOWS } from '../../core/naming/names';
 import { listExecutions } from './list-executions';
 
 export async function* listed(

@@ -1,7 +1,7 @@
 /** Reads the labels of a task from its memo, or else from its history. */
 import type { Client, WorkflowExecutionInfo } from '@temporalio/client';
-import { readUsageMemo } from '../../core/cost';
-import { isRecord } from '../../core/json';
+import { readUsageMemo } from '../../core/budget/cost';
+import { isRecord } from '../../core/values/json';
 import {
   BATCH_MEMO,
   BATCH_WORKFLOW,
@@ -9,8 +9,8 @@ import {
   TASK_WORKFLOW,
   TENANT_MEMO,
   USAGE_MEMO,
-} from '../../core/names';
-import { omitUndefined } from '../../core/omit-undefined';
+} from '../../core/naming/names';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import {
   END_LABELS_MEMO,
   START_LABELS_MEMO,
@@ -19,7 +19,7 @@ import {
   labelsOfState,
 } from '../../core/task/labels';
 import { TaskProjection } from '../../core/event-log/projection';
-import { parseRowId } from '../../core/rows';
+import { parseRowId } from '../../core/task/rows';
 import { unlessNotFound } from '../connection/grpc-status';
 import { readFacts } from '../event-log/history-reader';
 

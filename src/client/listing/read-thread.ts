@@ -1,4 +1,4 @@
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { jobOfTask } from '../../core/thread/job';
 import { threadKey } from '../../core/thread/turn';
 import { turnOfTask } from '../../core/thread/turn-of-task';

@@ -1,7 +1,7 @@
 /** The time for which the server keeps ended tasks. */
 import type { Client } from '@temporalio/client';
-import { countOf } from '../../core/count-of';
-import type { FixedSelection } from '../../core/selection';
+import { countOf } from '../../core/text/count-of';
+import type { FixedSelection } from '../../core/task/selection';
 
 const HOUR = 60 * 60 * 1000;
 /** A duration such as `30d` was turned into a time a moment before the check. */

@@ -1,9 +1,9 @@
 /** Finds the tasks of a selection. Only its time enters a query, so no name can change that query. */
 import type { Client, WorkflowExecutionInfo } from '@temporalio/client';
-import { valueAt } from '../../core/json';
-import { BATCH_MEMO, BATCH_WORKFLOW, originalId } from '../../core/names';
-import { omitUndefined } from '../../core/omit-undefined';
-import type { FixedSelection } from '../../core/selection';
+import { valueAt } from '../../core/values/json';
+import { BATCH_MEMO, BATCH_WORKFLOW, originalId } from '../../core/naming/names';
+import { omitUndefined } from '../../core/values/omit-undefined';
+import type { FixedSelection } from '../../core/task/selection';
 import type { TaskLabels } from '../../core/task/labels';
 import { mapConcurrently } from '../../util/map-concurrently';
 import { unlessNotFound } from '../connection/grpc-status';

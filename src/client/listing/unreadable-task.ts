@@ -1,7 +1,7 @@
 /** Keeps one task that cannot be read from failing a call that reads many tasks. */
 import { isGrpcServiceError } from '@temporalio/client';
-import type { CadreError } from '../../core/failures';
-import { errorChain } from '../../core/key-failure';
+import type { CadreError } from '../../core/errors/failures';
+import { errorChain } from '../../core/errors/key-failure';
 import { unreadablePayload } from '../extensions/unreadable-payload';
 import { mapConcurrently } from '../../util/map-concurrently';
 

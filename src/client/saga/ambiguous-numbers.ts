@@ -1,6 +1,6 @@
 import { type Document, isMap, isScalar, isSeq } from 'yaml';
 import type { Malformed, Path } from './json-text';
-import { parseJson } from '../../core/json';
+import { parseJson } from '../../core/values/json';
 
 /**
  * Returns the JSON types that the agent of a step accepts at a path of its input. Returns an empty list if

@@ -14,7 +14,7 @@ import {
   parseDocument,
   visit,
 } from 'yaml';
-import { isDeeperThan } from '../../core/json';
+import { isDeeperThan } from '../../core/values/json';
 import { PLAN_MAXIMUM_BYTES } from '../../core/task/plan';
 
 /** Path of a field in a value, such as `['steps', 2, 'agent']`. */

@@ -8,10 +8,10 @@ import {
   type WorkflowExecutionDescription,
   WorkflowNotFoundError,
 } from '@temporalio/client';
-import { CadreError } from '../../core/failures';
+import { CadreError } from '../../core/errors/failures';
 import { type HistoryFact, isEnd } from '../../core/event-log/history-facts';
-import { isRecord } from '../../core/json';
-import { validKey } from '../../core/key';
+import { isRecord } from '../../core/values/json';
+import { validKey } from '../../core/naming/key';
 import {
   type HolderKind,
   type LockHolder,
@@ -25,7 +25,14 @@ import {
   lockSummary,
   readLockMemo,
 } from '../../core/saga/lock';
-import { LOCK_WORKFLOW, RELEASE_SIGNAL, lockId, longLockId, resumeId, taskQueue } from '../../core/names';
+import {
+  LOCK_WORKFLOW,
+  RELEASE_SIGNAL,
+  lockId,
+  longLockId,
+  resumeId,
+  taskQueue,
+} from '../../core/naming/names';
 import { isNotFound } from '../connection/grpc-status';
 import { readFacts } from '../event-log/history-reader';
 import { runningOf } from '../listing/listed';

@@ -1,8 +1,8 @@
 /** Reads sagas from files in YAML or JSON. */
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { type SagaOptions, storedSagaOptions } from '../../core/saga/compensation-stack';
 import { open } from 'node:fs/promises';
-import { CadreError } from '../../core/failures';
+import { CadreError } from '../../core/errors/failures';
 import type { SagaInput } from '../../core/saga/saga-input';
 import { unicodeText } from '../../storage/text-file';
 import type { InputTypes } from './ambiguous-numbers';

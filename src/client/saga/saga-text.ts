@@ -1,5 +1,5 @@
-import { isRecord } from '../../core/json';
-import { omitUndefined } from '../../core/omit-undefined';
+import { isRecord } from '../../core/values/json';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { type SagaInput, type SagaProblem, sagaProblems } from '../../core/saga/saga-input';
 import { type InputTypes, ambiguousNumbers } from './ambiguous-numbers';
 import {

@@ -1,7 +1,7 @@
 import type { Duration } from '@temporalio/common';
-import { isRecord } from '../../core/json';
-import { POLICY_FIELDS } from '../../core/policy';
-import { msToNumber } from '../../core/sdk-time';
+import { isRecord } from '../../core/values/json';
+import { POLICY_FIELDS } from '../../core/attempt/policy';
+import { msToNumber } from '../../core/time/sdk-time';
 import type { Path } from './json-text';
 
 const ANY = '*';

@@ -4,7 +4,7 @@
  */
 import type { Client } from '@temporalio/client';
 import { undoneSteps, withoutUndone } from '../../core/event-log/undone';
-import { resumeId } from '../../core/names';
+import { resumeId } from '../../core/naming/names';
 import { type TaskState, stepState } from '../../core/event-log/state';
 import { isNotFound } from '../connection/grpc-status';
 import { readFacts } from '../event-log/history-reader';

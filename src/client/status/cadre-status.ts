@@ -1,13 +1,13 @@
 import type { Client } from '@temporalio/client';
 import type { BreakerState } from '../../core/breaker/breaker';
-import { breakerId } from '../../core/names';
+import { breakerId } from '../../core/naming/names';
 import { SharedKnowledge } from '../crdt/shared-knowledge';
 import { agentOf } from '../crdt/temporal-replicas';
 import type { KnowledgeCheck } from '../crdt/knowledge-check';
 import { TemporalBreakers } from '../breaker/breakers';
 import { type LeaderReport, readLeader } from '../election/leader';
 import { type WatchOptions, watchChanges } from '../watch';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import {
   type Attention,
   type OpenStatus,

@@ -1,5 +1,11 @@
 import type { Client, WorkflowExecutionInfo } from '@temporalio/client';
-import { BUDGET_WORKFLOW, NEEDS_ATTENTION, SAGA_WORKFLOW, TASK_WORKFLOW, taskQueue } from '../../core/names';
+import {
+  BUDGET_WORKFLOW,
+  NEEDS_ATTENTION,
+  SAGA_WORKFLOW,
+  TASK_WORKFLOW,
+  taskQueue,
+} from '../../core/naming/names';
 import { TaskProjection } from '../../core/event-log/projection';
 import type { TaskState } from '../../core/event-log/state';
 import { MAY_NEED_ATTENTION, hasAttentionAttribute } from '../task/attention-attribute';

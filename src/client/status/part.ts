@@ -2,7 +2,7 @@
 import { setMaxListeners } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Client } from '@temporalio/client';
-import { CadreError, isCadreError } from '../../core/failures';
+import { CadreError, isCadreError } from '../../core/errors/failures';
 import { GRPC_STATUS, hasStatus } from '../connection/grpc-status';
 
 /** A part of a status: its value, or the reason why it could not be read. */

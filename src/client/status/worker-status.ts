@@ -1,5 +1,5 @@
 import type { Client } from '@temporalio/client';
-import { breakersQueue, candidatesQueue, leaderQueue, poolQueue, taskQueue } from '../../core/names';
+import { breakersQueue, candidatesQueue, leaderQueue, poolQueue, taskQueue } from '../../core/naming/names';
 import { isServerless } from '../deployment/awake';
 import { describeQueue, workerOf } from '../deployment/queue';
 import { compareBy } from '../compare-by';

@@ -1,4 +1,4 @@
-import { type CadreError, inputInvalid } from '../../core/failures';
+import { type CadreError, inputInvalid } from '../../core/errors/failures';
 import { digest } from '../../util/digest';
 
 /** The place of a part. An event of the log or a line of the stream has produced it, possibly with other parts. */

@@ -1,5 +1,5 @@
-import { isUnreadable } from '../../core/key-failure';
-import { orAborted } from '../../core/or-aborted';
+import { isUnreadable } from '../../core/errors/key-failure';
+import { orAborted } from '../../core/time/or-aborted';
 import type { StreamStore } from '../../storage/streams/stream-store';
 import { pause } from '../../util/waiting';
 

@@ -7,7 +7,7 @@
  *    these lines are lost, it starts again and sends a `reset` for each step.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { isUnreadable } from '../../core/key-failure';
+import { isUnreadable } from '../../core/errors/key-failure';
 import { parseEntry } from '../../core/streams/entry';
 import type { TaskEventType } from '../../core/event-log/event';
 import type { LoggedTaskEvent } from '../../core/event-log/projection';

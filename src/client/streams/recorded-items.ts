@@ -1,5 +1,5 @@
-import { isRecord } from '../../core/json';
-import { omitUndefined } from '../../core/omit-undefined';
+import { isRecord } from '../../core/values/json';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { type StreamItem, type StreamMark, splitMark } from '../../core/streams/entry';
 import { type AnswerContent, answerItems, resultItem } from '../../core/streams/items';
 import type { StepCall } from '../task/step-calls';

@@ -2,7 +2,7 @@
  * The text and tool calls of one step that a reader has received. Turns the items of attempts and records into
  * the parts that are new to the reader.
  */
-import { assertNever, canonicalJson } from '../../core/json';
+import { assertNever, canonicalJson } from '../../core/values/json';
 import type {
   AnswerItem,
   DataItem,

@@ -1,10 +1,10 @@
 /** Turns the events of a task and the entries of its stream into parts. The same input gives the same parts. */
 import { mapBatchId } from '../../core/delegation/map';
-import type { EnvelopeKind } from '../../core/envelope';
-import { isRecord, valueAt } from '../../core/json';
-import type { MapResult } from '../../core/mapped-rows';
-import { omitUndefined } from '../../core/omit-undefined';
-import type { Stored } from '../../core/stored';
+import type { EnvelopeKind } from '../../core/attempt/envelope';
+import { isRecord, valueAt } from '../../core/values/json';
+import type { MapResult } from '../../core/delegation/mapped-rows';
+import { omitUndefined } from '../../core/values/omit-undefined';
+import type { Stored } from '../../core/values/stored';
 import { parseCountsLine } from '../../core/streams/counts-line';
 import { type StreamEntry, type StreamItem, parseEntry } from '../../core/streams/entry';
 import type { StepPart } from '../../core/streams/part';
@@ -14,7 +14,7 @@ import type { LoggedTaskEvent } from '../../core/event-log/projection';
 import { readPurpose } from '../../core/task/question-purpose';
 import type { AskedQuestion } from '../../core/task/questions';
 import { agentOf, mustComplete, planStep, rootOfStep } from '../../core/event-log/state';
-import { type ModelUsage, totalOf } from '../../core/usage';
+import { type ModelUsage, totalOf } from '../../core/budget/usage';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { load } from '../../storage/stored-values';
 import { type StepCall, readMarkedCalls } from '../task/step-calls';

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { isCadreError } from '../../core/failures';
+import { isCadreError } from '../../core/errors/failures';
 import type { TaskPart } from '../../core/streams/part';
 import type { LoggedTaskEvent } from '../../core/event-log/projection';
 import { type OutputSource, readOutput } from './output-reader';

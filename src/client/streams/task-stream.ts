@@ -1,5 +1,5 @@
 /** Reads the text of a task's parts, for `task.stream()`, the workbench and `--follow`. */
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import type { LoggedTaskEvent } from '../../core/event-log/projection';
 import { type OutputOptions, type OutputSource, readOutput } from './output-reader';
 

@@ -1,6 +1,6 @@
 import type { Client } from '@temporalio/client';
 import { temporal } from '@temporalio/proto';
-import { NEEDS_ATTENTION_ATTRIBUTE } from '../../core/names';
+import { NEEDS_ATTENTION_ATTRIBUTE } from '../../core/naming/names';
 
 /** Time limit in ms for asking the server for its search attributes. */
 const TIME_LIMIT = 2000;

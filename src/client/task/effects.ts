@@ -2,9 +2,9 @@
 import { isDiscarded } from '../../core/delegation/call-tree';
 import { memoryRecordName } from '../../core/crdt/facts';
 import { userOfTarget } from '../../core/crdt/saving/saves';
-import { idempotencyKey } from '../../core/envelope';
-import { isRecord } from '../../core/json';
-import { PERSON } from '../../core/names';
+import { idempotencyKey } from '../../core/attempt/envelope';
+import { isRecord } from '../../core/values/json';
+import { PERSON } from '../../core/naming/names';
 import type { Step } from '../../core/task/plan';
 import { type TaskState, actorOf, policyOf, rootOfStep, stepState } from '../../core/event-log/state';
 import { isDismissed } from '../../core/thread/dismissal';

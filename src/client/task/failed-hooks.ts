@@ -1,4 +1,4 @@
-import type { FailedHook } from '../../core/hook-request';
+import type { FailedHook } from '../../core/hooks/hook-request';
 import { readFailedHooks } from '../../storage/failed-hooks';
 import { PRESENT_RUN, readFacts } from '../event-log/history-reader';
 import type { TaskSource } from './task-source';

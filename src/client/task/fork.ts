@@ -2,14 +2,14 @@
 import { randomBytes } from 'node:crypto';
 import { type Client, WorkflowExecutionAlreadyStartedError } from '@temporalio/client';
 import { type Budget, readBudget } from '../../core/budget/budget';
-import { CadreError, inputInvalid } from '../../core/failures';
-import { isRecord } from '../../core/json';
+import { CadreError, inputInvalid } from '../../core/errors/failures';
+import { isRecord } from '../../core/values/json';
 import { type Fork, type ForkOverrides, forkOf, hasStarted, withRoot } from '../../core/event-log/fork';
 import { type Point, type TaskMoment, isAfter } from '../../core/event-log/point';
-import { SAGA_WORKFLOW, TASK_WORKFLOW, forkId, taskQueue } from '../../core/names';
+import { SAGA_WORKFLOW, TASK_WORKFLOW, forkId, taskQueue } from '../../core/naming/names';
 import { isTurn } from '../../core/thread/turn-of-task';
-import { oneLine } from '../../core/one-line';
-import type { Resume } from '../../core/resume';
+import { oneLine } from '../../core/text/one-line';
+import type { Resume } from '../../core/task/resume-input';
 import { TaskFold } from '../../core/event-log/fold';
 import { makeGoal } from '../../core/task/input';
 import { TaskProjection } from '../../core/event-log/projection';
@@ -17,9 +17,9 @@ import { readResume } from '../../core/task/resume';
 import { type TaskState, INITIAL_TASK_STATE, isUnwinding, pivotPassed } from '../../core/event-log/state';
 import type { TaskLog } from '../event-log/task-log';
 import { latestState, undoneSince } from '../saga/undone';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { callStep, isClosed } from '../../core/delegation/call-tree';
-import { type TaskScope, fairnessOf } from '../../core/task-scope';
+import { type TaskScope, fairnessOf } from '../../core/task/task-scope';
 import { startTaskWorkflow } from './start-workflow';
 
 export interface ForkOptions {

@@ -8,7 +8,7 @@ import { actorOf, isOpen, planStep } from '../../core/event-log/state';
 import { isNotFound } from '../connection/grpc-status';
 import { readFacts } from '../event-log/history-reader';
 import { readEachTask } from '../listing/unreadable-task';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { warnOnce } from '../../util/warn-of-options';
 
 /**

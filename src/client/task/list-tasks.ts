@@ -10,20 +10,20 @@ import {
   USAGE_MEMO,
   originalId,
   taskQueue,
-} from '../../core/names';
-import { readUsageMemo } from '../../core/cost';
-import { isRecord } from '../../core/json';
-import { type ModelUsage, addUsage } from '../../core/usage';
+} from '../../core/naming/names';
+import { readUsageMemo } from '../../core/budget/cost';
+import { isRecord } from '../../core/values/json';
+import { type ModelUsage, addUsage } from '../../core/budget/usage';
 import { MAY_NEED_ATTENTION, hasAttentionAttribute } from './attention-attribute';
 import { type ExecutionStatus, executionStatus } from '../listing/execution-status';
 import { firstStarts } from '../listing/first-starts';
 import { type ListedExecution, listExecutions } from '../listing/list-executions';
 import { NOT_A_SERVICE } from '../listing/listed';
-import { type BatchTotals, NO_ROWS, parseRowId } from '../../core/rows';
-import { omitUndefined } from '../../core/omit-undefined';
+import { type BatchTotals, NO_ROWS, parseRowId } from '../../core/task/rows';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { undoStatusOf } from './undo-status';
 import type { UndoStatus } from '../../core/saga/take-back';
-import type { TaskSelection } from '../../core/selection';
+import type { TaskSelection } from '../../core/task/selection';
 import type { TaskLabels } from '../../core/task/labels';
 import { labelsOfMemo } from '../listing/read-labels';
 

@@ -2,10 +2,10 @@
 import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
 import type { ActivitySerializationContext } from '@temporalio/common';
 import type { temporal } from '@temporalio/proto';
-import { isEnvelope } from '../../core/envelope';
-import { LOCK_ACTIVITY } from '../../core/names';
-import { isOpaqueName, opaqueName } from '../../core/opaque-names';
-import { tsToMs } from '../../core/sdk-time';
+import { isEnvelope } from '../../core/attempt/envelope';
+import { LOCK_ACTIVITY } from '../../core/naming/names';
+import { isOpaqueName, opaqueName } from '../../core/naming/opaque-names';
+import { tsToMs } from '../../core/time/sdk-time';
 import { decodeOptionalFailureToOptionalError } from '../extensions/sdk-payloads';
 import { readFacts } from '../event-log/history-reader';
 import { type SourceField, sourceInStack } from '../../core/source/error-source';

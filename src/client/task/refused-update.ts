@@ -1,7 +1,7 @@
 import { WorkflowUpdateFailedError } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
-import { failureInfo } from '../../core/failure-info';
-import { CadreError, isFailureType } from '../../core/failures';
+import { failureInfo } from '../../core/errors/failure-info';
+import { CadreError, isFailureType } from '../../core/errors/failures';
 
 /**
  * Returns the error to throw if a workflow rejected an update. That is a CadreError with `details`, or

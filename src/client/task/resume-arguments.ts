@@ -3,19 +3,19 @@
  * its last run, and its completed steps return their recorded outputs.
  */
 import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
-import { isEnvelope } from '../../core/envelope';
-import { CadreError } from '../../core/failures';
+import { isEnvelope } from '../../core/attempt/envelope';
+import { CadreError } from '../../core/errors/failures';
 import type { HistoryFact } from '../../core/event-log/history-facts';
-import { isRecord } from '../../core/json';
+import { isRecord } from '../../core/values/json';
 import {
   ANSWER_UPDATE,
   BUILT_IN_WORKFLOWS,
   RESERVED_ACTIVITIES,
   RESOLVE_TASK_ACTIVITY,
   RESOLVE_UPDATE,
-} from '../../core/names';
-import { omitUndefined } from '../../core/omit-undefined';
-import type { Resume } from '../../core/resume';
+} from '../../core/naming/names';
+import { omitUndefined } from '../../core/values/omit-undefined';
+import type { Resume } from '../../core/task/resume-input';
 import type { DatePaths } from '../../core/task/input-dates';
 import type { TaskState } from '../../core/event-log/state';
 import { splitSettings, withSettings } from '../../core/task/workflow-settings';

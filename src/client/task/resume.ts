@@ -14,8 +14,8 @@ import {
   type WorkflowExecutionDescription,
   type WorkflowExecutionInfo,
 } from '@temporalio/client';
-import { failureInfo } from '../../core/failure-info';
-import { CadreError, type FailureInfo } from '../../core/failures';
+import { failureInfo } from '../../core/errors/failure-info';
+import { CadreError, type FailureInfo } from '../../core/errors/failures';
 import type { LockState } from '../../core/saga/lock';
 import {
   BATCH_WORKFLOW,
@@ -26,9 +26,9 @@ import {
   UNDO_MEMO,
   resumeId,
   taskQueue,
-} from '../../core/names';
-import { oneLine } from '../../core/one-line';
-import type { Resume } from '../../core/resume';
+} from '../../core/naming/names';
+import { oneLine } from '../../core/text/one-line';
+import type { Resume } from '../../core/task/resume-input';
 import { needsResume, safeToResumeAt } from '../../core/saga/saga-resume';
 import type { TaskEventType } from '../../core/event-log/event';
 import type { TaskState } from '../../core/event-log/state';
@@ -40,9 +40,9 @@ import { readFacts } from '../event-log/history-reader';
 import { listed } from '../listing/listed';
 import { staleLocks } from '../saga/locks';
 import { withoutUndoneByOriginal } from '../saga/undone';
-import { fairnessOf } from '../../core/task-scope';
+import { fairnessOf } from '../../core/task/task-scope';
 import { startTaskWorkflow } from './start-workflow';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 
 /** Result of a sweep for one execution that was terminated or timed out. */
 export type SweptExecution = { readonly id: string; readonly runId: string } & (

@@ -5,7 +5,7 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { MESSAGE_ID } from '../../core/delegation/waits';
-import { CadreError, inputInvalid } from '../../core/failures';
+import { CadreError, inputInvalid } from '../../core/errors/failures';
 import { defaultListeners, stepRefusal, taskRefusal } from '../../core/task/steering-listeners';
 import { type TaskState, stepState } from '../../core/event-log/state';
 import { isTurn } from '../../core/thread/turn-of-task';

@@ -9,10 +9,10 @@ import {
   MESSAGE_INLINE_BYTES,
   MESSAGE_NAME,
 } from '../../core/delegation/waits';
-import { CadreError, inputInvalid, isCadreError } from '../../core/failures';
-import { isRecord } from '../../core/json';
-import { MESSAGE_SIGNAL } from '../../core/names';
-import type { Stored } from '../../core/stored';
+import { CadreError, inputInvalid, isCadreError } from '../../core/errors/failures';
+import { isRecord } from '../../core/values/json';
+import { MESSAGE_SIGNAL } from '../../core/naming/names';
+import type { Stored } from '../../core/values/stored';
 import { formatPhase } from '../../core/task/details';
 import { TaskProjection } from '../../core/event-log/projection';
 import { type TaskState, isOpen, planStep } from '../../core/event-log/state';

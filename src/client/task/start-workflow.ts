@@ -5,15 +5,15 @@ import {
   type WorkflowHandleWithFirstExecutionRunId,
   type WorkflowStartOptions,
 } from '@temporalio/client';
-import { isRecord } from '../../core/json';
+import { isRecord } from '../../core/values/json';
 import {
   BUILT_IN_WORKFLOWS,
   HAS_ATTRIBUTE,
   LONG_WORKFLOW_TASK_TIMEOUT,
   NEEDS_ATTENTION_ATTRIBUTE,
-} from '../../core/names';
+} from '../../core/naming/names';
 import { GRPC_STATUS } from '../connection/grpc-status';
-import { traceMemo } from '../../core/task-trace';
+import { traceMemo } from '../../core/tracing/task-trace';
 import { type TaskLabels, labelsOfStart, startLabelsMemo } from '../../core/task/labels';
 import { callerSpan } from '../caller-span';
 import { forgetAttentionAttribute, hasAttentionAttribute } from './attention-attribute';

@@ -1,19 +1,19 @@
 /** Reads the calls of models and tools that a step has made. */
-import { idempotencyKey } from '../../core/envelope';
-import { omitUndefined } from '../../core/omit-undefined';
+import { idempotencyKey } from '../../core/attempt/envelope';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { splitMark } from '../../core/streams/entry';
 import { type TaskState, agentOf, planStep, policyOf, rootOfStep } from '../../core/event-log/state';
 import { type Vote, ballotStep } from '../../core/task/vote';
-import { fallbackOf } from '../../core/policy';
-import type { ModelUsage } from '../../core/usage';
+import { fallbackOf } from '../../core/attempt/policy';
+import type { ModelUsage } from '../../core/budget/usage';
 import { CallJournal } from '../../storage/call-journal';
 import { mapConcurrently } from '../../util/map-concurrently';
-import type { PromptMessage } from '../../core/prompt-message';
+import type { PromptMessage } from '../../core/prompts/prompt-message';
 import type { CallStore } from '../../storage/call-places';
 import type { RecordCache } from '../../storage/record-cache';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { TranscriptReader } from '../../storage/transcript/read-transcript';
-import { findStepId } from '../../core/display-names';
+import { findStepId } from '../../core/naming/display-names';
 
 /** A call of a model or a tool. */
 export interface StepCall {

@@ -1,6 +1,6 @@
 import { inputHash } from '../../core/task/approval';
 import { questionHash } from '../../core/task/questions';
-import { CadreError } from '../../core/failures';
+import { CadreError } from '../../core/errors/failures';
 import type { Step } from '../../core/task/plan';
 import { actInput, approvalSubject } from '../../core/task/step-inputs';
 import {
@@ -14,7 +14,7 @@ import {
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { load, loadAll } from '../../storage/stored-values';
 import type { TaskDescription } from './task-description';
-import { findStepId } from '../../core/display-names';
+import { findStepId } from '../../core/naming/display-names';
 
 /** A question of a step to a person: an approval, or a question of its agent. */
 export type StepQuestion = ApprovalQuestion | AgentQuestion;

@@ -1,7 +1,7 @@
 import type { temporal } from '@temporalio/proto';
 import type { Client } from '@temporalio/client';
-import { CadreError } from '../../core/failures';
-import { oneLine } from '../../core/one-line';
+import { CadreError } from '../../core/errors/failures';
+import { oneLine } from '../../core/text/one-line';
 import { decodeOptionalFailureToOptionalError } from '../extensions/sdk-payloads';
 
 type HistoryEvent = temporal.api.history.v1.IHistoryEvent;

@@ -1,7 +1,7 @@
 /** The cost of the model calls of one task, and of the tasks that resumed it. */
-import { type Cost, addCosts, addRows, totalCost, subtractUsage, usageByAgent } from '../../core/cost';
-import { isCadreError } from '../../core/failures';
-import { resumeId } from '../../core/names';
+import { type Cost, addCosts, addRows, totalCost, subtractUsage, usageByAgent } from '../../core/budget/cost';
+import { isCadreError } from '../../core/errors/failures';
+import { resumeId } from '../../core/naming/names';
 import { type TaskState, isOpen } from '../../core/event-log/state';
 import {
   type UsageRecords,
@@ -11,12 +11,12 @@ import {
   usageRows,
   withoutMappedUsage,
 } from '../../core/task/usage';
-import { type ModelUsage, totalOf } from '../../core/usage';
+import { type ModelUsage, totalOf } from '../../core/budget/usage';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { CallJournal } from '../../storage/call-journal';
 import { mapConcurrently } from '../../util/map-concurrently';
-import { isUnreadable } from '../../core/key-failure';
-import { omitUndefined } from '../../core/omit-undefined';
+import { isUnreadable } from '../../core/errors/key-failure';
+import { omitUndefined } from '../../core/values/omit-undefined';
 
 const READ_AT_ONCE = 8;
 const RESUMED = resumeId('');

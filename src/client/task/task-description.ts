@@ -1,5 +1,5 @@
 import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
-import { resumeId } from '../../core/names';
+import { resumeId } from '../../core/naming/names';
 import { type TaskState, stepState } from '../../core/event-log/state';
 import { TaskProjection } from '../../core/event-log/projection';
 import type { QueueHolder } from '../../core/task/queue';

@@ -1,7 +1,7 @@
 import { ApplicationFailure, CancelledFailure, TerminatedFailure, TimeoutFailure } from '@temporalio/common';
-import { failureInfo } from '../../core/failure-info';
-import type { FailureInfo } from '../../core/failures';
-import { displayMessage } from '../../core/display-names';
+import { failureInfo } from '../../core/errors/failure-info';
+import type { FailureInfo } from '../../core/errors/failures';
+import { displayMessage } from '../../core/naming/display-names';
 
 /** Error for a task that ended without a result. `type` and `message` are those of the task's failure. */
 export class TaskFailedError extends Error {

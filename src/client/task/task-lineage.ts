@@ -1,10 +1,10 @@
 /** Finds the forks of a task, and the tasks that resumed it. */
 import type { Client } from '@temporalio/client';
-import { forkId, resumeId } from '../../core/names';
+import { forkId, resumeId } from '../../core/naming/names';
 import { type ExecutionStatus, executionStatus } from '../listing/execution-status';
 import { forkMemo } from './fork';
 import { isNotFound } from '../connection/grpc-status';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { undoStatusOf } from './undo-status';
 
 /** A task with the tasks that were forked from it or resumed it. */

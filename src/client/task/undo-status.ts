@@ -1,6 +1,6 @@
 /** Finds the undo of a task or batch. */
 import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
-import { RESUMES, UNDO_MEMO, resumeId } from '../../core/names';
+import { RESUMES, UNDO_MEMO, resumeId } from '../../core/naming/names';
 import type { UndoStatus } from '../../core/saga/take-back';
 import { unlessNotFound } from '../connection/grpc-status';
 

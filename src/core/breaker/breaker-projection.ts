@@ -8,8 +8,8 @@
  *    the answer. Until there is an answer, the shortest possible time is used.
  */
 import { type HistoryFact, isEnd } from '../event-log/history-facts';
-import { isRecord } from '../json';
-import { OPERATE_UPDATE, REPORT_UPDATE } from '../names';
+import { isRecord } from '../values/json';
+import { OPERATE_UPDATE, REPORT_UPDATE } from '../naming/names';
 import type { BreakerEvent, BreakerState } from './breaker';
 import { commandEvents, foldBreaker, readCommand, readReport, reportEvents } from './report';
 import { type KeyedBreaker, breakerStart } from './start';

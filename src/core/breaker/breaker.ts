@@ -20,12 +20,12 @@
  * The behaviour follows resilience4j, with two differences: the permit of a probe that never reports is
  * granted again, and the cooldown grows.
  */
-import { assertNever, isRecord } from '../json';
+import { assertNever, isRecord } from '../values/json';
 import { BREAKER_DEFAULTS, type BreakerSettings, settingsProblems } from './settings';
 import { type CountedReports, withCounted } from './counted';
 import { type Limit, type Permit, currentLimit, pauseOf, queued, slotEnded, turnedAway } from './limit';
 import { type CallGroup, EMPTY_WINDOW, NO_CALLS, type Tally, type Window, addCalls, plus } from './window';
-import { omitUndefined } from '../omit-undefined';
+import { omitUndefined } from '../values/omit-undefined';
 
 /** Why a breaker is not closed: the calls in its window, or a person's note. */
 export type BreakerReason =

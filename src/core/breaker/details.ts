@@ -1,7 +1,7 @@
-import { countOf } from '../count-of';
-import { assertNever } from '../json';
-import { WEB_UI_END, escaped, utc } from '../details-text';
-import { oneLine } from '../one-line';
+import { countOf } from '../text/count-of';
+import { assertNever } from '../values/json';
+import { WEB_UI_END, escaped, utc } from '../text/details-text';
+import { oneLine } from '../text/one-line';
 import { type BreakerReason, type BreakerState, viewOf } from './breaker';
 import { currentLimit } from './limit';
 import { currentWindow } from './window';

@@ -9,7 +9,7 @@
  *    so on until a call is rejected. Before each rise, as many calls succeed as the limit allows.
  * 4. The limit ends if no call has been rejected for {@link LIMIT_DURATION}.
  */
-import { backoff } from '../backoff';
+import { backoff } from '../time/backoff';
 
 /** Permission for one call: a probe, or a call within a {@link Limit}. */
 export interface Permit {

@@ -3,12 +3,12 @@
  * workflow receives a refusal as a failure of type `BreakerOpen` or `Paced`, with a {@link Refusal} as its
  * details.
  */
-import type { FailureInfo, FailureType } from '../failures';
-import { isRecord } from '../json';
-import { type HandedBack, type UnwrittenResult, handedBackOf } from '../handed-back';
-import { omitUndefined } from '../omit-undefined';
-import { recordedField } from '../recorded';
-import { STORES } from '../store-outage';
+import type { FailureInfo, FailureType } from '../errors/failures';
+import { isRecord } from '../values/json';
+import { type HandedBack, type UnwrittenResult, handedBackOf } from '../attempt/handed-back';
+import { omitUndefined } from '../values/omit-undefined';
+import { recordedField } from '../attempt/recorded';
+import { STORES } from '../errors/store-outage';
 
 /**
  * Why a call was refused. `paced`: the provider asked for a pause. `failing`: recent calls failed, and the

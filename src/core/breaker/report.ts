@@ -1,9 +1,9 @@
 /**
  * Messages from workers and people to a breaker's workflow, and its answers. Workflow history stores them.
  */
-import { inputInvalid } from '../failures';
-import { truncate } from '../one-line';
-import { assertNever, isRecord, valueAt } from '../json';
+import { inputInvalid } from '../errors/failures';
+import { truncate } from '../text/one-line';
+import { assertNever, isRecord, valueAt } from '../values/json';
 import {
   type BreakerEvent,
   type BreakerState,
@@ -17,7 +17,7 @@ import { BREAKER_WORDS } from './details';
 import { waitsOf } from './limit';
 import { type BreakerSettings, settingsProblems } from './settings';
 import type { Tally } from './window';
-import { omitUndefined } from '../omit-undefined';
+import { omitUndefined } from '../values/omit-undefined';
 
 /** Calls since the last report. Times are relative to now, in ms, because the machines' clocks differ. */
 export interface ReportedCalls extends Tally {

@@ -1,4 +1,4 @@
-import { type FieldProblem, valueAt } from '../json';
+import { type FieldProblem, valueAt } from '../values/json';
 
 /**
  * The settings of a breaker. Every report contains them, so the breaker uses the settings of the latest

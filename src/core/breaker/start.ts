@@ -1,9 +1,9 @@
 /** The input and the memo of a breaker's workflow. */
-import { inputInvalid } from '../failures';
-import { isRecord } from '../json';
-import { isKey, validKey } from '../key';
-import { BREAKER_MEMO } from '../names';
-import type { Resume } from '../resume';
+import { inputInvalid } from '../errors/failures';
+import { isRecord } from '../values/json';
+import { isKey, validKey } from '../naming/key';
+import { BREAKER_MEMO } from '../naming/names';
+import type { Resume } from '../task/resume-input';
 import { type BreakerPhase, type BreakerState, newBreaker, restoreBreaker } from './breaker';
 
 /** A breaker and its key. */

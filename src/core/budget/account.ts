@@ -15,8 +15,8 @@
  * 7. A block takes at most a quarter of what is left. A block that does not fit does not count as refused.
  *    A block is never assumed to be lost, because its batch settles it when it continues.
  */
-import { isRecord } from '../json';
-import { type Amount, MICRO } from '../usage';
+import { isRecord } from '../values/json';
+import { type Amount, MICRO } from './usage';
 
 /** Amounts that an account counts: the cost of calls, and steps. Whole numbers. */
 export interface Spent extends Amount {

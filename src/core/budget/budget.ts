@@ -5,14 +5,14 @@
 import { sha256 } from '@noble/hashes/sha2';
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils';
 import type { Duration } from '@temporalio/common';
-import { msToNumber } from '../sdk-time';
-import { CadreError, inputInvalid } from '../failures';
-import { type FieldProblem, isRecord } from '../json';
-import { MICRO } from '../usage';
+import { msToNumber } from '../time/sdk-time';
+import { CadreError, inputInvalid } from '../errors/failures';
+import { type FieldProblem, isRecord } from '../values/json';
+import { MICRO } from './usage';
 import type { Limits, Shortfall } from './account';
 import { shortfallMessage } from './format';
-import { omitUndefined } from '../omit-undefined';
-import { type TaskScope, isTenant, readScope } from '../task-scope';
+import { omitUndefined } from '../values/omit-undefined';
+import { type TaskScope, isTenant, readScope } from '../task/task-scope';
 
 /** Limits for a task and its children. A missing field sets no limit. 0 allows nothing. */
 export interface Budget {

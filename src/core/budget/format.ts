@@ -1,6 +1,6 @@
 /** Texts about budgets for people. */
-import { WEB_UI_END, escaped, utc } from '../details-text';
-import { assertNever } from '../json';
+import { WEB_UI_END, escaped, utc } from '../text/details-text';
+import { assertNever } from '../values/json';
 import { isTurn } from '../thread/turn-of-task';
 import { type AccountState, type Shortfall, type Spent, isDaily, shownAmount, suggestLimit } from './account';
 

@@ -1,5 +1,5 @@
 /** Resumes a task that reached its budget with a larger one. */
-import { CadreError } from '../failures';
+import { CadreError } from '../errors/failures';
 import { type StepState, type TaskState, isOpen } from '../event-log/state';
 import { type Budget, type TaskBudget, taskBudget } from './budget';
 import { callStep, isClosed } from '../delegation/call-tree';

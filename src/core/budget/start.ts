@@ -1,8 +1,8 @@
 /** The input, the messages and the memo of a budget's workflow. Workflow history stores them. */
-import { inputInvalid } from '../failures';
-import { isRecord } from '../json';
-import { ACCOUNT_MEMO } from '../names';
-import type { Resume } from '../resume';
+import { inputInvalid } from '../errors/failures';
+import { isRecord } from '../values/json';
+import { ACCOUNT_MEMO } from '../naming/names';
+import type { Resume } from '../task/resume-input';
 import {
   type AccountExchange,
   type AccountOperation,

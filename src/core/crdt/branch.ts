@@ -3,7 +3,7 @@
  * numbers of the lost writes. Other replicas may still have the lost writes. To keep both, these replicas
  * move the lost writes to a new replica id, which is the same everywhere.
  */
-import type { Json } from '../json';
+import type { Json } from '../values/json';
 import { type CausalContext, type ReplicaId, addAll } from './causal-context';
 import { type Knowledge, type Place, eachKey, entriesAt, join, noKnowledge } from './knowledge';
 import type { Entries, Sibling } from './sibling';

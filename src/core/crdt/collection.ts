@@ -1,7 +1,7 @@
 /** Functions that sets, maps and logs share. */
 import { sha256 } from '@noble/hashes/sha2';
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils';
-import { type FieldProblem, type Json, canonicalJson, isRecord, jsonBytes } from '../json';
+import { type FieldProblem, type Json, canonicalJson, isRecord, jsonBytes } from '../values/json';
 import type { Dot } from './causal-context';
 import { type Effect, NO_SIBLINGS, type Writing } from './crdt-type';
 import { type Entries, type Sibling, isSameDot, newest, byTime, inOrder } from './sibling';

@@ -1,6 +1,6 @@
 /** Detects two different writes with the same dot. A merge would take each of them for removed by the other replica. */
-import { CadreError } from '../failures';
-import { canonicalJson } from '../json';
+import { CadreError } from '../errors/failures';
+import { canonicalJson } from '../values/json';
 import { covers } from './causal-context';
 import { type Knowledge, type Place, eachKey, entriesAt } from './knowledge';
 import { type Sibling, dotOf, isSameDot, valueOf } from './sibling';

@@ -1,4 +1,4 @@
-import type { FieldProblem, Json } from '../json';
+import type { FieldProblem, Json } from '../values/json';
 import type { Dot } from './causal-context';
 import type { Entries, Sibling } from './sibling';
 

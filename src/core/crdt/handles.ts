@@ -1,12 +1,12 @@
 /** The API for shared knowledge: named counters, registers, sets, maps and logs. */
-import type { Json } from '../json';
-import { inputInvalid } from '../failures';
+import type { Json } from '../values/json';
+import { inputInvalid } from '../errors/failures';
 import { elementKey, valueProblems } from './collection';
 import type { Place } from './knowledge';
 import type { Operation } from './replica';
 import { type Entries, dotOf, newest, valueOf, winner } from './sibling';
 import { CRDT_TYPES } from './types';
-import { omitUndefined } from '../omit-undefined';
+import { omitUndefined } from '../values/omit-undefined';
 
 /** Whether reads return a value (`now`) or a promise (`later`). */
 export type Mode = 'now' | 'later';

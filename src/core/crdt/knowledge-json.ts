@@ -1,6 +1,6 @@
 /** Converts knowledge to and from JSON for messages, checkpoints and files. */
-import { type CadreError, inputInvalid } from '../failures';
-import { isRecord } from '../json';
+import { type CadreError, inputInvalid } from '../errors/failures';
+import { isRecord } from '../values/json';
 import { type CausalContext, covers, unionOf, without } from './causal-context';
 import { isJson } from './collection';
 import { type Knowledge, type Place, eachKey, noKnowledge } from './knowledge';

@@ -2,8 +2,8 @@
  * A replica of shared knowledge. It applies operations and merges knowledge from other replicas. No other
  * writer may use its id.
  */
-import { CadreError, inputInvalid } from '../failures';
-import { fieldMessage, isRecord } from '../json';
+import { CadreError, inputInvalid } from '../errors/failures';
+import { fieldMessage, isRecord } from '../values/json';
 import {
   type CausalContext,
   type ReplicaId,

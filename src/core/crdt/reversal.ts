@@ -8,7 +8,7 @@
  * 4. If the save of a returning value was undone earlier, its reversal is applied again. So the order does not matter.
  * 5. Removals, logs and grow-only types are never reversed.
  */
-import { canonicalJson } from '../json';
+import { canonicalJson } from '../values/json';
 import { elementKey, isRemoval } from './collection';
 import type { Effect } from './crdt-type';
 import type { HybridTime } from './hybrid-clock';

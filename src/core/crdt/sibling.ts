@@ -1,4 +1,4 @@
-import type { Json } from '../json';
+import type { Json } from '../values/json';
 import type { Dot, ReplicaId } from './causal-context';
 
 /**

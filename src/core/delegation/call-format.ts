@@ -1,12 +1,12 @@
 /** Describes calls and waits for the command line, the workbench and Temporal's Web UI. */
-import { utc } from '../details-text';
+import { utc } from '../text/details-text';
 import type { Step } from '../task/plan';
 import { type TaskState, isOpen, stepState, rootOfStep } from '../event-log/state';
 import { hasEnded, isClosed, openCalls, subtreeOf } from './call-tree';
 import type { Wait } from './types';
 import { isWaiting } from './waits';
 import { mapBatchId } from './map';
-import { displayStep } from '../display-names';
+import { displayStep } from '../naming/display-names';
 
 const NAMES_SHOWN = 4;
 

@@ -1,10 +1,10 @@
 /** Limits of calls. They keep the state of a task small enough for a continue-as-new. */
-import { CadreError } from '../failures';
-import { jsonBytes } from '../json';
+import { CadreError } from '../errors/failures';
+import { jsonBytes } from '../values/json';
 import { INLINE_MINIMUM_BYTES, PLAN_MAXIMUM_STEPS, type Step } from '../task/plan';
 import { type TaskState, pivotPassed, stepState } from '../event-log/state';
 import { callStep, callerState, callersOf, callsOf, isClosed, isMainFunction } from './call-tree';
-import { isRowRoot } from '../rows';
+import { isRowRoot } from '../task/rows';
 import type { CallLimit, CallRoom } from './types';
 
 export const CALLS_MAXIMUM = PLAN_MAXIMUM_STEPS;

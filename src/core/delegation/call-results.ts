@@ -1,10 +1,10 @@
 /** Reads the results of calls, and decides when their caller continues. */
 import { CANCELLED, finalFailure } from '../engine/step-failure';
-import { pickErrorFields } from '../error-fields';
-import { CadreError, type FailureInfo, type FailureType } from '../failures';
-import { PERSON } from '../names';
-import { omitUndefined } from '../omit-undefined';
-import type { Stored } from '../stored';
+import { pickErrorFields } from '../errors/error-fields';
+import { CadreError, type FailureInfo, type FailureType } from '../errors/failures';
+import { PERSON } from '../naming/names';
+import { omitUndefined } from '../values/omit-undefined';
+import type { Stored } from '../values/stored';
 import type { Step } from '../task/plan';
 import { type TaskState, actorOf, policyOf, stepState } from '../event-log/state';
 import { callStep, callerState, callsOf, openCalls } from './call-tree';

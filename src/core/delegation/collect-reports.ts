@@ -1,6 +1,6 @@
 /** Reads from a task's state how a call and the calls below it have ended. */
-import { PERSON } from '../names';
-import { omitUndefined } from '../omit-undefined';
+import { PERSON } from '../naming/names';
+import { omitUndefined } from '../values/omit-undefined';
 import type { Step } from '../task/plan';
 import { type TaskState, actorOf, stepState } from '../event-log/state';
 import { callersOf, callsOf, wasUnfinished } from './call-tree';

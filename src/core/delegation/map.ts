@@ -5,11 +5,11 @@
 import { sha256 } from '@noble/hashes/sha2';
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils';
 import type { Budget } from '../budget/budget';
-import type { Envelope } from '../envelope';
-import type { FailureInfo } from '../failures';
-import type { ResolvedPolicy } from '../policy';
-import type { BatchTotals } from '../rows';
-import type { Stored } from '../stored';
+import type { Envelope } from '../attempt/envelope';
+import type { FailureInfo } from '../errors/failures';
+import type { ResolvedPolicy } from '../attempt/policy';
+import type { BatchTotals } from '../task/rows';
+import type { Stored } from '../values/stored';
 import type { StepInputs } from '../task/activity-payloads';
 import type { StepOutcome } from '../saga/compensation-stack';
 import type { Save } from '../crdt/saving/save-state';

@@ -2,18 +2,18 @@
  * A pass gives the function of a task its new results, and returns its new calls. History stores only the
  * outcome of a pass, so the outcome has everything that the log needs.
  */
-import type { FailureInfo } from '../failures';
-import type { Stored } from '../stored';
+import type { FailureInfo } from '../errors/failures';
+import type { Stored } from '../values/stored';
 import type { Suspension } from '../task/activity-payloads';
 import type { TaskEvent } from '../event-log/event';
 import type { AgentStep } from '../task/plan';
 import { type TaskState, stepState } from '../event-log/state';
 import { failureEvent, suspensionEvent } from '../event-log/step-events';
-import { omitUndefined } from '../omit-undefined';
+import { omitUndefined } from '../values/omit-undefined';
 import { awaitedMessages, callRecord, inputOfCall } from './call-results';
 import { callerState, callsOf, isClosed, openCalls } from './call-tree';
 import { type CallRecord, type CallerState, RUN_STEP, type TaskMessage } from './types';
-import { type TaskScope, scopeOf } from '../task-scope';
+import { type TaskScope, scopeOf } from '../task/task-scope';
 import { type SourceField, withSource } from '../source/error-source';
 
 export interface PassRequest {

@@ -6,8 +6,8 @@
  * 3. A call counts only if it has completed and is not discarded, and so do all calls in its history.
  * 4. In a turn, the calls of an agent that answers the user continue those of the thread's earlier turns.
  */
-import { omitUndefined } from '../omit-undefined';
-import type { ArtifactReference } from '../stored';
+import { omitUndefined } from '../values/omit-undefined';
+import type { ArtifactReference } from '../values/stored';
 import type { Step } from '../task/plan';
 import { type TaskState, stepState } from '../event-log/state';
 import { ANSWER_STEP } from '../thread/turn';

@@ -2,7 +2,7 @@
  * Keeps a fork from repeating a call of its original, and a replacement from repeating one of the failed agent. A model may word the same request differently, and only
  * a person can tell that from a new request.
  */
-import { PERSON } from '../names';
+import { PERSON } from '../naming/names';
 import type { Step } from '../task/plan';
 import { type TaskState, agentOf, assignmentOf, planStep, policyOf, stepState } from '../event-log/state';
 import { callersOf } from './call-tree';

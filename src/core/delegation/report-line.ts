@@ -1,5 +1,5 @@
 /** The line with which a model learns how its delegate ended. It is the last line of the result, outside the untrusted marks. */
-import { countOf } from '../count-of';
+import { countOf } from '../text/count-of';
 import {
   CALL_OUTCOMES,
   type CallCount,

@@ -2,9 +2,9 @@
  * Data of calls. A caller is a step that adds other steps: the function `run` of a task, or an agent that
  * delegates. Histories store these types, so only add fields.
  */
-import type { FailureInfo } from '../failures';
-import type { ArtifactReference, Stored } from '../stored';
-import type { StoredFolder } from '../stored-folder';
+import type { FailureInfo } from '../errors/failures';
+import type { ArtifactReference, Stored } from '../values/stored';
+import type { StoredFolder } from '../values/stored-folder';
 import type { StepReports } from './work-report';
 
 /** Id of the step for the function `run` of a task. A task that it calls has the id of that call. */

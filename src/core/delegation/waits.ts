@@ -1,7 +1,7 @@
 /** Events of timers and messages for which a task's function waits. */
-import type { FailureType } from '../failures';
-import { isRecord, jsonBytes } from '../json';
-import { isArtifactReference } from '../stored';
+import type { FailureType } from '../errors/failures';
+import { isRecord, jsonBytes } from '../values/json';
+import { isArtifactReference } from '../values/stored';
 import type { TaskEvent } from '../event-log/event';
 import { type TaskState, stepState } from '../event-log/state';
 import { callStep } from './call-tree';

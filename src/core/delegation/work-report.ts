@@ -2,8 +2,8 @@
  * The real ending of a step, by the records. A calling model gets this next to the step's answer, which may claim anything.
  * Histories store these types, so only add fields.
  */
-import { omitUndefined } from '../omit-undefined';
-import { jsonBytes } from '../json';
+import { omitUndefined } from '../values/omit-undefined';
+import { jsonBytes } from '../values/json';
 
 /** The reason why a model had to answer without tools. */
 export type CutOff = 'maxSteps' | 'sameCalls' | 'repairs' | 'taskFull';

@@ -1,4 +1,4 @@
-import { WEB_UI_END, utc } from '../details-text';
+import { WEB_UI_END, utc } from '../text/details-text';
 import type { ElectionState, PastTerm, TermEnd } from './election';
 
 const ROWS_MAXIMUM = 10;

@@ -8,10 +8,10 @@
  * 2. A term has at most one leader: the one whose announcement arrived while the term was offered.
  * 3. The state has a limited size. It contains the last {@link PAST_TERMS} terms.
  */
-import { backoff } from '../backoff';
-import { assertNever, isRecord } from '../json';
-import type { Resume } from '../resume';
-import { omitUndefined } from '../omit-undefined';
+import { backoff } from '../time/backoff';
+import { assertNever, isRecord } from '../values/json';
+import type { Resume } from '../task/resume-input';
+import { omitUndefined } from '../values/omit-undefined';
 
 /** Default lease, in ms. A leader that does not renew its lease in this time loses the leadership. */
 export const LEASE_DURATION = 1500;

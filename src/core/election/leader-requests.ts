@@ -4,16 +4,16 @@
  */
 import { isRefusal, readRefusal } from '../breaker/refusal';
 import type { Decision } from '../event-log/decision';
-import { type FailureInfo, isHandedBack } from '../failures';
-import { isRecord } from '../json';
-import type { LeaderWork } from '../names';
+import { type FailureInfo, isHandedBack } from '../errors/failures';
+import { isRecord } from '../values/json';
+import type { LeaderWork } from '../naming/names';
 import type { Plan, Step } from '../task/plan';
-import type { ResolvedPolicy } from '../policy';
-import type { Stored } from '../stored';
+import type { ResolvedPolicy } from '../attempt/policy';
+import type { Stored } from '../values/stored';
 import type { ActOutcome, StepInputs } from '../task/activity-payloads';
 import type { ReturnReason, TaskEvent } from '../event-log/event';
 import { type TaskState, planStep, stepState } from '../event-log/state';
-import { type ModelUsage, usageField } from '../usage';
+import { type ModelUsage, usageField } from '../budget/usage';
 import { type Ballot, type CastBallot, type Undecided, type Vote, tallyOf, verdictOf } from '../task/vote';
 
 /** Fields that all requests to the leader share. */

@@ -7,12 +7,12 @@ import {
   readAnnouncement,
   readHigherTerm,
 } from './election';
-import { isEnvelope } from '../envelope';
-import { type FailureInfo, isTermTooLow } from '../failures';
+import { isEnvelope } from '../attempt/envelope';
+import { type FailureInfo, isTermTooLow } from '../errors/failures';
 import type { HistoryFact } from '../event-log/history-facts';
-import { ANNOUNCE_SIGNAL, LEAD_ACTIVITY, RESIGN_UPDATE } from '../names';
-import { omitUndefined } from '../omit-undefined';
-import { firstCharacters } from '../one-line';
+import { ANNOUNCE_SIGNAL, LEAD_ACTIVITY, RESIGN_UPDATE } from '../naming/names';
+import { omitUndefined } from '../values/omit-undefined';
+import { firstCharacters } from '../text/one-line';
 
 /**
  * Returns how a term ended. `failure`: the failure of its activity, if there is one. `details`: the details

@@ -1,8 +1,8 @@
 /** Reads from a task's state whether it must stop, and how it ends. */
 import { wallTimeReached } from '../budget/budget';
-import type { Stored } from '../stored';
-import { failureInfo } from '../failure-info';
-import { CadreError, type FailureInfo, type FailureType } from '../failures';
+import type { Stored } from '../values/stored';
+import { failureInfo } from '../errors/failure-info';
+import { CadreError, type FailureInfo, type FailureType } from '../errors/failures';
 import type { Step } from '../task/plan';
 import {
   type StepState,

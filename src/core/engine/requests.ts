@@ -1,10 +1,10 @@
 /** Builds the arguments of the activities that run and undo steps. All drivers send the same. */
 import { spendingOf } from '../budget/budget';
-import type { Envelope } from '../envelope';
-import type { FailureInfo } from '../failures';
-import type { HandedBack } from '../handed-back';
-import { omitUndefined } from '../omit-undefined';
-import { INLINE_MAXIMUM_BYTES } from '../stored';
+import type { Envelope } from '../attempt/envelope';
+import type { FailureInfo } from '../errors/failures';
+import type { HandedBack } from '../attempt/handed-back';
+import { omitUndefined } from '../values/omit-undefined';
+import { INLINE_MAXIMUM_BYTES } from '../values/stored';
 import type { ActRequest, CallerKnowledge, CompensateRequest, UndoneStep } from '../task/activity-payloads';
 import type { StackEntry, StepOutcome } from '../saga/compensation-stack';
 import type { AgentStep, Step } from '../task/plan';
@@ -25,7 +25,7 @@ import {
 import { stepInputs } from '../task/step-inputs';
 import { agentCallRecords } from '../delegation/call-results';
 import { estimateRoom, inlineBytesAt } from '../delegation/call-limits';
-import { scopeOf } from '../task-scope';
+import { scopeOf } from '../task/task-scope';
 import { callerState } from '../delegation/call-tree';
 import { listLatestLearned } from '../crdt/saving/learned';
 import type { MapCall } from '../delegation/types';

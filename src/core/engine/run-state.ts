@@ -2,11 +2,11 @@
  * The recorded state of a task that runs without a workflow: its events, and the attempts that Temporal's
  * server would otherwise track.
  */
-import type { HandedBack } from '../handed-back';
+import type { HandedBack } from '../attempt/handed-back';
 import type { TaskEvent } from '../event-log/event';
 import { TaskFold } from '../event-log/fold';
 import type { TaskState } from '../event-log/state';
-import { type ModelUsage, totalOf } from '../usage';
+import { type ModelUsage, totalOf } from '../budget/usage';
 
 /** The attempts of a step or compensation. Work that was scheduled and has none runs its first attempt. */
 export interface Attempts extends HandedBack {

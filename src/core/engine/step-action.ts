@@ -1,8 +1,8 @@
 /** Decides what happens next to one step whose needs are completed. */
 import type { Refusal } from '../breaker/refusal';
-import type { FailureInfo } from '../failures';
-import { assertNever } from '../json';
-import { omitUndefined } from '../omit-undefined';
+import type { FailureInfo } from '../errors/failures';
+import { assertNever } from '../values/json';
+import { omitUndefined } from '../values/omit-undefined';
 import type { AssignRequest } from '../election/leader-requests';
 import type { AgentStep, Step } from '../task/plan';
 import { type TaskState, approvalOf, policyOf, stepState, pivotPassed } from '../event-log/state';

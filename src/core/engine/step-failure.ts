@@ -1,6 +1,6 @@
 /** Decides whether the failure of a step is final. */
 import { isClosed } from '../delegation/call-tree';
-import type { FailureInfo, FailureType } from '../failures';
+import type { FailureInfo, FailureType } from '../errors/failures';
 import { neverBegan } from '../saga/compensation-stack';
 import { type AgentStep, type Step, hasAgent } from '../task/plan';
 import { type TaskState, assignmentOf, isUnwinding, stepState } from '../event-log/state';

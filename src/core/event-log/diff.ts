@@ -2,7 +2,7 @@
  * Compares two states of a task, or two logs. Only plans, decisions and outputs count. Times, runs, workers,
  * attempts, terms and the order of concurrent work are ignored.
  */
-import { isRecord } from '../json';
+import { isRecord } from '../values/json';
 import type { Plan, Step } from '../task/plan';
 import type { StackEntry } from '../saga/compensation-stack';
 import type { TaskEvent, TaskEventType } from './event';
@@ -10,7 +10,7 @@ import { foldTask } from './fold';
 import type { LoggedTaskEvent } from './projection';
 import { type StepState, type TaskState, isOpen, undoStep } from './state';
 import { type VoteOutcome, ballotStep } from '../task/vote';
-import { omitUndefined } from '../omit-undefined';
+import { omitUndefined } from '../values/omit-undefined';
 import { isChangesReference } from '../task/step-changes';
 
 /**

@@ -22,7 +22,7 @@
  *
  * Temporal's tools read `events` and ignore the rest.
  */
-import { assertNever, isRecord } from '../json';
+import { assertNever, isRecord } from '../values/json';
 
 export const EXPORT_FORMAT = 1;
 

@@ -27,7 +27,7 @@ import {
   QUEUE_WORKFLOW,
   SWEEP_WORKFLOW,
   THROTTLE_WORKFLOW,
-} from '../names';
+} from '../naming/names';
 import { type LoggedTaskEvent, TaskProjection } from './projection';
 import type { TaskState } from './state';
 

@@ -25,9 +25,9 @@ import {
   stepState,
 } from './state';
 import { usageReport } from '../task/usage';
-import type { FailureType } from '../failures';
-import { assertNever } from '../json';
-import { omitUndefined } from '../omit-undefined';
+import type { FailureType } from '../errors/failures';
+import { assertNever } from '../values/json';
+import { omitUndefined } from '../values/omit-undefined';
 import { CALL_CHANGES, settleCalls, withoutSuspended } from './fold/calls';
 import { withRecorded } from './fold/records';
 import { orderOf, withoutView } from '../crdt/saving/learned';

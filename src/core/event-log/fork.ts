@@ -1,7 +1,7 @@
 /** Creates the first state of a fork: the state of another task at a point in its log. */
-import { CadreError, inputInvalid } from '../failures';
+import { CadreError, inputInvalid } from '../errors/failures';
 import { type Budget, taskBudget } from '../budget/budget';
-import { isRecord, valueAt } from '../json';
+import { isRecord, valueAt } from '../values/json';
 import { validatePlan, type Plan, declaredPlan } from '../task/plan';
 import {
   type TaskState,
@@ -13,14 +13,14 @@ import {
   stepState,
   planStep,
 } from './state';
-import { idempotencyKey } from '../envelope';
+import { idempotencyKey } from '../attempt/envelope';
 import { withoutUndone } from './undone';
-import { omitUndefined } from '../omit-undefined';
+import { omitUndefined } from '../values/omit-undefined';
 import { listUnmatchedCalls, mayHaveEffect } from '../delegation/repeated-calls';
 import { rewindCalls } from '../delegation/rewind';
 import { isClosed } from '../delegation/call-tree';
 import { mapBatchId } from '../delegation/map';
-import { scopeOf } from '../task-scope';
+import { scopeOf } from '../task/task-scope';
 import { listReplacedAgents } from '../task/replacement';
 
 /**

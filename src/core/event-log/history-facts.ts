@@ -1,5 +1,5 @@
-import type { FailureInfo } from '../failures';
-import type { ModelUsage } from '../usage';
+import type { FailureInfo } from '../errors/failures';
+import type { ModelUsage } from '../budget/usage';
 import type { WorkflowSettings } from '../task/workflow-settings';
 import type { SourceField } from '../source/error-source';
 

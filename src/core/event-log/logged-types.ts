@@ -1,4 +1,4 @@
-import { SERVICE_WORKFLOWS } from '../names';
+import { SERVICE_WORKFLOWS } from '../naming/names';
 import { TaskProjection } from './projection';
 
 /**

@@ -8,11 +8,11 @@
  */
 import { isQuestionFailure, readQuestionFailure } from '../task/questions';
 import { isRefusal } from '../breaker/refusal';
-import { type Envelope, isEnvelope } from '../envelope';
-import { type FailureInfo, isHandedBack } from '../failures';
-import { type RecordedField, recordedField } from '../recorded';
+import { type Envelope, isEnvelope } from '../attempt/envelope';
+import { type FailureInfo, isHandedBack } from '../errors/failures';
+import { type RecordedField, recordedField } from '../attempt/recorded';
 import type { HistoryFact } from './history-facts';
-import { assertNever, isRecord } from '../json';
+import { assertNever, isRecord } from '../values/json';
 import {
   ANSWER_UPDATE,
   DECIDE_ACTIVITY,
@@ -27,9 +27,9 @@ import {
   MESSAGE_SIGNAL,
   PASS_ACTIVITY,
   QUEUE_SIGNAL,
-} from '../names';
+} from '../naming/names';
 import { DISMISS_UPDATE, dismissalEvents } from '../thread/dismissal';
-import { afterLastTimeout } from '../missed-retries';
+import { afterLastTimeout } from '../attempt/missed-retries';
 import { type AgentStep, stepNeeds } from '../task/plan';
 import {
   type AggregateOutcome,
@@ -72,14 +72,14 @@ import {
   timerEvents,
   questionAskedEvent,
 } from '../task/human-input';
-import { usageField } from '../usage';
+import { usageField } from '../budget/usage';
 import { readBallotStep } from '../task/vote';
-import { omitUndefined } from '../omit-undefined';
+import { omitUndefined } from '../values/omit-undefined';
 import { messageEvent } from '../delegation/waits';
 import { lostPassEvents, passEvents } from '../delegation/pass';
 import { isClosed, callsOf } from '../delegation/call-tree';
 import { withSource } from '../source/error-source';
-import { hasProgressed } from '../handed-back';
+import { hasProgressed } from '../attempt/handed-back';
 import { completedEvent } from '../saga/take-back';
 import { noticeEvents } from '../task/queue';
 import { RUN_STEP } from '../delegation/types';

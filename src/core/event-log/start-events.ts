@@ -5,10 +5,10 @@ import { findResume } from '../task/resume';
 import { type SagaInput, sagaPlan, sagaProblems } from '../saga/saga-input';
 import { type TaskBudget, readBudget, readParent, taskBudget } from '../budget/budget';
 import type { HistoryFact } from './history-facts';
-import { isRecord, valueAt } from '../json';
-import { omitUndefined } from '../omit-undefined';
+import { isRecord, valueAt } from '../values/json';
+import { omitUndefined } from '../values/omit-undefined';
 import type { WorkflowSettings } from '../task/workflow-settings';
-import { type TaskScope, readScope, scopeOf } from '../task-scope';
+import { type TaskScope, readScope, scopeOf } from '../task/task-scope';
 
 /**
  * Returns a run's first events. The workflow and the log share this function. If the input is invalid, the

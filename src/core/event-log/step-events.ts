@@ -1,22 +1,22 @@
 /** Events that follow from the end of a step's activity. The workflow and the log share this code. */
 import { isApprovalFailure } from '../task/approval';
 import { type Refusal, isShortRefusal, readRefusal } from '../breaker/refusal';
-import { type FailureInfo, type FailureType, isFailureType } from '../failures';
-import { isRecord } from '../json';
-import type { OnOpen } from '../policy';
+import { type FailureInfo, type FailureType, isFailureType } from '../errors/failures';
+import { isRecord } from '../values/json';
+import type { OnOpen } from '../attempt/policy';
 import type { ActOutcome, Suspension } from '../task/activity-payloads';
 import { type StackEntry, neverBegan } from '../saga/compensation-stack';
 import type { TaskEvent } from './event';
 import { type TaskState, actorOf, mustComplete, pivotPassed, planStep, policyOf } from './state';
-import { usageField } from '../usage';
-import { omitUndefined } from '../omit-undefined';
-import { PERSON } from '../names';
+import { usageField } from '../budget/usage';
+import { omitUndefined } from '../values/omit-undefined';
+import { PERSON } from '../naming/names';
 import { callStep, callersOf } from '../delegation/call-tree';
 import { callsProblem, selectFittingCalls } from '../delegation/call-limits';
 import type { MapOutcome } from '../delegation/map';
 import { guardRepeatedCalls } from '../delegation/repeated-calls';
-import type { RecordedField } from '../recorded';
-import { countOf } from '../count-of';
+import type { RecordedField } from '../attempt/recorded';
+import { countOf } from '../text/count-of';
 import { keepsAgentForCalls } from '../task/replacement';
 import { agentAccount } from '../budget/budget';
 

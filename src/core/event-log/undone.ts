@@ -7,7 +7,7 @@ import { type TaskState, mustComplete, isUnwinding, stepState } from './state';
 import { isDiscarded } from '../delegation/call-tree';
 import { withCallers, rewindCalls } from '../delegation/rewind';
 import { endingOf } from '../engine/ending';
-import { MAP_WORKFLOW } from '../names';
+import { MAP_WORKFLOW } from '../naming/names';
 import { isReplaced, listResultCompensations } from '../task/replacement';
 
 /**

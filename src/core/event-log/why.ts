@@ -5,7 +5,7 @@
  * 1. An event only follows from earlier events, so there are no cycles.
  * 2. Each event appears once, at its first occurrence.
  */
-import { assertNever } from '../json';
+import { assertNever } from '../values/json';
 import { type Plan, type Step, finalSteps, stepNeeds } from '../task/plan';
 import type { TaskEvent, TaskEventType } from './event';
 import type { LoggedTaskEvent } from './projection';

@@ -6,10 +6,10 @@
  * 3. Steps are undone in reverse order of their starts. Steps that ran concurrently are undone together. No
  *    step is undone twice.
  */
-import type { FailureInfo, FailureType } from '../failures';
-import { type FieldProblem, isRecord } from '../json';
-import { isKey } from '../key';
-import { omitUndefined } from '../omit-undefined';
+import type { FailureInfo, FailureType } from '../errors/failures';
+import { type FieldProblem, isRecord } from '../values/json';
+import { isKey } from '../naming/key';
+import { omitUndefined } from '../values/omit-undefined';
 
 /**
  * How a step behaves if the saga fails after the step.

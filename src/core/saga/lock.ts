@@ -8,13 +8,13 @@
  *    the same holder.
  * 3. If the holder is terminated, the lock stays held, because the holder's effects are not undone yet.
  */
-import { WEB_UI_END, utc } from '../details-text';
-import { CadreError, inputInvalid } from '../failures';
-import { isRecord } from '../json';
-import { validKey } from '../key';
-import { HOLDER } from '../names';
-import { oneLine } from '../one-line';
-import { omitUndefined } from '../omit-undefined';
+import { WEB_UI_END, utc } from '../text/details-text';
+import { CadreError, inputInvalid } from '../errors/failures';
+import { isRecord } from '../values/json';
+import { validKey } from '../naming/key';
+import { HOLDER } from '../naming/names';
+import { oneLine } from '../text/one-line';
+import { omitUndefined } from '../values/omit-undefined';
 
 /** The saga that holds a key. */
 export interface LockHolder {

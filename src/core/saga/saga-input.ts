@@ -1,5 +1,5 @@
-import { CadreError, inputInvalid } from '../failures';
-import { fieldMessage, isDeeperThan, isRecord } from '../json';
+import { CadreError, inputInvalid } from '../errors/failures';
+import { fieldMessage, isDeeperThan, isRecord } from '../values/json';
 import {
   type AgentStep,
   type Plan,
@@ -11,7 +11,7 @@ import {
 import { type GivenSagaOptions, sagaOptionProblems } from './compensation-stack';
 import { INPUT_MAXIMUM_BYTES, type TaskInput, countInputBytes } from '../task/input';
 import { readBudget, readParent } from '../budget/budget';
-import { readScope } from '../task-scope';
+import { readScope } from '../task/task-scope';
 
 /** The input of the workflow `saga`: steps that either all complete or are undone. */
 export interface SagaInput extends GivenSagaOptions {

@@ -1,6 +1,6 @@
 /** Determines what is left to do after an execution was terminated, and when it is safe to start. */
-import type { Resume } from '../resume';
-import { policyOfStep } from '../policy';
+import type { Resume } from '../task/resume-input';
+import { policyOfStep } from '../attempt/policy';
 import type { StackEntry } from './compensation-stack';
 import { type TaskState, agentOf, mustComplete, planStep, policyOf, stepState } from '../event-log/state';
 

@@ -1,12 +1,12 @@
 /** Builds the timeline of a saga from its log: the steps that ran, and then the compensations. */
-import { idempotencyKey } from '../envelope';
-import type { FailureInfo } from '../failures';
-import { assertNever } from '../json';
+import { idempotencyKey } from '../attempt/envelope';
+import type { FailureInfo } from '../errors/failures';
+import { assertNever } from '../values/json';
 import type { StepKind, StepOutcome } from './compensation-stack';
 import { TaskFold } from '../event-log/fold';
 import { type TaskState, actorOf, planStep, stepState, rootOfStep } from '../event-log/state';
 import type { LoggedTaskEvent } from '../event-log/projection';
-import { omitUndefined } from '../omit-undefined';
+import { omitUndefined } from '../values/omit-undefined';
 
 /** A step that has started or waits for approval, or a compensation. */
 export interface TimelineEntry {

@@ -1,5 +1,5 @@
 /** The undo of a completed task. It is the next task in the chain `ID.resume`, and starts with the last state. */
-import type { FailureInfo } from '../failures';
+import type { FailureInfo } from '../errors/failures';
 import type { TaskEvent } from '../event-log/event';
 import type { TaskState } from '../event-log/state';
 import { isDiscardedEntry } from '../task/replacement';

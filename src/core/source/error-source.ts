@@ -4,7 +4,7 @@
  * 1. It travels as the first frame of the failure's stack trace, so encryption hides it with the message.
  * 2. Events have it next to their failure. It never enters a task's state, so no prompt or key depends on it.
  */
-import type { FailureInfo } from '../failures';
+import type { FailureInfo } from '../errors/failures';
 import type { TaskEvent } from '../event-log/event';
 import type { SourceField } from './source-field';
 

@@ -1,5 +1,5 @@
 /** The line with which the batch of a `map` reports to the stream of its task. Earlier releases skip it. */
-import { isRecord, parseJson } from '../json';
+import { isRecord, parseJson } from '../values/json';
 
 export interface RangeCounts {
   readonly range: number;

@@ -1,7 +1,7 @@
 /** The format in which attempts write their live output. Readers turn it into the parts of `part.ts`. */
 import type { QuestionPurpose } from '../task/questions';
-import type { EnvelopeKind } from '../envelope';
-import { isRecord, parseJson } from '../json';
+import type { EnvelopeKind } from '../attempt/envelope';
+import { isRecord, parseJson } from '../values/json';
 import type { QuestionPart, StepPart } from './part';
 import type { StreamedPart, ToolTraits, UiPart } from './ui-part';
 

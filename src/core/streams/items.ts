@@ -1,8 +1,8 @@
 /** Makes the items of a stream from the results of calls. Writers and readers must get the same items. */
 import type { AnswerItem, StreamItem, StreamMark, ToolOutcome, ToolResultItem } from './entry';
-import { parseJson } from '../json';
-import { omitUndefined } from '../omit-undefined';
-import { firstCharacters } from '../one-line';
+import { parseJson } from '../values/json';
+import { omitUndefined } from '../values/omit-undefined';
+import { firstCharacters } from '../text/one-line';
 import { type ToolTraits, type UiPart, UNKNOWN_TOOL, makeCall } from './ui-part';
 
 /** The fields of the AI SDK's content parts that a stream shows. */

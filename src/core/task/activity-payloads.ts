@@ -3,15 +3,15 @@ import type { GivenAnswer } from './questions';
 import type { TaskGoal } from './goal';
 import type { Operation } from '../crdt/replica';
 import type { Decision } from '../event-log/decision';
-import type { FailureInfo } from '../failures';
-import type { HandedBack } from '../handed-back';
-import type { Recorded } from '../recorded';
-import { oneLine } from '../one-line';
+import type { FailureInfo } from '../errors/failures';
+import type { HandedBack } from '../attempt/handed-back';
+import type { Recorded } from '../attempt/recorded';
+import { oneLine } from '../text/one-line';
 import type { AgentStep, Step } from './plan';
-import type { PerCallLimits, ResolvedPolicy } from '../policy';
+import type { PerCallLimits, ResolvedPolicy } from '../attempt/policy';
 import type { SagaOptions, StepOutcome } from '../saga/compensation-stack';
-import type { ArtifactReference, Stored } from '../stored';
-import type { ModelUsage } from '../usage';
+import type { ArtifactReference, Stored } from '../values/stored';
+import type { ModelUsage } from '../budget/usage';
 import type {
   CallRecord,
   CallRoom,
@@ -20,7 +20,7 @@ import type {
   Logged,
   Remembering,
 } from '../delegation/types';
-import type { StoredFolder } from '../stored-folder';
+import type { StoredFolder } from '../values/stored-folder';
 import type { LearnedStep } from './step-changes';
 import type { WorkReport } from '../delegation/work-report';
 

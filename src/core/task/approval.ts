@@ -4,9 +4,9 @@
  */
 import { sha256 } from '@noble/hashes/sha2';
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils';
-import { type FailureInfo, type FailureType, inputInvalid } from '../failures';
-import { type FieldProblem, canonicalJson, isRecord } from '../json';
-import { omitUndefined } from '../omit-undefined';
+import { type FailureInfo, type FailureType, inputInvalid } from '../errors/failures';
+import { type FieldProblem, canonicalJson, isRecord } from '../values/json';
+import { omitUndefined } from '../values/omit-undefined';
 
 /** Approval options of a step. Times are in milliseconds, from 1 second to 365 days. */
 export interface Approval {

@@ -1,5 +1,5 @@
 /** The rule for commands that act on many tasks: which waits they may end, and how they identify one. */
-import type { FailureType } from '../failures';
+import type { FailureType } from '../errors/failures';
 import type { Question } from './details';
 import { type TaskState, resolutionsOf, undoStep } from '../event-log/state';
 

@@ -2,11 +2,11 @@ import { callStep } from '../delegation/call-tree';
 import { ANSWERS } from './approval';
 import type { AskedQuestion } from './questions';
 import { formatWaits, waitsFor } from '../breaker/refusal';
-import { countOf } from '../count-of';
-import { WEB_UI_END, escaped } from '../details-text';
-import type { FailureInfo, FailureType } from '../failures';
-import { assertNever } from '../json';
-import { oneLine } from '../one-line';
+import { countOf } from '../text/count-of';
+import { WEB_UI_END, escaped } from '../text/details-text';
+import type { FailureInfo, FailureType } from '../errors/failures';
+import { assertNever } from '../values/json';
+import { oneLine } from '../text/one-line';
 import type { Step } from './plan';
 import { RESOLUTIONS, type Resolution } from '../saga/compensation-stack';
 import {
@@ -36,7 +36,7 @@ import { isReplaced } from './replacement';
 import { formatEnding, listStepNotes } from './step-notes';
 import { SAVE_STEP } from '../crdt/saving/saves';
 import { isTakenBack } from '../saga/take-back';
-import { displayMessage, displayStep } from '../display-names';
+import { displayMessage, displayStep } from '../naming/display-names';
 import { isDismissed } from '../thread/dismissal';
 
 const ROWS_MAXIMUM = 20;

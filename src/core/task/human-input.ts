@@ -4,17 +4,17 @@
  */
 import { type HumanAnswer, ANSWERS, NOTE_MAXIMUM_LENGTH, readHumanAnswer } from './approval';
 import { type QuestionFailure, TASK_ANSWERS_MAXIMUM_BYTES } from './questions';
-import { CadreError, type FailureInfo, inputInvalid } from '../failures';
-import { isRecord, jsonBytes } from '../json';
+import { CadreError, type FailureInfo, inputInvalid } from '../errors/failures';
+import { isRecord, jsonBytes } from '../values/json';
 import type { AgentStep } from './plan';
 import { RESOLUTIONS, type Resolution } from '../saga/compensation-stack';
 import type { TaskEvent } from '../event-log/event';
 import { SAVE_STEP } from '../crdt/saving/saves';
 import { failureEvent } from '../event-log/step-events';
 import { type TaskState, isUnwinding, planStep, stepState } from '../event-log/state';
-import type { ModelUsage } from '../usage';
+import type { ModelUsage } from '../budget/usage';
 import { voteOfTimer } from './vote';
-import { omitUndefined } from '../omit-undefined';
+import { omitUndefined } from '../values/omit-undefined';
 import { callTimerEvents } from '../delegation/waits';
 
 /** A person's decision about a step or compensation that ran out of attempts. */

@@ -1,6 +1,6 @@
 /** Carries the Dates in the parsed input of a task in workflow code through JSON. */
-import { CadreError } from '../failures';
-import { isJson } from '../json';
+import { CadreError } from '../errors/failures';
+import { isJson } from '../values/json';
 
 /** The keys that lead from the input to each Date. */
 export type DatePaths = readonly (readonly string[])[];

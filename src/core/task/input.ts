@@ -1,14 +1,14 @@
 import { type Budget, type ParentTask, readBudget, readParent } from '../budget/budget';
-import { CadreError, inputInvalid } from '../failures';
-import { isStoredFile } from '../stored-file';
-import { fieldMessage, isRecord, jsonBytes, shownJson, utf8Bytes } from '../json';
-import { validName } from '../names';
-import { oneLine } from '../one-line';
+import { CadreError, inputInvalid } from '../errors/failures';
+import { isStoredFile } from '../values/stored-file';
+import { fieldMessage, isRecord, jsonBytes, shownJson, utf8Bytes } from '../values/json';
+import { validName } from '../naming/names';
+import { oneLine } from '../text/one-line';
 import { type Plan, validatePlan } from './plan';
 import { type GivenSagaOptions, sagaOptionProblems } from '../saga/compensation-stack';
-import { omitUndefined } from '../omit-undefined';
-import { type TaskScope, readScope } from '../task-scope';
-import { isStoredFolder, nameFolder } from '../stored-folder';
+import { omitUndefined } from '../values/omit-undefined';
+import { type TaskScope, readScope } from './task-scope';
+import { isStoredFolder, nameFolder } from '../values/stored-folder';
 
 /** The input that starts a task. Only `goal` is required. */
 export interface TaskInput extends GivenSagaOptions, TaskScope {

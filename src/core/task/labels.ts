@@ -1,8 +1,8 @@
 /** The facts about a task that selections and lists need. Memos store these types, so only add fields. */
-import type { FailureInfo } from '../failures';
-import { isRecord, valueAt } from '../json';
-import { omitUndefined } from '../omit-undefined';
-import { oneLine } from '../one-line';
+import type { FailureInfo } from '../errors/failures';
+import { isRecord, valueAt } from '../values/json';
+import { omitUndefined } from '../values/omit-undefined';
+import { oneLine } from '../text/one-line';
 import { type Step, hasAgent } from './plan';
 import { type TaskState, agentOf, assignmentOf, stepState } from '../event-log/state';
 import { usageRows } from './usage';

@@ -1,10 +1,10 @@
-import { CadreError } from '../failures';
+import { CadreError } from '../errors/failures';
 import { approvalProblems, type Approval } from './approval';
-import { type FieldProblem, fieldMessage, isDeeperThan, isRecord, jsonBytes, valueAt } from '../json';
-import { outputReferences, referenceProblems, writeReference } from '../output-reference';
-import { type ResolvedPolicy, type StepPolicy, fallbackOf, stepPolicyProblems } from '../policy';
+import { type FieldProblem, fieldMessage, isDeeperThan, isRecord, jsonBytes, valueAt } from '../values/json';
+import { outputReferences, referenceProblems, writeReference } from './output-reference';
+import { type ResolvedPolicy, type StepPolicy, fallbackOf, stepPolicyProblems } from '../attempt/policy';
 import { STEP_KINDS, type StepKind, pivotProblem } from '../saga/compensation-stack';
-import { INLINE_MAXIMUM_BYTES } from '../stored';
+import { INLINE_MAXIMUM_BYTES } from '../values/stored';
 import { type Vote, voteProblems } from './vote';
 import type { InternalStepFields } from '../delegation/types';
 

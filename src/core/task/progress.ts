@@ -1,4 +1,4 @@
-import { countOf } from '../count-of';
+import { countOf } from '../text/count-of';
 import { type TaskState, isOpen, stepState } from '../event-log/state';
 
 /** Counts the steps of a task. Its function `run`, and calls that a fork has not repeated, do not count. */

@@ -3,10 +3,10 @@
  * valid only for that question.
  */
 import { inputHash } from './approval';
-import type { FailureInfo, FailureType } from '../failures';
-import { isRecord } from '../json';
-import type { Stored } from '../stored';
-import type { HandedBack } from '../handed-back';
+import type { FailureInfo, FailureType } from '../errors/failures';
+import { isRecord } from '../values/json';
+import type { Stored } from '../values/stored';
+import type { HandedBack } from '../attempt/handed-back';
 
 export type QuestionPurpose = NonNullable<AskedQuestion['purpose']>;
 

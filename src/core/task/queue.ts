@@ -1,6 +1,6 @@
 /** A task's side of `defineTask({ queue })`: its state, and its messages to and from the queue's workflow. */
-import { isRecord } from '../json';
-import { opaqueName } from '../opaque-names';
+import { isRecord } from '../values/json';
+import { opaqueName } from '../naming/opaque-names';
 
 /** The place of a task in its queue, from the last notice that it received. */
 export interface QueueState {

@@ -7,7 +7,7 @@
  * 4. These rules change a workflow's commands, so they apply only from an attempt with `separatesAgents` on.
  */
 import { callsOf, isDiscarded, openCalls, subtreeOf } from '../delegation/call-tree';
-import { idempotencyKey } from '../envelope';
+import { idempotencyKey } from '../attempt/envelope';
 import type { ReplacedAgent, Replacement } from './activity-payloads';
 import type { StackEntry } from '../saga/compensation-stack';
 import type { AgentStep, Step } from './plan';

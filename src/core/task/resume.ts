@@ -1,6 +1,6 @@
-import { isRecord } from '../json';
+import { isRecord } from '../values/json';
 import { addedStepProblem, planProblems, type Plan, declaredPlan } from './plan';
-import type { Resume } from '../resume';
+import type { Resume } from './resume-input';
 import type { StepState, TaskPhase, TaskState } from '../event-log/state';
 
 const PHASES: readonly TaskPhase['kind'][] = [

@@ -10,7 +10,7 @@ import {
   policyOf,
   stepState,
 } from '../event-log/state';
-import { findStepId } from '../display-names';
+import { findStepId } from '../naming/display-names';
 
 /** Returns the reason why no step of the task can read a text, or undefined if one may. */
 export function taskRefusal(state: TaskState): string | undefined {

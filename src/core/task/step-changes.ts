@@ -1,6 +1,6 @@
 /** The changes that a step has made to knowledge. Histories and artifacts store these types, so only add fields. */
 import type { Operation } from '../crdt/replica';
-import { type ArtifactReference, type Stored, isArtifactReference } from '../stored';
+import { type ArtifactReference, type Stored, isArtifactReference } from '../values/stored';
 
 /**
  * An operation on the team's knowledge, or on that of the user with the key `user`. `call`: the step of the tool with

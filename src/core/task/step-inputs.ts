@@ -1,10 +1,10 @@
-import { fillInput, outputReferences } from '../output-reference';
+import { fillInput, outputReferences } from './output-reference';
 import { type Step, stepNeeds } from './plan';
 import { goalFields, withoutGeneratedGoal } from './goal';
-import type { Stored } from '../stored';
+import type { Stored } from '../values/stored';
 import type { ActRequest, StepInputs } from './activity-payloads';
 import { type TaskState, actorOf, stepState } from '../event-log/state';
-import { omitUndefined } from '../omit-undefined';
+import { omitUndefined } from '../values/omit-undefined';
 
 /** Returns the data that an agent receives to run or undo a step. */
 export function stepInputs(state: TaskState, step: Step): StepInputs {

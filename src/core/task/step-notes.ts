@@ -4,7 +4,7 @@
  */
 import { formatCount, formatEndings } from '../delegation/report-line';
 import type { WorkReport } from '../delegation/work-report';
-import { displayAgent } from '../display-names';
+import { displayAgent } from '../naming/display-names';
 import { isDismissed } from '../thread/dismissal';
 import type { Compensation } from '../saga/compensation-stack';
 import type { Step } from './plan';

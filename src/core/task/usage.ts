@@ -1,7 +1,7 @@
 /** Model usage of a task's steps: assigns each report to its work and adds them up. */
-import { type EnvelopeKind, idempotencyKey } from '../envelope';
-import { assertNever } from '../json';
-import { AGGREGATE_STEP, LEADER_WORK, PLAN_STEP } from '../names';
+import { type EnvelopeKind, idempotencyKey } from '../attempt/envelope';
+import { assertNever } from '../values/json';
+import { AGGREGATE_STEP, LEADER_WORK, PLAN_STEP } from '../naming/names';
 import { type Step, type VoteStep, hasAgent } from './plan';
 import type { StackEntry } from '../saga/compensation-stack';
 import type { TaskEvent } from '../event-log/event';
@@ -16,7 +16,7 @@ import {
   rootOfWork,
   stepState,
 } from '../event-log/state';
-import { type ModelUsage, addUsage } from '../usage';
+import { type ModelUsage, addUsage } from '../budget/usage';
 import { ballotStep } from './vote';
 
 /** Model usage of one agent for one piece of work, over all attempts. */

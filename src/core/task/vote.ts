@@ -2,9 +2,9 @@
  * Votes: several agents answer the same question, and a quorum of equal answers decides. The quorum counts
  * all voters. `activities/election/arbitrate.ts` decides a vote that misses it.
  */
-import { canonicalJson, isRecord, jsonBytes, parseJson } from '../json';
-import { CadreError } from '../failures';
-import { firstCharacters } from '../one-line';
+import { canonicalJson, isRecord, jsonBytes, parseJson } from '../values/json';
+import { CadreError } from '../errors/failures';
+import { firstCharacters } from '../text/one-line';
 
 /** Required share of equal answers: more than half, at least two thirds, or all. */
 export const QUORUMS = ['majority', 'twoThirds', 'unanimous'] as const;

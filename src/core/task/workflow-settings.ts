@@ -2,8 +2,8 @@
  * Settings of a task in workflow code. They are an extra last argument of the workflow, so that they cannot
  * clash with fields of its input. The worker's interceptor removes that argument before the code runs.
  */
-import { isRecord } from '../json';
-import type { Resume } from '../resume';
+import { isRecord } from '../values/json';
+import type { Resume } from './resume-input';
 import type { TaskInput } from './input';
 import type { DatePaths } from './input-dates';
 import type { TaskState } from '../event-log/state';

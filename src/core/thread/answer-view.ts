@@ -6,7 +6,7 @@
  * 2. Delegates answer their caller. The message has only their data parts, and the calls for which they ask the page.
  * 3. Items may come twice, from an attempt and from its records.
  */
-import { assertNever, canonicalJson, parseJson, valueAt } from '../json';
+import { assertNever, canonicalJson, parseJson, valueAt } from '../values/json';
 import type { AnswerItem, ChatEvent, DataItem, PieceItem, StreamItem, ToolOutcome } from '../streams/entry';
 import {
   type StreamedPart,

@@ -1,5 +1,5 @@
 /** The question with which a step waits for tools that run in the browser. Steps may be waiting, so its form must not change. */
-import { valueAt } from '../json';
+import { valueAt } from '../values/json';
 import { readPurpose, withPurpose } from '../task/question-purpose';
 import type { AskedQuestion } from '../task/questions';
 

@@ -6,7 +6,7 @@
  */
 import { callersOf } from '../delegation/call-tree';
 import { type Action, nextActions } from '../engine/next-actions';
-import type { FailureInfo } from '../failures';
+import type { FailureInfo } from '../errors/failures';
 import type { TaskEvent } from '../event-log/event';
 import { answerEvents, withdrawnEvent } from '../task/human-input';
 import type { Step } from '../task/plan';

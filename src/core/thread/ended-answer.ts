@@ -1,6 +1,6 @@
-import { omitUndefined } from '../omit-undefined';
-import type { TaskContext } from '../task-scope';
-import { MICRO, type ModelUsage } from '../usage';
+import { omitUndefined } from '../values/omit-undefined';
+import type { TaskContext } from '../task/task-scope';
+import { MICRO, type ModelUsage } from '../budget/usage';
 import type { ThreadMessage } from './message';
 
 /** The argument of `messageMetadata`. */

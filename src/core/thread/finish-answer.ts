@@ -1,5 +1,5 @@
 /** Completes the streamed parts of a turn with its recorded answer. The step's output decides the final text. */
-import { canonicalJson, parseJson } from '../json';
+import { canonicalJson, parseJson } from '../values/json';
 import { type UiPart, endCall, hasEnded, isCall, isText, makeCall } from '../streams/ui-part';
 import { type MessagePart, type ThreadMessage, UNFINISHED_TOOL } from './message';
 import { ANSWER_STEP } from './turn';

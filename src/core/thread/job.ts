@@ -1,6 +1,6 @@
 /** Background jobs, and the notices of their ends. Threads store these types, so only add fields. */
-import type { FailureInfo } from '../failures';
-import type { TaskScope } from '../task-scope';
+import type { FailureInfo } from '../errors/failures';
+import type { TaskScope } from '../task/task-scope';
 import { hashOf } from './turn';
 
 /** A job as its thread lists it, before its task starts. */

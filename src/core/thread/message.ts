@@ -1,8 +1,8 @@
 /** The transcript of a thread, as `thread.messages()` returns it. */
-import type { FailureInfo } from '../failures';
-import type { StoredFile } from '../stored-file';
-import type { TaskContext } from '../task-scope';
-import type { ModelUsage } from '../usage';
+import type { FailureInfo } from '../errors/failures';
+import type { StoredFile } from '../values/stored-file';
+import type { TaskContext } from '../task/task-scope';
+import type { ModelUsage } from '../budget/usage';
 import type { Notice } from './job';
 
 export interface ThreadMessage {

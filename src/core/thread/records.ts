@@ -1,15 +1,15 @@
 /** The data of a thread in the artifact store. It outlives Temporal's retention, so only add fields. */
 import type { Spent } from '../budget/account';
 import type { Budget } from '../budget/budget';
-import type { FailureInfo } from '../failures';
-import type { StoredFile } from '../stored-file';
-import type { ArtifactReference, Stored } from '../stored';
+import type { FailureInfo } from '../errors/failures';
+import type { StoredFile } from '../values/stored-file';
+import type { ArtifactReference, Stored } from '../values/stored';
 import type { TaskInput } from '../task/input';
-import type { ModelUsage } from '../usage';
+import type { ModelUsage } from '../budget/usage';
 import type { StoredGroup } from './finish-answer';
 import type { Notice } from './job';
 import type { ThreadMessage } from './message';
-import type { StoredFolder } from '../stored-folder';
+import type { StoredFolder } from '../values/stored-folder';
 
 /** A message from `thread.send`. */
 export interface SentText {

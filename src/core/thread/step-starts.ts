@@ -1,5 +1,5 @@
 /** Most answers show only their texts and calls. Their entry then lists the starts of steps, instead of all parts again. */
-import { canonicalJson } from '../json';
+import { canonicalJson } from '../values/json';
 import type { UiPart } from '../streams/ui-part';
 import { toUiParts } from './finish-answer';
 import type { MessagePart } from './message';

@@ -1,9 +1,9 @@
 /** The data with which the task of a turn begins and ends that turn. Histories store these types, so only add fields. */
 import type { Spent } from '../budget/account';
 import type { Budget } from '../budget/budget';
-import type { FailureInfo } from '../failures';
-import { canonicalJson } from '../json';
-import { oneLine } from '../one-line';
+import type { FailureInfo } from '../errors/failures';
+import { canonicalJson } from '../values/json';
+import { oneLine } from '../text/one-line';
 import type { TaskInput } from '../task/input';
 import type { TaskState } from '../event-log/state';
 import type { SentText } from './records';

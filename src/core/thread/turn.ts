@@ -2,14 +2,14 @@
 import { sha256 } from '@noble/hashes/sha2';
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils';
 import { type Budget, readBudget } from '../budget/budget';
-import { type TaskScope, readScope } from '../task-scope';
-import { CadreError, inputInvalid } from '../failures';
-import { isRecord } from '../json';
-import { validName } from '../names';
+import { type TaskScope, readScope } from '../task/task-scope';
+import { CadreError, inputInvalid } from '../errors/failures';
+import { isRecord } from '../values/json';
+import { validName } from '../naming/names';
 import type { TaskInput } from '../task/input';
 import { isTurn } from './turn-of-task';
-import { omitUndefined } from '../omit-undefined';
-import { type SpanReference, readSpanReference } from '../task-trace';
+import { omitUndefined } from '../values/omit-undefined';
+import { type SpanReference, readSpanReference } from '../tracing/task-trace';
 import type { SaveState } from '../crdt/saving/save-state';
 import type { Compensation } from '../saga/compensation-stack';
 

@@ -1,4 +1,4 @@
-import { isRecord } from '../json';
+import { isRecord } from '../values/json';
 import type { ThreadMessage } from './message';
 import type { SentText } from './records';
 

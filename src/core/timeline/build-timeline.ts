@@ -1,10 +1,10 @@
 /** Builds the timeline of a task or a row from its events and its recorded calls. */
-import { isRecord } from '../json';
-import { omitUndefined } from '../omit-undefined';
+import { isRecord } from '../values/json';
+import { omitUndefined } from '../values/omit-undefined';
 import type { LoggedTaskEvent } from '../event-log/projection';
 import { listStepNotes } from '../task/step-notes';
 import { usageRows } from '../task/usage';
-import { type ModelUsage, addUsage, totalOf } from '../usage';
+import { type ModelUsage, addUsage, totalOf } from '../budget/usage';
 import { EventSpans } from './event-spans';
 import type { DraftSpan, TimelineSpan } from './span';
 

@@ -2,8 +2,8 @@
 import { waitsFor } from '../breaker/refusal';
 import { callStep } from '../delegation/call-tree';
 import { RUN_STEP } from '../delegation/types';
-import type { FailureInfo } from '../failures';
-import { omitUndefined } from '../omit-undefined';
+import type { FailureInfo } from '../errors/failures';
+import { omitUndefined } from '../values/omit-undefined';
 import type { SourceField } from '../source/error-source';
 import { TaskFold } from '../event-log/fold';
 import type { LoggedTaskEvent } from '../event-log/projection';

@@ -1,5 +1,5 @@
 import type { SourceField } from '../source/error-source';
-import type { ModelUsage } from '../usage';
+import type { ModelUsage } from '../budget/usage';
 
 /** A part of a task's timeline. */
 export interface TimelineSpan extends SourceField {

@@ -1,6 +1,6 @@
 /** The chats of the page, as its server and the browser know them. */
 import type { InboxItem } from '../../client/task/inbox';
-import type { FailureInfo } from '../../core/failures';
+import type { FailureInfo } from '../../core/errors/failures';
 import type { ChatMessage } from '../thread/http/chat-message';
 
 export type { ChatMessage };

@@ -1,8 +1,8 @@
 /** The functions of the page for its charts, and for the reports of rehearsals and of undos by selection. */
 import type { CadreCost } from '../../client/budget/cadre-cost';
 import type { ExecutionStatus } from '../../client/listing/execution-status';
-import type { CostKey } from '../../core/cost';
-import type { ModelUsage } from '../../core/usage';
+import type { CostKey } from '../../core/budget/cost';
+import type { ModelUsage } from '../../core/budget/usage';
 import type { AnyAction, BulkReport } from '../bulk/core/bulk';
 import type { Rehearsal } from '../rehearsal/client/rehearsal';
 import type { EffectRow } from '../undo/core/effect-rows';

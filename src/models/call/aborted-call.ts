@@ -1,7 +1,7 @@
 /** Estimates the usage of a call that Cadre has aborted. Providers report usage only at the end of an answer. */
 import { Buffer } from 'node:buffer';
 import type { LanguageModelV3StreamPart } from '@ai-sdk/provider';
-import type { Amount, ModelUsage } from '../../core/usage';
+import type { Amount, ModelUsage } from '../../core/budget/usage';
 import type { Price } from '../cost/price-file';
 import { usageOf } from '../prices';
 

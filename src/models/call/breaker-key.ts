@@ -1,5 +1,5 @@
 /** Chooses the circuit breaker for a call of an agent with `prepare`. */
-import { isKey } from '../../core/key';
+import { isKey } from '../../core/naming/key';
 import { digest } from '../../util/digest';
 
 export interface BreakerKeys {

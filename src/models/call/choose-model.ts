@@ -1,10 +1,10 @@
 /** Chooses the model of an agent's list that gets a call, and decides when the next one takes over. */
 import type { LanguageModelV3CallOptions, LanguageModelV3GenerateResult } from '@ai-sdk/provider';
 import { isRefusal } from '../../core/breaker/refusal';
-import { failureInfo } from '../../core/failure-info';
-import { isCadreError } from '../../core/failures';
-import { omitUndefined } from '../../core/omit-undefined';
-import { isAccountTrouble } from '../../core/outcome';
+import { failureInfo } from '../../core/errors/failure-info';
+import { isCadreError } from '../../core/errors/failures';
+import { omitUndefined } from '../../core/values/omit-undefined';
+import { isAccountTrouble } from '../../core/errors/outcome';
 import { forProviderOf, providerOf } from '../../storage/transcript/reasoning';
 import { isOverflow } from '../context-overflow';
 import type { Candidate } from '../loop/conversation-options';

@@ -1,6 +1,6 @@
 /** Finds the output limit of a model's middleware. Cadre cannot read it in advance, but an answer that is cut off shows it. */
 import type { LanguageModelV3GenerateResult as Answer } from '@ai-sdk/provider';
-import { valueAt } from '../../core/json';
+import { valueAt } from '../../core/values/json';
 
 /** The limit in the request bodies of providers. */
 const LIMIT = /"max_?(?:output|completion)?_?tokens":\s*(\d+)/i;

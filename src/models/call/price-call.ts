@@ -4,8 +4,8 @@ import type { LanguageModelV3CallOptions, LanguageModelV3GenerateResult } from '
 import type { CallReservation } from '../../activities/calls/call-charges';
 import type { OnAbort, PlacedCall } from '../../activities/calls/placed-call';
 import type { MaximumCost, Shortfall } from '../../core/budget/account';
-import { isRecord, valueAt } from '../../core/json';
-import { type Amount, MICRO, type ModelUsage, addUsage } from '../../core/usage';
+import { isRecord, valueAt } from '../../core/values/json';
+import { type Amount, MICRO, type ModelUsage, addUsage } from '../../core/budget/usage';
 import { promptMessage } from '../../storage/transcript/prompt-messages';
 import { chatTrace } from '../chat-trace';
 import type { BilledUsage } from '../cost/billed-usage';

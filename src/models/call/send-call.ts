@@ -6,7 +6,7 @@ import type {
   SharedV3Headers,
 } from '@ai-sdk/provider';
 import type { AgentContext } from '../../activities/agent-context';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { noteContent } from '../../activities/attempt/attempt-state';
 import { createAsk } from '../ask-model';
 import { type DescribeTool, withoutBytes } from '../chat-pieces';

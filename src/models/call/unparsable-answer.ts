@@ -3,7 +3,7 @@
  * repaired answer. Without the record it would send the first request again, and could get another result.
  */
 import type { LanguageModelV3GenerateResult as Answer } from '@ai-sdk/provider';
-import { CadreError } from '../../core/failures';
+import { CadreError } from '../../core/errors/failures';
 import { isUnparsable } from '../model-failure';
 
 /** Returns an empty answer that holds the message of `error`. Throws errors with other causes. */

@@ -1,6 +1,6 @@
 import type { LanguageModelV3Usage } from '@ai-sdk/provider';
-import { isRecord, valueAt } from '../../core/json';
-import { omitUndefined } from '../../core/omit-undefined';
+import { isRecord, valueAt } from '../../core/values/json';
+import { omitUndefined } from '../../core/values/omit-undefined';
 
 /** Usage with the part of `cacheWrite` that is in the long cache, if the provider reports it. */
 export interface BilledUsage extends LanguageModelV3Usage {

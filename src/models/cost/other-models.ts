@@ -1,6 +1,6 @@
 /** Finds the other models that a provider runs within one call: Anthropic's advisor, and fallbacks on the server. */
 import type { LanguageModelV3CallOptions, LanguageModelV3GenerateResult } from '@ai-sdk/provider';
-import { valueAt } from '../../core/json';
+import { valueAt } from '../../core/values/json';
 import { undatedName } from '../model-facts';
 import { priceOf } from '../prices';
 import { baseModel } from '../providers/base-model';

@@ -1,5 +1,5 @@
-import { CadreError } from '../../core/failures';
-import { isRecord, shownJson } from '../../core/json';
+import { CadreError } from '../../core/errors/failures';
+import { isRecord, shownJson } from '../../core/values/json';
 import { readJsonFile } from '../../storage/text-file';
 import { SERVICE_TIERS } from './service-tier';
 

@@ -1,6 +1,6 @@
 /** Counts the web searches that a provider runs during a call, each of which has a fee. */
 import type { LanguageModelV3CallOptions, LanguageModelV3GenerateResult } from '@ai-sdk/provider';
-import { valueAt } from '../../core/json';
+import { valueAt } from '../../core/values/json';
 import { modelFacts } from '../model-facts';
 
 type Request = Pick<LanguageModelV3CallOptions, 'tools' | 'providerOptions'>;

@@ -1,7 +1,7 @@
 /** Reads the service tier from requests and answers. Tiers have the names `standard`, `flex`, `priority` and `ultrafast`. */
 import type { MetadataExtractor } from '@ai-sdk/openai-compatible';
 import type { SharedV3ProviderMetadata, SharedV3ProviderOptions } from '@ai-sdk/provider';
-import { valueAt } from '../../core/json';
+import { valueAt } from '../../core/values/json';
 
 export const SERVICE_TIERS = ['flex', 'priority', 'ultrafast'] as const;
 export type ServiceTier = (typeof SERVICE_TIERS)[number] | 'standard';

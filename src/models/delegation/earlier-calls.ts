@@ -5,11 +5,11 @@
 import type { ModelMessage } from 'ai';
 import type { AgentContext } from '../../activities/agent-context';
 import type { Remembering } from '../../core/delegation/types';
-import { omitUndefined } from '../../core/omit-undefined';
-import { lastCharacters } from '../../core/one-line';
-import type { ArtifactReference, Stored } from '../../core/stored';
-import type { StoredFile } from '../../core/stored-file';
-import { isWithWorkspace } from '../../core/stored-folder';
+import { omitUndefined } from '../../core/values/omit-undefined';
+import { lastCharacters } from '../../core/text/one-line';
+import type { ArtifactReference, Stored } from '../../core/values/stored';
+import type { StoredFile } from '../../core/values/stored-file';
+import { isWithWorkspace } from '../../core/values/stored-folder';
 import { turnOfTask } from '../../core/thread/turn-of-task';
 import { load, storeResult } from '../../storage/stored-values';
 import { TurnRecords } from '../../storage/thread/thread-store';

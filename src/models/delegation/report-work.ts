@@ -1,7 +1,7 @@
 /** Decides how a delegate's conversation may end, and reports that ending. The facts are in the transcript, so all attempts report the same. */
 import type { AttemptState } from '../../activities/attempt/attempt-state';
 import { addCounts, hasUnfinishedCalls, limitCounts } from '../../core/delegation/work-report';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import type { StopReason } from '../../core/thread/stop-reason';
 import type { LoopState } from '../../storage/transcript/entries';
 import { REPAIRS_MAXIMUM } from '../loop/read-answer';

@@ -2,10 +2,10 @@ import type { Schema } from 'ai';
 import { ANYTHING, without } from '../../activities/agent-fields';
 import type { AnyAgent } from '../../activities/define-agent';
 import { type JsonSchema, jsonSchemaOf } from '../../activities/json-schema';
-import { isRecord } from '../../core/json';
+import { isRecord } from '../../core/values/json';
 import { aiSdk } from '../ai-sdk';
 import { checked } from '../tools/model-tools';
-import { type StoredFolder, isFolderSchema } from '../../core/stored-folder';
+import { type StoredFolder, isFolderSchema } from '../../core/values/stored-folder';
 
 const REQUEST = { type: 'string', description: 'The request, with all facts that the agent needs' };
 

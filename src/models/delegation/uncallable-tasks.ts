@@ -2,7 +2,7 @@ import { readBuiltIn } from '../../activities/built-in-mark';
 import type { AnyAgent } from '../../activities/define-agent';
 import type { Task } from '../../activities/tasks/define-task';
 import { isTask } from '../../activities/tasks/tasks-by-name';
-import { isRecord } from '../../core/json';
+import { isRecord } from '../../core/values/json';
 
 /** Returns a warning for each task that a model is offered, although every call of it would fail. */
 export function findUncallableTasks(agents: readonly AnyAgent[], tasks: readonly Task[] = []): string[] {

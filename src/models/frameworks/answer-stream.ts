@@ -3,7 +3,7 @@ import type {
   LanguageModelV3StreamPart,
   LanguageModelV3StreamResult,
 } from '@ai-sdk/provider';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 
 /** Returns a complete answer as the result of `doStream`. */
 export function toStreamResult(answer: LanguageModelV3GenerateResult): LanguageModelV3StreamResult {

@@ -6,7 +6,7 @@ import type {
 import type { RecordedCalls } from '../../activities/calls/call';
 import type { ModelScope } from '../../activities/attempt/attempt-models';
 import type { LanguageModelOption } from '../../activities/model-access';
-import { CadreError } from '../../core/failures';
+import { CadreError } from '../../core/errors/failures';
 import {
   MODEL_OBJECTS,
   hasMiddleware,
@@ -26,7 +26,7 @@ import { toStreamResult } from './answer-stream';
 import { callForFramework } from './framework-call';
 import { guardedCalls, requestSignal } from './guarded-calls';
 import type { OpenCalls } from './open-calls';
-import { isRecord } from '../../core/json';
+import { isRecord } from '../../core/values/json';
 
 /**
  * Implements `context.model`. The text of a streamed call goes to the task's readers at once. The framework gets

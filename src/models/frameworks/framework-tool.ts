@@ -1,7 +1,7 @@
 import { TemporalFailure } from '@temporalio/common';
 import type { RecordedToolOptions } from '../../activities/model-access';
-import { CadreError, isCadreError } from '../../core/failures';
-import { shownJson } from '../../core/json';
+import { CadreError, isCadreError } from '../../core/errors/failures';
+import { shownJson } from '../../core/values/json';
 import { warnOfUnknown } from '../../util/warn-of-options';
 import { callTool } from '../tools/call-tool';
 import { isInsideTool } from '../tools/tool-questions';

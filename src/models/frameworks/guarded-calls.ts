@@ -1,8 +1,8 @@
 import type { RecordedCalls } from '../../activities/calls/call';
 import type { ModelScope } from '../../activities/attempt/attempt-models';
 import { isRefusal } from '../../core/breaker/refusal';
-import { isCadreError } from '../../core/failures';
-import { isUnpaid } from '../../core/outcome';
+import { isCadreError } from '../../core/errors/failures';
+import { isUnpaid } from '../../core/errors/outcome';
 
 /**
  * Returns recorded calls that may come in any order and go through the breaker of their model. A call that has a

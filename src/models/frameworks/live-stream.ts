@@ -3,7 +3,7 @@
  * tool runs for an answer that a retry could lose. The stream has the same content and order as the record.
  */
 import type { LanguageModelV3GenerateResult, LanguageModelV3StreamPart } from '@ai-sdk/provider';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import type { OnPiece } from '../streamed';
 import { answerStream, toMetadataPart, toStreamParts } from './answer-stream';
 

@@ -3,8 +3,8 @@
  * constructor of a subclass may not pass them on.
  */
 import { invalid } from '../../activities/agent-fields';
-import { CadreError } from '../../core/failures';
-import { omitUndefined } from '../../core/omit-undefined';
+import { CadreError } from '../../core/errors/failures';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { warnOnce } from '../../util/warn-of-options';
 import type { Loop, LoopSettings } from './conversation-options';
 import { CHANGED_PROMPT, type CallOptions } from './prepare-call';

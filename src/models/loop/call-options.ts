@@ -1,6 +1,6 @@
 /** Checks the `options` that `prepare` returns for the `prepareCall` of a `ToolLoopAgent`. */
-import { valueAt } from '../../core/json';
-import { oneLine } from '../../core/one-line';
+import { valueAt } from '../../core/values/json';
+import { oneLine } from '../../core/text/one-line';
 import { aiSdk } from '../ai-sdk';
 import { invalidResult } from '../prepare';
 import type { LoopSettings } from './conversation-options';

@@ -11,9 +11,9 @@
  * 7. The earlier turns are measured after `prepareCall` and `prepareStep`, which may drop most of them.
  */
 import type { ModelMessage, ProviderMetadata } from 'ai';
-import { countOf } from '../../core/count-of';
-import { CadreError, type FailureType, isCadreError } from '../../core/failures';
-import { jsonBytes } from '../../core/json';
+import { countOf } from '../../core/text/count-of';
+import { CadreError, type FailureType, isCadreError } from '../../core/errors/failures';
+import { jsonBytes } from '../../core/values/json';
 import type { Exchange, FailedSummary } from '../../core/thread/records';
 import { takeNewerBlocks } from '../../storage/thread/history-blocks';
 import { asText } from '../../storage/transcript/as-text';

@@ -2,8 +2,8 @@
  * Shows hooks a call that `toolApproval` denies as AI SDK 7 does: with an automatic approval response, and without events
  * of an execution. Nothing here decides whether a call runs. `call-tool.ts` refuses and records it.
  */
-import { valueAt } from '../../core/json';
-import { omitUndefined } from '../../core/omit-undefined';
+import { valueAt } from '../../core/values/json';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import type { Decide } from '../tools/sdk-approvals';
 import { parseRefusalByRule } from '../tools/tool-approval';
 import type { Answer } from './conversation-options';

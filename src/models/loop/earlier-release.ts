@@ -6,10 +6,10 @@
 import type { LanguageModelV3ToolCall } from '@ai-sdk/provider';
 import type { ModelMessage } from 'ai';
 import type { OpenedCalls } from '../../activities/calls/placed-call';
-import { canonicalJson } from '../../core/json';
-import type { PromptMessage } from '../../core/prompt-message';
-import { parseRowId } from '../../core/rows';
-import { readPrompts } from '../../core/sent-prompts';
+import { canonicalJson } from '../../core/values/json';
+import type { PromptMessage } from '../../core/prompts/prompt-message';
+import { parseRowId } from '../../core/task/rows';
+import { readPrompts } from '../../core/prompts/sent-prompts';
 import { type CallEntry, callIndex } from '../../storage/call-journal';
 import { promptMessage } from '../../storage/transcript/prompt-messages';
 import { THREAD_INSTRUCTIONS } from './summary';

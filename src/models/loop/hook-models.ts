@@ -12,7 +12,7 @@ import type {
   LanguageModelV3GenerateResult,
 } from '@ai-sdk/provider';
 import type { LanguageModel } from 'ai';
-import { canonicalJson } from '../../core/json';
+import { canonicalJson } from '../../core/values/json';
 import { digest } from '../../util/digest';
 import type { ModelCalls } from '../call/call-model';
 import { toStreamResult } from '../frameworks/answer-stream';

@@ -1,6 +1,6 @@
 import type { StepResult, ToolSet } from 'ai';
 import { LIMIT_REASONS } from '../../core/delegation/call-limits';
-import { canonicalJson } from '../../core/json';
+import { canonicalJson } from '../../core/values/json';
 import type { LoopState } from '../../storage/transcript/entries';
 import { digest } from '../../util/digest';
 import { REPAIRS_MAXIMUM } from './read-answer';

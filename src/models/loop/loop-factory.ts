@@ -2,9 +2,9 @@
 import type { AgentContext } from '../../activities/agent-context';
 import { invalid } from '../../activities/agent-fields';
 import type { AnyAgent } from '../../activities/define-agent';
-import { CadreError } from '../../core/failures';
-import { isRecord } from '../../core/json';
-import { omitUndefined } from '../../core/omit-undefined';
+import { CadreError } from '../../core/errors/failures';
+import { isRecord } from '../../core/values/json';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { checkServers } from '../mcp/mcp-server';
 import { openMcpTools } from '../mcp/mcp-tools';
 import {

@@ -6,8 +6,8 @@
  */
 import type { LanguageModel, OutputInterface as Output, StopCondition, ToolSet } from 'ai';
 import { isRefusal } from '../../core/breaker/refusal';
-import { isCadreError, isHandedBack } from '../../core/failures';
-import { omitUndefined } from '../../core/omit-undefined';
+import { isCadreError, isHandedBack } from '../../core/errors/failures';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { isQuestionFailure } from '../../core/task/questions';
 import { readAhead } from '../../util/read-ahead';
 import type { ModelCalls } from '../call/call-model';

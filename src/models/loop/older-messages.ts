@@ -1,7 +1,7 @@
 /** Finds the part of a conversation that a summary replaces. */
 import type { ModelMessage } from 'ai';
-import { jsonBytes, valueAt } from '../../core/json';
-import { filesIn } from '../../core/stored-file';
+import { jsonBytes, valueAt } from '../../core/values/json';
+import { filesIn } from '../../core/values/stored-file';
 import type { TranscriptMessage } from '../../storage/transcript/entries';
 import type { StepTranscript } from './transcript';
 

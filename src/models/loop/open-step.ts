@@ -3,7 +3,7 @@ import type { LanguageModelV3ToolCall } from '@ai-sdk/provider';
 import type { StepResult, ToolSet } from 'ai';
 import type { Call } from '../../activities/calls/call';
 import type { OpenedCalls, PlacedCall } from '../../activities/calls/placed-call';
-import { canonicalJson, parseJson, valueAt } from '../../core/json';
+import { canonicalJson, parseJson, valueAt } from '../../core/values/json';
 import { withoutMarks } from '../../util/untrusted';
 import type { BegunTool, FinishedDelegate, FinishedStep, ToolNames } from '../../storage/transcript/entries';
 

@@ -9,7 +9,7 @@ import type {
   LanguageModelV3GenerateResult,
 } from '@ai-sdk/provider';
 import type { LanguageModelUsage, ModelMessage } from 'ai';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { aiSdk, aiSdkVersion } from '../ai-sdk';
 import type { Answer, Loop, LoopSettings } from './conversation-options';
 import { GLOBAL_INTEGRATIONS } from './sdk-telemetry';

@@ -1,7 +1,7 @@
 /** Runs the agent's `prepareCall` on the first messages of the conversation. */
 import type { ModelMessage } from 'ai';
-import { CadreError } from '../../core/failures';
-import { omitUndefined } from '../../core/omit-undefined';
+import { CadreError } from '../../core/errors/failures';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { toMessages } from '../prompt';
 import { needsVersion7 } from '../providers/convert-files';
 import { keepActiveTools } from '../tools/active-tools';

@@ -4,7 +4,7 @@
  */
 import type { ModelMessage, ToolContent } from 'ai';
 import { partWriterOf } from '../../activities/part-writer';
-import { CadreError } from '../../core/failures';
+import { CadreError } from '../../core/errors/failures';
 import { digest } from '../../util/digest';
 import { type ProviderApproval, listApprovals } from '../tools/provider-tools';
 import { approveCall } from '../tools/tool-approval';

@@ -1,7 +1,7 @@
 /** Decides whether the last answer of a model can be used, and words the reason if it cannot. */
-import { countOf } from '../../core/count-of';
-import { CadreError } from '../../core/failures';
-import { oneLine } from '../../core/one-line';
+import { countOf } from '../../core/text/count-of';
+import { CadreError } from '../../core/errors/failures';
+import { oneLine } from '../../core/text/one-line';
 import type { StopReason } from '../../core/thread/stop-reason';
 import type { LoopState } from '../../storage/transcript/entries';
 import { moreOutputTokens } from '../cost/output-tokens';

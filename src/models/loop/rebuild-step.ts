@@ -1,7 +1,7 @@
 /** Rebuilds a finished step for the agent's hooks. The AI SDK makes it from the records, so it has the fields of any version. */
 import type { LanguageModelV3GenerateResult, LanguageModelV3ToolCall } from '@ai-sdk/provider';
 import type { ModelMessage, ToolCallPart, ToolResultPart, ToolSet } from 'ai';
-import { isRecord, parseJson } from '../../core/json';
+import { isRecord, parseJson } from '../../core/values/json';
 import type { FinishedStep } from '../../storage/transcript/entries';
 import { aiSdk } from '../ai-sdk';
 import { keepTypes } from '../tools/tool-names';

@@ -1,6 +1,6 @@
 /** Records the results of the agent's `repairToolCall`. It may ask a model, and a person must approve the call that then runs. */
 import type { LanguageModelV3ToolCall } from '@ai-sdk/provider';
-import { failureInfo } from '../../core/failure-info';
+import { failureInfo } from '../../core/errors/failure-info';
 import type { LoopSettings } from './conversation-options';
 import type { Repair, ToolSlot } from './open-step';
 import type { Conversing } from './transcript';

@@ -1,7 +1,7 @@
 /** Records the tools and options of a model call in its entry, so that a rehearsal can repeat the request. */
 import type { LanguageModelV3CallOptions } from '@ai-sdk/provider';
-import { jsonBytes } from '../../core/json';
-import { parseRowId } from '../../core/rows';
+import { jsonBytes } from '../../core/values/json';
+import { parseRowId } from '../../core/task/rows';
 import type { RequestSettings, TranscriptFields } from '../../storage/transcript/entries';
 import { hashJson } from '../../util/hash-json';
 

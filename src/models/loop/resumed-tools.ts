@@ -1,6 +1,6 @@
 /** Lets the calls that an earlier attempt has begun end as they began, although a deployment has changed the tools. */
 import type { ToolSet } from 'ai';
-import { canonicalJson } from '../../core/json';
+import { canonicalJson } from '../../core/values/json';
 import { aiSdk } from '../ai-sdk';
 import type { Delegation } from '../delegation/delegation';
 import { recordedTool } from '../tools/recorded-tool';

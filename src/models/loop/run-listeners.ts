@@ -1,6 +1,6 @@
 /** Wraps the agent's listeners for one run of the loop, so that they see one conversation without interruptions. */
 import type { LanguageModelUsage } from 'ai';
-import { isRecord } from '../../core/json';
+import { isRecord } from '../../core/values/json';
 import { hashJson } from '../../util/hash-json';
 import type { AiTool } from '../tools/tool-types';
 import type { Answer } from './conversation-options';

@@ -3,8 +3,8 @@
  * `test/models/differential/settings.test-d.ts` fails when the SDK gains one that is missing here.
  */
 import type { ToolLoopAgentSettings, ToolSet } from 'ai';
-import { CadreError } from '../../core/failures';
-import { isRecord, valueAt } from '../../core/json';
+import { CadreError } from '../../core/errors/failures';
+import { isRecord, valueAt } from '../../core/values/json';
 import { warnOnce } from '../../util/warn-of-options';
 import { isRunByProvider } from '../tools/browser-tool';
 import type { AiTool, ToolRights } from '../tools/tool-types';

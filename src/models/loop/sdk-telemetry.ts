@@ -1,7 +1,7 @@
 /** Shows each run of the loop to the AI SDK's telemetry. An interrupted run ends without an error, and the last one has the totals. */
 import type * as otel from '@opentelemetry/api';
 import type { LanguageModelUsage } from 'ai';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import type { LoopSettings } from './conversation-options';
 import { isOfDeniedCall } from './denied-calls';
 

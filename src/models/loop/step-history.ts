@@ -7,7 +7,7 @@
  * 3. A hook that has had nothing to pass on does not run again.
  */
 import type { ModelMessage, ToolSet } from 'ai';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import type { Summary } from '../../storage/transcript/entries';
 import { joinMessages } from '../../storage/transcript/view';
 import { mapConcurrently } from '../../util/map-concurrently';

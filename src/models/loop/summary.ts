@@ -1,7 +1,7 @@
 /** Summarises the older part of a conversation, in as many calls as the model's context window needs. */
 import { untrusted } from '../../util/untrusted';
 import { isOverflow } from '../context-overflow';
-import { firstCharacters } from '../../core/one-line';
+import { firstCharacters } from '../../core/text/one-line';
 import type { LoopSettings } from './conversation-options';
 
 /** The settings that decide where a request goes, and what its provider may keep. */

@@ -4,7 +4,7 @@
  */
 import type { LanguageModelV3GenerateResult } from '@ai-sdk/provider';
 import type { ToolSet } from 'ai';
-import { valueAt } from '../../core/json';
+import { valueAt } from '../../core/values/json';
 import type { AiTool } from '../tools/tool-types';
 import type { Answer } from './conversation-options';
 import { parseShown } from './open-step';

@@ -12,7 +12,7 @@ import type { AgentContext } from '../../activities/agent-context';
 import type { Call } from '../../activities/calls/call';
 import type { OpenedCalls, Placed } from '../../activities/calls/placed-call';
 import type { Decision } from '../../core/event-log/decision';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import type { Exchange } from '../../core/thread/records';
 import { usesEarlierLayout } from '../../storage/owner-folder';
 import { earlierMessages } from '../../storage/thread/earlier-turns';
@@ -43,9 +43,9 @@ import { storeFixedInstructions } from './fixed-instructions';
 import { CALLS_TO_FINISH } from './last-call';
 import { OpenStep } from './open-step';
 import { packSettings } from './request-settings';
-import { canonicalJson } from '../../core/json';
+import { canonicalJson } from '../../core/values/json';
 import { type Answer, type Conversation, readsSteps } from './conversation-options';
-import type { StoredFolder } from '../../core/stored-folder';
+import type { StoredFolder } from '../../core/values/stored-folder';
 
 /** A conversation with its transcript. The loop gets all that it needs in this value. */
 export type Conversing<Value> = Conversation<Value> & { readonly transcript: StepTranscript };

@@ -12,18 +12,18 @@
  * 6. A request is sent again only if the server has refused it because its session had ended.
  */
 import { optionalPackage } from '../../activities/optional-package';
-import { orAborted } from '../../core/or-aborted';
-import { CadreError, isCadreError } from '../../core/failures';
-import { canonicalJson, valueAt } from '../../core/json';
-import { failureInfo } from '../../core/failure-info';
-import { lastCharacters, oneLine } from '../../core/one-line';
-import { Secrets } from '../../core/secrets';
-import { type TaskScope, scopeFields } from '../../core/task-scope';
+import { orAborted } from '../../core/time/or-aborted';
+import { CadreError, isCadreError } from '../../core/errors/failures';
+import { canonicalJson, valueAt } from '../../core/values/json';
+import { failureInfo } from '../../core/errors/failure-info';
+import { lastCharacters, oneLine } from '../../core/text/one-line';
+import { Secrets } from '../../core/text/secrets';
+import { type TaskScope, scopeFields } from '../../core/task/task-scope';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { HIDDEN, OAuthWatch } from './mcp-oauth';
 import { dependsOnScope, loadAuthProvider, loadHeaders } from './mcp-scope';
 import type { McpAddress, McpProgram, McpServer } from './mcp-server';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { digest } from '../../util/digest';
 
 const IDLE_MILLISECONDS = 60_000;

@@ -1,11 +1,11 @@
 /** Watches the OAuth traffic of one MCP connection. The MCP client runs the protocol itself. */
 import { Buffer } from 'node:buffer';
 import type { AuthProvider, OAuthClientProvider } from '@modelcontextprotocol/client';
-import { CadreError } from '../../core/failures';
-import { failureInfo } from '../../core/failure-info';
-import { isRecord } from '../../core/json';
-import { oneLine } from '../../core/one-line';
-import type { Secrets } from '../../core/secrets';
+import { CadreError } from '../../core/errors/failures';
+import { failureInfo } from '../../core/errors/failure-info';
+import { isRecord } from '../../core/values/json';
+import { oneLine } from '../../core/text/one-line';
+import type { Secrets } from '../../core/text/secrets';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { SharedTokens } from './shared-tokens';
 

@@ -1,8 +1,8 @@
 /** Binds the credentials of an MCP server to the context and the tenant of a step. */
 import type { AuthProvider } from '@modelcontextprotocol/client';
-import { CadreError } from '../../core/failures';
-import { orAborted } from '../../core/or-aborted';
-import { type TaskScope, scopeFields } from '../../core/task-scope';
+import { CadreError } from '../../core/errors/failures';
+import { orAborted } from '../../core/time/or-aborted';
+import { type TaskScope, scopeFields } from '../../core/task/task-scope';
 import { AUTH_PROVIDERS, type McpAddress, type McpServer, isAuthProvider } from './mcp-server';
 
 /**

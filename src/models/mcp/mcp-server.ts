@@ -3,8 +3,8 @@ import type { AuthProvider, OAuthClientProvider } from '@modelcontextprotocol/cl
 import type { Duration } from '@temporalio/common';
 import { invalid } from '../../activities/agent-fields';
 import { durationMs, refuseUnknown } from '../../activities/policy-fields';
-import { isRecord } from '../../core/json';
-import type { ScopeFields } from '../../core/task-scope';
+import { isRecord } from '../../core/values/json';
+import type { ScopeFields } from '../../core/task/task-scope';
 import { RESULT_BYTES } from '../cut-bytes';
 import { checkRights } from '../tools/model-tools';
 import type { ToolRights } from '../tools/tool-types';

@@ -7,9 +7,9 @@
  */
 import type { JSONSchema7 } from '@ai-sdk/provider';
 import type { AgentContext } from '../../activities/agent-context';
-import { CadreError } from '../../core/failures';
-import { canonicalJson, isRecord, jsonBytes } from '../../core/json';
-import { oneLine } from '../../core/one-line';
+import { CadreError } from '../../core/errors/failures';
+import { canonicalJson, isRecord, jsonBytes } from '../../core/values/json';
+import { oneLine } from '../../core/text/one-line';
 import { aiSdk } from '../ai-sdk';
 import { truncateBytes } from '../cut-bytes';
 import { CONNECTIONS, type McpCaller } from './mcp-connections';

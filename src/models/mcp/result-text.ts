@@ -1,6 +1,6 @@
 /** Converts the result of an MCP tool to the text that a model gets. It has each thing once, and no binary data. */
 import type { CallToolResult, ContentBlock } from '@modelcontextprotocol/client';
-import { assertNever, canonicalJson, isRecord, parseJson, valueAt } from '../../core/json';
+import { assertNever, canonicalJson, isRecord, parseJson, valueAt } from '../../core/values/json';
 
 /** Length from which a field that repeats the text is replaced. Shorter values may be equal by chance. */
 const REPEAT_MINIMUM = 100;

@@ -9,7 +9,7 @@
 import { Buffer } from 'node:buffer';
 import { randomUUID } from 'node:crypto';
 import type { OAuthClientProvider, OAuthTokens } from '@modelcontextprotocol/client';
-import { parseJson, valueAt } from '../../core/json';
+import { parseJson, valueAt } from '../../core/values/json';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { digest } from '../../util/digest';
 import { pollFor, pollUntil } from '../../util/waiting';

@@ -17,7 +17,7 @@ import type { AnyTools, ModelTool } from '../tools/model-tools';
 import type { ToolRun } from '../tools/tool-run';
 import type { ToolRights } from '../tools/tool-types';
 import { searchFacts } from './search-facts';
-import { type Json, isRecord, valueAt } from '../../core/json';
+import { type Json, isRecord, valueAt } from '../../core/values/json';
 import { refuseUnknown } from '../../activities/policy-fields';
 
 interface Fact {

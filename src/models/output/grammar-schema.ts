@@ -3,7 +3,7 @@
  * a grammar, and fail or crash on most regular expressions. Validation, if the schema has any, is unchanged.
  */
 import type { LanguageModelV3CallOptions } from '@ai-sdk/provider';
-import { isRecord } from '../../core/json';
+import { isRecord } from '../../core/values/json';
 
 /** Providers that get whole schemas. */
 const HOSTED =

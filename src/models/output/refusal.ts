@@ -1,5 +1,5 @@
 import type { LanguageModelV3GenerateResult } from '@ai-sdk/provider';
-import { isRecord } from '../../core/json';
+import { isRecord } from '../../core/values/json';
 
 /** Finish reason of an answer in which the model refuses. The text gives the reason. */
 export const REFUSAL = 'refusal';

@@ -3,7 +3,7 @@
  * some keywords. All fields must be required, and additional properties are not allowed.
  */
 import type { JsonSchema } from '../../activities/json-schema';
-import { isRecord } from '../../core/json';
+import { isRecord } from '../../core/values/json';
 
 /** Keywords that need no conversion. */
 const PLAIN: readonly string[] = [

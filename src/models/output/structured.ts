@@ -7,9 +7,9 @@ import type { AgentContext } from '../../activities/agent-context';
 import { jsonSchemaOf } from '../../activities/json-schema';
 import { markParsed } from '../../activities/attempt/parsed-values';
 import { validate } from '../../activities/validate';
-import { failureInfo } from '../../core/failure-info';
-import { omitUndefined } from '../../core/omit-undefined';
-import { removeFence } from '../../core/remove-fence';
+import { failureInfo } from '../../core/errors/failure-info';
+import { omitUndefined } from '../../core/values/omit-undefined';
+import { removeFence } from '../../core/text/remove-fence';
 import type { Reading } from '../loop/conversation-options';
 
 export const JSON_RULE = 'Answer with JSON alone: no other text, and no fence around it.';

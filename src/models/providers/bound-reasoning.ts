@@ -14,7 +14,7 @@ import type {
   LanguageModelV3Prompt,
 } from '@ai-sdk/provider';
 import type { AgentContext } from '../../activities/agent-context';
-import { isRecord, valueAt } from '../../core/json';
+import { isRecord, valueAt } from '../../core/values/json';
 import type { Ask } from '../output/answer-tool';
 import { DROP_REASONING, DROP_STORED_ITEMS, REPAIRS, type Repair } from './history-repairs';
 

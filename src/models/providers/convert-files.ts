@@ -4,7 +4,7 @@
  */
 import { isArrayBuffer } from 'node:util/types';
 import type { LanguageModelV3, LanguageModelV3CallOptions } from '@ai-sdk/provider';
-import { isRecord } from '../../core/json';
+import { isRecord } from '../../core/values/json';
 import { holdsUntrusted } from '../../util/untrusted';
 import { aiSdk } from '../ai-sdk';
 import { imageHeader } from '../file-tokens/image-header';

@@ -7,7 +7,7 @@
  */
 import { Buffer } from 'node:buffer';
 import type { LanguageModelV3, LanguageModelV3StreamPart, SharedV3ProviderMetadata } from '@ai-sdk/provider';
-import { assertNever, isRecord, parseJson, valueAt } from '../../core/json';
+import { assertNever, isRecord, parseJson, valueAt } from '../../core/values/json';
 import { providerFetch } from './provider-fetch';
 
 const KINDS = ['ollama', 'llamacpp', 'vllm', 'lmstudio'] as const;

@@ -6,8 +6,8 @@ import type {
   LanguageModelV3Message,
   LanguageModelV3StreamPart,
 } from '@ai-sdk/provider';
-import { CadreError } from '../../core/failures';
-import { isRecord } from '../../core/json';
+import { CadreError } from '../../core/errors/failures';
+import { isRecord } from '../../core/values/json';
 import { warnOnce } from '../../util/warn-of-options';
 import { hasStoredTools, withStrictSchemas, withoutStorage } from './openai-model';
 

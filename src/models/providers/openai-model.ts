@@ -7,7 +7,7 @@ import type {
   LanguageModelV3CallOptions,
   LanguageModelV3StreamPart,
 } from '@ai-sdk/provider';
-import { isRecord, valueAt } from '../../core/json';
+import { isRecord, valueAt } from '../../core/values/json';
 import { strictSchema } from '../output/strict-schema';
 import { isLlamaServer } from './local-server';
 

@@ -7,7 +7,7 @@ import type {
   LanguageModelV3Prompt,
   SharedV3ProviderOptions,
 } from '@ai-sdk/provider';
-import { isRecord } from '../../core/json';
+import { isRecord } from '../../core/values/json';
 import { baseModel } from './base-model';
 
 type Request = LanguageModelV3CallOptions;

@@ -1,6 +1,6 @@
 import type { SharedV3ProviderOptions } from '@ai-sdk/provider';
-import { CadreError } from '../../core/failures';
-import { isRecord, shownJson } from '../../core/json';
+import { CadreError } from '../../core/errors/failures';
+import { isRecord, shownJson } from '../../core/values/json';
 
 /** Options that the AI SDK passes to providers, by provider: `{ openai: { serviceTier: 'flex' } }`. */
 export type ProviderOptions = SharedV3ProviderOptions;

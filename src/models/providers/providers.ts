@@ -5,14 +5,14 @@
  * A key is read when a model is opened inside a call. It leaves this module only in requests.
  */
 import type { LanguageModelV3 } from '@ai-sdk/provider';
-import { CadreError, isCadreError } from '../../core/failures';
+import { CadreError, isCadreError } from '../../core/errors/failures';
 import { anthropicSdk, compatibleSdk, openaiSdk } from '../ai-sdk';
 import { withReportedTier } from '../cost/service-tier';
 import { reasoningExtractor } from './reasoning-details';
 import { createChatFetch, findServerKind, withServerWindow } from './local-server';
 import { keylessFetch, providerFetch } from './provider-fetch';
 import { withChatFallback, withoutStorage, withStrictSchemas } from './openai-model';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { withEnvFileHint } from '../../storage/env-file';
 
 type Environment = Readonly<Record<string, string | undefined>>;

@@ -9,7 +9,7 @@ import type {
   SharedV3ProviderMetadata,
 } from '@ai-sdk/provider';
 import type { MetadataExtractor } from '@ai-sdk/openai-compatible';
-import { isRecord } from '../../core/json';
+import { isRecord } from '../../core/values/json';
 
 type Detail = Readonly<Record<string, unknown>>;
 

@@ -1,5 +1,5 @@
 /** Finds out how long to wait after a 429 or 503 response that has no standard Retry-After header. */
-import { isRecord } from '../../core/json';
+import { isRecord } from '../../core/values/json';
 
 /**
  * Returns the wait time in `error` as a `retry-after-ms` header. Reads Google's `RetryInfo`, the provider's

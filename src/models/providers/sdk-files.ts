@@ -7,7 +7,7 @@ import type {
   LanguageModelV3CallOptions,
   LanguageModelV3StreamPart,
 } from '@ai-sdk/provider';
-import { isRecord, valueAt } from '../../core/json';
+import { isRecord, valueAt } from '../../core/values/json';
 
 /** Returns a model that takes and returns files in the form that its caller uses. */
 export function withSdkFiles(model: LanguageModelV3): LanguageModelV3 {

@@ -3,7 +3,7 @@
  * is part of the key of a recorded call, and must not change with the table of models.
  */
 import type { JSONObject, LanguageModelV3CallOptions } from '@ai-sdk/provider';
-import { isRecord } from '../../core/json';
+import { isRecord } from '../../core/values/json';
 import { type ModelFacts, modelFacts } from '../model-facts';
 import { baseModel, cloudOf } from './base-model';
 import { type ProviderOptions, mergeProviderOptions } from './provider-options';

@@ -3,14 +3,14 @@ import type {
   LanguageModelV3CallOptions,
   LanguageModelV3GenerateResult,
 } from '@ai-sdk/provider';
-import { isRecord, parseJson } from '../../core/json';
+import { isRecord, parseJson } from '../../core/values/json';
 import { createAsk } from '../ask-model';
 import { billedUsage } from '../cost/billed-usage';
 import { modelFailure } from '../model-failure';
 import { openModel } from './providers';
 import type { Tokens } from '../prices';
 import { countTokens } from '../call/price-call';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 
 /** Time limit in ms. A local server may have to load the model first. */
 const TIME_LIMIT = 60_000;

@@ -1,4 +1,4 @@
-import { isRecord } from '../../core/json';
+import { isRecord } from '../../core/values/json';
 
 /** With the flag `u`, this matches only a surrogate that has lost its partner. */
 const LONE_SURROGATE = /\p{Surrogate}/gu;

@@ -2,7 +2,7 @@ import type { ModelMessage, ToolResultPart } from 'ai';
 import type { MessagePart } from '../../core/thread/message';
 import type { ChatMessage } from '../../core/thread/records';
 import { partsOf } from '../../storage/thread/earlier-turns';
-import { parseJson } from '../../core/json';
+import { parseJson } from '../../core/values/json';
 import { withoutMarks } from '../../util/untrusted';
 
 /**

@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { AssistantModelMessage, ModelMessage, ToolCallPart, ToolResultPart } from 'ai';
-import { isRecord, parseJson } from '../../core/json';
+import { isRecord, parseJson } from '../../core/values/json';
 import {
   type CallRecord,
   escapeResult,

@@ -5,8 +5,8 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { ModelMessage } from 'ai';
 import type { AgentContext } from '../../activities/agent-context';
-import { countOf } from '../../core/count-of';
-import { type FailureType, isCadreError } from '../../core/failures';
+import { countOf } from '../../core/text/count-of';
+import { type FailureType, isCadreError } from '../../core/errors/failures';
 import type { ChatMessage, Exchange, History, Passage, SentText } from '../../core/thread/records';
 import { toModelContent } from '../../core/thread/user-message';
 import { partsOf } from '../../storage/thread/earlier-turns';

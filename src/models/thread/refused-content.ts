@@ -4,12 +4,12 @@
  * again without one suspect after the other, and the thread keeps the first version that is accepted.
  * If the request is too large, the suspects are its oldest files. A file is hidden only from the model that refused it.
  */
-import { isCadreError } from '../../core/failures';
-import { valueAt } from '../../core/json';
-import { omitUndefined } from '../../core/omit-undefined';
-import { oneLine } from '../../core/one-line';
-import { isAccountTrouble } from '../../core/outcome';
-import { type StoredFile, filesIn, isStoredFile } from '../../core/stored-file';
+import { isCadreError } from '../../core/errors/failures';
+import { valueAt } from '../../core/values/json';
+import { omitUndefined } from '../../core/values/omit-undefined';
+import { oneLine } from '../../core/text/one-line';
+import { isAccountTrouble } from '../../core/errors/outcome';
+import { type StoredFile, filesIn, isStoredFile } from '../../core/values/stored-file';
 import type { ChatMessage, Exchange } from '../../core/thread/records';
 import { hideFilesFrom, isHiddenFrom } from '../../storage/thread/hidden-files';
 import type { View } from '../../storage/transcript/entries';

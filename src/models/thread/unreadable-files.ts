@@ -1,7 +1,7 @@
 /** Finds the attached files that a model cannot read. */
-import type { FailureInfo, FailureType } from '../../core/failures';
-import { oneLine } from '../../core/one-line';
-import type { StoredFile } from '../../core/stored-file';
+import type { FailureInfo, FailureType } from '../../core/errors/failures';
+import { oneLine } from '../../core/text/one-line';
+import type { StoredFile } from '../../core/values/stored-file';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { readOfficeText } from '../../storage/office/office-text';
 import { decodeText } from '../../storage/text-file';

@@ -3,7 +3,7 @@
  * neither the model nor a hook can run them. `resumed-tools.ts` ends their calls that have begun.
  */
 import type { ToolSet } from 'ai';
-import { oneLine } from '../../core/one-line';
+import { oneLine } from '../../core/text/one-line';
 import { invalidResult } from '../prepare';
 
 /** Throws ConfigInvalid if `active` has a name that is not in `known`. */

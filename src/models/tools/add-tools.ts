@@ -1,5 +1,5 @@
-import { CadreError } from '../../core/failures';
-import { omitUndefined } from '../../core/omit-undefined';
+import { CadreError } from '../../core/errors/failures';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import type { Conversation } from '../loop/conversation-options';
 import { type AnyTools, toAiTool } from './model-tools';
 

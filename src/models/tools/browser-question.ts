@@ -5,7 +5,7 @@
  * 2. All results of a question are stored before any call is recorded. A retry therefore asks the same question, or none.
  */
 import type { AgentContext } from '../../activities/agent-context';
-import { parseJson } from '../../core/json';
+import { parseJson } from '../../core/values/json';
 import { type AskedCall, RESULTS_STORED, makeBrowserQuestion } from '../../core/thread/browser-calls';
 import { type BrowserResult, BrowserResults } from '../../storage/browser-results';
 import { ownerOfAction } from '../../storage/owner-folder';

@@ -1,5 +1,5 @@
 /** Tools without a function. The page of a chat, or a person, gives their outputs. */
-import { failureInfo } from '../../core/failure-info';
+import { failureInfo } from '../../core/errors/failure-info';
 import { aiSdk } from '../ai-sdk';
 import type { AiTool, BrowserOutput } from './tool-types';
 

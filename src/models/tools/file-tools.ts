@@ -8,11 +8,11 @@ import { type BigIntStats, constants, lstatSync, renameSync } from 'node:fs';
 import { type FileHandle, lstat, mkdir, open, readdir, rm } from 'node:fs/promises';
 import { basename, dirname, join, normalize } from 'node:path';
 import type * as zod from 'zod';
-import { byCodeUnit } from '../../core/by-code-unit';
-import { codeOf } from '../../core/error-code';
+import { byCodeUnit } from '../../core/values/by-code-unit';
+import { codeOf } from '../../core/errors/error-code';
 import { warnOfUnknown } from '../../util/warn-of-options';
-import { fieldError } from '../../core/failures';
-import { shownJson, utf8Bytes } from '../../core/json';
+import { fieldError } from '../../core/errors/failures';
+import { shownJson, utf8Bytes } from '../../core/values/json';
 import { decodeText } from '../../storage/text-file';
 import type { ModelTool } from './model-tools';
 import {

@@ -3,7 +3,7 @@
  * original task shows that it has run.
  */
 import type { Ask } from '../../activities/ask';
-import { isRecord } from '../../core/json';
+import { isRecord } from '../../core/values/json';
 import type { RestartedAgent } from '../../core/task/activity-payloads';
 import { CallJournal } from '../../storage/call-journal';
 import { type CallStore, openCallStore } from '../../storage/call-places';

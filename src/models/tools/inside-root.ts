@@ -13,9 +13,9 @@
 import { constants } from 'node:fs';
 import { type FileHandle, lstat, open, readlink, realpath } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join, relative, sep } from 'node:path';
-import { codeOf } from '../../core/error-code';
-import { CadreError } from '../../core/failures';
-import { shownJson } from '../../core/json';
+import { codeOf } from '../../core/errors/error-code';
+import { CadreError } from '../../core/errors/failures';
+import { shownJson } from '../../core/values/json';
 import { ModelVisibleError } from './model-visible-error';
 
 /**

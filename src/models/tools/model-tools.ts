@@ -3,8 +3,8 @@ import { invalid } from '../../activities/agent-fields';
 import { type JsonSchema, jsonSchemaOf } from '../../activities/json-schema';
 import { refuseUnknown } from '../../activities/policy-fields';
 import { validate } from '../../activities/validate';
-import { CadreError } from '../../core/failures';
-import { isRecord } from '../../core/json';
+import { CadreError } from '../../core/errors/failures';
+import { isRecord } from '../../core/values/json';
 import { aiSdk } from '../ai-sdk';
 import { checkPlainTool } from '../loop/sdk-settings';
 import { convertResultPart } from '../providers/convert-files';
@@ -12,7 +12,7 @@ import { isBrowserTool } from './browser-tool';
 import { flattenTool } from './flatten-tool';
 import { RETURNS_JSON } from './tool-output';
 import type { ToolCompensation } from './tool-step';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import type { AiTool, ToolContext, ToolOptions, ToolRights } from './tool-types';
 
 /** A function that a model can call. */

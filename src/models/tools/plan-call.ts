@@ -1,7 +1,7 @@
 /** Decides how a tool call runs. A call that an earlier attempt has begun keeps its names and its input, and asks as it did then. */
-import { canonicalJson } from '../../core/json';
-import { omitUndefined } from '../../core/omit-undefined';
-import type { StoredFolder } from '../../core/stored-folder';
+import { canonicalJson } from '../../core/values/json';
+import { omitUndefined } from '../../core/values/omit-undefined';
+import type { StoredFolder } from '../../core/values/stored-folder';
 import type { BegunTool, ToolNames } from '../../storage/transcript/entries';
 import type { ToolSlot } from '../loop/open-step';
 import type { ToolApproval, ToolApprovalRequest } from './tool-approval';

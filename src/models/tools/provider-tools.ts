@@ -4,7 +4,7 @@
  * back with the same tools and without a new user message.
  */
 import type { AssistantContent, ModelMessage, StepResult, ToolResultPart, ToolSet } from 'ai';
-import { valueAt } from '../../core/json';
+import { valueAt } from '../../core/values/json';
 import type { LoopState } from '../../storage/transcript/entries';
 import type { Conversation } from '../loop/conversation-options';
 

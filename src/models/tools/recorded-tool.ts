@@ -1,7 +1,7 @@
 /** Connects a tool of the AI SDK, 6 or 7, to {@link callTool}. */
 import { partWriterOf } from '../../activities/part-writer';
 import type { AgentLike } from '../../activities/tasks/step';
-import { assertNever } from '../../core/json';
+import { assertNever } from '../../core/values/json';
 import { untrusted } from '../../util/untrusted';
 import { RESULT_BYTES, truncateBytes } from '../cut-bytes';
 import { describeOutput, isBrowserTool } from './browser-tool';

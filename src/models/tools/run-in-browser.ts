@@ -1,5 +1,5 @@
 /** The part of a tool call that takes the place of `run` if the tool runs in the browser. */
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import type { BrowserResult } from '../../storage/browser-results';
 import { digest } from '../../util/digest';
 import { BrowserQuestion } from './browser-question';

@@ -1,6 +1,6 @@
 /** Follows the setting `toolApproval` of AI SDK 7. The SDK would end its loop at an approval, so Cadre asks instead. */
-import { CadreError } from '../../core/failures';
-import { isRecord } from '../../core/json';
+import { CadreError } from '../../core/errors/failures';
+import { isRecord } from '../../core/values/json';
 
 /** The argument of a general `toolApproval` function. */
 interface Asked {

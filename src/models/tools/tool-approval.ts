@@ -1,7 +1,7 @@
 /** Asks a person before a tool runs. */
 import type { AgentContext } from '../../activities/agent-context';
-import { CadreError, isCadreError } from '../../core/failures';
-import { parseJson, shownJson } from '../../core/json';
+import { CadreError, isCadreError } from '../../core/errors/failures';
+import { parseJson, shownJson } from '../../core/values/json';
 import { withPurpose } from '../../core/task/question-purpose';
 
 /** Rule for the calls of a tool that need approval: all, none, or those for which a function returns true. */

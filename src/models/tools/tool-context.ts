@@ -1,5 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { CadreError } from '../../core/failures';
+import { CadreError } from '../../core/errors/failures';
 import type { ToolContext, ToolOptions } from './tool-types';
 
 const TOOL_STEP = new AsyncLocalStorage<true>();

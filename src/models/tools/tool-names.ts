@@ -1,5 +1,5 @@
 /** Numbers the equal tool calls of a conversation. Idempotency keys and the names of `once` contain these numbers. */
-import { canonicalJson, isRecord } from '../../core/json';
+import { canonicalJson, isRecord } from '../../core/values/json';
 import type { ToolNames } from '../../storage/transcript/entries';
 import { digest } from '../../util/digest';
 

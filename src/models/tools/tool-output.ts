@@ -1,8 +1,8 @@
 /** Records the result of an AI SDK tool. `toModelOutput` runs before that, because JSON loses dates, bytes and classes. */
-import { failureInfo } from '../../core/failure-info';
-import { CadreError } from '../../core/failures';
-import { valueAt } from '../../core/json';
-import { RESULT_TOO_DEEP, isResultTooDeep } from '../../core/tool-result-depth';
+import { failureInfo } from '../../core/errors/failure-info';
+import { CadreError } from '../../core/errors/failures';
+import { valueAt } from '../../core/values/json';
+import { RESULT_TOO_DEEP, isResultTooDeep } from '../../core/values/tool-result-depth';
 import { asJson } from '../prompt-functions';
 import type { AiTool, ModelOutput, RecordedOutput } from './tool-types';
 

@@ -11,7 +11,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { AgentContext } from '../../activities/agent-context';
 import type { Answer, Ask, Question } from '../../activities/ask';
-import { canonicalJson } from '../../core/json';
+import { canonicalJson } from '../../core/values/json';
 import { linkToOwner, ownerOfAction } from '../../storage/owner-folder';
 import type { AttemptState } from '../../activities/attempt/attempt-state';
 import { digest } from '../../util/digest';

@@ -14,7 +14,7 @@ import type { Learning } from '../../activities/crdt/learning';
 import type { AgentLike } from '../../activities/tasks/step';
 import { LIMIT_REASONS } from '../../core/delegation/call-limits';
 import type { CallLimit } from '../../core/delegation/types';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import type { Change } from '../../core/task/step-changes';
 import { turnOfTask } from '../../core/thread/turn-of-task';
 import type { ToolNames, Trust } from '../../storage/transcript/entries';
@@ -24,7 +24,7 @@ import { ToolNamer } from './tool-names';
 import { readQuestionState } from './tool-questions';
 import type { ToolRights, ToolWorkspace } from './tool-types';
 import { ConversationTrust } from './trust';
-import { failureInfo } from '../../core/failure-info';
+import { failureInfo } from '../../core/errors/failure-info';
 import { isWait } from '../../activities/attempt/is-wait';
 
 /** A call of an agent. `isTrusted`: true if its result contains no untrusted text. */

@@ -9,11 +9,11 @@ import { type AnyAgent, type Undo, defineAgent } from '../../activities/define-a
 import { markToolAgent, withToolInputCheck } from '../../activities/model-agent-mark';
 import { partWriterOf } from '../../activities/part-writer';
 import { isRefinementError, markRefinementError } from '../../activities/validate';
-import { CadreError, isCadreError } from '../../core/failures';
-import { valueAt } from '../../core/json';
-import { kebabCase } from '../../core/kebab-case';
-import { omitUndefined } from '../../core/omit-undefined';
-import { oneLine } from '../../core/one-line';
+import { CadreError, isCadreError } from '../../core/errors/failures';
+import { valueAt } from '../../core/values/json';
+import { kebabCase } from '../../core/text/kebab-case';
+import { omitUndefined } from '../../core/values/omit-undefined';
+import { oneLine } from '../../core/text/one-line';
 import { digest } from '../../util/digest';
 import { aiSdk } from '../ai-sdk';
 import { lastOf } from './recorded-tool';

@@ -1,6 +1,6 @@
 /** Describes a tool for the page of a chat, which arranges parallel calls by what they may wait for. */
 import type { ToolSet } from 'ai';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import type { ToolTraits } from '../../core/streams/ui-part';
 import type { Conversation } from '../loop/conversation-options';
 import { isBrowserTool } from './browser-tool';

@@ -7,8 +7,8 @@ import type { Decision } from '../../core/event-log/decision';
 import type { SourceField } from '../../core/source/error-source';
 import type { StreamMark } from '../../core/streams/entry';
 import type { ToolApproval } from './tool-approval';
-import type { Stored } from '../../core/stored';
-import type { StoredFolder } from '../../core/stored-folder';
+import type { Stored } from '../../core/values/stored';
+import type { StoredFolder } from '../../core/values/stored-folder';
 import type { Change } from '../../core/task/step-changes';
 
 /** Rights of a tool and limits for its results. All fields are optional. */

@@ -1,4 +1,4 @@
-import { lastCharacters, truncate } from '../../core/one-line';
+import { lastCharacters, truncate } from '../../core/text/one-line';
 
 /** Length of the beginning and of the end that the model gets. */
 const KEPT = 16_000;

@@ -1,7 +1,7 @@
 /** The tools that read and change a version directly, without a sandbox. They throw InputInvalid for the model. */
 import { z } from 'zod';
-import { CadreError } from '../../core/failures';
-import { truncate } from '../../core/one-line';
+import { CadreError } from '../../core/errors/failures';
+import { truncate } from '../../core/text/one-line';
 import { type EncodedText, openText } from '../../storage/encoded-text';
 import { type Entry, checkPath } from '../../storage/folder/entries';
 import { findFile, followLinks } from '../../storage/folder/open-folder';

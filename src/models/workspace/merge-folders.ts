@@ -1,8 +1,8 @@
 import { z } from 'zod';
 import { type Agent, defineAgent } from '../../activities/define-agent';
 import { folder } from '../../activities/folder';
-import { CadreError } from '../../core/failures';
-import type { StoredFolder } from '../../core/stored-folder';
+import { CadreError } from '../../core/errors/failures';
+import type { StoredFolder } from '../../core/values/stored-folder';
 import { mergeVersions } from '../../storage/folder/merge';
 import { FolderVersion } from '../../storage/folder/version';
 import { listPaths } from './workspace';

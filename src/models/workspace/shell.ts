@@ -7,8 +7,8 @@
  * 3. The changes of a command are in the artifact store before its result is returned.
  */
 import type { AgentContext } from '../../activities/agent-context';
-import { failureInfo } from '../../core/failure-info';
-import { CadreError, isCadreError } from '../../core/failures';
+import { failureInfo } from '../../core/errors/failure-info';
+import { CadreError, isCadreError } from '../../core/errors/failures';
 import type { ListedFile } from '../../storage/folder/disk';
 import { type FileChange, SizeCheck, listDifferences } from '../../storage/folder/entries';
 import { PACK_BYTES } from '../../storage/folder/packs';
@@ -18,7 +18,7 @@ import { formatBaselineCommand } from './git-baseline';
 import { LocalSession } from './sandboxes/local-session';
 import type { WorkspaceSettings } from './options';
 import type { Sandbox, SandboxSession } from './sandboxes/sandbox';
-import { lastCharacters } from '../../core/one-line';
+import { lastCharacters } from '../../core/text/one-line';
 import type { ToolEffect } from './file-tools';
 
 interface Ended {

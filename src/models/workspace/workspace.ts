@@ -10,13 +10,13 @@ import { setImmediate } from 'node:timers/promises';
 import { z } from 'zod';
 import type { AgentContext } from '../../activities/agent-context';
 import { invalid } from '../../activities/agent-fields';
-import { failureInfo } from '../../core/failure-info';
+import { failureInfo } from '../../core/errors/failure-info';
 import {
   type StoredFolder,
   type WithWorkspace,
   isStoredFolder,
   isWithWorkspace,
-} from '../../core/stored-folder';
+} from '../../core/values/stored-folder';
 import { type Conflict, mergeVersions } from '../../storage/folder/merge';
 import { FolderVersion } from '../../storage/folder/version';
 import type { Ran, ToolWorkspace, WorkspaceResult } from '../tools/tool-types';
@@ -27,7 +27,7 @@ import { Shell, isRefusal } from './shell';
 import type { Conversation } from '../loop/conversation-options';
 import { IgnoreRules } from '../../storage/folder/ignore-rules';
 import { digest } from '../../util/digest';
-import { oneLine } from '../../core/one-line';
+import { oneLine } from '../../core/text/one-line';
 import { addTools } from '../tools/add-tools';
 
 const COMMAND = z.object({ command: z.string().min(1) });

@@ -5,16 +5,16 @@
  * 2. A client's entries are `given`, and a worker's are `made`. An owner with neither `made` nor `started` never ran.
  */
 import { randomBytes } from 'node:crypto';
-import { originalId } from '../../core/names';
-import { parseRowId } from '../../core/rows';
-import type { ArtifactReference } from '../../core/stored';
+import { originalId } from '../../core/naming/names';
+import { parseRowId } from '../../core/task/rows';
+import type { ArtifactReference } from '../../core/values/stored';
 import { digest } from '../../util/digest';
 import { referenceOf } from '../artifact-path';
 import type { ArtifactStore } from '../artifact-store';
 import { canDelete, usesEarlierLayout } from '../owner-folder';
 import { toRecord } from '../record-list';
 import { copyFolder, copyRecord, listCopies, recallIntact } from './find-copy';
-import { isCadreError } from '../../core/failures';
+import { isCadreError } from '../../core/errors/failures';
 
 export const COPY_OWNERS_FOLDER = 'owners';
 

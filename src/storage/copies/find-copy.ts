@@ -2,8 +2,8 @@
  * Finds the copies of an artifact. Cadre stores one copy for each task, thread or batch that has the artifact, as the
  * record `copies/HASH/OWNER/content`. A reference names only the hash, and is readable as long as any copy exists.
  */
-import { isCadreError } from '../../core/failures';
-import type { ArtifactReference } from '../../core/stored';
+import { isCadreError } from '../../core/errors/failures';
+import type { ArtifactReference } from '../../core/values/stored';
 import { artifactPath, referenceOf } from '../artifact-path';
 
 interface RecordReader {

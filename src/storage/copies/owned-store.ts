@@ -1,5 +1,5 @@
 /** The artifact store of a worker. It keeps the values that Cadre stores as copies of the task that is running. */
-import type { ArtifactReference } from '../../core/stored';
+import type { ArtifactReference } from '../../core/values/stored';
 import type { ArtifactStore } from '../artifact-store';
 import { Copies, type CopyOwner, keepsCopies } from './copies';
 import { withMethods } from '../with-methods';

@@ -1,5 +1,5 @@
 /** The content that a client gives to a task, thread or batch. The id of the owner may depend on it. */
-import type { ArtifactReference } from '../../core/stored';
+import type { ArtifactReference } from '../../core/values/stored';
 import { mapConcurrently } from '../../util/map-concurrently';
 import { referenceOf } from '../artifact-path';
 import type { ArtifactStore } from '../artifact-store';

@@ -7,8 +7,8 @@
  * 3. An encrypted artifact without an owner is a record `encrypted/ab/cdef….N`, because `get` removes a file whose hash differs.
  *    Each key that writes the content adds a copy, so new tasks never need an old key for it.
  */
-import { CadreError, isCadreError } from '../../core/failures';
-import type { ArtifactReference } from '../../core/stored';
+import { CadreError, isCadreError } from '../../core/errors/failures';
+import type { ArtifactReference } from '../../core/values/stored';
 import { artifactPath, referenceOf } from '../artifact-path';
 import type { ArtifactStore } from '../artifact-store';
 import { type Keyring, haveSameKey, isSealed, keyMissing } from './keyring';

@@ -2,7 +2,7 @@
  * Encrypts the outcomes in any ledger. An encrypted outcome has the form of a reference, `encrypted:BASE64`, so
  * that a reader without encryption fails instead of returning a wrong result.
  */
-import { type Stored, isArtifactReference } from '../../core/stored';
+import { type Stored, isArtifactReference } from '../../core/values/stored';
 import type { Effect, EffectLedger } from '../effect-ledger';
 import { withHiddenName } from './effect-name';
 import { type Keyring, keyMissing } from './keyring';

@@ -14,7 +14,7 @@ import {
   createSecretKey,
   randomBytes,
 } from 'node:crypto';
-import { CadreError, isCadreError } from '../../core/failures';
+import { CadreError, isCadreError } from '../../core/errors/failures';
 
 /**
  * Keys as `ID:BASE64[,ID:BASE64]`, or a function that gets this text from a key service. Each key has 32

@@ -16,8 +16,8 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { rm } from 'node:fs/promises';
-import { codeOf } from '../../core/error-code';
-import { CadreError } from '../../core/failures';
+import { codeOf } from '../../core/errors/error-code';
+import { CadreError } from '../../core/errors/failures';
 import { type EntryKind, type FileChange, SizeCheck, parentOf } from './entries';
 import { Pauses } from '../../util/pauses';
 

@@ -1,7 +1,7 @@
 /** The entries of a folder, their paths and their limits. A path is relative, with `/` between its parts. */
 import { createHash } from 'node:crypto';
-import { CadreError } from '../../core/failures';
-import type { ArtifactReference } from '../../core/stored';
+import { CadreError } from '../../core/errors/failures';
+import type { ArtifactReference } from '../../core/values/stored';
 
 export type EntryKind = 'file' | 'executable' | 'link' | 'folder';
 

@@ -6,7 +6,7 @@ import { dirname, join, relative, resolve } from 'node:path';
 import ignore from 'ignore';
 import { isInGit } from './entries';
 import { decodeText } from '../text-file';
-import { CadreError } from '../../core/failures';
+import { CadreError } from '../../core/errors/failures';
 
 /** Stored data, so only add fields. */
 export interface IgnoreList {

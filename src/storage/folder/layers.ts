@@ -5,11 +5,11 @@
  * 2. A new layer absorbs those below it that are at most twice as heavy. So the number of layers, and the number of
  *    times that a file is written again, grow with the logarithm of the number of changes.
  */
-import { CadreError } from '../../core/failures';
-import { isRecord, parseJson } from '../../core/json';
-import { omitUndefined } from '../../core/omit-undefined';
-import { type ArtifactReference, isArtifactReference } from '../../core/stored';
-import { type StoredFolder, isStoredFolder } from '../../core/stored-folder';
+import { CadreError } from '../../core/errors/failures';
+import { isRecord, parseJson } from '../../core/values/json';
+import { omitUndefined } from '../../core/values/omit-undefined';
+import { type ArtifactReference, isArtifactReference } from '../../core/values/stored';
+import { type StoredFolder, isStoredFolder } from '../../core/values/stored-folder';
 import type { ArtifactStore } from '../artifact-store';
 import { type Entry, type EntryKind, FOLDER_ENTRY, checkPath } from './entries';
 import type { IgnoreList } from './ignore-rules';

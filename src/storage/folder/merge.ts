@@ -1,7 +1,7 @@
 /** Three-way merge of two versions of a folder. The same versions always give the same result. */
 import { type Entry, isSame, listDifferences, parentOf } from './entries';
 import type { FolderVersion, VersionChange } from './version';
-import { CadreError } from '../../core/failures';
+import { CadreError } from '../../core/errors/failures';
 import { mergeLines } from './merge-lines';
 import { Pauses } from '../../util/pauses';
 

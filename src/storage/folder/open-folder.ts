@@ -1,8 +1,8 @@
 /** Reads a stored folder, for agents and clients. */
 import { mkdir, readdir } from 'node:fs/promises';
 import { posix } from 'node:path';
-import { CadreError, inputInvalid } from '../../core/failures';
-import type { StoredFolder } from '../../core/stored-folder';
+import { CadreError, inputInvalid } from '../../core/errors/failures';
+import type { StoredFolder } from '../../core/values/stored-folder';
 import type { ArtifactStore } from '../artifact-store';
 import { writeDisk } from './disk';
 import type { Entry, EntryKind } from './entries';

@@ -1,6 +1,6 @@
 /** A pack is an artifact with the contents of many files, one after the other. */
-import { CadreError } from '../../core/failures';
-import type { ArtifactReference } from '../../core/stored';
+import { CadreError } from '../../core/errors/failures';
+import type { ArtifactReference } from '../../core/values/stored';
 import type { ArtifactStore } from '../artifact-store';
 import { type OwningStore, putOwned } from '../copies/owned-store';
 import type { Entry } from './entries';

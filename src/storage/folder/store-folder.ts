@@ -1,10 +1,10 @@
 /** Moves local folders to the artifact store. */
 import { realpath, stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { codeOf } from '../../core/error-code';
-import { CadreError, inputInvalid, isCadreError } from '../../core/failures';
-import type { ArtifactReference } from '../../core/stored';
-import { type StoredFolder, LOCAL_PATH, isStoredFolder } from '../../core/stored-folder';
+import { codeOf } from '../../core/errors/error-code';
+import { CadreError, inputInvalid, isCadreError } from '../../core/errors/failures';
+import type { ArtifactReference } from '../../core/values/stored';
+import { type StoredFolder, LOCAL_PATH, isStoredFolder } from '../../core/values/stored-folder';
 import { warnOfUnknown } from '../../util/warn-of-options';
 import type { ArtifactStore } from '../artifact-store';
 import { listDisk, readDisk } from './disk';

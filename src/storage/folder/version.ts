@@ -5,9 +5,9 @@
  * 2. A layer is written after its packs, so a version is complete as soon as it exists.
  * 3. The same changes to the same version give the same reference.
  */
-import { CadreError } from '../../core/failures';
-import type { ArtifactReference } from '../../core/stored';
-import type { StoredFolder } from '../../core/stored-folder';
+import { CadreError } from '../../core/errors/failures';
+import type { ArtifactReference } from '../../core/values/stored';
+import type { StoredFolder } from '../../core/values/stored-folder';
 import { putOwned } from '../copies/owned-store';
 import {
   type Entries,

@@ -3,7 +3,7 @@
  * A receipt is a list of tries, and the last one counts.
  */
 import type { Reversal } from '../../core/crdt/reversal';
-import type { FailureInfo } from '../../core/failures';
+import type { FailureInfo } from '../../core/errors/failures';
 import type { UserVersion } from '../../core/task/step-changes';
 import { digest } from '../../util/digest';
 import type { ArtifactStore } from '../artifact-store';

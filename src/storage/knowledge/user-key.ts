@@ -1,5 +1,5 @@
 /** Names the knowledge of one user. Stored names depend on this file. */
-import { inputInvalid } from '../../core/failures';
+import { inputInvalid } from '../../core/errors/failures';
 import { digest } from '../../util/digest';
 
 /** Everything that tells two users apart. `field`: the field of a task's context that has the user's `id`. */

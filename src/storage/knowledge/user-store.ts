@@ -19,9 +19,9 @@ import { type KnowledgeJson, decodeKnowledge, encodeKnowledge } from '../../core
 import { type ReplicaJson, ReplicaState } from '../../core/crdt/replica';
 import { type KeyReversal, type Reversal, applyReversals, trackKeys } from '../../core/crdt/reversal';
 import { type StepOperations, applySteps } from '../../core/crdt/step-operations';
-import { type FailureType, CadreError, isCadreError } from '../../core/failures';
-import { jsonBytes } from '../../core/json';
-import { omitUndefined } from '../../core/omit-undefined';
+import { type FailureType, CadreError, isCadreError } from '../../core/errors/failures';
+import { jsonBytes } from '../../core/values/json';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import type { UserVersion } from '../../core/task/step-changes';
 import { digest } from '../../util/digest';
 import type { ArtifactStore } from '../artifact-store';

@@ -1,5 +1,5 @@
 import type * as fflate from 'fflate';
-import { CadreError } from '../../core/failures';
+import { CadreError } from '../../core/errors/failures';
 
 /** Unpacks the XML files of an XLSX or DOCX file, by path. Throws InputTooLarge above `megabytes`. */
 export function officeParts(bytes: Buffer, name: string, megabytes = 128): Map<string, string> {

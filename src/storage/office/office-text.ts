@@ -1,5 +1,5 @@
 /** Converts uploaded workbooks and Word documents to text for a model. */
-import { CadreError, isCadreError } from '../../core/failures';
+import { CadreError, isCadreError } from '../../core/errors/failures';
 import { readDocxText } from './docx-text';
 import { findOfficeFormat, officeParts } from './office-parts';
 import { cellText, readSheets } from './read-sheets';

@@ -1,5 +1,5 @@
 /** Names the parameter of the address that fixes a failed connection. */
-import { codeOf } from '../../core/error-code';
+import { codeOf } from '../../core/errors/error-code';
 
 /** Each pattern is tested against an error's code and message. The first match counts. */
 const ADVICE: readonly (readonly [RegExp, string])[] = [

@@ -1,4 +1,4 @@
-import { CadreError } from '../../core/failures';
+import { CadreError } from '../../core/errors/failures';
 
 /** The query of a PostgreSQL address. It notes which parameters were read, so that none is ignored silently. */
 export class AddressParameters {

@@ -1,5 +1,5 @@
 /** Parses the address of a PostgreSQL database. No message contains it, because it has a password. */
-import { CadreError } from '../../core/failures';
+import { CadreError } from '../../core/errors/failures';
 import { AddressParameters } from './address-parameters';
 import { type Security, readSecurity } from './security';
 

@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs';
 import type { ConnectionOptions } from 'node:tls';
 import type * as Driver from 'pg';
-import { codeOf } from '../../core/error-code';
-import { CadreError } from '../../core/failures';
-import { omitUndefined } from '../../core/omit-undefined';
+import { codeOf } from '../../core/errors/error-code';
+import { CadreError } from '../../core/errors/failures';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { warnOnce } from '../../util/warn-of-options';
 import type { PostgresAddress } from './address';
 import { addAdvice } from './address-advice';

@@ -9,10 +9,10 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type * as Driver from 'pg';
-import { backoff } from '../../core/backoff';
-import { codeOf } from '../../core/error-code';
-import { CadreError, isCadreError } from '../../core/failures';
-import { type STORES, accessDenied } from '../../core/store-outage';
+import { backoff } from '../../core/time/backoff';
+import { codeOf } from '../../core/errors/error-code';
+import { CadreError, isCadreError } from '../../core/errors/failures';
+import { type STORES, accessDenied } from '../../core/errors/store-outage';
 import { checkPeerVersion } from '../../util/peer-version';
 import { PROBE_PATIENCE, StoreHealth, markUnsent } from '../store-health';
 import { type PostgresAddress, parsePostgresAddress } from './address';

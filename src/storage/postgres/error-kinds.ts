@@ -1,5 +1,5 @@
 /** Classifies the errors of the driver, of PostgreSQL and of the poolers in front of it. */
-import { codeOf } from '../../core/error-code';
+import { codeOf } from '../../core/errors/error-code';
 
 /**
  * - `passing`: the same request may work in a moment.

@@ -2,7 +2,7 @@
  * Reads and writes bytes by their path. Small objects share their statements with those of concurrent calls. A large
  * object is split into chunks, which one transaction writes.
  */
-import { CadreError } from '../../core/failures';
+import { CadreError } from '../../core/errors/failures';
 import type { ListedRecord } from '../artifact-store';
 import { DURABLY, type Database, type Query } from './database';
 import { SharedStatement } from './shared-statement';

@@ -1,5 +1,5 @@
-import { CadreError } from '../../core/failures';
-import type { ArtifactReference } from '../../core/stored';
+import { CadreError } from '../../core/errors/failures';
+import type { ArtifactReference } from '../../core/values/stored';
 import { artifactPath, recordName, recordPath, referenceOf } from '../artifact-path';
 import type { ArtifactStore, ListedRecord } from '../artifact-store';
 import { findCopy } from '../copies/find-copy';

@@ -1,7 +1,7 @@
 import { type FSWatcher, watch } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
-import { codeOf } from '../../core/error-code';
+import { codeOf } from '../../core/errors/error-code';
 import type { StreamPage } from './stream-store';
 
 /** Interval in ms between reads if the file system reports no changes, as on network drives. */

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { CadreError } from '../../core/failures';
+import { CadreError } from '../../core/errors/failures';
 import { type ArtifactStore, FileArtifactStore } from '../artifact-store';
 import { encryptArtifacts } from '../encryption/encrypt-artifacts';
 import { encryptStreams } from '../encryption/encrypt-streams';

@@ -1,7 +1,7 @@
 import { isIP } from 'node:net';
 import type { createClient } from '@redis/client';
-import { codeOf } from '../../core/error-code';
-import { CadreError } from '../../core/failures';
+import { codeOf } from '../../core/errors/error-code';
+import { CadreError } from '../../core/errors/failures';
 import { checkPeerVersion } from '../../util/peer-version';
 
 export type RedisClient = ReturnType<typeof createClient>;

@@ -4,7 +4,7 @@
  * 1. The record that leads from an id to its turn is written before the turn's message, which has the id that counts.
  * 2. An id belongs to one turn, also after an edit has replaced that turn.
  */
-import { CadreError } from '../../core/failures';
+import { CadreError } from '../../core/errors/failures';
 import { hashOf } from '../../core/thread/turn';
 import { isTurn } from '../../core/thread/turn-of-task';
 import type { ArtifactStore } from '../artifact-store';

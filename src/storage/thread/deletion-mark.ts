@@ -4,7 +4,7 @@
  * 1. A mark is written only under a hold that stays after an error. A refused deletion leaves none.
  * 2. A mark names the thread's last claim. It is void once the thread has accepted another message.
  */
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import type { ClaimId } from '../../core/thread/turn-task';
 import type { ArtifactStore } from '../artifact-store';
 import { writeUnlessDeleted } from '../write-unless-deleted';

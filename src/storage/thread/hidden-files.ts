@@ -1,5 +1,5 @@
 /** Hides a file of an earlier turn from the models that have refused it. Other models still get it. */
-import { type StoredFile, isStoredFile } from '../../core/stored-file';
+import { type StoredFile, isStoredFile } from '../../core/values/stored-file';
 import type { Exchange } from '../../core/thread/records';
 
 /** A file in a stored message. */

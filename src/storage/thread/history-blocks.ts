@@ -2,8 +2,8 @@
  * Stores the earlier turns of a thread in blocks. No block is removed before its thread, because an edit or a fork can
  * return to any entry. So a turn writes a block with only itself, and few turns copy the small blocks into a larger one.
  */
-import { CadreError } from '../../core/failures';
-import { jsonBytes } from '../../core/json';
+import { CadreError } from '../../core/errors/failures';
+import { jsonBytes } from '../../core/values/json';
 import type { Exchange, History, HistoryBlock } from '../../core/thread/records';
 import { digest } from '../../util/digest';
 import type { ArtifactStore } from '../artifact-store';

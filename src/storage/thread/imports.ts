@@ -5,7 +5,7 @@
  * 2. Any client that finds this claim last finishes the import before it reads or claims. All write the same entries.
  */
 import { randomUUID } from 'node:crypto';
-import { toDeniedFailure } from '../../core/store-outage';
+import { toDeniedFailure } from '../../core/errors/store-outage';
 import type { ThreadMessage } from '../../core/thread/message';
 import type { EndedTurn, Exchange, HistoryBlock, SentText, ThreadState } from '../../core/thread/records';
 import { mapConcurrently } from '../../util/map-concurrently';

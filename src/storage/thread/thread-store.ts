@@ -20,8 +20,8 @@ import {
   type UndoRequest,
   NEW_THREAD,
 } from '../../core/thread/records';
-import type { FailureInfo } from '../../core/failures';
-import { omitUndefined } from '../../core/omit-undefined';
+import type { FailureInfo } from '../../core/errors/failures';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import type { UiPart } from '../../core/streams/ui-part';
 import { hashOf } from '../../core/thread/turn';
 import type { ArtifactStore } from '../artifact-store';

@@ -11,7 +11,7 @@ import type { ModelMessage } from 'ai';
 import type { Decision } from '../../core/event-log/decision';
 import type { FailedSummary, History } from '../../core/thread/records';
 import type { Packed } from './packed';
-import type { StoredFolder } from '../../core/stored-folder';
+import type { StoredFolder } from '../../core/values/stored-folder';
 import type { Change } from '../../core/task/step-changes';
 import type { CallCount, CutOff } from '../../core/delegation/work-report';
 

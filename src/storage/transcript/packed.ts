@@ -1,7 +1,7 @@
 /** Stores messages without the long texts that a record already has, such as an answer or the result of a tool. */
 import { Buffer } from 'node:buffer';
 import { isUint8Array } from 'node:util/types';
-import { isRecord, parseJson } from '../../core/json';
+import { isRecord, parseJson } from '../../core/values/json';
 
 type Path = readonly (string | number)[];
 

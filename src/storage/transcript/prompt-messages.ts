@@ -2,10 +2,10 @@
 import { Buffer } from 'node:buffer';
 import type { LanguageModelV3Message } from '@ai-sdk/provider';
 import type { ModelMessage, ToolResultPart } from 'ai';
-import { isRecord } from '../../core/json';
-import { omitUndefined } from '../../core/omit-undefined';
-import type { PromptMessage, PromptPart } from '../../core/prompt-message';
-import { isStoredFile } from '../../core/stored-file';
+import { isRecord } from '../../core/values/json';
+import { omitUndefined } from '../../core/values/omit-undefined';
+import type { PromptMessage, PromptPart } from '../../core/prompts/prompt-message';
+import { isStoredFile } from '../../core/values/stored-file';
 
 type Message = LanguageModelV3Message | ModelMessage;
 type Part = Exclude<Message['content'], string>[number];

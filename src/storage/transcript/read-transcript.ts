@@ -1,8 +1,8 @@
 /** Reads transcripts from a journal: for an attempt that continues one, and for a client that shows its prompts. */
 import type { ModelMessage } from 'ai';
-import { CadreError } from '../../core/failures';
-import type { PromptMessage } from '../../core/prompt-message';
-import { readPrompts } from '../../core/sent-prompts';
+import { CadreError } from '../../core/errors/failures';
+import type { PromptMessage } from '../../core/prompts/prompt-message';
+import { readPrompts } from '../../core/prompts/sent-prompts';
 import { mapConcurrently } from '../../util/map-concurrently';
 import type { ArtifactStore } from '../artifact-store';
 import type { CallEntry, CallJournal } from '../call-journal';

@@ -1,5 +1,5 @@
 /** Compares two JSON values: how similar they are, and where they differ first. */
-import { isRecord, shownJson } from '../../core/json';
+import { isRecord, shownJson } from '../../core/values/json';
 
 export interface Difference {
   /** Path of the value, such as `messages[1].content`. Indexes start at 0. */

@@ -1,5 +1,5 @@
 /** Lets cassettes of earlier versions match, in which a tool's input was quoted even if it was a string of JSON. */
-import { isRecord, parseJson } from '../../core/json';
+import { isRecord, parseJson } from '../../core/values/json';
 
 /** Returns the body of a recorded request with the arguments of its tool calls, as they are sent today. */
 export function unquoteArguments(value: unknown): unknown {

@@ -1,5 +1,5 @@
 /** Lets cassettes of earlier versions match, in which Google's models got office documents as files. */
-import { isRecord } from '../../core/json';
+import { isRecord } from '../../core/values/json';
 import { readOfficeText } from '../../storage/office/office-text';
 
 /** Returns the body of a recorded request with the text of each office document, as it is sent today. */

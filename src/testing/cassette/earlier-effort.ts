@@ -1,5 +1,5 @@
 /** Lets cassettes of earlier versions match, in which the effort was not yet fitted to the model. */
-import { isRecord, valueAt } from '../../core/json';
+import { isRecord, valueAt } from '../../core/values/json';
 import { asEffort, supportedEffort } from '../../models/providers/supported-effort';
 import type { RecordedRequest } from './exchange';
 

@@ -1,5 +1,5 @@
 /** Lets cassettes of earlier versions match, whose requests had earlier answers in another form. */
-import { isRecord, valueAt } from '../../core/json';
+import { isRecord, valueAt } from '../../core/values/json';
 import type { RecordedRequest } from './exchange';
 
 /** Returns true if only one of the requests has `store: false`, which earlier versions did not send for model objects. */

@@ -1,5 +1,5 @@
 /** Versions up to 0.3.0 left out Cadre's paragraphs if `prepareStep` replaced the instructions. */
-import { valueAt } from '../../core/json';
+import { valueAt } from '../../core/values/json';
 import { UNTRUSTED_RULE } from '../../util/untrusted';
 import { mapTexts } from './earlier-texts';
 

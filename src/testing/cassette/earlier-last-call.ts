@@ -1,5 +1,5 @@
 /** Versions up to 0.4.0 offered tools in the last allowed call, if the answer before it was sent back. */
-import { canonicalJson, valueAt } from '../../core/json';
+import { canonicalJson, valueAt } from '../../core/values/json';
 import { mapTexts } from './earlier-texts';
 import type { RecordedRequest } from './exchange';
 

@@ -1,5 +1,5 @@
 /** Versions up to 0.4.0 sent the picture of a tool of AI SDK 7 as a file. Claude got nothing in its place. */
-import { isRecord, valueAt } from '../../core/json';
+import { isRecord, valueAt } from '../../core/values/json';
 
 /** Returns the body that those versions may have sent in place of `body`. Empty if no tool has returned a picture. */
 export function listBodiesWithoutPictures(body: unknown): unknown[] {

@@ -2,7 +2,7 @@
  * Versions up to 0.4.0 removed an empty or cut-off answer with the calls that the provider had run in it. The note on an
  * empty answer was appended to the last user message, and most cut-off answers got no note.
  */
-import { isRecord, valueAt } from '../../core/json';
+import { isRecord, valueAt } from '../../core/values/json';
 import { isPartOfAnswer } from './earlier-roles';
 
 const NOTE =

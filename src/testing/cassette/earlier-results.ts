@@ -1,5 +1,5 @@
 /** Versions up to 0.4.0 appended all structured content to the text of an MCP result, and kept base64. */
-import { isRecord, parseJson } from '../../core/json';
+import { isRecord, parseJson } from '../../core/values/json';
 import { appendData, removeBase64 } from '../../models/mcp/result-text';
 
 /** A marked result of a tool whose name has the form `SERVER_TOOL`. Summaries and handoffs quote it within a text. */

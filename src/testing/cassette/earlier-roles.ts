@@ -1,6 +1,6 @@
 /** Versions up to 0.4.0 told a model no rules of its role, repaired no broken rule, and gave an arbiter no `input`. */
-import { isRecord, parseJson, valueAt } from '../../core/json';
-import { BROKEN_RULE, findRoleRules } from '../../core/role-texts';
+import { isRecord, parseJson, valueAt } from '../../core/values/json';
+import { BROKEN_RULE, findRoleRules } from '../../core/prompts/role-texts';
 import { withoutMarks } from '../../util/untrusted';
 import { removeParagraph, removeUntrustedRule } from './earlier-instructions';
 import { mapTexts } from './earlier-texts';

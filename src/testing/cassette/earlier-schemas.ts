@@ -1,5 +1,5 @@
 /** Versions up to 0.4.0 sent all constraints of a schema to local servers. */
-import { canonicalJson, isRecord } from '../../core/json';
+import { canonicalJson, isRecord } from '../../core/values/json';
 import { toGrammarSchema } from '../../models/output/grammar-schema';
 import { strictSchema } from '../../models/output/strict-schema';
 

@@ -1,6 +1,6 @@
 /** Format of the requests and replies in a cassette. */
 import { z } from 'zod';
-import { assertNever } from '../../core/json';
+import { assertNever } from '../../core/values/json';
 
 /** Providers whose address can be set by an environment variable. */
 export const CASSETTE_PROVIDERS = ['openai', 'anthropic', 'compatible'] as const;

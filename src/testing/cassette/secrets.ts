@@ -1,5 +1,5 @@
 /** Removes secrets from requests and replies before they are compared or recorded. */
-import { SECRET_NAME, Secrets } from '../../core/secrets';
+import { SECRET_NAME, Secrets } from '../../core/text/secrets';
 
 const REMOVED = '[removed]';
 /** Formats of the providers' keys, organisations and projects. */

@@ -9,7 +9,7 @@ import { randomUUID } from 'node:crypto';
 import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import { z } from 'zod';
-import { canonicalJson, isRecord } from '../../core/json';
+import { canonicalJson, isRecord } from '../../core/values/json';
 import { wellFormed } from '../../models/providers/well-formed';
 import { unicodeText } from '../../storage/text-file';
 import { type Difference, firstDifference, likeness } from './difference';
@@ -27,7 +27,7 @@ import { listBodiesWithoutRole, removeRoleRepairs, sortBallots } from './earlier
 import { convertSchemas } from './earlier-schemas';
 import { mapTexts, normalizeText, removeGeneratedGoal } from './earlier-texts';
 import { type Exchange, type RecordedReply, type RecordedRequest, fileSchema } from './exchange';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 
 /** The `revision` of new recordings. */
 const REVISION = 2;

@@ -1,4 +1,4 @@
-import { failureInfo } from '../../core/failure-info';
+import { failureInfo } from '../../core/errors/failure-info';
 
 interface FailedSchedule {
   readonly task: string;

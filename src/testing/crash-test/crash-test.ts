@@ -1,6 +1,6 @@
 import { resultOutput } from '../../core/engine/ending';
-import { CadreError, inputInvalid } from '../../core/failures';
-import type { InputOfTask, TypedTask } from '../../core/typed-task';
+import { CadreError, inputInvalid } from '../../core/errors/failures';
+import type { InputOfTask, TypedTask } from '../../core/team/typed-task';
 import { load } from '../../storage/stored-values';
 import { warnOfUnknown } from '../../util/warn-of-options';
 import { MemoryArtifacts } from '../memory-artifacts';

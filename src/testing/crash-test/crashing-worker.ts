@@ -16,7 +16,7 @@ import type { Work } from '../../activities/local-run/work';
 import { rebindModels } from '../../activities/attempt/attempt-models';
 import { FunctionCache } from '../../activities/run/function-cache';
 import { RUN_STEP } from '../../core/delegation/types';
-import { orAborted } from '../../core/or-aborted';
+import { orAborted } from '../../core/time/or-aborted';
 import { FaultPoints } from '../fault-points';
 import { executeRun } from '../local-task/execute-run';
 import type { LocalTask } from '../local-task/local-task';
@@ -29,7 +29,7 @@ import type { AttemptScope } from '../../activities/attempt/scope';
 import type { AgentStores } from '../../activities/attempt/run-attempt';
 import type { AgentStep } from '../../core/task/plan';
 import { planStep, policyOf } from '../../core/event-log/state';
-import type { Envelope } from '../../core/envelope';
+import type { Envelope } from '../../core/attempt/envelope';
 import type { TaskEvent } from '../../core/event-log/event';
 import type { MemoryRecord } from '../local-task/memory-record';
 

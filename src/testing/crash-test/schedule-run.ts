@@ -2,8 +2,8 @@
 import { ApplicationFailure } from '@temporalio/common';
 import type { LocalOutcome } from '../../activities/local-run/local-run';
 import { waitOverEvents } from '../../core/delegation/waits';
-import { failureInfo } from '../../core/failure-info';
-import { CadreError, type FailureInfo } from '../../core/failures';
+import { failureInfo } from '../../core/errors/failure-info';
+import { CadreError, type FailureInfo } from '../../core/errors/failures';
 import type { TaskEvent } from '../../core/event-log/event';
 import type { Step } from '../../core/task/plan';
 import { MemoryLedger } from '../../storage/memory-ledger';

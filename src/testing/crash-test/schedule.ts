@@ -1,5 +1,5 @@
 /** A schedule is a list of faults. Its name, such as `fail@pay/act:after,crash@pay/undo:after`, identifies it. */
-import { inputInvalid } from '../../core/failures';
+import { inputInvalid } from '../../core/errors/failures';
 
 export type FaultKind = 'crash' | 'fail' | 'cancel' | 'timeout';
 

@@ -1,5 +1,5 @@
 /** Describes a schedule in plain words. */
-import { assertNever } from '../../core/json';
+import { assertNever } from '../../core/values/json';
 import { type Place, type Point, LIMIT, TIMER } from './schedule';
 import type { Happening } from './schedule-run';
 

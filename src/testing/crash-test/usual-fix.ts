@@ -1,5 +1,5 @@
 /** Chooses the advice for a schedule that failed, or that waits for a person. */
-import type { FailureInfo } from '../../core/failures';
+import type { FailureInfo } from '../../core/errors/failures';
 import { stepState } from '../../core/event-log/state';
 import type { Place } from './schedule';
 import type { Happening, ScheduleRun } from './schedule-run';

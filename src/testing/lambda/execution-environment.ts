@@ -12,7 +12,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { killGroup } from '../../features/dev-server/worker/run-command';
 import { type FunctionDefinition, REGION } from './function';
 import type { FunctionErrorBody, InvokeMessage, RuntimeMessage } from './runtime-messages';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { DIST } from '../../util/package-folders';
 
 const RUNTIME = join(DIST, 'testing', 'lambda', 'runtime.js');

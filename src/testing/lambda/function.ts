@@ -1,7 +1,7 @@
 /** Definition of a Lambda function in the emulator. */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { inputInvalid } from '../../core/failures';
+import { inputInvalid } from '../../core/errors/failures';
 
 export interface LambdaFunction {
   /**

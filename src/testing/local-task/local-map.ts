@@ -5,16 +5,16 @@
 import type { LocalRun } from '../../activities/local-run/local-run';
 import type { LocalAgent } from '../../activities/local-run/local-team';
 import type { RunRecord } from '../../activities/local-run/run-record';
-import { usageMemo } from '../../core/cost';
+import { usageMemo } from '../../core/budget/cost';
 import type { MapOutcome, MapRequest } from '../../core/delegation/map';
 import { mapRequest } from '../../core/engine/requests';
 import type { MapCall } from '../../core/delegation/types';
-import type { Envelope } from '../../core/envelope';
-import { failureInfo } from '../../core/failure-info';
-import type { FailureInfo } from '../../core/failures';
-import type { MappedRow } from '../../core/mapped-rows';
-import { orAborted } from '../../core/or-aborted';
-import type { Stored } from '../../core/stored';
+import type { Envelope } from '../../core/attempt/envelope';
+import { failureInfo } from '../../core/errors/failure-info';
+import type { FailureInfo } from '../../core/errors/failures';
+import type { MappedRow } from '../../core/delegation/mapped-rows';
+import { orAborted } from '../../core/time/or-aborted';
+import type { Stored } from '../../core/values/stored';
 import { rememberRequest, saveEvent } from '../../core/crdt/saving/memory';
 import type { LocalSaves } from '../save-knowledge';
 import type { Step } from '../../core/task/plan';
@@ -31,7 +31,7 @@ import { NO_STORE } from '../../storage/store-file';
 import { mapConcurrently } from '../../util/map-concurrently';
 import { outcomeError } from './outcome-error';
 import type { Ending } from '../../core/engine/ending';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 
 export interface LocalMapDependencies {
   /** The record of the task. */

@@ -1,9 +1,9 @@
 import type { LocalOutcome } from '../../activities/local-run/local-run';
 import { TaskFailedError } from '../../client/task/task-failed-error';
 import { stepFailure, timeLimitReached } from '../../core/engine/ending';
-import { failureInfo } from '../../core/failure-info';
-import { CadreError } from '../../core/failures';
-import { omitUndefined } from '../../core/omit-undefined';
+import { failureInfo } from '../../core/errors/failure-info';
+import { CadreError } from '../../core/errors/failures';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { type TaskState, stepState } from '../../core/event-log/state';
 import { CANCELLED } from '../../core/engine/step-failure';
 import type { Action } from '../../core/engine/next-actions';

@@ -1,4 +1,4 @@
-import { orAborted } from '../../core/or-aborted';
+import { orAborted } from '../../core/time/or-aborted';
 import { queueId } from '../../core/task/queue';
 import type { TaskState } from '../../core/event-log/state';
 

@@ -1,5 +1,5 @@
 /** Converts between scripts and Anthropic's Messages API. */
-import { isRecord } from '../../core/json';
+import { isRecord } from '../../core/values/json';
 import { filesIn } from './files';
 import { checkBreakpoints } from './prompt-cache';
 import { type WholeAnswer, piecesOf } from './reply';

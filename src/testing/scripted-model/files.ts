@@ -1,5 +1,5 @@
 /** Reads the images and documents in a message, and refuses those that the providers refuse. */
-import { isRecord, valueAt } from '../../core/json';
+import { isRecord, valueAt } from '../../core/values/json';
 import { imageHeader } from '../../models/file-tokens/image-header';
 import { BadRequest, type ScriptedFile, given, listOf, textOf } from './request';
 

@@ -1,5 +1,5 @@
 /** Converts between scripts and OpenAI's Chat Completions API. */
-import { isRecord } from '../../core/json';
+import { isRecord } from '../../core/values/json';
 import { filesIn, pdfAsImage } from './files';
 import { type WholeAnswer, piecesOf } from './reply';
 import {

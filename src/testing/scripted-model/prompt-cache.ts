@@ -1,6 +1,6 @@
 /** Simulates Anthropic's prompt cache, which stores the prefixes of a prompt that end at a breakpoint. */
 import { createHash } from 'node:crypto';
-import { isRecord } from '../../core/json';
+import { isRecord } from '../../core/values/json';
 import { filesIn, inputTokensOf } from './files';
 import { BadRequest, listOf, textOf } from './request';
 

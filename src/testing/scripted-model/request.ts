@@ -1,5 +1,5 @@
 /** Requests to a model as scripts see them, independent of the provider's format. */
-import { isRecord } from '../../core/json';
+import { isRecord } from '../../core/values/json';
 
 export type WireFormat = 'openai' | 'anthropic';
 

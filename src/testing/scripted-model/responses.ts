@@ -1,5 +1,5 @@
 /** Converts between scripts and OpenAI's Responses API. Refuses invalid requests like the real API. */
-import { isRecord } from '../../core/json';
+import { isRecord } from '../../core/values/json';
 import { filesIn } from './files';
 import { type WholeAnswer, piecesOf } from './reply';
 import { BadRequest, type ParsedRequest, type ScriptedMessage, given, listOf, textOf } from './request';

@@ -22,16 +22,16 @@ import {
   LEASE_RENEWAL_INTERVAL,
   renewalInterval,
 } from '../../core/election/election';
-import type { Envelope } from '../../core/envelope';
-import { toApplicationFailure } from '../../core/failure-info';
-import { CadreError } from '../../core/failures';
-import { ANNOUNCE_SIGNAL, LEAD_ACTIVITY, candidatesQueue, electionId } from '../../core/names';
+import type { Envelope } from '../../core/attempt/envelope';
+import { toApplicationFailure } from '../../core/errors/failure-info';
+import { CadreError } from '../../core/errors/failures';
+import { ANNOUNCE_SIGNAL, LEAD_ACTIVITY, candidatesQueue, electionId } from '../../core/naming/names';
 import { ensureElection } from './ensure-election';
 import type { LeaderQueuePoller } from './leader-worker';
 import { stopWorker } from '../stop-worker';
 import { Lease, type Renewal } from './lease';
 import { termBeforeReset } from './term-before-reset';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { pause } from '../../util/waiting';
 
 export interface CandidateOptions {

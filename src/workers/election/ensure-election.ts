@@ -1,8 +1,8 @@
 import { type Client, WorkflowExecutionAlreadyStartedError } from '@temporalio/client';
 import { describeElection, readElection } from '../../client/election/leader';
 import type { ElectionStart } from '../../core/election/election';
-import { ELECTION_WORKFLOW, electionId, taskQueue } from '../../core/names';
-import { omitUndefined } from '../../core/omit-undefined';
+import { ELECTION_WORKFLOW, electionId, taskQueue } from '../../core/naming/names';
+import { omitUndefined } from '../../core/values/omit-undefined';
 
 /**
  * Starts the cadre's election if it is not running, with a lease of `lease` ms and terms above those of the

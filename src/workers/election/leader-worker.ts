@@ -5,7 +5,7 @@ import {
   createLeaderActivities,
 } from '../../activities/election';
 import { LEASE_RENEWAL_INTERVAL } from '../../core/election/election';
-import { leaderQueue } from '../../core/names';
+import { leaderQueue } from '../../core/naming/names';
 import { type Deployment, PROBE_ACTIVITIES, versioned } from '../deployment';
 import { isBusy, stopWorker } from '../stop-worker';
 import type { StoreGate } from '../store-gate';

@@ -1,6 +1,6 @@
 /** The extensions that run in the workflow sandbox, and so must be in the workflow bundle. */
 import type { BundleOptions } from '@temporalio/worker';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import type { TemporalExtensions } from '../../storage/temporal-extensions';
 
 /** Returns true if the prebuilt bundle cannot be used. */

@@ -1,5 +1,5 @@
 import { CONVERTER_MODULES } from '../../client/extensions/load-converter';
-import { CadreError } from '../../core/failures';
+import { CadreError } from '../../core/errors/failures';
 import { builtFunction } from '../../util/built-function';
 import { type TemporalExtensions, extensionsIn } from '../../storage/temporal-extensions';
 import { requireModule } from '../load-module';

@@ -7,10 +7,10 @@ import type { NativeConnection, WorkerInterceptors, WorkerOptions } from '@tempo
 import { telemetry } from '../../activities/telemetry/telemetry';
 import { withPlugins } from '../../client/extensions/extend-client';
 import { loadConverter } from '../../client/extensions/load-converter';
-import { CadreError } from '../../core/failures';
-import { electionId } from '../../core/names';
-import { omitUndefined } from '../../core/omit-undefined';
-import { OPAQUE_IDS } from '../../core/opaque-names';
+import { CadreError } from '../../core/errors/failures';
+import { electionId } from '../../core/naming/names';
+import { omitUndefined } from '../../core/values/omit-undefined';
+import { OPAQUE_IDS } from '../../core/naming/opaque-names';
 import type { Keyring } from '../../storage/encryption/keyring';
 import type { TemporalExtensions, TemporalPlugin } from '../../storage/temporal-extensions';
 import { allowFixedSlots } from '../slots/slot-options';

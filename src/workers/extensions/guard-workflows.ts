@@ -6,7 +6,7 @@ import type { LoadedDataConverter, ProtoFailure, SerializationContext } from '@t
 import type { coresdk } from '@temporalio/proto';
 import type { Worker } from '@temporalio/worker';
 import { hideMessages } from '../../client/extensions/load-converter';
-import { opaquePriority } from '../../core/opaque-names';
+import { opaquePriority } from '../../core/naming/opaque-names';
 import type { WorkflowCreator } from '../sdk-workflows';
 import type { UnreadableActivities } from './unreadable-activities';
 

@@ -20,12 +20,12 @@ import type { coresdk } from '@temporalio/proto';
 import type { ActivityInterceptorsFactory } from '@temporalio/worker';
 import { EXEMPT_PAYLOADS, hasEncoding } from '../../client/extensions/payload-codec';
 import { visit, walkWorkflowActivation } from '../../client/extensions/sdk-payloads';
-import { backoff } from '../../core/backoff';
-import { CadreError, type FailureType } from '../../core/failures';
-import { type HandedBackUnread, handedBackIn } from '../../core/handed-back';
-import { isKeyError } from '../../core/key-failure';
-import { LEADER_WORK, compensateActivityName } from '../../core/names';
-import { omitUndefined } from '../../core/omit-undefined';
+import { backoff } from '../../core/time/backoff';
+import { CadreError, type FailureType } from '../../core/errors/failures';
+import { type HandedBackUnread, handedBackIn } from '../../core/attempt/handed-back';
+import { isKeyError } from '../../core/errors/key-failure';
+import { LEADER_WORK, compensateActivityName } from '../../core/naming/names';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { pause } from '../../util/waiting';
 
 const PLACEHOLDER = 'binary/cadre-placeholder';

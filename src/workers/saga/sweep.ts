@@ -1,7 +1,7 @@
 import type { Client } from '@temporalio/client';
 import { Runtime } from '@temporalio/worker';
 import { type SweepReport, sweepExecutions } from '../../client/task/resume';
-import { failureInfo } from '../../core/failure-info';
+import { failureInfo } from '../../core/errors/failure-info';
 
 /**
  * Resumes tasks that were terminated or timed out, releases stale locks, and logs both. Rejects if the server

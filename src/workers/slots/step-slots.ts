@@ -17,7 +17,7 @@ import type {
   SlotReleaseContext,
   SlotReserveContext,
 } from '@temporalio/worker';
-import { RANGE_ACTIVITY } from '../../core/names';
+import { RANGE_ACTIVITY } from '../../core/naming/names';
 import type { StoreGate } from '../store-gate';
 import { CONCURRENCY } from '../worker-options';
 import { type Load, type WatchLoad, watchLoad } from './process-load';

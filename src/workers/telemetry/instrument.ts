@@ -10,10 +10,10 @@ import { Metrics } from '../../activities/telemetry/metrics';
 import { type ObservedWork, observedWork } from '../../activities/telemetry/observe-attempt';
 import { contextOf, endSpan } from '../../activities/telemetry/spans';
 import { isTelemetryOn, telemetry } from '../../activities/telemetry/telemetry';
-import { isEnvelope } from '../../core/envelope';
-import { BATCH_WORKFLOW } from '../../core/names';
-import { omitUndefined } from '../../core/omit-undefined';
-import { readHeader } from '../../core/trace-headers';
+import { isEnvelope } from '../../core/attempt/envelope';
+import { BATCH_WORKFLOW } from '../../core/naming/names';
+import { omitUndefined } from '../../core/values/omit-undefined';
+import { readHeader } from '../../core/tracing/trace-headers';
 import {
   type TaskEnd,
   type TaskTrace,
@@ -22,10 +22,10 @@ import {
   TRACE_HEADER,
   readTaskTrace,
   spanOfTask,
-} from '../../core/task-trace';
+} from '../../core/tracing/task-trace';
 import { otelApi } from '../../util/otel-api';
 import { startTracing } from './tracing';
-import { parseRowId } from '../../core/rows';
+import { parseRowId } from '../../core/task/rows';
 
 /** Creates a worker of the class `workers`, with the telemetry of this process. */
 export async function createInstrumented(workers: typeof Worker, options: WorkerOptions): Promise<Worker> {

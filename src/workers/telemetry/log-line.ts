@@ -1,6 +1,6 @@
 /** Formats the entries of a worker's log. */
 import type { LogEntry } from '@temporalio/worker';
-import { failureInfo } from '../../core/failure-info';
+import { failureInfo } from '../../core/errors/failure-info';
 import { sourceOfFailure } from '../../core/source/error-source';
 
 export type LogFormat = 'text' | 'json';

@@ -1,4 +1,4 @@
-import { CadreError } from '../../core/failures';
+import { CadreError } from '../../core/errors/failures';
 
 export interface MetricsAddress {
   /** Absent: all interfaces. */

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { type IncomingMessage, type Server, createServer, get } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
-import { CadreError } from '../../core/failures';
+import { CadreError } from '../../core/errors/failures';
 import type { MetricsAddress } from './metrics-address';
 
 export interface MetricsServerOptions extends MetricsAddress {

@@ -26,8 +26,8 @@ import {
   replyTo,
   reportEvents,
 } from '../../core/breaker/report';
-import { withApplicationFailure } from '../../core/failure-info';
-import type { Resume } from '../../core/resume';
+import { withApplicationFailure } from '../../core/errors/failure-info';
+import type { Resume } from '../../core/task/resume-input';
 import { sleepOrUntil } from '../sleep-or-until';
 
 /**

@@ -1,6 +1,6 @@
 import { CancellationScope, condition, defineSignal, setHandler, sleep } from '@temporalio/workflow';
 import { type Refusal, isWakeable, refusalTimer } from '../../core/breaker/refusal';
-import { WAKE_STEP_SIGNAL } from '../../core/names';
+import { WAKE_STEP_SIGNAL } from '../../core/naming/names';
 import type { TaskState } from '../../core/event-log/state';
 import { getActivator } from '../sdk-activator';
 

@@ -1,10 +1,10 @@
 /** Saves the knowledge of a task that ends, and takes saves back. `core/crdt/saving/saves.ts` has the rules. */
 import { CancelledFailure } from '@temporalio/common';
 import { CancellationScope, proxyLocalActivities, sleep } from '@temporalio/workflow';
-import { backoff } from '../../core/backoff';
-import { failureInfo } from '../../core/failure-info';
-import { CadreError, type FailureInfo } from '../../core/failures';
-import { REMEMBER_ACTIVITY } from '../../core/names';
+import { backoff } from '../../core/time/backoff';
+import { failureInfo } from '../../core/errors/failure-info';
+import { CadreError, type FailureInfo } from '../../core/errors/failures';
+import { REMEMBER_ACTIVITY } from '../../core/naming/names';
 import {
   type RememberOutcome,
   type RememberRequest,

@@ -42,15 +42,15 @@ import {
 } from '../../core/crdt/replicas/replica-state';
 import type { Member } from '../../core/crdt/replicas/members';
 import { type OutgoingMessage, Outbox } from '../../core/crdt/replicas/outbox';
-import { withApplicationFailure } from '../../core/failure-info';
-import { canonicalJson, jsonBytes } from '../../core/json';
+import { withApplicationFailure } from '../../core/errors/failure-info';
+import { canonicalJson, jsonBytes } from '../../core/values/json';
 import {
   ENSURE_AGENT_ACTIVITY,
   LAST_WRITE_MEMO,
   LONG_WORKFLOW_TASK_TIMEOUT,
   agentId,
-} from '../../core/names';
-import type { Resume } from '../../core/resume';
+} from '../../core/naming/names';
+import type { Resume } from '../../core/task/resume-input';
 import { gossipSignal } from '../messages';
 import { showDetails } from '../show-details';
 import { sleepOrUntil } from '../sleep-or-until';

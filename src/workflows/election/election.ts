@@ -26,11 +26,11 @@ import {
 import { announceSignal, leaderQuery, resignUpdate } from '../messages';
 import { electionDetails } from '../../core/election/details';
 import { termEnd } from '../../core/election/projection';
-import type { Envelope } from '../../core/envelope';
-import { toApplicationFailure, failureDetails, failureInfo } from '../../core/failure-info';
-import { CadreError } from '../../core/failures';
-import { LEAD_ACTIVITY, candidatesQueue } from '../../core/names';
-import type { Resume } from '../../core/resume';
+import type { Envelope } from '../../core/attempt/envelope';
+import { toApplicationFailure, failureDetails, failureInfo } from '../../core/errors/failure-info';
+import { CadreError } from '../../core/errors/failures';
+import { LEAD_ACTIVITY, candidatesQueue } from '../../core/naming/names';
+import type { Resume } from '../../core/task/resume-input';
 import { taskRoot } from '../../core/event-log/start-events';
 import { patched } from '../patches';
 

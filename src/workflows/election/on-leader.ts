@@ -12,21 +12,21 @@ import {
   workflowInfo,
 } from '@temporalio/workflow';
 import { ActivityFailure, ApplicationFailure } from '@temporalio/common';
-import { backoff } from '../../core/backoff';
+import { backoff } from '../../core/time/backoff';
 import { readRefusal } from '../../core/breaker/refusal';
 import { LEASE_DURATION } from '../../core/election/election';
-import type { Envelope } from '../../core/envelope';
-import { failureDetails, failureInfo } from '../../core/failure-info';
-import type { FailureInfo } from '../../core/failures';
+import type { Envelope } from '../../core/attempt/envelope';
+import { failureDetails, failureInfo } from '../../core/errors/failure-info';
+import type { FailureInfo } from '../../core/errors/failures';
 import { type LeaderRequest, returnReason, returnedEvent } from '../../core/election/leader-requests';
-import { type LeaderWork, DECIDE_ACTIVITY, leaderQueue } from '../../core/names';
-import { oneLine } from '../../core/one-line';
+import { type LeaderWork, DECIDE_ACTIVITY, leaderQueue } from '../../core/naming/names';
+import { oneLine } from '../../core/text/one-line';
 import { SUMMARY_MAXIMUM_LENGTH } from '../../core/task/activity-payloads';
 import type { TaskEvent } from '../../core/event-log/event';
 import { LEADER_FAILURES_MAXIMUM, type TaskState } from '../../core/event-log/state';
 import type { LocalDecision, LocalDecisionRequest, LocalWork } from '../../core/election/local-decisions';
 import type { TaskRecord } from '../event-log/task-record';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { storedActivityId } from '../opaque-ids';
 import { inOrder } from '../local-order';
 import { patched } from '../patches';

@@ -1,9 +1,9 @@
 import { TemporalFailure } from '@temporalio/common';
 import { isCancellation } from '@temporalio/workflow';
-import type { TaskScope } from '../../core/task-scope';
-import { failureInfo } from '../../core/failure-info';
-import type { EndCall, StoredOutcome } from '../../core/hook-request';
-import { jsonBytes } from '../../core/json';
+import type { TaskScope } from '../../core/task/task-scope';
+import { failureInfo } from '../../core/errors/failure-info';
+import type { EndCall, StoredOutcome } from '../../core/hooks/hook-request';
+import { jsonBytes } from '../../core/values/json';
 import { hasHook, startHook } from './start-hook';
 
 /** The input of the hook's workflow must stay below Temporal's limit of 2 MB. */

@@ -1,7 +1,7 @@
 import { proxyActivities } from '@temporalio/workflow';
-import { failureInfo } from '../../core/failure-info';
-import type { FailedHookRequest, HookRequest } from '../../core/hook-request';
-import { HOOK_ACTIVITIES, HOOK_FAILED_ACTIVITY, type HookName } from '../../core/hook-names';
+import { failureInfo } from '../../core/errors/failure-info';
+import type { FailedHookRequest, HookRequest } from '../../core/hooks/hook-request';
+import { HOOK_ACTIVITIES, HOOK_FAILED_ACTIVITY, type HookName } from '../../core/hooks/hook-names';
 
 type HookActivities = Record<(typeof HOOK_ACTIVITIES)[HookName], (request: HookRequest) => Promise<void>> & {
   [HOOK_FAILED_ACTIVITY](request: FailedHookRequest): Promise<void>;

@@ -1,5 +1,5 @@
 import { condition } from '@temporalio/workflow';
-import type { QuestionCall } from '../../core/hook-request';
+import type { QuestionCall } from '../../core/hooks/hook-request';
 import { type Question, openQuestions } from '../../core/task/details';
 import { type TaskState, actorOf, planStep, resolutionsOf, undoStep } from '../../core/event-log/state';
 import { approvalSubject } from '../../core/task/step-inputs';

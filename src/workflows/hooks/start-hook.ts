@@ -6,10 +6,10 @@ import {
   uuid4,
   workflowInfo,
 } from '@temporalio/workflow';
-import { type TaskScope, scopeOf } from '../../core/task-scope';
-import { failureInfo } from '../../core/failure-info';
-import type { EndCall, HookRequest, QuestionCall } from '../../core/hook-request';
-import { HOOK_ACTIVITIES, HOOK_WORKFLOW } from '../../core/hook-names';
+import { type TaskScope, scopeOf } from '../../core/task/task-scope';
+import { failureInfo } from '../../core/errors/failure-info';
+import type { EndCall, HookRequest, QuestionCall } from '../../core/hooks/hook-request';
+import { HOOK_ACTIVITIES, HOOK_WORKFLOW } from '../../core/hooks/hook-names';
 import { maybeGetActivator } from '../sdk-activator';
 import { patched } from '../patches';
 

@@ -1,6 +1,6 @@
 import { CancellationScope, condition } from '@temporalio/workflow';
 import { CANCELLED } from '../../core/engine/step-failure';
-import { failureInfo } from '../../core/failure-info';
+import { failureInfo } from '../../core/errors/failure-info';
 import { mustComplete } from '../../core/event-log/state';
 import type { TaskRecord } from '../event-log/task-record';
 

@@ -6,9 +6,9 @@ import {
   mapBatchId,
   mapWorkflowId,
 } from '../../core/delegation/map';
-import type { Envelope } from '../../core/envelope';
-import { MAP_WORKFLOW } from '../../core/names';
-import { fairnessOf } from '../../core/task-scope';
+import type { Envelope } from '../../core/attempt/envelope';
+import { MAP_WORKFLOW } from '../../core/naming/names';
+import { fairnessOf } from '../../core/task/task-scope';
 
 /** Runs or undoes the rows of a `map`. The log reads this child workflow like an activity, with the same errors. */
 export async function runMap(envelope: Envelope, request: MapRequest): Promise<MapOutcome> {

@@ -11,8 +11,8 @@ import {
   passEvents,
   passRequest,
 } from '../../core/delegation/pass';
-import { failureInfo } from '../../core/failure-info';
-import { PASS_ACTIVITY } from '../../core/names';
+import { failureInfo } from '../../core/errors/failure-info';
+import { PASS_ACTIVITY } from '../../core/naming/names';
 import type { AgentStep } from '../../core/task/plan';
 import { inOrder } from '../local-order';
 import type { QueuePlace } from '../task/queue-place';

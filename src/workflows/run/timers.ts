@@ -1,6 +1,6 @@
 /** Waits of a task's function, and of callers whose code has changed. */
 import { CancellationScope, condition, sleep } from '@temporalio/workflow';
-import { backoff } from '../../core/backoff';
+import { backoff } from '../../core/time/backoff';
 import { callTimerEvents, isWaiting, recheckTimer, waitTimer } from '../../core/delegation/waits';
 import type { Step } from '../../core/task/plan';
 import type { TaskRecord } from '../event-log/task-record';

@@ -1,5 +1,5 @@
 import { isCancellation, sleep } from '@temporalio/workflow';
-import { failureInfo } from '../../core/failure-info';
+import { failureInfo } from '../../core/errors/failure-info';
 import { acquireLock, releaseLock } from './locking';
 import type { TaskRecord } from '../event-log/task-record';
 

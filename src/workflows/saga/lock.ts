@@ -7,7 +7,7 @@ import {
   upsertMemo,
   workflowInfo,
 } from '@temporalio/workflow';
-import { toApplicationFailure } from '../../core/failure-info';
+import { toApplicationFailure } from '../../core/errors/failure-info';
 import {
   type LockStart,
   type LockState,
@@ -16,7 +16,7 @@ import {
   lockMemo,
   lockState,
 } from '../../core/saga/lock';
-import { HOLDER } from '../../core/names';
+import { HOLDER } from '../../core/naming/names';
 import { holderQuery, releaseSignal } from '../messages';
 
 /**

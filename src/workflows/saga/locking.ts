@@ -8,16 +8,16 @@ import {
   proxyActivities,
   workflowInfo,
 } from '@temporalio/workflow';
-import type { Envelope } from '../../core/envelope';
-import { toApplicationFailure, failureInfo } from '../../core/failure-info';
-import type { FailureType } from '../../core/failures';
-import { validKey } from '../../core/key';
+import type { Envelope } from '../../core/attempt/envelope';
+import { toApplicationFailure, failureInfo } from '../../core/errors/failure-info';
+import type { FailureType } from '../../core/errors/failures';
+import { validKey } from '../../core/naming/key';
 import type { LockRequest } from '../../core/saga/lock';
-import { lockId } from '../../core/names';
-import { oneLine } from '../../core/one-line';
+import { lockId } from '../../core/naming/names';
+import { oneLine } from '../../core/text/one-line';
 import { SUMMARY_MAXIMUM_LENGTH } from '../../core/task/activity-payloads';
 import { releaseSignal } from '../messages';
-import { opaqueName } from '../../core/opaque-names';
+import { opaqueName } from '../../core/naming/opaque-names';
 import { usesOpaqueIds } from '../opaque-ids';
 
 type LockActivities = { lock(envelope: Envelope, request: LockRequest): Promise<LockRequest> };

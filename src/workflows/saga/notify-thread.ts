@@ -1,6 +1,6 @@
 /** Reports the undo of a turn that has ended in its thread, so that the history and the model learn of it. */
 import { proxyLocalActivities, workflowInfo } from '@temporalio/workflow';
-import { TURN_UNDONE_ACTIVITY } from '../../core/names';
+import { TURN_UNDONE_ACTIVITY } from '../../core/naming/names';
 import type { TaskState } from '../../core/event-log/state';
 import type { TurnUndone } from '../../core/thread/turn';
 import { isTurn } from '../../core/thread/turn-of-task';

@@ -5,9 +5,9 @@
  */
 import { CancelledFailure } from '@temporalio/common';
 import { CancellationScope, condition, isCancellation, log, workflowInfo } from '@temporalio/workflow';
-import { toApplicationFailure, failureInfo } from '../../core/failure-info';
-import { canonicalJson, fieldMessage } from '../../core/json';
-import type { Resume } from '../../core/resume';
+import { toApplicationFailure, failureInfo } from '../../core/errors/failure-info';
+import { canonicalJson, fieldMessage } from '../../core/values/json';
+import type { Resume } from '../../core/task/resume-input';
 import {
   type GivenSagaOptions,
   type SagaOptions,
@@ -17,7 +17,7 @@ import {
 import { findResume } from '../../core/task/resume';
 import { type TaskState } from '../../core/event-log/state';
 import { earliest, startEvents } from '../../core/event-log/start-events';
-import type { AgentInput, AgentName, AgentOutput, AnyTeam } from '../../core/team';
+import type { AgentInput, AgentName, AgentOutput, AnyTeam } from '../../core/team/team';
 import { HumanInput } from '../task/human-input';
 import { claimLock, giveLockBack } from './acquire-lock';
 import { ObservedPromise } from '../observed-promise';
@@ -29,13 +29,13 @@ import { handleMessages } from '../task/task';
 import { TaskRecord } from '../event-log/task-record';
 import { startedAt, startTimeLimit } from '../task/time-limit';
 import { undoGivenUp, unwind } from './unwinding';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { guard, handlersHaveSteps, noteStep } from './saga-guard';
 import type { SagaCompensation, SagaStep } from './saga-step';
 import { SagaSteps, refused } from './saga-steps';
-import { deepCopy } from '../../core/deep-copy';
+import { deepCopy } from '../../core/values/deep-copy';
 import { thisRun } from '../this-run';
-import { type KnownOptions, unknownOptions } from '../../core/ignored-options';
+import { type KnownOptions, unknownOptions } from '../../core/errors/ignored-options';
 
 const OPTIONS: KnownOptions<GivenSagaOptions> = { lock: true, timeLimit: true, unwinding: true };
 

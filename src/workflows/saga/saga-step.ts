@@ -1,8 +1,8 @@
 /** The types of a step that workflow code gives to a `Saga`. */
 import type { StepOutcome } from '../../core/saga/compensation-stack';
-import type { FailureInfo } from '../../core/failures';
+import type { FailureInfo } from '../../core/errors/failures';
 import type { AgentStep } from '../../core/task/plan';
-import type { AgentInput, AgentName } from '../../core/team';
+import type { AgentInput, AgentName } from '../../core/team/team';
 
 /** A step of a `Saga`. */
 export interface SagaStep<Team, Name extends AgentName<Team>>

@@ -1,13 +1,13 @@
 /** The steps of a `Saga`: checks each one, runs it, and keeps its output. */
 import { CancelledFailure } from '@temporalio/common';
 import { CancellationScope, log, proxyLocalActivities } from '@temporalio/workflow';
-import { deepCopy } from '../../core/deep-copy';
+import { deepCopy } from '../../core/values/deep-copy';
 import { rootCause } from '../../core/engine/ending';
-import { toApplicationFailure } from '../../core/failure-info';
-import { CadreError, type FailureInfo } from '../../core/failures';
-import { jsonBytes } from '../../core/json';
-import { omitUndefined } from '../../core/omit-undefined';
-import { type Stored, isArtifactReference } from '../../core/stored';
+import { toApplicationFailure } from '../../core/errors/failure-info';
+import { CadreError, type FailureInfo } from '../../core/errors/failures';
+import { jsonBytes } from '../../core/values/json';
+import { omitUndefined } from '../../core/values/omit-undefined';
+import { type Stored, isArtifactReference } from '../../core/values/stored';
 import type { UndoneStep } from '../../core/task/activity-payloads';
 import {
   type AgentStep,
@@ -19,15 +19,15 @@ import {
   stepNeeds,
 } from '../../core/task/plan';
 import { type TaskState, isUnwinding, pivotPassed, planStep, stepState } from '../../core/event-log/state';
-import type { AnyTeam } from '../../core/team';
+import type { AnyTeam } from '../../core/team/team';
 import type { HumanInput } from '../task/human-input';
 import type { CompensationContext, SagaCompensation, SagaStep } from './saga-step';
 import { StepRun } from '../task/step-run';
 import type { TaskRecord } from '../event-log/task-record';
-import { unknownOptions } from '../../core/ignored-options';
+import { unknownOptions } from '../../core/errors/ignored-options';
 import { StepScheduler } from '../task/step-scheduler';
 import { callsOf } from '../../core/delegation/call-tree';
-import { LOAD_ACTIVITY } from '../../core/names';
+import { LOAD_ACTIVITY } from '../../core/naming/names';
 import { patched } from '../patches';
 
 /** Larger outputs cannot enter a workflow: Temporal's limit is 2 MB. */

@@ -1,5 +1,5 @@
 import { proxyActivities } from '@temporalio/workflow';
-import { SWEEP_WORKFLOW } from '../../core/names';
+import { SWEEP_WORKFLOW } from '../../core/naming/names';
 
 /**
  * Resumes terminated tasks and releases stale locks, as each worker does when it starts. Run it on a

@@ -1,6 +1,6 @@
 /** Undoes a task that had completed. Like any undo, it cannot be cancelled. */
 import { CancellationScope, sleep } from '@temporalio/workflow';
-import type { Resume } from '../../core/resume';
+import type { Resume } from '../../core/task/resume-input';
 import { resultEvents } from '../../core/election/local-decisions';
 import { safeToResumeAt } from '../../core/saga/saga-resume';
 import type { TaskResult, TaskState } from '../../core/event-log/state';

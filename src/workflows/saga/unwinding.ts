@@ -17,15 +17,15 @@ import {
   undoRequest,
   mapRequest,
 } from '../../core/engine/requests';
-import type { Envelope } from '../../core/envelope';
-import { failureDetails, failureInfo, recordedOfFailure } from '../../core/failure-info';
-import { type FailureInfo, isHandedBack } from '../../core/failures';
-import { type HandedBack, readHandedBack } from '../../core/handed-back';
-import { allowedAttempts } from '../../core/missed-retries';
-import { omitUndefined } from '../../core/omit-undefined';
-import { heartbeatTimeoutOf } from '../../core/policy';
-import { agentQueue, compensateActivityName } from '../../core/names';
-import { jsonBytes } from '../../core/json';
+import type { Envelope } from '../../core/attempt/envelope';
+import { failureDetails, failureInfo, recordedOfFailure } from '../../core/errors/failure-info';
+import { type FailureInfo, isHandedBack } from '../../core/errors/failures';
+import { type HandedBack, readHandedBack } from '../../core/attempt/handed-back';
+import { allowedAttempts } from '../../core/attempt/missed-retries';
+import { omitUndefined } from '../../core/values/omit-undefined';
+import { heartbeatTimeoutOf } from '../../core/attempt/policy';
+import { agentQueue, compensateActivityName } from '../../core/naming/names';
+import { jsonBytes } from '../../core/values/json';
 import type { Step } from '../../core/task/plan';
 import { type StackEntry, UndoOrder } from '../../core/saga/compensation-stack';
 import {

@@ -7,18 +7,23 @@ import {
   proxyLocalActivities,
   workflowInfo,
 } from '@temporalio/workflow';
-import type { Envelope } from '../../core/envelope';
-import { CadreError } from '../../core/failures';
-import { agentQueue } from '../../core/names';
+import type { Envelope } from '../../core/attempt/envelope';
+import { CadreError } from '../../core/errors/failures';
+import { agentQueue } from '../../core/naming/names';
 import type { Step } from '../../core/task/plan';
-import { allowedAttempts } from '../../core/missed-retries';
-import { type ResolvedPolicy, heartbeatTimeoutOf, policyOfStep, splitPerCall } from '../../core/policy';
+import { allowedAttempts } from '../../core/attempt/missed-retries';
+import {
+  type ResolvedPolicy,
+  heartbeatTimeoutOf,
+  policyOfStep,
+  splitPerCall,
+} from '../../core/attempt/policy';
 import { type ActOutcome, type ActRequest, stepSummary } from '../../core/task/activity-payloads';
 import { type TaskState, policyOf } from '../../core/event-log/state';
 import { inOrder, ordersResults } from '../local-order';
 import { handingBackMissed } from './missed-retries';
 import { retryPolicy } from './retry-policy';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { storedActivityId } from '../opaque-ids';
 import { runMap } from '../run/map-step';
 import { mapRequest } from '../../core/engine/requests';

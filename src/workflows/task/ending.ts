@@ -1,8 +1,8 @@
 /** Builds the failure with which a task or saga ends. */
 import { ApplicationFailure } from '@temporalio/common';
 import { isCancellation } from '@temporalio/workflow';
-import { toApplicationFailure, failureDetails, failureInfo } from '../../core/failure-info';
-import { isRecord } from '../../core/json';
+import { toApplicationFailure, failureDetails, failureInfo } from '../../core/errors/failure-info';
+import { isRecord } from '../../core/values/json';
 import type { TaskState } from '../../core/event-log/state';
 import type { TaskRecord } from '../event-log/task-record';
 

@@ -12,10 +12,10 @@ import {
   workflowInfo,
 } from '@temporalio/workflow';
 import { type HumanAnswer, readHumanAnswer } from '../../core/task/approval';
-import { withApplicationFailure } from '../../core/failure-info';
-import { CadreError, inputInvalid } from '../../core/failures';
-import { canonicalJson } from '../../core/json';
-import { HAS_ATTRIBUTE, NEEDS_ATTENTION, NEEDS_ATTENTION_ATTRIBUTE } from '../../core/names';
+import { withApplicationFailure } from '../../core/errors/failure-info';
+import { CadreError, inputInvalid } from '../../core/errors/failures';
+import { canonicalJson } from '../../core/values/json';
+import { HAS_ATTRIBUTE, NEEDS_ATTENTION, NEEDS_ATTENTION_ATTRIBUTE } from '../../core/naming/names';
 import { waitId } from '../../core/task/bulk-retry';
 import { openQuestions } from '../../core/task/details';
 import { type TaskPhase, isUnwinding, pivotPassed, stepState, planStep } from '../../core/event-log/state';
@@ -34,7 +34,7 @@ import {
   timerEvents,
   withdrawnEvent,
 } from '../../core/task/human-input';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { dismissalEvents, waitsOnlyForUser } from '../../core/thread/dismissal';
 import { isTurn } from '../../core/thread/turn-of-task';
 import type { TaskRecord } from '../event-log/task-record';

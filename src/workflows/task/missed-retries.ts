@@ -1,7 +1,7 @@
 import { ActivityFailure, RetryState, TimeoutFailure } from '@temporalio/common';
-import { toApplicationFailure } from '../../core/failure-info';
-import { CadreError } from '../../core/failures';
-import { type CountedRequest, afterLastTimeout } from '../../core/missed-retries';
+import { toApplicationFailure } from '../../core/errors/failure-info';
+import { CadreError } from '../../core/errors/failures';
+import { type CountedRequest, afterLastTimeout } from '../../core/attempt/missed-retries';
 import { patched } from '../patches';
 
 /**

@@ -1,5 +1,5 @@
 import { proxyLocalActivities } from '@temporalio/workflow';
-import { PIN_ACTIVITY } from '../../core/names';
+import { PIN_ACTIVITY } from '../../core/naming/names';
 import type { PinOutcome, PinRequest } from '../../core/task/activity-payloads';
 import type { TaskRecord } from '../event-log/task-record';
 

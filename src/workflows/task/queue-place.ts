@@ -16,10 +16,10 @@ import {
   setHandler,
   workflowInfo,
 } from '@temporalio/workflow';
-import { backoff } from '../../core/backoff';
-import { CadreError } from '../../core/failures';
-import { JOIN_QUEUE_ACTIVITY, LEAVE_SIGNAL, QUEUE_SIGNAL } from '../../core/names';
-import { opaqueName } from '../../core/opaque-names';
+import { backoff } from '../../core/time/backoff';
+import { CadreError } from '../../core/errors/failures';
+import { JOIN_QUEUE_ACTIVITY, LEAVE_SIGNAL, QUEUE_SIGNAL } from '../../core/naming/names';
+import { opaqueName } from '../../core/naming/opaque-names';
 import {
   type JoinRequest,
   type QueueMember,

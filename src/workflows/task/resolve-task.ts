@@ -1,5 +1,5 @@
 import { CancellationScope, proxyLocalActivities } from '@temporalio/workflow';
-import { RESOLVE_TASK_ACTIVITY } from '../../core/names';
+import { RESOLVE_TASK_ACTIVITY } from '../../core/naming/names';
 import type { ResolveTaskRequest, ResolvedTask } from '../../core/task/workflow-settings';
 
 type Activities = { [RESOLVE_TASK_ACTIVITY](request: ResolveTaskRequest): Promise<ResolvedTask | null> };

@@ -1,5 +1,5 @@
 import type { RetryPolicy } from '@temporalio/common';
-import type { ResolvedRetry } from '../../core/policy';
+import type { ResolvedRetry } from '../../core/attempt/policy';
 
 /**
  * Converts a resolved retry to Temporal's format. Subtracts the `used` attempts from the maximum, but always

@@ -14,14 +14,14 @@ import {
   upsertMemo,
   workflowInfo,
 } from '@temporalio/workflow';
-import { failureInfo } from '../../core/failure-info';
-import { CadreError } from '../../core/failures';
-import { NEEDS_SLOT_MEMO, WAITS_MEMO } from '../../core/names';
+import { failureInfo } from '../../core/errors/failure-info';
+import { CadreError } from '../../core/errors/failures';
+import { NEEDS_SLOT_MEMO, WAITS_MEMO } from '../../core/naming/names';
 import { type RowAddress, mustComplete } from '../../core/event-log/state';
 import type { HumanInput } from './human-input';
 import { batchStoppedSignal, rowChangedSignal, slotGrantedSignal } from '../messages';
 import type { TaskRecord } from '../event-log/task-record';
-import { rowTaskId } from '../../core/rows';
+import { rowTaskId } from '../../core/task/rows';
 
 export class RowTask {
   /** Number of waits for a person that had ended when the row last got a slot. */

@@ -9,10 +9,10 @@ import {
   makeContinueAsNewFunc,
   workflowInfo,
 } from '@temporalio/workflow';
-import { toApplicationFailure } from '../../core/failure-info';
-import { isRecord } from '../../core/json';
-import { BUILT_IN_WORKFLOWS } from '../../core/names';
-import { omitUndefined } from '../../core/omit-undefined';
+import { toApplicationFailure } from '../../core/errors/failure-info';
+import { isRecord } from '../../core/values/json';
+import { BUILT_IN_WORKFLOWS } from '../../core/naming/names';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { parseTaskInput } from '../../core/task/input';
 import { withSettings } from '../../core/task/workflow-settings';
 import { takeSignals } from '../early-messages';

@@ -9,13 +9,18 @@ import { isQuestionFailure, readQuestionFailure } from '../../core/task/question
 import { actRequest } from '../../core/engine/requests';
 import { type StepAction, stepAction, isShielded } from '../../core/engine/step-action';
 import { type Refusal, afterRefusal, isRefusal, isWakeable } from '../../core/breaker/refusal';
-import { failureDetails, failureInfo, recordedOfFailure, usageOfCancellation } from '../../core/failure-info';
-import { type FailureInfo, isHandedBack, type FailureType } from '../../core/failures';
+import {
+  failureDetails,
+  failureInfo,
+  recordedOfFailure,
+  usageOfCancellation,
+} from '../../core/errors/failure-info';
+import { type FailureInfo, isHandedBack, type FailureType } from '../../core/errors/failures';
 import type { AgentStep } from '../../core/task/plan';
 import { approvalSubject } from '../../core/task/step-inputs';
 import type { ActOutcome, ActRequest } from '../../core/task/activity-payloads';
 import { outcomeEvents, failureEvent, refusalEvents } from '../../core/event-log/step-events';
-import { type HandedBack, hasProgressed, readHandedBack } from '../../core/handed-back';
+import { type HandedBack, hasProgressed, readHandedBack } from '../../core/attempt/handed-back';
 import {
   type TaskState,
   agentOf,
@@ -24,7 +29,7 @@ import {
   planStep,
   stepState,
 } from '../../core/event-log/state';
-import { usageField } from '../../core/usage';
+import { usageField } from '../../core/budget/usage';
 import { formatActSummary } from '../../core/task/step-notes';
 import { callAgent } from './agent-call';
 import type { HumanInput } from './human-input';
@@ -33,7 +38,7 @@ import type { TaskRecord } from '../event-log/task-record';
 import { withRecheck } from '../run/timers';
 import { carriesWaits, isDraining } from './draining';
 import { callsOf } from '../../core/delegation/call-tree';
-import { jsonBytes } from '../../core/json';
+import { jsonBytes } from '../../core/values/json';
 import { separatesAgents } from '../../core/task/replacement';
 import { patched } from '../patches';
 

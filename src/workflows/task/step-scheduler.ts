@@ -7,8 +7,8 @@
  *    task waits for the running steps. After a failure or cancellation it cancels them first.
  */
 import { ApplicationFailure, CancellationScope, isCancellation } from '@temporalio/workflow';
-import { failureInfo } from '../../core/failure-info';
-import type { FailureInfo } from '../../core/failures';
+import { failureInfo } from '../../core/errors/failure-info';
+import type { FailureInfo } from '../../core/errors/failures';
 import { type Driver, type Ending, type Stop, stepFailure, stopOf } from '../../core/engine/ending';
 import { findEnding, isStepAction, nextActions } from '../../core/engine/next-actions';
 import { assignRequest, stepAction } from '../../core/engine/step-action';
@@ -33,7 +33,7 @@ import { onLeader } from '../election/on-leader';
 import { type StepSlots, StepRun } from './step-run';
 import type { TaskRecord } from '../event-log/task-record';
 import { VoteRun } from './vote-run';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { CANCELLED } from '../../core/engine/step-failure';
 import { chooseInlineMaximum } from '../../core/engine/requests';
 import { isClosed } from '../../core/delegation/call-tree';

@@ -14,8 +14,8 @@ import {
   setHandler,
   workflowInfo,
 } from '@temporalio/workflow';
-import { failureInfo } from '../../core/failure-info';
-import { CadreError } from '../../core/failures';
+import { failureInfo } from '../../core/errors/failure-info';
+import { CadreError } from '../../core/errors/failures';
 import { type Stop, timeLimitReached } from '../../core/engine/ending';
 import { findEnding, nextActions } from '../../core/engine/next-actions';
 import {
@@ -26,10 +26,10 @@ import {
   aggregateEvents,
   planEvents,
 } from '../../core/election/leader-requests';
-import { AGGREGATE_STEP, LONG_WORKFLOW_TASK_TIMEOUT, PLAN_STEP } from '../../core/names';
+import { AGGREGATE_STEP, LONG_WORKFLOW_TASK_TIMEOUT, PLAN_STEP } from '../../core/naming/names';
 import { agentsOf, kindProblem } from '../../core/task/plan';
 import { isDismissed } from '../../core/thread/dismissal';
-import type { Resume } from '../../core/resume';
+import type { Resume } from '../../core/task/resume-input';
 import { parseSagaInput } from '../../core/saga/saga-input';
 import {
   type TaskResult,
@@ -58,14 +58,14 @@ import { selectGivenUp } from '../../core/crdt/saving/saves';
 import { TaskRecord } from '../event-log/task-record';
 import { startedAt, startTimeLimit } from './time-limit';
 import { undoGivenUp, unwind } from '../saga/unwinding';
-import { omitUndefined } from '../../core/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { withRemainingSleep } from '../breaker/sleep-after-refusal';
 import { StepScheduler, errorOf, shieldPastPivot } from './step-scheduler';
 import { messageSignal } from '../messages';
 import { messageEvent } from '../../core/delegation/waits';
 import { isClosed } from '../../core/delegation/call-tree';
 import { outcomeOfError, startEndHook } from '../hooks/end-hook';
-import type { StoredOutcome } from '../../core/hook-request';
+import type { StoredOutcome } from '../../core/hooks/hook-request';
 import { takeBack, waitForTerminated } from '../saga/take-back';
 import { notifyThread, undoesResumedTurn } from '../saga/notify-thread';
 import { wakeThread } from './wake-thread';

@@ -1,5 +1,5 @@
 import { setHandler, workflowInfo } from '@temporalio/workflow';
-import type { Resume } from '../../core/resume';
+import type { Resume } from '../../core/task/resume-input';
 import type { TaskResult, TaskState } from '../../core/event-log/state';
 import type { TaskInput } from '../../core/task/input';
 import type { HumanInput } from './human-input';
@@ -9,7 +9,7 @@ import { TaskRun } from './task-run';
 /**
  * Plans how to reach a goal, runs the steps of the plan, and returns the outputs that no other step uses. If
  * the task fails or is cancelled, its completed steps are undone. Fails as a typed ApplicationFailure (see
- * FAILURES in `core/failures.ts`).
+ * FAILURES in `core/errors/failures.ts`).
  */
 export function task(start: TaskInput | Resume<TaskState>): Promise<TaskResult> {
   return runTask(start, true);

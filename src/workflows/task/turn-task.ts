@@ -21,9 +21,9 @@ import {
   upsertMemo,
   workflowInfo,
 } from '@temporalio/workflow';
-import { backoff } from '../../core/backoff';
-import { failureInfo } from '../../core/failure-info';
-import { DENIED_MEMO, LEFT_THREAD_MEMO, TURN_MEMO } from '../../core/names';
+import { backoff } from '../../core/time/backoff';
+import { failureInfo } from '../../core/errors/failure-info';
+import { DENIED_MEMO, LEFT_THREAD_MEMO, TURN_MEMO } from '../../core/naming/names';
 import type { TaskEvent } from '../../core/event-log/event';
 import { evolve } from '../../core/event-log/fold';
 import type { TaskInput } from '../../core/task/input';

@@ -1,7 +1,7 @@
 import { CancellationScope, condition, isCancellation, sleep, workflowInfo } from '@temporalio/workflow';
 import { type Refusal, afterRefusal, isRefusal, readRefusal } from '../../core/breaker/refusal';
-import { failureDetails, failureInfo, usageOfCancellation } from '../../core/failure-info';
-import { type FailureInfo, isHandedBack } from '../../core/failures';
+import { failureDetails, failureInfo, usageOfCancellation } from '../../core/errors/failure-info';
+import { type FailureInfo, isHandedBack } from '../../core/errors/failures';
 import {
   type ArbitrateOutcome,
   type ArbitrateRequest,
@@ -11,7 +11,7 @@ import {
 } from '../../core/election/leader-requests';
 import type { VoteStep } from '../../core/task/plan';
 import type { ActOutcome } from '../../core/task/activity-payloads';
-import { type HandedBack, readHandedBack } from '../../core/handed-back';
+import { type HandedBack, readHandedBack } from '../../core/attempt/handed-back';
 import { ballotRefusal, chooseOnOpen } from '../../core/event-log/step-events';
 import { policyOf, stepState } from '../../core/event-log/state';
 import { stepInputs } from '../../core/task/step-inputs';
@@ -20,8 +20,8 @@ import { localWork } from '../../core/election/local-decisions';
 import { onLeader } from '../election/on-leader';
 import { sleepAfterRefusal } from '../breaker/sleep-after-refusal';
 import type { TaskRecord } from '../event-log/task-record';
-import { omitUndefined } from '../../core/omit-undefined';
-import { STORES } from '../../core/store-outage';
+import { omitUndefined } from '../../core/values/omit-undefined';
+import { STORES } from '../../core/errors/store-outage';
 import { patched } from '../patches';
 
 export type AskVoter = (agent: string, voter: number, handedBack?: HandedBack) => Promise<ActOutcome>;

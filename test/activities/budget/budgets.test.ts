@@ -15,9 +15,9 @@ import {
   taskAccount,
   taskBudget,
 } from '../../../src/core/budget/budget';
-import type { Envelope } from '../../../src/core/envelope';
+import type { Envelope } from '../../../src/core/attempt/envelope';
 import { readExchange } from '../../../src/core/budget/start';
-import { CadreError } from '../../../src/core/failures';
+import { CadreError } from '../../../src/core/errors/failures';
 
 const T = Date.UTC(2026, 0, 31, 12);
 const ASKED = { tokens: 10, microUsd: 5, calls: 1 };

@@ -3,8 +3,8 @@ import fc from 'fast-check';
 import { Budgets, type StepCharge } from '../../../src/activities/budget/budgets';
 import { type AccountState, exchange, newAccount } from '../../../src/core/budget/account';
 import { readExchange } from '../../../src/core/budget/start';
-import type { Envelope } from '../../../src/core/envelope';
-import type { Amount } from '../../../src/core/usage';
+import type { Envelope } from '../../../src/core/attempt/envelope';
+import type { Amount } from '../../../src/core/budget/usage';
 import { cases } from '../../support/long';
 
 const NOON = Date.UTC(2026, 0, 31, 12);

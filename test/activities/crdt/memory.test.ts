@@ -6,7 +6,7 @@ import {
   REPLICA_MAXIMUM_BYTES,
 } from '../../../src/core/crdt/replicas/replica-state';
 import { ReplicaState } from '../../../src/core/crdt/replica';
-import { jsonBytes } from '../../../src/core/json';
+import { jsonBytes } from '../../../src/core/values/json';
 import { withSharedReads } from '../../../src/features/batch/worker/range-knowledge';
 import { agent } from '../../support/agents';
 import { NotingReplicas } from './replicas';

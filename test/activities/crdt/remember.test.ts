@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { ensureAgentActivity, rememberActivity } from '../../../src/activities/crdt/remember';
 import { readRemember } from '../../../src/core/crdt/replicas/replica-messages';
 import { evolveAgent, newAgent, rememberedEvent } from '../../../src/core/crdt/replicas/replica-state';
-import { jsonBytes } from '../../../src/core/json';
+import { jsonBytes } from '../../../src/core/values/json';
 import { foldTask } from '../../../src/core/event-log/fold';
 import type { RememberOutcome, RememberRequest, RememberedStep } from '../../../src/core/crdt/saving/memory';
 import { selectAfterFailure } from '../../../src/core/crdt/saving/saves';

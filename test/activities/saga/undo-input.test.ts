@@ -5,7 +5,7 @@ import { defineAgent, folder, modelAgent } from '../../../src';
 import { checkUndoRequest, compensateActivity } from '../../../src/activities/agent-activity';
 import type { AnyAgent } from '../../../src/activities/define-agent';
 import { wholeTeam } from '../../../src/activities/delegation/whole-team';
-import type { Envelope } from '../../../src/core/envelope';
+import type { Envelope } from '../../../src/core/attempt/envelope';
 import type { CompensateRequest } from '../../../src/core/task/activity-payloads';
 import { UNDO_REQUESTED } from '../../../src/core/saga/take-back';
 import { MemoryLedger } from '../../../src/testing';

@@ -1,7 +1,7 @@
 import { z } from 'zod';
-import { fillInput } from '../../../src/core/output-reference';
+import { fillInput } from '../../../src/core/task/output-reference';
 import { planProblems } from '../../../src/core/task/plan';
-import type { InputOfTask, ResultOfTask } from '../../../src/core/typed-task';
+import type { InputOfTask, ResultOfTask } from '../../../src/core/team/typed-task';
 import { type Task, type WithReferences, defineAgent, defineTask, person, step } from '../../../src/index';
 
 const researcher = defineAgent({

@@ -7,7 +7,7 @@ import type { Repair } from '../../../src/cli/repair/repair';
 import { RepairCheck } from '../../../src/cli/repair/repair-check';
 import type { Session } from '../../../src/cli/session';
 import { QUEUE_TYPES } from '../../../src/client/deployment/queue';
-import { msToTs } from '../../../src/core/sdk-time';
+import { msToTs } from '../../../src/core/time/sdk-time';
 import { until } from '../../support/cli';
 import { type DevServer, startDevServer } from '../../support/dev-server';
 

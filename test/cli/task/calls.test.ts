@@ -3,7 +3,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
 import { refusalReason } from '../../../src/client/task/send-message';
-import { fixFor } from '../../../src/core/failures';
+import { fixFor } from '../../../src/core/errors/failures';
 import { taskDetails } from '../../../src/core/task/details';
 import { stepIs } from '../../run/stage';
 import { ROOT, json, sane } from '../../support/cli';

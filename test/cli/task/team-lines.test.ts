@@ -1,7 +1,7 @@
 import type { TaskHandle } from '../../../src/assembly/task-handle';
 import { Output } from '../../../src/cli/output';
 import { formatTeam, readTeam } from '../../../src/cli/task/team-lines';
-import type { Stored } from '../../../src/core/stored';
+import type { Stored } from '../../../src/core/values/stored';
 import { INITIAL_TASK_STATE, type StepState, type TaskState } from '../../../src/core/event-log/state';
 import type { ArtifactStore } from '../../../src/storage/artifact-store';
 

@@ -1,7 +1,7 @@
 // Tests a client whose Temporal server stops.
 import { connect } from '../../../src/client/connection/connection';
 import { CadreClient } from '../../../src/assembly/cadre-client';
-import { CadreError } from '../../../src/core/failures';
+import { CadreError } from '../../../src/core/errors/failures';
 import { startDevServer } from '../../support/dev-server';
 
 test('calls fail as ServerUnreachable after about 10 s', async () => {

@@ -15,14 +15,14 @@ import {
   LEASE_RENEWAL_INTERVAL,
   type Resignation,
 } from '../../../src/core/election/election';
-import type { Envelope } from '../../../src/core/envelope';
+import type { Envelope } from '../../../src/core/attempt/envelope';
 import {
   ANNOUNCE_SIGNAL,
   RESIGN_UPDATE,
   candidatesQueue,
   electionId,
   taskQueue,
-} from '../../../src/core/names';
+} from '../../../src/core/naming/names';
 import { PREBUILT_BUNDLE } from '../../../src/workers/build-id';
 import { ensureElection } from '../../../src/workers/election/ensure-election';
 import { installRuntime } from '../../../src/workers/runtime';

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { type ExportCheck, checkExport } from '../../../src/client/event-log/export-check';
-import { isCadreError } from '../../../src/core/failures';
+import { isCadreError } from '../../../src/core/errors/failures';
 import { exportText, recorded } from '../../support/exported-history';
 import { cases } from '../../support/long';
 import { TemporaryFolder } from '../../support/temporary-folder';

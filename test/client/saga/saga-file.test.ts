@@ -6,7 +6,7 @@ import { parse } from 'yaml';
 import { z } from 'zod';
 import { loadSagaFile, problemText, readSagaFile, sagaOrThrow } from '../../../src/client/saga/saga-file';
 import { type SagaFileProblem, parseSaga } from '../../../src/client/saga/saga-text';
-import { POLICY_FIELDS } from '../../../src/core/policy';
+import { POLICY_FIELDS } from '../../../src/core/attempt/policy';
 import { STEP_KINDS } from '../../../src/core/saga/compensation-stack';
 import { cases, rounds } from '../../support/long';
 import { TemporaryFolder } from '../../support/temporary-folder';

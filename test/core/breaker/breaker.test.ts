@@ -17,7 +17,7 @@ import {
   type BreakerSettings,
   settingsProblems,
 } from '../../../src/core/breaker/settings';
-import { isKey } from '../../../src/core/key';
+import { isKey } from '../../../src/core/naming/key';
 
 const settings: BreakerSettings = {
   failureRate: 0.5,

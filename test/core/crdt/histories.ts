@@ -1,6 +1,6 @@
 /** Random histories of a few replicas: operations, and exchanges, many of them partial. */
 import fc from 'fast-check';
-import type { Json } from '../../../src/core/json';
+import type { Json } from '../../../src/core/values/json';
 import type { CausalContext } from '../../../src/core/crdt/causal-context';
 import type { Knowledge } from '../../../src/core/crdt/knowledge';
 import { join, noKnowledge } from '../../../src/core/crdt/knowledge';

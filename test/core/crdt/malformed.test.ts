@@ -1,6 +1,6 @@
 // Checks that invalid data is rejected with a CadreError that names the field, and that it changes nothing.
 import fc from 'fast-check';
-import { isCadreError } from '../../../src/core/failures';
+import { isCadreError } from '../../../src/core/errors/failures';
 import { decodeContext, decodeKnowledge, encodeKnowledge } from '../../../src/core/crdt/knowledge-json';
 import { ReplicaState, checkOperation } from '../../../src/core/crdt/replica';
 import { CRDT_NAMES } from '../../../src/core/crdt/types';

@@ -1,5 +1,5 @@
 // Compares every kind of CRDT with a simple model that never removes anything.
-import { canonicalJson } from '../../../src/core/json';
+import { canonicalJson } from '../../../src/core/values/json';
 import { nextCounter } from '../../../src/core/crdt/causal-context';
 import type { Knowledge } from '../../../src/core/crdt/knowledge';
 import type { Operation, ReplicaState } from '../../../src/core/crdt/replica';

@@ -2,7 +2,7 @@
  * Simple model of every kind of CRDT. A replica is the set of operations that it has seen, and each operation
  * lists the operations that it replaced. There are no contexts or deltas, and nothing is removed.
  */
-import { type Json, assertNever, canonicalJson } from '../../../src/core/json';
+import { type Json, assertNever, canonicalJson } from '../../../src/core/values/json';
 import { elementKey } from '../../../src/core/crdt/collection';
 import type { Place } from '../../../src/core/crdt/knowledge';
 import type { Operation } from '../../../src/core/crdt/replica';

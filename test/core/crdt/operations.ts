@@ -2,7 +2,7 @@
  * Random operations of every kind of CRDT. They are made from small numbers, so that a failing case can be
  * shrunk.
  */
-import type { Json } from '../../../src/core/json';
+import type { Json } from '../../../src/core/values/json';
 import { elementKey } from '../../../src/core/crdt/collection';
 import { dotsAt } from '../../../src/core/crdt/handles';
 import type { Place } from '../../../src/core/crdt/knowledge';

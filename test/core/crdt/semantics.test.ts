@@ -1,5 +1,5 @@
 // Unit tests of the result of concurrent operations, for each kind of CRDT.
-import type { Json } from '../../../src/core/json';
+import type { Json } from '../../../src/core/values/json';
 import { type Knowledge } from '../../../src/core/crdt/knowledge';
 import { type KnowledgeOf, dotsAt, knowledgeOf } from '../../../src/core/crdt/handles';
 import { ReplicaState, checkOperation } from '../../../src/core/crdt/replica';

@@ -1,6 +1,6 @@
 // Unit tests of events of the leader's work, and of the state after votes.
 import fc from 'fast-check';
-import { jsonBytes } from '../../../src/core/json';
+import { jsonBytes } from '../../../src/core/values/json';
 import {
   aggregateEvents,
   arbitrateEvents,
@@ -10,7 +10,7 @@ import {
   returnReason,
 } from '../../../src/core/election/leader-requests';
 import { type Plan, type Step, planProblems } from '../../../src/core/task/plan';
-import type { ResolvedPolicy } from '../../../src/core/policy';
+import type { ResolvedPolicy } from '../../../src/core/attempt/policy';
 import type { TaskEvent } from '../../../src/core/event-log/event';
 import { evolve, foldTask } from '../../../src/core/event-log/fold';
 import { type TaskState, agentOf } from '../../../src/core/event-log/state';

@@ -2,7 +2,7 @@
 // test/server/event-log/fleet.long.test.ts uses a real server.
 import type { HistoryFact } from '../../../src/core/event-log/history-facts';
 import { type CutSignals, WorkflowCut, cutSignals } from '../../../src/core/event-log/fleet';
-import { BUDGET_WORKFLOW } from '../../../src/core/names';
+import { BUDGET_WORKFLOW } from '../../../src/core/naming/names';
 import { step } from '../../support/agents';
 import { Random } from '../../support/random';
 

@@ -1,6 +1,6 @@
 // Checks the rules of compensations with random tasks.
 import fc from 'fast-check';
-import type { ResolvedPolicy } from '../../../src/core/policy';
+import type { ResolvedPolicy } from '../../../src/core/attempt/policy';
 import {
   type Compensation,
   UndoOrder,

@@ -1,8 +1,8 @@
 // Unit tests of locks: keys, ids, the initial state, who may release a lock, and the error of a rejected
 // claim.
 import fc from 'fast-check';
-import { isCadreError } from '../../../src/core/failures';
-import { utf8Bytes } from '../../../src/core/json';
+import { isCadreError } from '../../../src/core/errors/failures';
+import { utf8Bytes } from '../../../src/core/values/json';
 import {
   type HolderKind,
   type LockState,
@@ -15,8 +15,8 @@ import {
   lockSummary,
   readLockMemo,
 } from '../../../src/core/saga/lock';
-import { validKey } from '../../../src/core/key';
-import { lockId } from '../../../src/core/names';
+import { validKey } from '../../../src/core/naming/key';
+import { lockId } from '../../../src/core/naming/names';
 import { taskRoot } from '../../../src/core/event-log/start-events';
 
 const holder = { workflowId: 'order', root: 'order/1' };

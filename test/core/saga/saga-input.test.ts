@@ -1,7 +1,7 @@
 import fc from 'fast-check';
-import type { FailureType } from '../../../src/core/failures';
+import type { FailureType } from '../../../src/core/errors/failures';
 import { type PlanProblem, kindProblem, planProblems, stepNeeds } from '../../../src/core/task/plan';
-import type { ResolvedPolicy } from '../../../src/core/policy';
+import type { ResolvedPolicy } from '../../../src/core/attempt/policy';
 import { sagaOptionProblems } from '../../../src/core/saga/compensation-stack';
 import { parseSagaInput, sagaPlan, sagaProblems } from '../../../src/core/saga/saga-input';
 import { startEvents } from '../../../src/core/event-log/start-events';

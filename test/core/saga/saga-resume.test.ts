@@ -1,9 +1,9 @@
 // Unit tests of a saga after a terminate: what has to be resumed, and when that is safe.
 // saga-simulation.test.ts uses random sagas.
-import type { FailureInfo } from '../../../src/core/failures';
+import type { FailureInfo } from '../../../src/core/errors/failures';
 import type { AgentStep } from '../../../src/core/task/plan';
-import type { ResolvedPolicy } from '../../../src/core/policy';
-import type { Resume } from '../../../src/core/resume';
+import type { ResolvedPolicy } from '../../../src/core/attempt/policy';
+import type { Resume } from '../../../src/core/task/resume-input';
 import { type StackEntry, UndoOrder } from '../../../src/core/saga/compensation-stack';
 import { needsResume, safeToResumeAt } from '../../../src/core/saga/saga-resume';
 import type { TaskEvent } from '../../../src/core/event-log/event';

@@ -1,7 +1,7 @@
-import { CadreError } from '../../../src/core/failures';
+import { CadreError } from '../../../src/core/errors/failures';
 import { parseTaskInput } from '../../../src/core/task/input';
-import { breakerId, lockId, newTaskId, validName, validTaskId } from '../../../src/core/names';
-import { jsonBytes } from '../../../src/core/json';
+import { breakerId, lockId, newTaskId, validName, validTaskId } from '../../../src/core/naming/names';
+import { jsonBytes } from '../../../src/core/values/json';
 import { step } from '../../support/agents';
 
 const refusal = (act: () => unknown): CadreError => {

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { isStepAction, nextActions } from '../../../src/core/engine/next-actions';
-import { jsonBytes } from '../../../src/core/json';
+import { jsonBytes } from '../../../src/core/values/json';
 import {
   PLAN_MAXIMUM_BYTES,
   type Plan,

@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { fileSource } from '../../../src/client/event-log/history-file';
-import type { ResumeOrigin } from '../../../src/core/resume';
+import type { ResumeOrigin } from '../../../src/core/task/resume-input';
 import type { TaskEvent } from '../../../src/core/event-log/event';
 import { foldTask } from '../../../src/core/event-log/fold';
 import { TaskProjection } from '../../../src/core/event-log/projection';
 import { recordsOf, unreportedUsage, usageOf, usageRows } from '../../../src/core/task/usage';
-import { type ModelUsage, addUsage, readUsage } from '../../../src/core/usage';
+import { type ModelUsage, addUsage, readUsage } from '../../../src/core/budget/usage';
 import { step } from '../../support/agents';
 
 const row = (tokens: number, model = 'p/m'): ModelUsage => ({

@@ -1,6 +1,6 @@
 // Checks the rules of votes.
 import fc from 'fast-check';
-import { canonicalJson } from '../../../src/core/json';
+import { canonicalJson } from '../../../src/core/values/json';
 import { planProblems } from '../../../src/core/task/plan';
 import {
   type CastBallot,

@@ -1,7 +1,7 @@
 // Throttles on the test server, which skips waiting times.
 import { z } from 'zod';
 import { defineAgent } from '../../../src/activities/define-agent';
-import { throttleId } from '../../../src/core/names';
+import { throttleId } from '../../../src/core/naming/names';
 import { TestCadre } from '../../../src/testing/test-cadre';
 
 /** Times of the calls, by the server's clock. */

@@ -1,6 +1,6 @@
 import type { ListedExecution } from '../../../src/client/listing/list-executions';
-import type { TaskUsage } from '../../../src/core/cost';
-import { BATCH_WORKFLOW, TASK_WORKFLOW, UNDO_MEMO } from '../../../src/core/names';
+import type { TaskUsage } from '../../../src/core/budget/cost';
+import { BATCH_WORKFLOW, TASK_WORKFLOW, UNDO_MEMO } from '../../../src/core/naming/names';
 import { END_LABELS_MEMO } from '../../../src/core/task/labels';
 import { type TeamRun, summarizeDays, toTeamRun } from '../../../src/features/workbench/server/team-days';
 

@@ -1,13 +1,13 @@
 /** The paths that run the steps as the only row of a batch. */
 import { randomUUID } from 'node:crypto';
 import type { BatchHandle, BatchOptions, RowResult } from '../../../src/features/batch/client';
-import { resumeId } from '../../../src/core/names';
-import { totalOf } from '../../../src/core/usage';
+import { resumeId } from '../../../src/core/naming/names';
+import { totalOf } from '../../../src/core/budget/usage';
 import { pollServer } from '../stage/poll-server';
 import type { Outcome, PathContext, Run, Start } from './path';
 import { Person } from './person';
 import { followUndo, outcomeOfError } from './tasks';
-import { rowTaskId } from '../../../src/core/rows';
+import { rowTaskId } from '../../../src/core/task/rows';
 
 /** With `asTask`, the second step needs an approval. The first step then runs in the batch, and the others in a task. */
 export function batchRow(context: PathContext, { asTask }: { readonly asTask: boolean }): Start {

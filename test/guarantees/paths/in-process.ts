@@ -5,7 +5,7 @@ import { callTask } from 'cadre/testing';
 import type { TaskEvent } from '../../../src/core/event-log/event';
 import { foldTask } from '../../../src/core/event-log/fold';
 import { usageOf } from '../../../src/core/task/usage';
-import { totalOf } from '../../../src/core/usage';
+import { totalOf } from '../../../src/core/budget/usage';
 import { options as teamOptions } from '../team/options';
 import type { PathContext, Start } from './path';
 import { outcomeOfError } from './tasks';

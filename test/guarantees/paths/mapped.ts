@@ -1,7 +1,7 @@
 import type { TaskHandle } from '../../../src/assembly/task-handle';
 import { mapBatchId } from '../../../src/core/delegation/map';
-import { resumeId } from '../../../src/core/names';
-import { rowTaskId } from '../../../src/core/rows';
+import { resumeId } from '../../../src/core/naming/names';
+import { rowTaskId } from '../../../src/core/task/rows';
 import type { RowOutcome } from '../team/job';
 import type { PathContext, Run, Start } from './path';
 import { Person } from './person';

@@ -6,7 +6,7 @@ import type { TemporaryFolder } from '../../support/temporary-folder';
 import type { HostKind } from '../stage/hosts';
 import type { Service } from '../stage/service';
 import type { JobStep } from '../team/job';
-import type { TaskScope } from '../../../src/core/task-scope';
+import type { TaskScope } from '../../../src/core/task/task-scope';
 
 /** A column of the table: one way to run steps. */
 export interface Path {

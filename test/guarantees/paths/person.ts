@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
-import { isCadreError } from '../../../src/core/failures';
+import { isCadreError } from '../../../src/core/errors/failures';
 import { type Question, openQuestions } from '../../../src/core/task/details';
 import type { PathContext, RunOptions } from './path';
 

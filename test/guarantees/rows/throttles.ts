@@ -1,6 +1,6 @@
 /** Each tenant has its own throttles, and the tenant is the cell. The agent `exclusive` has one permit. */
 import { readFacts } from '../../../src/client/event-log/history-reader';
-import { throttleId } from '../../../src/core/names';
+import { throttleId } from '../../../src/core/naming/names';
 import type { Run } from '../paths/path';
 import { pollServer } from '../stage/poll-server';
 import { type Guarantee, NO_CRASH, type ScenarioContext, step } from './guarantee';

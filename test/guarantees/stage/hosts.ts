@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { CadreClient } from '../../../src/assembly/cadre-client';
 import { deployFunction } from '../../../src/features/lambda/client/functions';
-import { LOCAL_FUNCTIONS } from '../../../src/core/names';
+import { LOCAL_FUNCTIONS } from '../../../src/core/naming/names';
 import type { LambdaEmulator } from '../../../src/testing/lambda/lambda-emulator';
 import { BUNDLED } from '../../../src/workers/own-bundle';
 import { type Cli, ROOT } from '../../support/cli';

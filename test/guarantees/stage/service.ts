@@ -1,6 +1,6 @@
 import type { ParentTask } from '../../../src';
 import { until } from '../../support/cli';
-import type { TaskScope } from '../../../src/core/task-scope';
+import type { TaskScope } from '../../../src/core/task/task-scope';
 
 /** Time in ms for which a cell may make no progress. It only ends cells that hang. */
 export const PATIENCE = 90_000;

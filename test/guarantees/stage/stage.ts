@@ -1,6 +1,6 @@
 import type { CadreConfig } from '../../../src';
 import type { CadreClient } from '../../../src/assembly/cadre-client';
-import { orAborted } from '../../../src/core/or-aborted';
+import { orAborted } from '../../../src/core/time/or-aborted';
 import { hashJson } from '../../../src/util/hash-json';
 import { LambdaEmulator } from '../../../src/testing/lambda/lambda-emulator';
 import type { Cli } from '../../support/cli';

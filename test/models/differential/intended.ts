@@ -1,6 +1,6 @@
 /** The intended differences between the AI SDK alone and Cadre. `docs/reference/ai-sdk.md` explains them. */
 import { types } from 'node:util';
-import { canonicalJson, isRecord } from '../../../src/core/json';
+import { canonicalJson, isRecord } from '../../../src/core/values/json';
 import { UNTRUSTED_RULE, withoutMarks } from '../../../src/util/untrusted';
 
 /** Times and ids of one process, and Cadre's own signal and retries. */

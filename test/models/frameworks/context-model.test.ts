@@ -5,7 +5,7 @@ import { type ModelMessage, generateText, stepCountIs, streamText } from 'ai';
 import { z } from 'zod';
 import type { AgentContext } from '../../../src/activities/agent-context';
 import { defineAgent } from '../../../src/activities/define-agent';
-import { failureDetails, failureInfo } from '../../../src/core/failure-info';
+import { failureDetails, failureInfo } from '../../../src/core/errors/failure-info';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { MemoryLedger } from '../../../src/storage/memory-ledger';
 import { type CallOptions, type CallResult, callAgent } from '../../../src/testing/call-agent';

@@ -7,7 +7,7 @@ import {
   type OAuthClientProvider,
   type OAuthTokens,
 } from '@modelcontextprotocol/client';
-import { Secrets } from '../../../src/core/secrets';
+import { Secrets } from '../../../src/core/text/secrets';
 import {
   type McpCaller,
   type McpConnections,

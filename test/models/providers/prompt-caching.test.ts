@@ -6,7 +6,7 @@ import type {
 } from '@ai-sdk/provider';
 import { ToolLoopAgent, tool } from 'ai';
 import { z } from 'zod';
-import type { ModelUsage } from '../../../src/core/usage';
+import type { ModelUsage } from '../../../src/core/budget/usage';
 import { modelAgent } from '../../../src/models/model-agent';
 import { withPromptCaching } from '../../../src/models/providers/prompt-caching';
 import { openModel } from '../../../src/models/providers/providers';

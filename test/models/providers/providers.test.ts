@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { type Server, createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { APICallError } from 'ai';
-import { isUnpaid } from '../../../src/core/outcome';
+import { isUnpaid } from '../../../src/core/errors/outcome';
 import { modelFailure } from '../../../src/models/model-failure';
 import {
   checkModelName,

@@ -1,6 +1,6 @@
 import { modelFailure } from '../../../src/models/model-failure';
 import { retryHeader } from '../../../src/models/providers/retry-after';
-import { outcomeOf } from '../../../src/core/outcome';
+import { outcomeOf } from '../../../src/core/errors/outcome';
 
 const NOW = Date.parse('2026-12-21T05:00:00Z');
 const waitIn = (error: object): number | undefined => {

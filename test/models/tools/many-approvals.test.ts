@@ -5,7 +5,7 @@ import { FunctionCache } from '../../../src/activities/run/function-cache';
 import { storesOf } from '../../../src/testing/call-agent';
 import { executeRun } from '../../../src/testing/local-task/execute-run';
 import { LocalTask } from '../../../src/testing/local-task/local-task';
-import { jsonBytes } from '../../../src/core/json';
+import { jsonBytes } from '../../../src/core/values/json';
 import { answerEvents, checkAnswer } from '../../../src/core/task/human-input';
 import { stepState } from '../../../src/core/event-log/state';
 import { longTest } from '../../support/long';

@@ -3,7 +3,7 @@ import { ToolLoopAgent, tool } from 'ai';
 import { MockLanguageModelV3 } from 'ai/test';
 import { z } from 'zod';
 import type { AnyAgent } from '../../../src/activities/define-agent';
-import { failureDetails, failureInfo } from '../../../src/core/failure-info';
+import { failureDetails, failureInfo } from '../../../src/core/errors/failure-info';
 import type { QuestionFailure } from '../../../src/core/task/questions';
 import { modelAgent } from '../../../src/models/model-agent';
 import type { ModelTool } from '../../../src/models/tools/model-tools';

@@ -2,7 +2,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { z } from 'zod';
 import type { AnyAgent } from '../../../src/activities/define-agent';
-import { failureDetails, failureInfo } from '../../../src/core/failure-info';
+import { failureDetails, failureInfo } from '../../../src/core/errors/failure-info';
 import { modelAgent } from '../../../src/models/model-agent';
 import type { ModelTool } from '../../../src/models/tools/model-tools';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';

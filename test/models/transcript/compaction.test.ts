@@ -1,7 +1,7 @@
 // A conversation outgrows the context window of a strict model.
 import { z } from 'zod';
-import { failureInfo } from '../../../src/core/failure-info';
-import type { FailureInfo } from '../../../src/core/failures';
+import { failureInfo } from '../../../src/core/errors/failure-info';
+import type { FailureInfo } from '../../../src/core/errors/failures';
 import { isBatchFault } from '../../../src/features/batch/core/batch-fault';
 import { modelAgent } from '../../../src/models/model-agent';
 import { StepInbox } from '../../../src/storage/step-inbox';

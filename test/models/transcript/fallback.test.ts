@@ -1,7 +1,7 @@
 // The next model of a list continues the conversation.
 import { z } from 'zod';
-import { failureInfo } from '../../../src/core/failure-info';
-import type { FailureInfo } from '../../../src/core/failures';
+import { failureInfo } from '../../../src/core/errors/failure-info';
+import type { FailureInfo } from '../../../src/core/errors/failures';
 import { isBatchFault } from '../../../src/features/batch/core/batch-fault';
 import { modelAgent } from '../../../src/models/model-agent';
 import { retiredModels } from '../../../src/models/retired-models';

@@ -3,7 +3,7 @@
 import type { TaskHandle } from '../../../src/assembly/task-handle';
 import type { BreakerPhase, BreakerState } from '../../../src/core/breaker/breaker';
 import { NO_CALLS, type Tally } from '../../../src/core/breaker/window';
-import { breakerId } from '../../../src/core/names';
+import { breakerId } from '../../../src/core/naming/names';
 import { BreakerFleet, type BreakerTeam, type GuardedPolicy } from '../../support/breaker-fleet';
 import { type CliProcess, until } from '../../support/cli';
 import { mostAtOnce } from '../../support/http-agent';

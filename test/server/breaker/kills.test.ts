@@ -8,7 +8,7 @@ import { TemporalBreakers } from '../../../src/client/breaker/breakers';
 import type { BreakerState } from '../../../src/core/breaker/breaker';
 import type { BreakerReply, BreakerReport } from '../../../src/core/breaker/report';
 import { BREAKER_DEFAULTS, type BreakerSettings } from '../../../src/core/breaker/settings';
-import { breakerId, breakersQueue } from '../../../src/core/names';
+import { breakerId, breakersQueue } from '../../../src/core/naming/names';
 import { PREBUILT_BUNDLE } from '../../../src/workers/build-id';
 import { installRuntime } from '../../../src/workers/runtime';
 import { BreakerFleet, type BreakerTeam } from '../../support/breaker-fleet';

@@ -16,7 +16,7 @@ import { sagaTimeline } from '../../../src/core/saga/saga-timeline';
 import type { TaskEventType } from '../../../src/core/event-log/event';
 import type { LoggedTaskEvent } from '../../../src/core/event-log/projection';
 import type { TaskState } from '../../../src/core/event-log/state';
-import { MAIN } from '../../../src/core/names';
+import { MAIN } from '../../../src/core/naming/names';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { MemoryLedger } from '../../../src/storage/memory-ledger';
 import { CadreWorker } from '../../../src/assembly/cadre-worker';

@@ -6,7 +6,7 @@ import { TemporalBudgets } from '../../../src/client/budget/budgets';
 import { unlessNotFound } from '../../../src/client/connection/grpc-status';
 import { type AccountOperation, NOTHING_SPENT } from '../../../src/core/budget/account';
 import { type Budget, type ParentTask, taskAccount } from '../../../src/core/budget/budget';
-import { budgetId } from '../../../src/core/names';
+import { budgetId } from '../../../src/core/naming/names';
 import { threadKey, threadWorkflowId } from '../../../src/core/thread/turn';
 import { ClosedAccounts } from '../../../src/storage/closed-accounts';
 import { mapConcurrently } from '../../../src/util/map-concurrently';

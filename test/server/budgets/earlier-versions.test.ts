@@ -1,5 +1,5 @@
 import { taskAccount } from '../../../src/core/budget/budget';
-import { budgetId } from '../../../src/core/names';
+import { budgetId } from '../../../src/core/naming/names';
 import { agent, step } from '../../support/agents';
 import { startServerCadre } from '../../support/server-cadre';
 

@@ -1,6 +1,6 @@
 // Sends more messages than one agent can handle for a while, to a server with default limits.
 import { setTimeout as delay } from 'node:timers/promises';
-import { REMEMBER_SIGNAL } from '../../../src/core/names';
+import { REMEMBER_SIGNAL } from '../../../src/core/naming/names';
 import { AgentReplicas, runsOf } from '../../support/agent-replicas';
 import { until } from '../../support/cli';
 import { CLIENTS, flood, knownTo, messages } from './flood';

@@ -10,7 +10,7 @@ import type { AgentEvent } from '../../../src/core/crdt/replicas/replica-state';
 import { AgentProjection } from '../../../src/core/crdt/replicas/replica-projection';
 import { MESSAGE_VERSION } from '../../../src/core/crdt/replicas/replica-messages';
 import type { Member } from '../../../src/core/crdt/replicas/members';
-import { canonicalJson } from '../../../src/core/json';
+import { canonicalJson } from '../../../src/core/values/json';
 import { Replica } from '../../../src/knowledge/replica';
 import { AgentReplicas, rememberOf, runsOf } from '../../support/agent-replicas';
 import { type Boundary, boundariesOf, rebuildProblems, stateAt } from '../../support/agent-rebuild';

@@ -1,5 +1,5 @@
 // The time that a worker has for a workflow task of a replica. A busy worker can need over 5 s for a replay.
-import { AGENT_WORKFLOW, taskQueue } from '../../../src/core/names';
+import { AGENT_WORKFLOW, taskQueue } from '../../../src/core/naming/names';
 import { AgentReplicas, rememberOf } from '../../support/agent-replicas';
 import { until } from '../../support/cli';
 

@@ -1,7 +1,7 @@
 // Knowledge per user and shared views on a real server. test/guarantees has the crashes.
 import { z } from 'zod';
 import { type AgentContext, ApplicationFailure, defineTask, modelAgent } from '../../../src';
-import { CadreError } from '../../../src/core/failures';
+import { CadreError } from '../../../src/core/errors/failures';
 import { digest } from '../../../src/util/digest';
 import { modelOfFile } from '../../models/scripted';
 import { agent } from '../../support/agents';

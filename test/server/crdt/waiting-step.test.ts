@@ -1,7 +1,7 @@
 // A real server, and steps whose replica never processes its messages.
 import { setTimeout as delay } from 'node:timers/promises';
 import { TemporalReplicas } from '../../../src/client/crdt/temporal-replicas';
-import { AGENT_WORKFLOW, agentId } from '../../../src/core/names';
+import { AGENT_WORKFLOW, agentId } from '../../../src/core/naming/names';
 import { Replica } from '../../../src/knowledge';
 import { agent } from '../../support/agents';
 import { until } from '../../support/cli';

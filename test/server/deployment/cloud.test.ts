@@ -4,7 +4,7 @@ import { TemporalBudgets } from '../../../src/client/budget/budgets';
 import { CadreClient } from '../../../src/assembly/cadre-client';
 import { connect } from '../../../src/client/connection/connection';
 import { NOTHING_SPENT } from '../../../src/core/budget/account';
-import { budgetId } from '../../../src/core/names';
+import { budgetId } from '../../../src/core/naming/names';
 import { TeamApi } from '../../../src/features/workbench/server/team-api';
 import { CadreWorker } from '../../../src/assembly/cadre-worker';
 import type { CadreWorkerOptions } from '../../../src/workers/worker-options';

@@ -9,7 +9,7 @@ import type { AgentContext } from '../../../src/activities/agent-context';
 import { createLeaderActivities } from '../../../src/activities/election';
 import { CadreClient } from '../../../src/assembly/cadre-client';
 import { LEASE_DURATION, PAST_TERMS } from '../../../src/core/election/election';
-import { electionId, leaderQueue } from '../../../src/core/names';
+import { electionId, leaderQueue } from '../../../src/core/naming/names';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { CadreWorker } from '../../../src/assembly/cadre-worker';
 import { ensureElection } from '../../../src/workers/election/ensure-election';

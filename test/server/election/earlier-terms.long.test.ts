@@ -4,7 +4,7 @@ import type { AgentContext } from '../../../src/activities/agent-context';
 import { CadreClient } from '../../../src/assembly/cadre-client';
 import type { LeaderReport } from '../../../src/client/election/leader';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
-import { electionId } from '../../../src/core/names';
+import { electionId } from '../../../src/core/naming/names';
 import { CadreWorker } from '../../../src/assembly/cadre-worker';
 import { agent, step } from '../../support/agents';
 import { until } from '../../support/cli';

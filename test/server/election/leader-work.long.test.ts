@@ -2,7 +2,7 @@
 import { ApplicationFailure } from '@temporalio/common';
 import type { AnyAgent } from '../../../src/activities/define-agent';
 import { TaskFailedError } from '../../../src/client/task/task-failed-error';
-import { type LeaderWork, MAIN } from '../../../src/core/names';
+import { type LeaderWork, MAIN } from '../../../src/core/naming/names';
 import type { Plan, Step } from '../../../src/core/task/plan';
 import type { TaskEvent } from '../../../src/core/event-log/event';
 import type { LoggedTaskEvent } from '../../../src/core/event-log/projection';

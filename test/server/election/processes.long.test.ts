@@ -4,7 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { type LeaderReport, readLeader } from '../../../src/client/election/leader';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
 import { LEASE_DURATION, LEASE_RENEWAL_INTERVAL } from '../../../src/core/election/election';
-import { AGGREGATE_STEP, electionId } from '../../../src/core/names';
+import { AGGREGATE_STEP, electionId } from '../../../src/core/naming/names';
 import { leaderQuery } from '../../../src/workflows/messages';
 import { step } from '../../support/agents';
 import { type CliProcess, until } from '../../support/cli';

@@ -2,8 +2,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { readFacts } from '../../../src/client/event-log/history-reader';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
-import { isRecord } from '../../../src/core/json';
-import { LEADER_WORK } from '../../../src/core/names';
+import { isRecord } from '../../../src/core/values/json';
+import { LEADER_WORK } from '../../../src/core/naming/names';
 import type { LoggedTaskEvent } from '../../../src/core/event-log/projection';
 import type { CliProcess } from '../../support/cli';
 import { type LoggedTerm, expectOneHolderATerm } from '../../support/election-log';

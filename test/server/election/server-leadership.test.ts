@@ -6,7 +6,7 @@ import { resolveConfig } from '../../../src/assembly/config';
 import { CadreClient } from '../../../src/assembly/cadre-client';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
 import type { LoggedTaskEvent } from '../../../src/core/event-log/projection';
-import { electionId } from '../../../src/core/names';
+import { electionId } from '../../../src/core/naming/names';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { MemoryLedger } from '../../../src/storage/memory-ledger';
 import { CadreWorker } from '../../../src/assembly/cadre-worker';

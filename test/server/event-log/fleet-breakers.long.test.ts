@@ -8,8 +8,8 @@ import type { BreakerCommandKind, BreakerReport } from '../../../src/core/breake
 import { BREAKER_DEFAULTS, type BreakerSettings } from '../../../src/core/breaker/settings';
 import type { KeyedBreaker } from '../../../src/core/breaker/start';
 import type { HistoryFact } from '../../../src/core/event-log/history-facts';
-import { isRecord } from '../../../src/core/json';
-import { OPERATE_UPDATE, REPORT_UPDATE, breakerId } from '../../../src/core/names';
+import { isRecord } from '../../../src/core/values/json';
+import { OPERATE_UPDATE, REPORT_UPDATE, breakerId } from '../../../src/core/naming/names';
 import { breakerQuery } from '../../../src/workflows/messages';
 import { agent } from '../../support/agents';
 import { LONG } from '../../support/long';

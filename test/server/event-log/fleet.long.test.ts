@@ -9,7 +9,7 @@ import type { KnowledgeCheck } from '../../../src/client/crdt/knowledge-check';
 import type { FleetCut } from '../../../src/client/deployment/fleet';
 import { readFacts } from '../../../src/client/event-log/history-reader';
 import type { BreakerState } from '../../../src/core/breaker/breaker';
-import { agentId } from '../../../src/core/names';
+import { agentId } from '../../../src/core/naming/names';
 import type { TaskState } from '../../../src/core/event-log/state';
 import { agent, step } from '../../support/agents';
 import { until } from '../../support/cli';

@@ -9,7 +9,7 @@ import { fileSource } from '../../../src/client/event-log/history-file';
 import { findRuns, readFacts } from '../../../src/client/event-log/history-reader';
 import { TaskLog } from '../../../src/client/event-log/task-log';
 import type { HistoryFact } from '../../../src/core/event-log/history-facts';
-import { TASK_WORKFLOW } from '../../../src/core/names';
+import { TASK_WORKFLOW } from '../../../src/core/naming/names';
 import { type LoggedTaskEvent, TaskProjection } from '../../../src/core/event-log/projection';
 import { PREBUILT_BUNDLE } from '../../../src/workers/build-id';
 import { agent, step } from '../../support/agents';

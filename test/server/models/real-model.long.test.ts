@@ -3,8 +3,8 @@
 import { join } from 'node:path';
 import type { CadreClient } from '../../../src/assembly/cadre-client';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
-import type { CadreError } from '../../../src/core/failures';
-import { valueAt } from '../../../src/core/json';
+import type { CadreError } from '../../../src/core/errors/failures';
+import { valueAt } from '../../../src/core/values/json';
 import { usageOf } from '../../../src/core/task/usage';
 import { step } from '../../support/agents';
 import { ROOT } from '../../support/cli';

@@ -9,7 +9,7 @@ import { lockActivity } from '../../../src/activities/saga/lock';
 import { connect } from '../../../src/client/connection/connection';
 import { TemporalLocks, staleLocks } from '../../../src/client/saga/locks';
 import type { LockHolder } from '../../../src/core/saga/lock';
-import { LOCK_ACTIVITY, lockId, longLockId, resumeId } from '../../../src/core/names';
+import { LOCK_ACTIVITY, lockId, longLockId, resumeId } from '../../../src/core/naming/names';
 import { taskRoot } from '../../../src/core/event-log/start-events';
 import { installRuntime } from '../../../src/workers/runtime';
 import { Cli, ROOT, until } from '../../support/cli';

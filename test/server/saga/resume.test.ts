@@ -5,7 +5,7 @@ import type { AgentContext } from '../../../src/activities/agent-context';
 import type { Undo } from '../../../src/activities/define-agent';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
 import { CadreClient } from '../../../src/assembly/cadre-client';
-import { resumeId } from '../../../src/core/names';
+import { resumeId } from '../../../src/core/naming/names';
 import { taskRoot } from '../../../src/core/event-log/start-events';
 import type { SagaInput, SagaStep } from '../../../src/core/saga/saga-input';
 import { agent } from '../../support/agents';

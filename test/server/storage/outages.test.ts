@@ -8,7 +8,7 @@ import { defineTask, modelAgent } from '../../../src';
 import { LocalBreaker } from '../../../src/activities/breaker/local-breaker';
 import { StoreRetries } from '../../../src/activities/attempt/store-retries';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
-import { CadreError } from '../../../src/core/failures';
+import { CadreError } from '../../../src/core/errors/failures';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { FileLedger } from '../../../src/storage/file-ledger';
 import { openJournal } from '../../../src/features/batch/storage/journal';

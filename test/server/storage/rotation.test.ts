@@ -10,7 +10,7 @@ import { CadreClient } from '../../../src/assembly/cadre-client';
 import { CadreWorker } from '../../../src/assembly/cadre-worker';
 import { connect } from '../../../src/client/connection/connection';
 import { livePollers } from '../../../src/client/deployment/queue';
-import { taskQueue } from '../../../src/core/names';
+import { taskQueue } from '../../../src/core/naming/names';
 import { openArtifacts } from '../../../src/storage/open-artifacts';
 import { openLedger } from '../../../src/storage/open-ledger';
 import { installRuntime } from '../../../src/workers/runtime';

@@ -14,7 +14,7 @@ import { HostedCli } from '../../support/hosted-cli';
 import { until } from '../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 import { TemporaryFolder } from '../../support/temporary-folder';
-import { parseRowId } from '../../../src/core/rows';
+import { parseRowId } from '../../../src/core/task/rows';
 
 const SCOPE = { context: { user: { id: 'ada' } }, tenant: 'acme' };
 const SEEN = { ...SCOPE, fairnessKey: 'acme' };

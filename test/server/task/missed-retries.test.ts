@@ -3,7 +3,7 @@ import { heartbeat } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import type { AnyAgent } from '../../../src/activities/define-agent';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
-import { poolQueue } from '../../../src/core/names';
+import { poolQueue } from '../../../src/core/naming/names';
 import type { TaskState } from '../../../src/core/event-log/state';
 import { CadreWorker } from '../../../src/assembly/cadre-worker';
 import { agent, step } from '../../support/agents';

@@ -2,8 +2,8 @@
 // a workflow task that fails for ever.
 import { WorkflowFailedError } from '@temporalio/client';
 import { ApplicationFailure, RawValue } from '@temporalio/common';
-import { failureInfo } from '../../../src/core/failure-info';
-import { FAILURES } from '../../../src/core/failures';
+import { failureInfo } from '../../../src/core/errors/failure-info';
+import { FAILURES } from '../../../src/core/errors/failures';
 import type { TaskFailedError } from '../../../src/client/task/task-failed-error';
 import type { Plan, Step } from '../../../src/core/task/plan';
 import { agent, step } from '../../support/agents';

@@ -5,7 +5,7 @@ import { temporal } from '@temporalio/proto';
 import { Worker } from '@temporalio/worker';
 import { hasAttentionAttribute } from '../../../src/client/task/attention-attribute';
 import { CadreClient } from '../../../src/assembly/cadre-client';
-import { NEEDS_ATTENTION, NEEDS_ATTENTION_ATTRIBUTE, SAGA_WORKFLOW } from '../../../src/core/names';
+import { NEEDS_ATTENTION, NEEDS_ATTENTION_ATTRIBUTE, SAGA_WORKFLOW } from '../../../src/core/naming/names';
 import type { SagaInput } from '../../../src/core/saga/saga-input';
 import { PREBUILT_BUNDLE } from '../../../src/workers/build-id';
 import { agent, step } from '../../support/agents';

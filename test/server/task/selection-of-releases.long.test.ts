@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { CadreClient } from '../../../src/assembly/cadre-client';
-import type { TaskSelection } from '../../../src/core/selection';
+import type { TaskSelection } from '../../../src/core/task/selection';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { startDevServer } from '../../support/dev-server';
 import { selectedIds } from '../../support/selected';

@@ -1,7 +1,7 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { Worker } from '@temporalio/worker';
-import { TELEMETRY_ACTIVITY } from '../../../src/core/task-trace';
+import { TELEMETRY_ACTIVITY } from '../../../src/core/tracing/task-trace';
 import { PREBUILT_BUNDLE } from '../../../src/workers/build-id';
 import { installRuntime } from '../../../src/workers/runtime';
 import { bundleWorkflowCode } from '../../../src/workers/sdk-bundler';

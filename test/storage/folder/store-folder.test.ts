@@ -6,7 +6,7 @@ import { storeFiles } from '../../../src/storage/store-file';
 import { MemoryArtifacts } from '../../../src/testing/memory-artifacts';
 import { type Tree, readTree, storeTree } from '../../support/folders';
 import { TemporaryFolder } from '../../support/temporary-folder';
-import { readScope } from '../../../src/core/task-scope';
+import { readScope } from '../../../src/core/task/task-scope';
 
 const disk = TemporaryFolder.ofEachTest();
 const store = new MemoryArtifacts();

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import type { ArtifactReference } from '../../../src/core/stored';
+import type { ArtifactReference } from '../../../src/core/values/stored';
 import type { FileChange } from '../../../src/storage/folder/entries';
 import { mergeVersions } from '../../../src/storage/folder/merge';
 import { FolderVersion } from '../../../src/storage/folder/version';

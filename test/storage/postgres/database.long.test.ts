@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
-import { outageOf, toDeniedFailure } from '../../../src/core/store-outage';
+import { outageOf, toDeniedFailure } from '../../../src/core/errors/store-outage';
 import { parsePostgresAddress } from '../../../src/storage/postgres/address';
 import { Database } from '../../../src/storage/postgres/database';
 import { PostgresArtifactStore } from '../../../src/storage/postgres/postgres-artifact-store';

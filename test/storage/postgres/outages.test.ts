@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { type Server, type Socket, connect, createServer } from 'node:net';
 import { freePort } from '../../../examples/fleet/s3-server';
-import { outageOf, toDeniedFailure } from '../../../src/core/store-outage';
+import { outageOf, toDeniedFailure } from '../../../src/core/errors/store-outage';
 import { parsePostgresAddress } from '../../../src/storage/postgres/address';
 import { Database } from '../../../src/storage/postgres/database';
 import { classifyError } from '../../../src/storage/postgres/error-kinds';

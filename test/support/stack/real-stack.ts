@@ -3,7 +3,7 @@ import { buffer } from 'node:stream/consumers';
 import { BUCKET, CREDENTIALS, freePort } from '../../../examples/fleet/s3-server';
 import { startRedis } from '../../../scripts/redis-server';
 import { CadreClient } from '../../../src/assembly/cadre-client';
-import { assertNever } from '../../../src/core/json';
+import { assertNever } from '../../../src/core/values/json';
 import { addressOf, listen } from '../../../src/testing/loopback';
 import type { ControllerOptions } from '../../../src/features/dev-server/worker/settings';
 import type { Cli, CliProcess } from '../cli';

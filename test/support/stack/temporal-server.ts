@@ -6,7 +6,7 @@ import { msToTs } from '@temporalio/common';
 import { temporal } from '@temporalio/proto';
 import { stringify } from 'yaml';
 import { freePort } from '../../../examples/fleet/s3-server';
-import { NEEDS_ATTENTION_ATTRIBUTE } from '../../../src/core/names';
+import { NEEDS_ATTENTION_ATTRIBUTE } from '../../../src/core/naming/names';
 import { pickPort } from '../../../src/features/dev-server/worker';
 import {
   type ControllerOptions,

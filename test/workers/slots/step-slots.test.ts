@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { SlotPermit, SlotReserveContext } from '@temporalio/worker';
-import { RANGE_ACTIVITY } from '../../../src/core/names';
+import { RANGE_ACTIVITY } from '../../../src/core/naming/names';
 import type { Load } from '../../../src/workers/slots/process-load';
 import { StepSlots } from '../../../src/workers/slots/step-slots';
 

@@ -1,8 +1,8 @@
 // Tests the terms of an election on the time-skipping server.
 import { Context } from '@temporalio/activity';
 import { Worker } from '@temporalio/worker';
-import type { Envelope } from '../../../src/core/envelope';
-import { ELECTION_WORKFLOW, candidatesQueue, electionId, taskQueue } from '../../../src/core/names';
+import type { Envelope } from '../../../src/core/attempt/envelope';
+import { ELECTION_WORKFLOW, candidatesQueue, electionId, taskQueue } from '../../../src/core/naming/names';
 import { PREBUILT_BUNDLE } from '../../../src/workers/build-id';
 import { installRuntime } from '../../../src/workers/runtime';
 import { createTimeSkippingEnvironment } from '../../support/time-skipping';

@@ -3,7 +3,7 @@ import { ApplicationFailure } from '@temporalio/common';
 import fc from 'fast-check';
 import { readFacts } from '../../../src/client/event-log/history-reader';
 import { TaskFailedError } from '../../../src/client/task/task-failed-error';
-import { MAIN } from '../../../src/core/names';
+import { MAIN } from '../../../src/core/naming/names';
 import type { Step } from '../../../src/core/task/plan';
 import type { TaskState } from '../../../src/core/event-log/state';
 import { TaskProjection } from '../../../src/core/event-log/projection';

@@ -5,9 +5,9 @@ import { Client, type WorkflowHandle, WorkflowFailedError } from '@temporalio/cl
 import { ActivityFailure, ApplicationFailure } from '@temporalio/common';
 import { Worker } from '@temporalio/worker';
 import { TemporalLocks, staleLocks } from '../../../src/client/saga/locks';
-import type { Envelope } from '../../../src/core/envelope';
+import type { Envelope } from '../../../src/core/attempt/envelope';
 import type { LockRequest, LockStart, LockState } from '../../../src/core/saga/lock';
-import { lockId } from '../../../src/core/names';
+import { lockId } from '../../../src/core/naming/names';
 import { TestCadre } from '../../../src/testing';
 import { bundleWorkflowCode } from '../../../src/workers/sdk-bundler';
 import { holderQuery, releaseSignal } from '../../../src/workflows/messages';

@@ -2,8 +2,8 @@
  * Checks the encryption keys against the artifact store. Each check leaves a small record per key, so that a check
  * on another machine finds a missing or different key.
  */
-import { failureInfo } from '../../../core/failure-info';
-import { fixFor } from '../../../core/failures';
+import { failureInfo } from '../../../core/errors/failure-info';
+import { fixFor } from '../../../core/errors/failures';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { type Keyring, haveSameKey, keyIdOf, keyMissing } from '../../../storage/encryption/keyring';
 import { layersOf } from '../../../storage/encryption/overlay';

@@ -1,5 +1,5 @@
-import { fixFor, isCadreError } from '../../../core/failures';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { fixFor, isCadreError } from '../../../core/errors/failures';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import { withEnvFileHint } from '../../../storage/env-file';
 import { splitAdvice } from '../../../storage/postgres/address-advice';
 

@@ -1,5 +1,5 @@
 /** Checks of `cadre doctor` on the model and its price. */
-import { FAILURES } from '../../../core/failures';
+import { FAILURES } from '../../../core/errors/failures';
 import type { Prices } from '../../../models/cost/price-file';
 import { loadPrices, priceOf, usageOf } from '../../../models/prices';
 import { chosenModel, modelConfigError, requireModel } from '../../../models/providers/providers';

@@ -10,10 +10,10 @@ import {
 import { hasAttentionAttribute } from '../../../client/task/attention-attribute';
 import { type ResolvedConnection, connect } from '../../../client/connection/connection';
 import { GRPC_STATUS, hasStatus } from '../../../client/connection/grpc-status';
-import { CadreError } from '../../../core/failures';
+import { CadreError } from '../../../core/errors/failures';
 import { type LeaderReport, readLeader } from '../../../client/election/leader';
 import { heartbeatsPerMonth } from '../../../core/election/election';
-import { NEEDS_ATTENTION_ATTRIBUTE, agentQueue, taskQueue } from '../../../core/names';
+import { NEEDS_ATTENTION_ATTRIBUTE, agentQueue, taskQueue } from '../../../core/naming/names';
 import { openLedger } from '../../../storage/open-ledger';
 import { buildId } from '../../../workers/build-id';
 import type { LoadedConfig } from '../../../assembly/config';

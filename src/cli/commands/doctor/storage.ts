@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { constants } from 'node:fs';
 import { access, mkdir } from 'node:fs/promises';
-import { failureInfo } from '../../../core/failure-info';
+import { failureInfo } from '../../../core/errors/failure-info';
 import type { Effect, EffectLedger, EffectStanding } from '../../../storage/effect-ledger';
 import { artifactsFolder } from '../../../storage/folders';
 import { openArtifacts } from '../../../storage/open-artifacts';

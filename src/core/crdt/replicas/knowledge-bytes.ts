@@ -1,7 +1,7 @@
 import { encodeContext } from '../knowledge-json';
 import type { Knowledge } from '../knowledge';
 import type { Sibling } from '../sibling';
-import { jsonBytes } from '../../json';
+import { jsonBytes } from '../../values/json';
 
 /** Sizes of immutable values. With this cache, measuring a large replica takes well under a millisecond. */
 const siblingBytes = new WeakMap<Sibling, number>();

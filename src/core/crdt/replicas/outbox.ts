@@ -14,7 +14,7 @@ import { type CausalContext, type ReplicaId, addAll, exceeds, unionOf, without }
 import { type Knowledge, join, noKnowledge } from '../knowledge';
 import { encodeContext, encodeKnowledge } from '../knowledge-json';
 import { winner } from '../sibling';
-import { jsonBytes } from '../../json';
+import { jsonBytes } from '../../values/json';
 import {
   type Gossip,
   type ReceivedGossip,

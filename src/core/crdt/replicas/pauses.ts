@@ -7,7 +7,7 @@ import type { CausalContext, ReplicaId } from '../causal-context';
 import { nextCounter } from '../causal-context';
 import { type LostBranch, type OwnCounter, ownCounters } from '../branch';
 import type { ReplicaState } from '../replica';
-import { jsonBytes } from '../../json';
+import { jsonBytes } from '../../values/json';
 
 /** A period in which a replica made no writes. */
 export interface Pause {

@@ -1,4 +1,4 @@
-import { WEB_UI_END, escaped, utc } from '../../details-text';
+import { WEB_UI_END, escaped, utc } from '../../text/details-text';
 import { entriesAt } from '../knowledge';
 import { type AgentState, membersIn } from './replica-state';
 import { knownPlaces } from './members';

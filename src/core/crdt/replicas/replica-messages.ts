@@ -15,9 +15,9 @@ import type { Reversal } from '../reversal';
 import { isCrdtName } from '../types';
 import { MAX_ENTRIES_EXPECTED, type Operation, checkOperation, isMaxEntries } from '../replica';
 import type { Decision } from '../../event-log/decision';
-import { inputInvalid, isCadreError } from '../../failures';
-import { isRecord } from '../../json';
-import { omitUndefined } from '../../omit-undefined';
+import { inputInvalid, isCadreError } from '../../errors/failures';
+import { isRecord } from '../../values/json';
+import { omitUndefined } from '../../values/omit-undefined';
 
 export const MESSAGE_VERSION = 1;
 /** The version of a message with `reversals`. An earlier build keeps such a message for a later one. */

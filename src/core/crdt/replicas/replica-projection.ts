@@ -3,8 +3,14 @@
  * state, whether reading starts at the first run or at a later one.
  */
 import { type HistoryFact, isEnd } from '../../event-log/history-facts';
-import { ENSURE_AGENT_ACTIVITY, GOSSIP_SIGNAL, LEAVE_SIGNAL, REMEMBER_SIGNAL, agentId } from '../../names';
-import { isRecord } from '../../json';
+import {
+  ENSURE_AGENT_ACTIVITY,
+  GOSSIP_SIGNAL,
+  LEAVE_SIGNAL,
+  REMEMBER_SIGNAL,
+  agentId,
+} from '../../naming/names';
+import { isRecord } from '../../values/json';
 import { agentBeginning } from './replica-start';
 import {
   type AgentEvent,

@@ -9,12 +9,12 @@ import {
   encodeContext,
   encodeKnowledge,
 } from '../knowledge-json';
-import { jsonBytes } from '../../json';
+import { jsonBytes } from '../../values/json';
 import { type AgentState, type DatedDecision, type Refused, membersIn } from './replica-state';
 import { type Member, readMember } from './members';
 import { type WriterReport, writtenBy } from './pauses';
 import { ownCounters } from '../branch';
-import { omitUndefined } from '../../omit-undefined';
+import { omitUndefined } from '../../values/omit-undefined';
 
 /** The state of one replica of an agent. Times are in ms since 1970. */
 export interface AgentReport {

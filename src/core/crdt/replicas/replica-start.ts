@@ -1,7 +1,7 @@
 /** The input of an agent's workflow. */
-import { inputInvalid } from '../../failures';
-import { isRecord } from '../../json';
-import type { Resume } from '../../resume';
+import { inputInvalid } from '../../errors/failures';
+import { isRecord } from '../../values/json';
+import type { Resume } from '../../task/resume-input';
 import { type AgentSnapshot, type AgentState, newAgent, restoreAgent } from './replica-state';
 import { type Member, readMember, replicaIdOf } from './members';
 import type { OutboxJson } from './outbox';

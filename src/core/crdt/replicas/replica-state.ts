@@ -14,8 +14,8 @@ import { type Knowledge, join, noKnowledge } from '../knowledge';
 import { type Operation, type ReplicaJson, ReplicaState } from '../replica';
 import { type KeyReversal, type Reversal, applyReversals, trackKeys } from '../reversal';
 import { valueOf } from '../sibling';
-import { CadreError, type FailureInfo, inputInvalid, isCadreError } from '../../failures';
-import { assertNever, isRecord, jsonBytes } from '../../json';
+import { CadreError, type FailureInfo, inputInvalid, isCadreError } from '../../errors/failures';
+import { assertNever, isRecord, jsonBytes } from '../../values/json';
 import {
   type Gossip,
   type ReceivedGossip,

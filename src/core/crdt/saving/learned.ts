@@ -5,7 +5,7 @@
  * 2. The stored changes of a step lead to the steps that it saw. So a request names only the latest steps that ran
  *    in parallel, and not all before them.
  */
-import type { Stored } from '../../stored';
+import type { Stored } from '../../values/stored';
 import { type StepState, type TaskState, stepState } from '../../event-log/state';
 import {
   type ChangesReference,

@@ -1,6 +1,6 @@
 /** The saves of knowledge in a task's state. `saves.ts` has their rules. Histories store these types, so only add fields. */
-import type { FailureInfo } from '../../failures';
-import type { Stored } from '../../stored';
+import type { FailureInfo } from '../../errors/failures';
+import type { Stored } from '../../values/stored';
 
 /** A save that an undo can take back. */
 export interface Save {

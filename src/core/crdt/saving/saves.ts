@@ -6,7 +6,7 @@
  * 2. A save that fails waits for a person. If a replica is full, the task fails instead, unless it has passed its pivot.
  */
 import { isDiscarded } from '../../delegation/call-tree';
-import type { FailureInfo, FailureType } from '../../failures';
+import type { FailureInfo, FailureType } from '../../errors/failures';
 import type { Save } from './save-state';
 import { type TaskState, isUnwinding } from '../../event-log/state';
 

@@ -1,4 +1,4 @@
-import { type Json, isRecord } from '../../json';
+import { type Json, isRecord } from '../../values/json';
 import { put, valueProblems } from '../collection';
 import type { CrdtType } from '../crdt-type';
 import { inOrder, newest, valueOf } from '../sibling';

@@ -3,8 +3,8 @@
  * G-Counter and PN-Counter of Shapiro, Preguiça, Baquero, Zawirski: A comprehensive study of convergent and
  * commutative replicated data types (2011).
  */
-import { inputInvalid } from '../../failures';
-import { type FieldProblem, type Json, isRecord } from '../../json';
+import { inputInvalid } from '../../errors/failures';
+import { type FieldProblem, type Json, isRecord } from '../../values/json';
 import { type CrdtType, type Effect, NO_SIBLINGS, type Writing } from '../crdt-type';
 import { type Entries, newest, valueOf } from '../sibling';
 

@@ -2,7 +2,7 @@
  * Maps. Their keys behave like the values of an OR-Set. If values are set concurrently under a key, an
  * LWW-Map returns the last one, and an OR-Map returns all.
  */
-import { type FieldProblem, type Json } from '../../json';
+import { type FieldProblem, type Json } from '../../values/json';
 import {
   type Removal,
   isRemoval,
@@ -16,7 +16,7 @@ import {
 import { type CrdtType, type Effect, NO_SIBLINGS, type Writing } from '../crdt-type';
 import { type Entries, type Sibling, inOrder, valueOf, winner } from '../sibling';
 import { isStale } from './registers';
-import { omitUndefined } from '../../omit-undefined';
+import { omitUndefined } from '../../values/omit-undefined';
 
 /**
  * Sets `value` under the key `set`. `term`: the term of the leader that decided the value, if there is one.

@@ -2,11 +2,11 @@
  * Registers. If values are assigned concurrently, an LWW-Register returns the last one, and an MV-Register
  * returns all.
  */
-import { type FieldProblem, type Json, isRecord } from '../../json';
+import { type FieldProblem, type Json, isRecord } from '../../values/json';
 import { termProblems, valueProblems } from '../collection';
 import { type CrdtType, type Effect, NO_SIBLINGS } from '../crdt-type';
 import { type Entries, type Sibling, termOf, valueOf, winner } from '../sibling';
-import { omitUndefined } from '../../omit-undefined';
+import { omitUndefined } from '../../values/omit-undefined';
 
 /** Assigns the value `assign`. `term`: the term of the leader that decided the value, if there is one. */
 export interface Assignment {

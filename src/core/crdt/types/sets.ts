@@ -2,7 +2,7 @@
  * Sets. The OR-Set is the optimized version by Bieniusa and others (An optimized conflict-free replicated
  * set, 2012). It needs no tombstones. If a value is added and removed concurrently, it stays.
  */
-import { type Json, isRecord } from '../../json';
+import { type Json, isRecord } from '../../values/json';
 import {
   type Removal,
   elementKey,

@@ -1,7 +1,7 @@
 import { type Compensation } from '../../saga/compensation-stack';
 import { type StepState, type TaskState, mustComplete, isUnsettled } from '../state';
-import type { FailureInfo } from '../../failures';
-import { omitUndefined } from '../../omit-undefined';
+import type { FailureInfo } from '../../errors/failures';
+import { omitUndefined } from '../../values/omit-undefined';
 import { withPhaseOfQuestions } from './changes';
 import { isClosed } from '../../delegation/call-tree';
 

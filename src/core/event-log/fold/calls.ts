@@ -1,13 +1,13 @@
 /** Changes of a task's state when a step calls others, or a message arrives. */
 import { callStep, callerState, hasEnded, isClosed, subtreeOf } from '../../delegation/call-tree';
-import { omitUndefined } from '../../omit-undefined';
+import { omitUndefined } from '../../values/omit-undefined';
 import type { TaskEvent } from '../event';
 import { type StepState, type TaskState, stepState } from '../state';
 import { type Changes, type Put, withAttempt, withPhaseOfQuestions, withStep, withStack } from './changes';
 import type { Step } from '../../task/plan';
 import { usageKey } from '../../task/usage';
 import { dropEntry } from '../../saga/compensation-stack';
-import { MAP_WORKFLOW } from '../../names';
+import { MAP_WORKFLOW } from '../../naming/names';
 
 export const CALL_CHANGES: Changes<
   | 'stepSuspended'

@@ -18,7 +18,7 @@ import {
   singleRetryKey,
 } from '../state';
 import { SAVE_STEP } from '../../crdt/saving/saves';
-import type { FailureInfo } from '../../failures';
+import type { FailureInfo } from '../../errors/failures';
 
 /**
  * Returns `record` with one field set. The result is a copy, or `record` itself if the fold may change it in

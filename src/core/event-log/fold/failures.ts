@@ -1,5 +1,5 @@
 /** Changes of the list of a task's failed steps. */
-import type { FailureInfo } from '../../failures';
+import type { FailureInfo } from '../../errors/failures';
 import { type FailureMark, LEADER_FAILURES_MAXIMUM, type TaskState } from '../state';
 import { callStep } from '../../delegation/call-tree';
 

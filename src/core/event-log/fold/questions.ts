@@ -3,8 +3,8 @@ import type { TaskEvent } from '../event';
 import type { GivenAnswer } from '../../task/questions';
 import { type TaskState, answersTo, stepState } from '../state';
 import { afterRefusal } from '../../breaker/refusal';
-import { handedBackOf } from '../../handed-back';
-import { omitUndefined } from '../../omit-undefined';
+import { handedBackOf } from '../../attempt/handed-back';
+import { omitUndefined } from '../../values/omit-undefined';
 import { type Changes, type Put, withAnswers, withPhaseOfQuestions, withAttempt, withStep } from './changes';
 
 export const QUESTION_CHANGES: Changes<

@@ -1,5 +1,5 @@
 /** Keeps the note of the records of failed work, for the attempt after a retry or a resume. */
-import type { FailureType } from '../../failures';
+import type { FailureType } from '../../errors/failures';
 import type { TaskEvent } from '../event';
 import { type TaskState, stepState, undoStep } from '../state';
 import type { Put } from './changes';

@@ -1,7 +1,7 @@
 /** Changes of a task's state when another agent takes a step over. `../replacement.ts` has the rules. */
 import { callerState, callsOf, subtreeOf } from '../../delegation/call-tree';
-import { PERSON } from '../../names';
-import { omitUndefined } from '../../omit-undefined';
+import { PERSON } from '../../naming/names';
+import { omitUndefined } from '../../values/omit-undefined';
 import type { Step } from '../../task/plan';
 import { isOnStack, needsOwnKeys } from '../../task/replacement';
 import {

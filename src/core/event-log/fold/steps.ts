@@ -10,10 +10,10 @@ import {
   planStep,
   stepState,
 } from '../state';
-import { omitErrorFields, shortErrorFields } from '../../error-fields';
-import type { FailureInfo } from '../../failures';
-import { handedBackOf } from '../../handed-back';
-import { omitUndefined } from '../../omit-undefined';
+import { omitErrorFields, shortErrorFields } from '../../errors/error-fields';
+import type { FailureInfo } from '../../errors/failures';
+import { handedBackOf } from '../../attempt/handed-back';
+import { omitUndefined } from '../../values/omit-undefined';
 import {
   type Changes,
   type Put,
@@ -30,7 +30,7 @@ import {
 import { withFailure, withoutFailure } from './failures';
 import { uncaughtCall } from '../../delegation/call-results';
 import { callersOf, openCalls } from '../../delegation/call-tree';
-import { firstCharacters } from '../../one-line';
+import { firstCharacters } from '../../text/one-line';
 import { withLearned, withViewFixed } from '../../crdt/saving/learned';
 import { isDiscardedEntry, isReplaceableCaller } from '../../task/replacement';
 import { assignedTo, withOwnKeys } from './replacements';

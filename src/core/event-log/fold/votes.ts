@@ -2,8 +2,8 @@
 import type { TaskEvent } from '../event';
 import { type StepState, type TaskState, planStep, stepState } from '../state';
 import type { CastBallot, Undecided } from '../../task/vote';
-import type { FailureInfo } from '../../failures';
-import { omitUndefined } from '../../omit-undefined';
+import type { FailureInfo } from '../../errors/failures';
+import { omitUndefined } from '../../values/omit-undefined';
 import { type Changes, type Put, withStep, withTerm } from './changes';
 import { withLeaderFailure, withoutFailure } from './failures';
 

@@ -2,8 +2,8 @@ import { basename } from 'node:path';
 import { TaskFields } from '../worker/task-fields';
 import type { Task } from '../../../activities/tasks/define-task';
 import { type RowSource, sourceOf } from '../client/given-rows';
-import { CadreError } from '../../../core/failures';
-import { isRecord } from '../../../core/json';
+import { CadreError } from '../../../core/errors/failures';
+import { isRecord } from '../../../core/values/json';
 import { rowFileField } from '../worker/row-file-field';
 import { NO_STORE } from '../../../storage/store-file';
 

@@ -1,8 +1,8 @@
 /** Output of a batch, for `cadre show` and `cadre batch`. */
 import type { BatchHandle, BatchStatus, FailedRow } from '../client';
 import type { Budget } from '../../../core/budget/budget';
-import { oneLine } from '../../../core/one-line';
-import { MICRO, totalOf } from '../../../core/usage';
+import { oneLine } from '../../../core/text/one-line';
+import { MICRO, totalOf } from '../../../core/budget/usage';
 import { hasStopped, writeStop } from './batch-stop';
 import { formatScore } from '../format/score';
 import { webUiLink } from '../../../cli/links';
@@ -12,7 +12,7 @@ import { formatContinue } from '../format/rows';
 import { dollars, formatCost, formatUsage } from '../../../format/usage';
 import { reportFailedHooks } from '../../../cli/failed-hooks';
 import { formatUndo } from '../../../format/undo';
-import { displayMessage } from '../../../core/display-names';
+import { displayMessage } from '../../../core/naming/display-names';
 
 /** Failed rows that are grouped by message. */
 const FAILURES_READ = 1000;

@@ -4,15 +4,15 @@ import { rowResult } from '../client/batch-handle';
 import { halfDoneRow } from '../client/batch-reader';
 import type { FoundRow } from '../client/read-row';
 import type { RowEvents } from '../core/batch';
-import { CadreError } from '../../../core/failures';
-import { oneLine } from '../../../core/one-line';
+import { CadreError } from '../../../core/errors/failures';
+import { oneLine } from '../../../core/text/one-line';
 import { formatHalfDone } from '../format/rows';
 import { EXIT } from '../../../cli/exit';
 import { type Output, stamp } from '../../../cli/output';
 import { isStepFailure } from '../../../core/source/error-source';
-import { rowTaskId } from '../../../core/rows';
+import { rowTaskId } from '../../../core/task/rows';
 import type { TaskSource } from '../../../client/task/task-source';
-import { displayMessage, displayStep } from '../../../core/display-names';
+import { displayMessage, displayStep } from '../../../core/naming/display-names';
 
 const INPUT_MAXIMUM_LENGTH = 1000;
 

@@ -2,8 +2,8 @@
 import type { BatchStatus, HalfDoneRow } from '../client';
 import { continueAdvice, formatHalfDone, needsUndo, formatRows } from '../format/rows';
 import { type Output, count, table } from '../../../cli/output';
-import { rowTaskId } from '../../../core/rows';
-import { displayMessage } from '../../../core/display-names';
+import { rowTaskId } from '../../../core/task/rows';
+import { displayMessage } from '../../../core/naming/display-names';
 
 const ROWS_SHOWN = 10;
 

@@ -3,8 +3,8 @@ import { basename, dirname, extname } from 'node:path';
 import type { RowResult } from '../client';
 import { resultLine } from '../client/results/result-line';
 import { ResultsTable } from '../client/results/results-table';
-import { codeOf } from '../../../core/error-code';
-import { CadreError, inputInvalid } from '../../../core/failures';
+import { codeOf } from '../../../core/errors/error-code';
+import { CadreError, inputInvalid } from '../../../core/errors/failures';
 
 export const DELIMITERS: Readonly<Record<string, string>> = { '.csv': ',', '.tsv': '\t', '.tab': '\t' };
 

@@ -1,8 +1,8 @@
-import { addCosts, totalCost } from '../../../core/cost';
+import { addCosts, totalCost } from '../../../core/budget/cost';
 import { type TaskCost, costOfTask } from '../../../client/task/task-cost';
 import { readRow } from './read-row';
 import { openBatch } from './start-batch';
-import type { BatchTotals } from '../../../core/rows';
+import type { BatchTotals } from '../../../core/task/rows';
 import type { TaskSource } from '../../../client/task/task-source';
 
 /** Returns the cost of a batch or of a row. Undefined for any other id, and for a row that is still in a task. */

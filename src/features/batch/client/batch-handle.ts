@@ -10,12 +10,12 @@ import {
   batchRoot,
 } from '../core/batch';
 import type { Budget } from '../../../core/budget/budget';
-import { failureInfo } from '../../../core/failure-info';
-import { CadreError, type FailureInfo, type FailureType } from '../../../core/failures';
-import { isRecord } from '../../../core/json';
-import { BATCH_MEMO, PROGRESS_MEMO, USAGE_MEMO } from '../../../core/names';
-import { omitUndefined } from '../../../core/omit-undefined';
-import type { ModelUsage } from '../../../core/usage';
+import { failureInfo } from '../../../core/errors/failure-info';
+import { CadreError, type FailureInfo, type FailureType } from '../../../core/errors/failures';
+import { isRecord } from '../../../core/values/json';
+import { BATCH_MEMO, PROGRESS_MEMO, USAGE_MEMO } from '../../../core/naming/names';
+import { omitUndefined } from '../../../core/values/omit-undefined';
+import type { ModelUsage } from '../../../core/budget/usage';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { load } from '../../../storage/stored-values';
 import { decodeArrayFromPayloads } from '../../../client/extensions/sdk-payloads';
@@ -29,7 +29,7 @@ import { RowOrder } from './row-order';
 import { StoredRows } from './stored-rows';
 import { type UndoReport, undoReport } from './undo-report';
 import { contextOfPending, lastFailureOf } from '../../../client/task/pending-steps';
-import { type BatchTotals, NO_ROWS } from '../../../core/rows';
+import { type BatchTotals, NO_ROWS } from '../../../core/task/rows';
 import { readThroughOutage } from './read-through-outage';
 import { findUndo } from '../../../client/task/undo-status';
 import type { UndoStatus } from '../../../core/saga/take-back';

@@ -1,9 +1,9 @@
 /** Finds batches by id or by another name, such as their file. The index outlasts the server's retention. */
 import type { Client } from '@temporalio/client';
 import { type BatchInput, batchRoot } from '../core/batch';
-import { CadreError } from '../../../core/failures';
-import { canonicalJson } from '../../../core/json';
-import { BATCH_MEMO } from '../../../core/names';
+import { CadreError } from '../../../core/errors/failures';
+import { canonicalJson } from '../../../core/values/json';
+import { BATCH_MEMO } from '../../../core/naming/names';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { ownerOfRoot, teamNote } from '../../../storage/owner-folder';
 import { toRecord } from '../../../storage/record-list';

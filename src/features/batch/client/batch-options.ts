@@ -1,10 +1,10 @@
 import { existsSync, statSync } from 'node:fs';
 import { type Budget, readBudget } from '../../../core/budget/budget';
-import { inputInvalid } from '../../../core/failures';
-import { validName, validTaskId } from '../../../core/names';
+import { inputInvalid } from '../../../core/errors/failures';
+import { validName, validTaskId } from '../../../core/naming/names';
 import { warnOfUnknown } from '../../../util/warn-of-options';
-import { type TaskScope, readScope } from '../../../core/task-scope';
-import { AT_ONCE_MAXIMUM } from '../../../core/rows';
+import { type TaskScope, readScope } from '../../../core/task/task-scope';
+import { AT_ONCE_MAXIMUM } from '../../../core/task/rows';
 
 export interface BatchOptions extends TaskScope {
   /** Name of a task of the configuration. Its plan runs for each row. */

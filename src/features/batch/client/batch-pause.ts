@@ -2,10 +2,10 @@
 import type { BatchInput, BatchPause } from '../core/batch';
 import { rowsIn } from '../core/row-revisions';
 import { RowState } from '../core/row-state';
-import type { FailureInfo, FailureType } from '../../../core/failures';
-import { LOCAL_AT_ONCE } from '../../../core/rows';
+import type { FailureInfo, FailureType } from '../../../core/errors/failures';
+import { LOCAL_AT_ONCE } from '../../../core/task/rows';
 import { usageOf } from '../../../core/task/usage';
-import { totalOf } from '../../../core/usage';
+import { totalOf } from '../../../core/budget/usage';
 import type { BatchReader } from './batch-reader';
 
 export interface PausedBatch {

@@ -8,11 +8,11 @@ import {
 import { ActivityFailure } from '@temporalio/common';
 import { waitForResult } from '../../../client/event-log/waiting-reader';
 import { type BatchInput, type BatchProgress, batchGoal } from '../core/batch';
-import { failureInfo } from '../../../core/failure-info';
-import { BATCH_MEMO, BATCH_WORKFLOW } from '../../../core/names';
+import { failureInfo } from '../../../core/errors/failure-info';
+import { BATCH_MEMO, BATCH_WORKFLOW } from '../../../core/naming/names';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
-import { fairnessOf } from '../../../core/task-scope';
-import { traceMemo } from '../../../core/task-trace';
+import { fairnessOf } from '../../../core/task/task-scope';
+import { traceMemo } from '../../../core/tracing/task-trace';
 import { callerSpan } from '../../../client/caller-span';
 
 type RunOptions = Pick<WorkflowOptions, 'workflowId' | 'taskQueue' | 'workflowIdReusePolicy'>;

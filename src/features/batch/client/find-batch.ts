@@ -1,8 +1,8 @@
 /** Stores the given rows, and finds the batch that they belong to. Starts nothing. */
 import { realpath } from 'node:fs/promises';
 import { type BatchInput, batchId, workKey } from '../core/batch';
-import { failureInfo } from '../../../core/failure-info';
-import { CadreError, inputInvalid } from '../../../core/failures';
+import { failureInfo } from '../../../core/errors/failure-info';
+import { CadreError, inputInvalid } from '../../../core/errors/failures';
 import { legacyRowsOfFile } from './rows';
 import { type BatchClient, type KnownBatch, BatchIndex, hashOwner, ownerOfBatch } from './batch-index';
 import { type BatchOptions, acceptsChanges } from './batch-options';

@@ -1,6 +1,6 @@
 import type { BatchInput } from '../core/batch';
-import { CadreError } from '../../../core/failures';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { CadreError } from '../../../core/errors/failures';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import { type RowsOfFile, rowsOfFile } from './rows';
 import type { BatchOptions } from './batch-options';
 import { type RowStore, StoredRows, storeJson, storeRows } from './stored-rows';

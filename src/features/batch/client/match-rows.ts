@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { idOfRow } from '../core/batch';
 import { rowsIn } from '../core/row-revisions';
-import { canonicalJson, isRecord } from '../../../core/json';
+import { canonicalJson, isRecord } from '../../../core/values/json';
 import type { RowMeanings, Side } from './row-meanings';
 import type { StoredRows } from './stored-rows';
 

@@ -2,7 +2,7 @@ import { type BatchInput, batchRoot } from '../core/batch';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { BatchReader, type StoredRow } from './batch-reader';
 import { inputOfRun } from './batch-workflow';
-import { parseRowId } from '../../../core/rows';
+import { parseRowId } from '../../../core/task/rows';
 import type { TaskSource } from '../../../client/task/task-source';
 
 export interface FoundRow extends StoredRow {

@@ -1,8 +1,8 @@
 import type { TaskLog } from '../../../client/event-log/task-log';
 import type { TaskSource } from '../../../client/task/task-source';
-import { isCadreError } from '../../../core/failures';
-import { isRecord } from '../../../core/json';
-import { TASK_WORKFLOW } from '../../../core/names';
+import { isCadreError } from '../../../core/errors/failures';
+import { isRecord } from '../../../core/values/json';
+import { TASK_WORKFLOW } from '../../../core/naming/names';
 import { readRow } from './read-row';
 
 /** Returns the input of a row, or of a task that was started by name. Null if the history no longer has it. */

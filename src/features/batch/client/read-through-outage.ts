@@ -1,4 +1,4 @@
-import { outageOf } from '../../../core/store-outage';
+import { outageOf } from '../../../core/errors/store-outage';
 import { pause } from '../../../util/waiting';
 import { warnOnce } from '../../../util/warn-of-options';
 

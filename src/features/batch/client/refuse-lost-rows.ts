@@ -1,9 +1,9 @@
 /** Keeps a batch from starting again if the store has lost rows that have run, for example through a restore. */
-import { failureDetails } from '../../../core/failure-info';
-import { CadreError, type FailureType } from '../../../core/failures';
-import { countOf } from '../../../core/count-of';
-import { isRecord, valueAt } from '../../../core/json';
-import { PROGRESS_MEMO } from '../../../core/names';
+import { failureDetails } from '../../../core/errors/failure-info';
+import { CadreError, type FailureType } from '../../../core/errors/failures';
+import { countOf } from '../../../core/text/count-of';
+import { isRecord, valueAt } from '../../../core/values/json';
+import { PROGRESS_MEMO } from '../../../core/naming/names';
 import { type BatchInput, batchRoot } from '../core/batch';
 import { StoredRange } from '../storage/stored-range';
 import type { BatchClient } from './batch-index';

@@ -1,4 +1,4 @@
-import { CadreError } from '../../../core/failures';
+import { CadreError } from '../../../core/errors/failures';
 
 /** Throws UndoRefused if the batch `id` is a step of the task `by`. */
 export function refuseMapped(id: string, by: string | undefined): void {

@@ -1,6 +1,6 @@
-import { scopeOf } from '../../../core/task-scope';
-import { CadreError } from '../../../core/failures';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { scopeOf } from '../../../core/task/task-scope';
+import { CadreError } from '../../../core/errors/failures';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import { type BatchClient, BatchIndex } from './batch-index';
 import { startFound } from './start-batch';
 

@@ -1,6 +1,6 @@
 import type { WorkflowExecutionInfo } from '@temporalio/client';
 import type { TaskSource } from '../../../client/task/task-source';
-import { BATCH_MEMO } from '../../../core/names';
+import { BATCH_MEMO } from '../../../core/naming/names';
 import { type TaskLabels, labelsOfState } from '../../../core/task/labels';
 import { type BatchInput, batchRoot } from '../core/batch';
 import { RowState } from '../core/row-state';

@@ -1,8 +1,8 @@
 /** Compares rows by what they mean. A spreadsheet program rewrites numbers and dates when it saves a table. */
 import { idOfRow } from '../core/batch';
 import type { RowState } from '../core/row-state';
-import { folded } from '../../../core/folded';
-import { canonicalJson, isRecord } from '../../../core/json';
+import { folded } from '../../../core/text/folded';
+import { canonicalJson, isRecord } from '../../../core/values/json';
 import type { TableFormat } from './given-rows';
 
 type Cells = Readonly<Record<string, unknown>>;

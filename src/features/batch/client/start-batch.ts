@@ -3,11 +3,11 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Client } from '@temporalio/client';
 import { type BatchInput, type BatchWork, addByAgent, batchRoot, workKey, undoneRecord } from '../core/batch';
 import { type Budget, taskBudget } from '../../../core/budget/budget';
-import { failureInfo } from '../../../core/failure-info';
-import { CadreError } from '../../../core/failures';
-import { RETRY_FOLLOWS_SIGNAL, ROW_CHANGED_SIGNAL, taskQueue } from '../../../core/names';
-import { omitUndefined } from '../../../core/omit-undefined';
-import type { ArtifactReference } from '../../../core/stored';
+import { failureInfo } from '../../../core/errors/failure-info';
+import { CadreError } from '../../../core/errors/failures';
+import { RETRY_FOLLOWS_SIGNAL, ROW_CHANGED_SIGNAL, taskQueue } from '../../../core/naming/names';
+import { omitUndefined } from '../../../core/values/omit-undefined';
+import type { ArtifactReference } from '../../../core/values/stored';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { readRanges } from '../storage/stored-range';
 import { warnOfIgnored } from '../../../util/warn-of-options';
@@ -26,10 +26,10 @@ import { RowOrder } from './row-order';
 import { refuseLostRows } from './refuse-lost-rows';
 import { storeJson } from './stored-rows';
 import { updateRows } from './update-rows';
-import { scopeOf } from '../../../core/task-scope';
+import { scopeOf } from '../../../core/task/task-scope';
 import { Upload } from '../../../storage/copies/upload';
-import { AT_ONCE, resolveAtOnce } from '../../../core/rows';
-import { findCommonTeam, isSameTeam } from '../../../core/same-team';
+import { AT_ONCE, resolveAtOnce } from '../../../core/task/rows';
+import { findCommonTeam, isSameTeam } from '../../../core/team/same-team';
 
 /** The caller's part in the start of a batch. */
 export interface StartContext {

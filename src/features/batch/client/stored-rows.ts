@@ -1,8 +1,8 @@
 /** The inputs of a batch in the artifact store. */
 import type { RowRange } from '../core/batch';
-import { CadreError, inputInvalid } from '../../../core/failures';
-import type { ArtifactReference } from '../../../core/stored';
-import { strictJson } from '../../../core/strict-json';
+import { CadreError, inputInvalid } from '../../../core/errors/failures';
+import type { ArtifactReference } from '../../../core/values/stored';
+import { strictJson } from '../../../core/values/strict-json';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { readInputs } from '../storage/stored-range';
 

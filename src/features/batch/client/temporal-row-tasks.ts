@@ -5,7 +5,7 @@ import {
 } from '@temporalio/client';
 import { resumedEvent } from '../core/row-snapshots';
 import type { RowTaskStatus, RowTasks } from '../core/row-tasks';
-import { failureInfo } from '../../../core/failure-info';
+import { failureInfo } from '../../../core/errors/failure-info';
 import {
   BATCH_STOPPED_SIGNAL,
   HAND_OVER_MEMO,
@@ -15,16 +15,16 @@ import {
   TASK_WORKFLOW,
   taskQueue,
   WAITS_MEMO,
-} from '../../../core/names';
-import { oneLine } from '../../../core/one-line';
-import type { Resume } from '../../../core/resume';
+} from '../../../core/naming/names';
+import { oneLine } from '../../../core/text/one-line';
+import type { Resume } from '../../../core/task/resume-input';
 import type { TaskState } from '../../../core/event-log/state';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { executionStatus } from '../../../client/listing/execution-status';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { resumeExecution } from '../../../client/task/resume';
 import { knownUsage } from '../../../client/task/task-cost';
-import { fairnessOf } from '../../../core/task-scope';
+import { fairnessOf } from '../../../core/task/task-scope';
 import { startTaskWorkflow } from '../../../client/task/start-workflow';
 import { lastState } from '../../../client/task/last-state';
 

@@ -2,7 +2,7 @@
 import type { BatchInput, BatchUpdate, RowRange, RowRecord } from '../core/batch';
 import { isRemoved, standingSteps } from '../core/row-revisions';
 import { RowState } from '../core/row-state';
-import { CadreError } from '../../../core/failures';
+import { CadreError } from '../../../core/errors/failures';
 import type { RangeHistory } from '../storage/range-history';
 import { readInputs } from '../storage/stored-range';
 import type { BatchReader } from './batch-reader';
@@ -11,7 +11,7 @@ import { matchRows } from './match-rows';
 import { RowMeanings, type TaskView } from './row-meanings';
 import { RowOrder } from './row-order';
 import { type RowStore, StoredRows, storeJson, storeRows } from './stored-rows';
-import { rowTaskId } from '../../../core/rows';
+import { rowTaskId } from '../../../core/task/rows';
 
 interface UpdateOptions {
   readonly id: string;

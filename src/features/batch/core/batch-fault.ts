@@ -1,5 +1,5 @@
-import type { FailureInfo, FailureType } from '../../../core/failures';
-import { isAccountTrouble } from '../../../core/outcome';
+import type { FailureInfo, FailureType } from '../../../core/errors/failures';
+import { isAccountTrouble } from '../../../core/errors/outcome';
 
 const SETUP_FAILURES: readonly FailureType[] = [
   'ConfigInvalid',

@@ -2,16 +2,16 @@
 import { sha256 } from '@noble/hashes/sha2';
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils';
 import type { Budget, Spending } from '../../../core/budget/budget';
-import { subtractUsage } from '../../../core/cost';
-import type { FailureInfo } from '../../../core/failures';
-import { canonicalJson, isRecord } from '../../../core/json';
-import type { ArtifactReference, Stored } from '../../../core/stored';
+import { subtractUsage } from '../../../core/budget/cost';
+import type { FailureInfo } from '../../../core/errors/failures';
+import { canonicalJson, isRecord } from '../../../core/values/json';
+import type { ArtifactReference, Stored } from '../../../core/values/stored';
 import type { TaskEvent } from '../../../core/event-log/event';
-import type { DateOrders } from '../../../core/typed-date';
-import type { DecimalSeparator } from '../../../core/typed-number';
-import { type ModelUsage, addUsage } from '../../../core/usage';
-import { type TaskScope, scopeOf } from '../../../core/task-scope';
-import type { BatchTotals } from '../../../core/rows';
+import type { DateOrders } from '../../../core/text/typed-date';
+import type { DecimalSeparator } from '../../../core/text/typed-number';
+import { type ModelUsage, addUsage } from '../../../core/budget/usage';
+import { type TaskScope, scopeOf } from '../../../core/task/task-scope';
+import type { BatchTotals } from '../../../core/task/rows';
 import type { Mapped } from '../../../core/delegation/types';
 
 /** The input of the workflow. */

@@ -2,7 +2,7 @@
 import type { BatchInput, RowRange, RowRecord } from './batch';
 import { callersOf } from '../../../core/delegation/call-tree';
 import { CANCELLED } from '../../../core/engine/step-failure';
-import { canonicalJson } from '../../../core/json';
+import { canonicalJson } from '../../../core/values/json';
 import { type Plan, stepNeeds } from '../../../core/task/plan';
 import { type TaskState, isUnsettled } from '../../../core/event-log/state';
 import { listResultCompensations } from '../../../core/task/replacement';

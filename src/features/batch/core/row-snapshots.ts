@@ -1,10 +1,10 @@
 /** States with which a row moves to a task, returns from it, or starts again. */
 import { type RowOutcome, addByAgent } from './batch';
-import { usageMemo } from '../../../core/cost';
+import { usageMemo } from '../../../core/budget/cost';
 import { type Ending, resultOutput, stopOf } from '../../../core/engine/ending';
 import type { RunState } from '../../../core/engine/run-state';
-import type { FailureInfo, FailureType } from '../../../core/failures';
-import { handedBackOf } from '../../../core/handed-back';
+import type { FailureInfo, FailureType } from '../../../core/errors/failures';
+import { handedBackOf } from '../../../core/attempt/handed-back';
 import type { TaskEvent } from '../../../core/event-log/event';
 import { type Step, stepNeeds } from '../../../core/task/plan';
 import { type StepState, type TaskState, agentOf, planStep, stepState } from '../../../core/event-log/state';
@@ -14,8 +14,8 @@ import type { RowChange, RowState } from './row-state';
 import { isClosed, subtreeOf } from '../../../core/delegation/call-tree';
 import { rewindCalls, withCallers } from '../../../core/delegation/rewind';
 import { CANCELLED } from '../../../core/engine/step-failure';
-import { canonicalJson } from '../../../core/json';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { canonicalJson } from '../../../core/values/json';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import { withoutSaved } from '../../../core/crdt/saving/learned';
 import type { Compensation } from '../../../core/saga/compensation-stack';
 import { isReplaced } from '../../../core/task/replacement';

@@ -1,10 +1,10 @@
 /** The recorded state of a row, computed from its entries in the journal of its range. */
 import { type RowEvents, type RowOutcome, type RowRecord, addByAgent, subtractByAgent } from './batch';
 import type { BlockNotes } from '../../../core/budget/block-notes';
-import { usageMemo } from '../../../core/cost';
+import { usageMemo } from '../../../core/budget/cost';
 import { type RunChange, RunState } from '../../../core/engine/run-state';
 import { mustComplete } from '../../../core/event-log/state';
-import type { BatchTotals } from '../../../core/rows';
+import type { BatchTotals } from '../../../core/task/rows';
 
 type Usage = BatchTotals['usage'];
 

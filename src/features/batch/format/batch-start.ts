@@ -1,6 +1,6 @@
 import type { PausedBatch } from '../client';
 import type { RowChanges } from '../core/batch';
-import { countOf } from '../../../core/count-of';
+import { countOf } from '../../../core/text/count-of';
 import { duration } from '../../../format/units';
 import { dollars } from '../../../format/usage';
 

@@ -1,6 +1,6 @@
 import type { HalfDoneRow } from '../client';
-import { type FailureInfo, fixFor } from '../../../core/failures';
-import type { BatchTotals } from '../../../core/rows';
+import { type FailureInfo, fixFor } from '../../../core/errors/failures';
+import type { BatchTotals } from '../../../core/task/rows';
 
 /** Returns text such as `1,933 completed, 67 failed`. */
 export function formatRows({

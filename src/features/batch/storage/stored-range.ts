@@ -13,7 +13,7 @@ import type { RowEntry } from '../core/row-state';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import type { EntryArchive } from './entry-archive';
 import { type Journal, type RepeatRequest, openJournal } from './journal';
-import type { BatchTotals } from '../../../core/rows';
+import type { BatchTotals } from '../../../core/task/rows';
 
 export class StoredRange {
   /** The entries of the rows, until the range is finished. */

@@ -1,9 +1,9 @@
-import { CadreError } from '../../../core/failures';
-import { folded } from '../../../core/folded';
-import { oneLine } from '../../../core/one-line';
-import { readBoolean } from '../../../core/typed-boolean';
-import { type DateOrder, readDate } from '../../../core/typed-date';
-import { type DecimalSeparator, readNumber } from '../../../core/typed-number';
+import { CadreError } from '../../../core/errors/failures';
+import { folded } from '../../../core/text/folded';
+import { oneLine } from '../../../core/text/one-line';
+import { readBoolean } from '../../../core/text/typed-boolean';
+import { type DateOrder, readDate } from '../../../core/text/typed-date';
+import { type DecimalSeparator, readNumber } from '../../../core/text/typed-number';
 import { parseJson } from '../../../storage/text-file';
 import type { Field } from './task-fields';
 

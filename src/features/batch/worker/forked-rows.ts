@@ -1,8 +1,8 @@
 /** Reads the rows that the map of a fork reuses from the map of the original task. */
-import { canonicalJson } from '../../../core/json';
+import { canonicalJson } from '../../../core/values/json';
 import { forkedStep } from '../../../core/event-log/fork';
 import { withoutUndone } from '../../../core/event-log/undone';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import type { TaskState } from '../../../core/event-log/state';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import type { RangeRequest } from '../core/batch';

@@ -1,6 +1,6 @@
 /** The default number of rows at once for a local model, whose server answers only a few requests at a time. */
 import type { AnyAgent } from '../../../activities/define-agent';
-import { LOCAL_AT_ONCE } from '../../../core/rows';
+import { LOCAL_AT_ONCE } from '../../../core/task/rows';
 import { modelOf, namedModelOf } from '../../../models/agent-model';
 import { isLocalModel } from '../../../models/providers/is-local-model';
 import type { RangeRequest } from '../core/batch';

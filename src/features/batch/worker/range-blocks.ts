@@ -9,7 +9,7 @@
 import { NOTHING_SPENT, type Spent, times } from '../../../core/budget/account';
 import type { BlockBalance } from '../../../core/budget/block-notes';
 import type { BudgetLine } from '../../../core/budget/budget';
-import { orAborted } from '../../../core/or-aborted';
+import { orAborted } from '../../../core/time/or-aborted';
 import { answerInTime, settlesSoon } from '../../../activities/budget/answer-in-time';
 import { BLOCK_LIFETIME, Block, type BlockLog } from './block';
 import type { Budgets, Draws } from '../../../activities/budget/budgets';

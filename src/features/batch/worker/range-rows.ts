@@ -4,7 +4,7 @@ import { isRemoved, keepsResult, removedRecord } from '../core/row-revisions';
 import { outcomeOfTask, resumedEvent } from '../core/row-snapshots';
 import { type RowEntry, RowState, entriesByRow } from '../core/row-state';
 import type { RowTasks } from '../core/row-tasks';
-import { CadreError } from '../../../core/failures';
+import { CadreError } from '../../../core/errors/failures';
 import { rememberRequest } from '../../../core/crdt/saving/memory';
 import { EntryArchive } from '../storage/entry-archive';
 import { readHistory } from '../storage/range-history';

@@ -9,7 +9,7 @@
 import { ApplicationFailure } from '@temporalio/common';
 import type { RangeRequest } from '../core/batch';
 import { isBatchFault } from '../core/batch-fault';
-import type { FailureInfo } from '../../../core/failures';
+import type { FailureInfo } from '../../../core/errors/failures';
 import type { RangeStop } from './range-stop';
 import type { RowRun } from './row-run';
 

@@ -27,8 +27,8 @@ import {
   type UserStep,
   loadTaskKnowledge,
 } from '../../../activities/crdt/task-knowledge';
-import { jsonBytes } from '../../../core/json';
-import { rowTaskId } from '../../../core/rows';
+import { jsonBytes } from '../../../core/values/json';
+import { rowTaskId } from '../../../core/task/rows';
 import {
   type RememberOutcome,
   type RememberRequest,
@@ -38,7 +38,7 @@ import {
 } from '../../../core/crdt/saving/memory';
 import type { Save, Saving } from '../../../core/crdt/saving/save-state';
 import type { TaskState } from '../../../core/event-log/state';
-import { backoff } from '../../../core/backoff';
+import { backoff } from '../../../core/time/backoff';
 import { ApplicationFailure } from '@temporalio/common';
 import type { RowChange } from '../core/row-state';
 import { mapConcurrently } from '../../../util/map-concurrently';

@@ -1,5 +1,5 @@
-import { fileFieldOf } from '../../../core/file-field';
-import { isRecord } from '../../../core/json';
+import { fileFieldOf } from '../../../core/values/file-field';
+import { isRecord } from '../../../core/values/json';
 import type { Task } from '../../../activities/tasks/define-task';
 import { inputSchemaOf } from '../../../activities/tasks/input-schema';
 

@@ -1,5 +1,5 @@
 import { type BatchInput, JUDGE_TASK, rowRoot } from '../core/batch';
-import { CadreError } from '../../../core/failures';
+import { CadreError } from '../../../core/errors/failures';
 import type { TaskEvent } from '../../../core/event-log/event';
 import { makeGoal } from '../../../core/task/input';
 import { stepNeeds, type Plan, validatePlan } from '../../../core/task/plan';
@@ -12,9 +12,9 @@ import { queueRefused } from '../../../activities/tasks/queue-key';
 import { typedRow } from './typed-row';
 import { planFunction } from '../../../activities/run/function-plan';
 import type { ArtifactStore } from '../../../storage/artifact-store';
-import { scopeOf } from '../../../core/task-scope';
+import { scopeOf } from '../../../core/task/task-scope';
 import { pivotInRow } from '../../../core/delegation/call-limits';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 
 /** Makes the plans of a batch's rows. */
 export class RowPlanner {

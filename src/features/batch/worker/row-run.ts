@@ -8,7 +8,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
-import { backoff } from '../../../core/backoff';
+import { backoff } from '../../../core/time/backoff';
 import { type RangeRequest, type RowOutcome, type RowRecord, idOfRow } from '../core/batch';
 import {
   lostTask,
@@ -22,14 +22,14 @@ import {
 import type { RowState } from '../core/row-state';
 import type { RowTaskStatus, RowTasks } from '../core/row-tasks';
 import { budgetReached, spendingOf } from '../../../core/budget/budget';
-import { failureInfo } from '../../../core/failure-info';
-import type { FailureType } from '../../../core/failures';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { failureInfo } from '../../../core/errors/failure-info';
+import type { FailureType } from '../../../core/errors/failures';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import type { TaskEvent } from '../../../core/event-log/event';
 import { foldTask } from '../../../core/event-log/fold';
 import { type Plan, inlineMaximumBytes, planProblems, declaredPlan } from '../../../core/task/plan';
 import type { TaskState } from '../../../core/event-log/state';
-import { addUsage } from '../../../core/usage';
+import { addUsage } from '../../../core/budget/usage';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import type { RangeBlocks } from './range-blocks';
 import { type LocalOutcome, LocalRun } from '../../../activities/local-run/local-run';
@@ -40,9 +40,9 @@ import type { RangeStop } from './range-stop';
 import { RowCalls, inheritedCalls } from './row-calls';
 import type { RowJournal } from './row-journal';
 import type { RowPlanner } from './row-planner';
-import { scopeOf } from '../../../core/task-scope';
+import { scopeOf } from '../../../core/task/task-scope';
 import { observeRow } from './observe-row';
-import { rowTaskId } from '../../../core/rows';
+import { rowTaskId } from '../../../core/task/rows';
 import type { StoreRetries } from '../../../activities/attempt/store-retries';
 import { CANCELLED } from '../../../core/engine/step-failure';
 

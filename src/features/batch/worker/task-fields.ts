@@ -1,7 +1,7 @@
-import { CadreError } from '../../../core/failures';
-import { fileFieldOf } from '../../../core/file-field';
-import { folded } from '../../../core/folded';
-import { isRecord } from '../../../core/json';
+import { CadreError } from '../../../core/errors/failures';
+import { fileFieldOf } from '../../../core/values/file-field';
+import { folded } from '../../../core/text/folded';
+import { isRecord } from '../../../core/values/json';
 import type { JsonSchema } from '../../../activities/json-schema';
 import type { Task } from '../../../activities/tasks/define-task';
 import { inputSchemaOf } from '../../../activities/tasks/input-schema';

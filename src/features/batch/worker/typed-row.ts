@@ -1,6 +1,6 @@
 import type { Decimals } from '../core/batch';
-import { isRecord } from '../../../core/json';
-import type { DateOrders } from '../../../core/typed-date';
+import { isRecord } from '../../../core/values/json';
+import type { DateOrders } from '../../../core/text/typed-date';
 import type { Task } from '../../../activities/tasks/define-task';
 import { cellValue, isDate, isNumeric } from './cell-value';
 import { type Field, TaskFields } from './task-fields';

@@ -30,14 +30,14 @@ import {
   batchRoot,
 } from '../core/batch';
 import { wallTimeReached } from '../../../core/budget/budget';
-import { countOf } from '../../../core/count-of';
-import { failureInfo, toApplicationFailure } from '../../../core/failure-info';
-import { CadreError } from '../../../core/failures';
-import { PROGRESS_MEMO, RANGE_ACTIVITY, USAGE_MEMO } from '../../../core/names';
-import { omitUndefined } from '../../../core/omit-undefined';
-import { DEFAULT_HEARTBEAT_TIMEOUT } from '../../../core/policy';
+import { countOf } from '../../../core/text/count-of';
+import { failureInfo, toApplicationFailure } from '../../../core/errors/failure-info';
+import { CadreError } from '../../../core/errors/failures';
+import { PROGRESS_MEMO, RANGE_ACTIVITY, USAGE_MEMO } from '../../../core/naming/names';
+import { omitUndefined } from '../../../core/values/omit-undefined';
+import { DEFAULT_HEARTBEAT_TIMEOUT } from '../../../core/attempt/policy';
 import type { RowAddress } from '../../../core/event-log/state';
-import { type BatchTotals, NO_ROWS } from '../../../core/rows';
+import { type BatchTotals, NO_ROWS } from '../../../core/task/rows';
 import { patched } from '../../../workflows/patches';
 
 type RangeActivities = { [RANGE_ACTIVITY](request: RangeRequest): Promise<RangeOutcome> };

@@ -3,7 +3,7 @@ import type { BatchInput, BatchProgress } from '../core/batch';
 import { BatchRun } from './batch-run';
 import { retryFollowsSignal, rowChangedSignal } from '../../../workflows/messages';
 import { withBatchEndHook } from '../../../workflows/hooks/end-hook';
-import type { BatchTotals } from '../../../core/rows';
+import type { BatchTotals } from '../../../core/task/rows';
 
 /** Runs a task for each row of a list, and returns the counts. Fails as BudgetReached if the budget is used up. */
 export function cadreBatch(batch: BatchInput, progress?: BatchProgress): Promise<BatchTotals> {

@@ -7,7 +7,7 @@ import type { Output } from '../../../cli/output';
 import { withRepairWorker } from '../../../cli/repair/with-repair-worker';
 import { type Session, openSession } from '../../../cli/session';
 import { readIdleSince } from '../../../client/task/user-wait';
-import { CadreError } from '../../../core/failures';
+import { CadreError } from '../../../core/errors/failures';
 import { isOpen } from '../../../core/event-log/state';
 import { threadKey } from '../../../core/thread/turn';
 import { isTurn } from '../../../core/thread/turn-of-task';

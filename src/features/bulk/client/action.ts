@@ -1,5 +1,5 @@
 import type { SelectedTask, SelectionSource } from '../../../client/listing/select-tasks';
-import type { FixedSelection } from '../../../core/selection';
+import type { FixedSelection } from '../../../core/task/selection';
 import type { BulkItem, BulkOutcome, LeftItem, Target } from '../core/bulk';
 
 export interface BulkClient extends SelectionSource {

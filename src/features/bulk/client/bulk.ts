@@ -5,8 +5,8 @@
 import { orLostServer } from '../../../client/connection/lost-server';
 import type { SelectedTask } from '../../../client/listing/select-tasks';
 import { orUnreadable } from '../../../client/listing/unreadable-task';
-import { CadreError, isCadreError } from '../../../core/failures';
-import type { FixedSelection, TaskSelection } from '../../../core/selection';
+import { CadreError, isCadreError } from '../../../core/errors/failures';
+import type { FixedSelection, TaskSelection } from '../../../core/task/selection';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { warnOfUnknown, warnOnce } from '../../../util/warn-of-options';
 import { makeToken, requireSelection, validToken } from '../../undo/client/selection/preview-records';

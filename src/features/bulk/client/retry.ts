@@ -1,9 +1,9 @@
 /** Retries the steps, compensations and saves that wait for a person. */
 import { type SelectedTask, selectTasks } from '../../../client/listing/select-tasks';
 import type { TaskSummary } from '../../../client/task/list-tasks';
-import { resumeId } from '../../../core/names';
-import { parseRowId } from '../../../core/rows';
-import type { FixedSelection } from '../../../core/selection';
+import { resumeId } from '../../../core/naming/names';
+import { parseRowId } from '../../../core/task/rows';
+import type { FixedSelection } from '../../../core/task/selection';
 import type { BulkOutcome, LeftItem, Target } from '../core/bulk';
 import type { Action, BulkClient, TaskPreview } from './action';
 import { readRunningTask } from '../../undo/client/read-running-task';

@@ -1,5 +1,5 @@
 /** The data of a retry, a cancellation or a dismissal by selection. */
-import type { FixedSelection } from '../../../core/selection';
+import type { FixedSelection } from '../../../core/task/selection';
 
 export type BulkAction = 'retry' | 'cancel';
 

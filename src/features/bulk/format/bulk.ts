@@ -1,6 +1,6 @@
 /** The lines of the preview and the report of an action by selection. */
-import { countOf } from '../../../core/count-of';
-import { oneLine } from '../../../core/one-line';
+import { countOf } from '../../../core/text/count-of';
+import { oneLine } from '../../../core/text/one-line';
 import type { AnyAction, BulkItem, BulkPreview, BulkReport, BulkStatus, LeftItem } from '../core/bulk';
 
 const MESSAGE_SHOWN = 300;

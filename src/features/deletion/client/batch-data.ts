@@ -1,15 +1,15 @@
 /** Reads the journals of a batch, and finds out whether other teams use its records. */
 import { type BatchInput, batchRoot } from '../../batch/core/batch';
 import { type RowEntry, RowState, entriesByRow } from '../../batch/core/row-state';
-import { isCadreError } from '../../../core/failures';
-import { BATCH_WORKFLOW } from '../../../core/names';
+import { isCadreError } from '../../../core/errors/failures';
+import { BATCH_WORKFLOW } from '../../../core/naming/names';
 import { fromRecord } from '../../../storage/record-list';
 import { StoredRange, readRanges } from '../../batch/storage/stored-range';
 import { BATCH_INDEX_FOLDER, type BatchClient, BatchIndex } from '../../batch/client/batch-index';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import type { Catalog } from './catalog';
 import type { Footprint } from './footprint';
-import { rowTaskId } from '../../../core/rows';
+import { rowTaskId } from '../../../core/task/rows';
 import type { DeletingStore } from '../../../storage/owner-folder';
 
 const READS_AT_ONCE = 16;

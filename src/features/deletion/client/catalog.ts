@@ -1,5 +1,5 @@
 import type { Client } from '@temporalio/client';
-import { BATCH_WORKFLOW, forkId, taskQueue } from '../../../core/names';
+import { BATCH_WORKFLOW, forkId, taskQueue } from '../../../core/naming/names';
 import { type Run, listRuns } from '../../../client/workflow-runs';
 
 /** A server answers about 10 searches per second, so one search has up to this many conditions. */

@@ -4,7 +4,7 @@ import { Removal, type Stores } from './remove';
 import type { Deletion } from './report';
 import { Surveyor } from './survey';
 import { listRuns } from '../../../client/workflow-runs';
-import { taskQueue } from '../../../core/names';
+import { taskQueue } from '../../../core/naming/names';
 import { AnswerStore } from '../../rehearsal/client/answer-store';
 import { RehearsalRecords, makePrivateClient } from '../../rehearsal/client/rehearsal-records';
 import { isRunning, stopWorkflows } from '../../rehearsal/client/stop-workflows';

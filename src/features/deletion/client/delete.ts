@@ -1,4 +1,4 @@
-import { CadreError, inputInvalid } from '../../../core/failures';
+import { CadreError, inputInvalid } from '../../../core/errors/failures';
 import { threadKey, threadWorkflowId } from '../../../core/thread/turn';
 import { Transcript } from '../../../storage/thread/thread-store';
 import { warnOfUnknown } from '../../../util/warn-of-options';

@@ -1,8 +1,8 @@
 /** Finds the memories that an erasure deletes, and those that it only names. */
-import { inputInvalid } from '../../../core/failures';
-import { isRecord } from '../../../core/json';
-import { omitUndefined } from '../../../core/omit-undefined';
-import type { TaskScope } from '../../../core/task-scope';
+import { inputInvalid } from '../../../core/errors/failures';
+import { isRecord } from '../../../core/values/json';
+import { omitUndefined } from '../../../core/values/omit-undefined';
+import type { TaskScope } from '../../../core/task/task-scope';
 import { UserKnowledge } from '../../../client/crdt/user-knowledge';
 import { isContextField } from '../../../storage/knowledge/user-key';
 import { mapConcurrently } from '../../../util/map-concurrently';

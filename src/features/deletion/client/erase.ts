@@ -8,10 +8,10 @@
  */
 import { orLostServer } from '../../../client/connection/lost-server';
 import { describeOtherTeams } from '../../../client/other-teams';
-import { countOf } from '../../../core/count-of';
-import { failureInfo } from '../../../core/failure-info';
-import { CadreError, inputInvalid } from '../../../core/failures';
-import { type TaskScope, readScope } from '../../../core/task-scope';
+import { countOf } from '../../../core/text/count-of';
+import { failureInfo } from '../../../core/errors/failure-info';
+import { CadreError, inputInvalid } from '../../../core/errors/failures';
+import { type TaskScope, readScope } from '../../../core/task/task-scope';
 import { type DeletingStore, canDelete } from '../../../storage/owner-folder';
 import { deletionMarkOf } from '../../../storage/thread/owner-index';
 import { mapConcurrently } from '../../../util/map-concurrently';

@@ -1,5 +1,5 @@
 /** Collects the roots, actions and artifacts that histories and journals mention. */
-import { AGGREGATE_STEP, PLAN_STEP } from '../../../core/names';
+import { AGGREGATE_STEP, PLAN_STEP } from '../../../core/naming/names';
 import type { TaskEvent } from '../../../core/event-log/event';
 import { TaskFold } from '../../../core/event-log/fold';
 import { type TaskState, agentOf, stepState } from '../../../core/event-log/state';

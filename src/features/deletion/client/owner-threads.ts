@@ -1,5 +1,5 @@
 /** Reads the raw index of an owner. Unlike `client.threads`, it also has the threads that never accepted a message. */
-import { type TaskScope, scopeOf } from '../../../core/task-scope';
+import { type TaskScope, scopeOf } from '../../../core/task/task-scope';
 import type { DeletingStore } from '../../../storage/owner-folder';
 import { fromRecord } from '../../../storage/record-list';
 import type { Claim } from '../../../storage/thread/claims';

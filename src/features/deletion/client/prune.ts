@@ -1,8 +1,8 @@
 /** Finds the tasks, batches and threads that have been inactive for some time, and deletes each like `delete`. */
 import { dirname } from 'node:path/posix';
-import { failureInfo } from '../../../core/failure-info';
-import { inputInvalid } from '../../../core/failures';
-import { BATCH_WORKFLOW, SAGA_WORKFLOW, TASK_WORKFLOW } from '../../../core/names';
+import { failureInfo } from '../../../core/errors/failure-info';
+import { inputInvalid } from '../../../core/errors/failures';
+import { BATCH_WORKFLOW, SAGA_WORKFLOW, TASK_WORKFLOW } from '../../../core/naming/names';
 import { threadKey, threadWorkflowId } from '../../../core/thread/turn';
 import { isTurn } from '../../../core/thread/turn-of-task';
 import { type DeletingStore, OWNERS_FOLDER, canDelete } from '../../../storage/owner-folder';
@@ -29,7 +29,7 @@ import { isUploadKey, owningId } from '../../../storage/copies/copies';
 import { type StoredCopies, listOwnedCopies, readCopyOwner, removeOwnedCopies } from './stored-copies';
 import { deleteRehearsal, previewRehearsalDeletion } from './delete-rehearsal';
 import { RehearsalRecords } from '../../rehearsal/client/rehearsal-records';
-import { parseWhen } from '../../../core/when';
+import { parseWhen } from '../../../core/time/when';
 
 const AT_ONCE = 16;
 /** A number without a unit may be an age or a time, whatever spaces and quotes surround it. */

@@ -2,7 +2,7 @@
 import type { Client } from '@temporalio/client';
 import type { BatchInput } from '../../batch/core/batch';
 import type { HistoryFact } from '../../../core/event-log/history-facts';
-import { isRecord } from '../../../core/json';
+import { isRecord } from '../../../core/values/json';
 import {
   BATCH_WORKFLOW,
   SERVICE_WORKFLOWS,
@@ -10,7 +10,7 @@ import {
   resumeId,
   taskQueue,
   MAP_WORKFLOW,
-} from '../../../core/names';
+} from '../../../core/naming/names';
 import type { TaskEvent } from '../../../core/event-log/event';
 import { TaskProjection } from '../../../core/event-log/projection';
 import type { TaskState } from '../../../core/event-log/state';

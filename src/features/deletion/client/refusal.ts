@@ -1,4 +1,4 @@
-import { CadreError } from '../../../core/failures';
+import { CadreError } from '../../../core/errors/failures';
 
 export function refusal(reason: string): CadreError {
   return new CadreError('DeletionRefused', `Nothing was deleted: ${reason}`, { details: { reason } });

@@ -8,7 +8,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Client } from '@temporalio/client';
-import { CadreError } from '../../../core/failures';
+import { CadreError } from '../../../core/errors/failures';
 import type { EffectLedger } from '../../../storage/effect-ledger';
 import { type DeletingStore, canDelete, ownerFolder, teamNote } from '../../../storage/owner-folder';
 import { toRecord } from '../../../storage/record-list';

@@ -6,7 +6,7 @@
  * 3. The record that names the task is removed last, so an interrupted run can be repeated.
  */
 import { describeRun } from '../../../client/workflow-runs';
-import { forkId, resumeId } from '../../../core/names';
+import { forkId, resumeId } from '../../../core/naming/names';
 import { jobOfTask } from '../../../core/thread/job';
 import { ANSWER_STEP } from '../../../core/thread/turn';
 import { type DeletingStore, type OwnerNote, idFolder } from '../../../storage/owner-folder';

@@ -7,8 +7,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { type BatchInput, batchFolder, batchRoot } from '../../batch/core/batch';
 import { taskAccount } from '../../../core/budget/budget';
-import { turnHookId } from '../../../core/hook-names';
-import { countOf } from '../../../core/count-of';
+import { turnHookId } from '../../../core/hooks/hook-names';
+import { countOf } from '../../../core/text/count-of';
 import {
   BATCH_WORKFLOW,
   SERVICE_WORKFLOWS,
@@ -17,7 +17,7 @@ import {
   originalId,
   resumeId,
   taskQueue,
-} from '../../../core/names';
+} from '../../../core/naming/names';
 import { nextTurnWorkflowId, threadWorkflowId } from '../../../core/thread/turn';
 import type { ClaimId } from '../../../core/thread/turn-task';
 import { ThreadQueue } from '../../thread/client/thread-queue';
@@ -39,7 +39,7 @@ import { type Family, type UnfinishedRun, readFamily, readParent } from './read-
 import { refusal } from './refusal';
 import type { Deletion, KeptData } from './report';
 import { type StoredOwner, hasRecords, readNotes } from './stored-owners';
-import { parseRowId } from '../../../core/rows';
+import { parseRowId } from '../../../core/task/rows';
 import { UNOWNED, findCopies, findLeftCopies, findUnowned, leftCopiesRecord } from './survey-copies';
 import type { StoredCopies } from './stored-copies';
 import { ownedThreadRecord } from '../../../storage/thread/owner-index';

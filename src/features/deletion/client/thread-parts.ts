@@ -1,5 +1,5 @@
 /** Finds the turns and jobs of a thread in its records. */
-import { turnHookId } from '../../../core/hook-names';
+import { turnHookId } from '../../../core/hooks/hook-names';
 import { jobOfTask } from '../../../core/thread/job';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { Claims } from '../../../storage/thread/claims';

@@ -5,7 +5,7 @@
 import { keepCompiled } from '../../../cli/compile-cache';
 import { untilAborted } from '../../../cli/interrupt';
 import { Output } from '../../../cli/output';
-import { assertNever } from '../../../core/json';
+import { assertNever } from '../../../core/values/json';
 import type { WorkerCommand } from './worker-messages';
 
 const draining = new AbortController();

@@ -1,6 +1,6 @@
 import { type FSWatcher, type WatchEventType, readdirSync, statSync, watch } from 'node:fs';
 import { basename, join, sep } from 'node:path';
-import { codeOf } from '../../../core/error-code';
+import { codeOf } from '../../../core/errors/error-code';
 
 /** Folders that contain no source files of the project. */
 const SKIPPED = /^(?:node_modules|\..*)$/;

@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
-import { inputInvalid } from '../../../core/failures';
+import { inputInvalid } from '../../../core/errors/failures';
 import { dataFolder } from '../../../storage/folders';
 import type { CommonFlags } from '../../../cli/options/connection-options';
 import { watchFiles } from './watch-files';

@@ -3,14 +3,14 @@ import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type ResolvedConnection, connect } from '../../../client/connection/connection';
-import { isCadreError } from '../../../core/failures';
+import { isCadreError } from '../../../core/errors/failures';
 import { type EmbeddedServer, startEmbeddedServer } from './embedded-server';
 import { withFileLock } from './file-lock';
 import { pickPort } from '../../../workers/ports';
 import { findWebUi, listens, probe } from './probe';
 import { CONTROLLER_SERVER, type ControllerOptions, EMBEDDED_NAMESPACE } from './settings';
 import { type BinaryOptions, fetchServerBinary } from './temporal-binary';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 
 const PORT = 7233;
 const UI_PORT = 8233;

@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { ScoreFunction, Scorer } from '../client/evaluation-options';
-import { failureInfo } from '../../../core/failure-info';
-import { CadreError, inputInvalid } from '../../../core/failures';
+import { failureInfo } from '../../../core/errors/failure-info';
+import { CadreError, inputInvalid } from '../../../core/errors/failures';
 import { importModule } from '../../../workers/load-module';
 
 export interface ScorerFlags {

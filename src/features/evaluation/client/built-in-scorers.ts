@@ -1,7 +1,7 @@
 /** The scorers `exact` and `fields`. */
-import { CadreError } from '../../../core/failures';
-import { folded } from '../../../core/folded';
-import { canonicalJson, isRecord, shownJson } from '../../../core/json';
+import { CadreError } from '../../../core/errors/failures';
+import { folded } from '../../../core/text/folded';
+import { canonicalJson, isRecord, shownJson } from '../../../core/values/json';
 import type { TableFormat } from '../../batch/client/given-rows';
 import type { Case } from './cases';
 import type { Scorer, Verdict } from './evaluation-options';

@@ -1,8 +1,8 @@
 /** Separates the expected values from the rows, before a row is stored or reaches a worker. */
-import { CadreError } from '../../../core/failures';
-import { folded } from '../../../core/folded';
-import { canonicalJson, isRecord } from '../../../core/json';
-import { oneLine } from '../../../core/one-line';
+import { CadreError } from '../../../core/errors/failures';
+import { folded } from '../../../core/text/folded';
+import { canonicalJson, isRecord } from '../../../core/values/json';
+import { oneLine } from '../../../core/text/one-line';
 import type { RowSource } from '../../batch/client/given-rows';
 import { lineOf } from '../../batch/client/stored-rows';
 import { digest } from '../../../util/digest';

@@ -1,4 +1,4 @@
-import { canonicalJson } from '../../../core/json';
+import { canonicalJson } from '../../../core/values/json';
 import type { Evaluation, ScoredRow } from './read-evaluation';
 
 export interface ChangedRow {

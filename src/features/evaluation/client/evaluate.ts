@@ -6,13 +6,13 @@
  */
 import { JUDGE_TASK, batchId, idOfRow } from '../../batch/core/batch';
 import type { JudgeRow, ScorerInput } from '../core/judge-task';
-import { failureInfo } from '../../../core/failure-info';
-import { CadreError } from '../../../core/failures';
-import { canonicalJson } from '../../../core/json';
-import { omitUndefined } from '../../../core/omit-undefined';
-import { oneLine } from '../../../core/one-line';
-import { orAborted } from '../../../core/or-aborted';
-import { type ModelUsage, addUsage } from '../../../core/usage';
+import { failureInfo } from '../../../core/errors/failure-info';
+import { CadreError } from '../../../core/errors/failures';
+import { canonicalJson } from '../../../core/values/json';
+import { omitUndefined } from '../../../core/values/omit-undefined';
+import { oneLine } from '../../../core/text/one-line';
+import { orAborted } from '../../../core/time/or-aborted';
+import { type ModelUsage, addUsage } from '../../../core/budget/usage';
 import { warnOfIgnored } from '../../../util/warn-of-options';
 import type { BatchHandle, RowResult } from '../../batch/client';
 import { type BatchClient, BatchIndex, ownerOfBatch } from '../../batch/client/batch-index';
@@ -41,7 +41,7 @@ import { remainingBudget } from './remaining-budget';
 import { type Score, noScore, scoreOf } from './score-of';
 import { summarize } from './summarize';
 import { Upload } from '../../../storage/copies/upload';
-import { findCommonTeam } from '../../../core/same-team';
+import { findCommonTeam } from '../../../core/team/same-team';
 
 export interface EvaluationResult extends Evaluation {
   /** Present if the options have `compare`. */

@@ -1,8 +1,8 @@
 import type { ScorerInput } from '../core/judge-task';
-import { inputInvalid } from '../../../core/failures';
-import { isRecord } from '../../../core/json';
-import { validName, validTaskId } from '../../../core/names';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { inputInvalid } from '../../../core/errors/failures';
+import { isRecord } from '../../../core/values/json';
+import { validName, validTaskId } from '../../../core/naming/names';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import { warnOfUnknown } from '../../../util/warn-of-options';
 import { type BatchOptions, checkedOptions } from '../../batch/client/batch-options';
 

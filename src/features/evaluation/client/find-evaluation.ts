@@ -4,8 +4,8 @@
  */
 import { randomBytes } from 'node:crypto';
 import { workKey } from '../../batch/core/batch';
-import { CadreError } from '../../../core/failures';
-import { taskQueue } from '../../../core/names';
+import { CadreError } from '../../../core/errors/failures';
+import { taskQueue } from '../../../core/naming/names';
 import { type BatchClient, BatchIndex, type KnownBatch } from '../../batch/client/batch-index';
 import type { BatchOptions } from '../../batch/client/batch-options';
 import { type FoundBatch, givenRanges } from '../../batch/client/find-batch';
@@ -14,7 +14,7 @@ import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { livePollers, parseIdentity } from '../../../client/deployment/queue';
 import { judgeBatches } from './judge-batches';
 import { readEvaluation } from './read-evaluation';
-import { isSameTeam } from '../../../core/same-team';
+import { isSameTeam } from '../../../core/team/same-team';
 
 /** `team`: the hash of the agents and tasks. The CLI appends a dot and the hash of their source files. */
 export async function findEvaluation(

@@ -1,8 +1,8 @@
 /** Compares an output with the text in a cell. The type of the output determines how the cell is read. */
-import { canonicalJson } from '../../../core/json';
-import { readBoolean } from '../../../core/typed-boolean';
-import { type DateOrder, readDate } from '../../../core/typed-date';
-import { type DecimalSeparator, readNumber } from '../../../core/typed-number';
+import { canonicalJson } from '../../../core/values/json';
+import { readBoolean } from '../../../core/text/typed-boolean';
+import { type DateOrder, readDate } from '../../../core/text/typed-date';
+import { type DecimalSeparator, readNumber } from '../../../core/text/typed-number';
 import { parseJson } from '../../../storage/text-file';
 
 /** The notation that the cells of a column show. */

@@ -1,6 +1,6 @@
 /** The scores of an evaluation. They are records in the folder of its batch, so they are encrypted and deleted with it. */
 import { batchFolder, batchRoot } from '../../batch/core/batch';
-import type { ModelUsage } from '../../../core/usage';
+import type { ModelUsage } from '../../../core/budget/usage';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { RecordList } from '../../../storage/record-list';
 import { type BatchClient, BatchIndex } from '../../batch/client/batch-index';

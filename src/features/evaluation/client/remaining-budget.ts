@@ -1,6 +1,6 @@
 import { type Budget, taskAccount } from '../../../core/budget/budget';
 import { accountRows } from '../../../core/budget/format';
-import { MICRO, type ModelUsage, totalOf } from '../../../core/usage';
+import { MICRO, type ModelUsage, totalOf } from '../../../core/budget/usage';
 import type { BatchClient } from '../../batch/client/batch-index';
 import { TemporalBudgets } from '../../../client/budget/budgets';
 

@@ -1,6 +1,6 @@
-import { failureInfo } from '../../../core/failure-info';
-import { isRecord, shownJson } from '../../../core/json';
-import { oneLine } from '../../../core/one-line';
+import { failureInfo } from '../../../core/errors/failure-info';
+import { isRecord, shownJson } from '../../../core/values/json';
+import { oneLine } from '../../../core/text/one-line';
 import type { ScoredRow } from './read-evaluation';
 
 export type Score = Pick<ScoredRow, 'kind' | 'score' | 'reason'>;

@@ -1,4 +1,4 @@
-import { omitUndefined } from '../../../core/omit-undefined';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import type { Evaluation, ScoredRow } from './read-evaluation';
 
 type Summary = Pick<Evaluation, 'score' | 'interval' | 'min' | 'passed' | 'failed' | 'unscored' | 'latency'>;

@@ -2,8 +2,8 @@
 import { ApplicationFailure } from '@temporalio/common';
 import type { JobAccess, JobContext } from '../../../activities/job-access';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
-import { CadreError, isCadreError } from '../../../core/failures';
-import { TURN_MEMO } from '../../../core/names';
+import { CadreError, isCadreError } from '../../../core/errors/failures';
+import { TURN_MEMO } from '../../../core/naming/names';
 import { jobId } from '../../../core/thread/job';
 import { isTurn, turnOfTask } from '../../../core/thread/turn-of-task';
 import type { TurnPlace } from '../../../core/thread/turn-task';

@@ -3,7 +3,7 @@ import { ApplicationFailure } from '@temporalio/common';
 import { lastState } from '../../../client/task/last-state';
 import { resumeExecution } from '../../../client/task/resume';
 import { undoStatusOf } from '../../../client/task/undo-status';
-import { failureInfo } from '../../../core/failure-info';
+import { failureInfo } from '../../../core/errors/failure-info';
 import { hasSaves } from '../../../core/crdt/saving/saves';
 import { pivotPassed } from '../../../core/event-log/state';
 import type { JobList } from '../../../storage/thread/job-list';

@@ -13,7 +13,7 @@ import { GRPC_STATUS, hasStatus } from '../../../client/connection/grpc-status';
 import { temporal } from '@temporalio/proto';
 import type { LambdaEmulator } from '../../../testing';
 import { CODE_FOLDER, type FunctionCode, readCode } from './function-code';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 
 /**
  * Time limit of an invocation in seconds, as recommended in the docs. An invocation ends earlier if there is

@@ -2,7 +2,7 @@
  * A program that loads the configuration in its argument and sends a summary to its parent. It is a separate
  * process, because a process loads each module only once.
  */
-import { type FailureType, isCadreError } from '../../../core/failures';
+import { type FailureType, isCadreError } from '../../../core/errors/failures';
 import { importConfig } from '../../../assembly/config';
 import { type OperatorWaitWarning, findOperatorWaits } from '../../../models/tools/operator-waits';
 import { teamHash } from '../../../workers/team-hash';

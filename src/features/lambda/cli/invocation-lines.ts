@@ -1,7 +1,7 @@
 /** Writes a line for each invocation of a function, with the total that AWS would bill. */
 import type { LambdaInvocation } from '../../../testing';
 import { type Output, duration, stamp } from '../../../cli/output';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 
 /** Width of each column except the last. */
 const WIDTHS = [8, 5, 8, 10, 8] as const;

@@ -4,8 +4,8 @@
  */
 import type { Client } from '@temporalio/client';
 import type { temporal } from '@temporalio/proto';
-import { ANSWER_UPDATE, taskQueue } from '../../../core/names';
-import { tsToMs } from '../../../core/sdk-time';
+import { ANSWER_UPDATE, taskQueue } from '../../../core/naming/names';
+import { tsToMs } from '../../../core/time/sdk-time';
 
 type HistoryEvent = temporal.api.history.v1.IHistoryEvent;
 

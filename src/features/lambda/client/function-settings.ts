@@ -1,5 +1,5 @@
 /** Reads the settings of an AWS Lambda function, with AWS's standard credential chain. */
-import { isRecord } from '../../../core/json';
+import { isRecord } from '../../../core/values/json';
 import { awsCredentials, awsSigner, lacksCredentials } from '../../../storage/aws-credentials';
 
 export interface FunctionSettings {

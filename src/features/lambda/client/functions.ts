@@ -6,12 +6,12 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type Client, ScheduleAlreadyRunning, isGrpcServiceError } from '@temporalio/client';
 import { defaultPayloadConverter } from '@temporalio/common';
-import { CadreError, inputInvalid } from '../../../core/failures';
-import { SWEEP_WORKFLOW, taskQueue } from '../../../core/names';
+import { CadreError, inputInvalid } from '../../../core/errors/failures';
+import { SWEEP_WORKFLOW, taskQueue } from '../../../core/naming/names';
 import { GRPC_STATUS, hasStatus } from '../../../client/connection/grpc-status';
 import { type Queue, type Version, readVersionQueues } from '../../../client/deployment/versions';
 import { waitForWorkers } from '../../../client/deployment/wait-for-workers';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import { type RemovedVersions, removeUnusedVersions } from './remove-versions';
 import { versionLimitError } from './version-limit';
 

@@ -1,5 +1,5 @@
 import type { Client } from '@temporalio/client';
-import { CadreError } from '../../../core/failures';
+import { CadreError } from '../../../core/errors/failures';
 import { GRPC_STATUS, hasStatus } from '../../../client/connection/grpc-status';
 
 /** Query for the system workflows that invoke functions. Their ids end with `:DEPLOYMENT:BUILD_ID`. */

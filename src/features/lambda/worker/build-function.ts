@@ -2,7 +2,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { mkdir, rm } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { CadreError } from '../../../core/failures';
+import { CadreError } from '../../../core/errors/failures';
 import { CONFIGURATIONS, WORKFLOWS_FILE } from '../../../util/built-function';
 import type { LoadedConfig } from '../../../assembly/config';
 import { importModule } from '../../../workers/load-module';

@@ -3,7 +3,7 @@ import { readFile, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve, sep } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { type BuildFailure, type BuildOptions, type Plugin, build, transform } from 'esbuild';
-import { CadreError } from '../../../core/failures';
+import { CadreError } from '../../../core/errors/failures';
 import * as workerThreadTasks from '../../research/worker/worker-threads/entry';
 import { type BuiltFunction, SHELL_THREAD_FILE, WORKER_THREADS_FILE } from '../../../util/built-function';
 import type { Packages } from './copy-packages';

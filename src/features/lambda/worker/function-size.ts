@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { promisify } from 'node:util';
 import { deflateRaw } from 'node:zlib';
-import { CadreError } from '../../../core/failures';
+import { CadreError } from '../../../core/errors/failures';
 
 export interface FunctionSize {
   /** Size of all files. */

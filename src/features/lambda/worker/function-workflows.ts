@@ -1,7 +1,7 @@
 /** The workflow code of a function, and the converters that its worker needs outside the sandbox. */
 import { readFile } from 'node:fs/promises';
 import { BUILT_CONVERTERS } from '../../../client/extensions/load-converter';
-import { CadreError, isCadreError } from '../../../core/failures';
+import { CadreError, isCadreError } from '../../../core/errors/failures';
 import type { TemporalExtensions } from '../../../storage/temporal-extensions';
 import { bundledModules, changesBundle } from '../../../workers/extensions/bundle-extensions';
 import { bundleOwnWorkflows } from '../../../workers/own-workflows';

@@ -8,7 +8,7 @@ import { type FunctionSource, bundleFunction } from './bundle-function';
 import { checkFunction } from './check-function';
 import { type Platform, copyPackages } from './copy-packages';
 import type { FunctionWorkflows } from './function-workflows';
-import { CadreError } from '../../../core/failures';
+import { CadreError } from '../../../core/errors/failures';
 
 export interface FunctionBuild extends FunctionSource {
   readonly platform: Platform;

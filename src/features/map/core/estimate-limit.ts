@@ -1,7 +1,7 @@
 import { type Shortfall, type Spent, neededFor } from '../../../core/budget/account';
 import { maximumOf } from '../../../core/budget/budget';
 import type { RowCounts } from '../../../core/delegation/map';
-import { MICRO, totalOf } from '../../../core/usage';
+import { MICRO, totalOf } from '../../../core/budget/usage';
 
 /** Later rows may use more than the first ones. */
 const MARGIN = 1.2;

@@ -1,9 +1,9 @@
 /** The batch of a `map`, and the data that its workflow exchanges with its activities. */
 import { type MapRequest, type RowCounts, mapBatchId } from '../../../core/delegation/map';
-import type { Envelope } from '../../../core/envelope';
-import { omitUndefined } from '../../../core/omit-undefined';
-import type { Stored } from '../../../core/stored';
-import { scopeOf } from '../../../core/task-scope';
+import type { Envelope } from '../../../core/attempt/envelope';
+import { omitUndefined } from '../../../core/values/omit-undefined';
+import type { Stored } from '../../../core/values/stored';
+import { scopeOf } from '../../../core/task/task-scope';
 import type { BatchInput, BatchProgress } from '../../batch/core/batch';
 import type { ReachedLimit } from './estimate-limit';
 

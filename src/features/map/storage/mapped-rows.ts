@@ -1,9 +1,9 @@
 /** The outcomes of a `map` in the artifact store: a list of parts, each with consecutive rows. */
 import { z } from 'zod';
-import { inputInvalid } from '../../../core/failures';
-import type { MapResult, MappedRow, MappedRows } from '../../../core/mapped-rows';
-import { omitUndefined } from '../../../core/omit-undefined';
-import type { ArtifactReference, Stored } from '../../../core/stored';
+import { inputInvalid } from '../../../core/errors/failures';
+import type { MapResult, MappedRow, MappedRows } from '../../../core/delegation/mapped-rows';
+import { omitUndefined } from '../../../core/values/omit-undefined';
+import type { ArtifactReference, Stored } from '../../../core/values/stored';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { load } from '../../../storage/stored-values';
 import { mapConcurrently } from '../../../util/map-concurrently';

@@ -15,12 +15,12 @@ import {
   sleep,
   workflowInfo,
 } from '@temporalio/workflow';
-import { backoff } from '../../../core/backoff';
-import { countOf } from '../../../core/count-of';
+import { backoff } from '../../../core/time/backoff';
+import { countOf } from '../../../core/text/count-of';
 import { type MapOutcome, type MapRequest, mapBatchId } from '../../../core/delegation/map';
-import type { Envelope } from '../../../core/envelope';
-import { failureInfo } from '../../../core/failure-info';
-import { type FailureInfo, type FailureType, CadreError } from '../../../core/failures';
+import type { Envelope } from '../../../core/attempt/envelope';
+import { failureInfo } from '../../../core/errors/failure-info';
+import { type FailureInfo, type FailureType, CadreError } from '../../../core/errors/failures';
 import {
   BATCH_MEMO,
   BATCH_WORKFLOW,
@@ -28,10 +28,10 @@ import {
   UNDO_MEMO,
   originalId,
   resumeId,
-} from '../../../core/names';
-import { omitUndefined } from '../../../core/omit-undefined';
-import { DEFAULT_HEARTBEAT_TIMEOUT } from '../../../core/policy';
-import { fairnessOf } from '../../../core/task-scope';
+} from '../../../core/naming/names';
+import { omitUndefined } from '../../../core/values/omit-undefined';
+import { DEFAULT_HEARTBEAT_TIMEOUT } from '../../../core/attempt/policy';
+import { fairnessOf } from '../../../core/task/task-scope';
 import { type BatchProgress, batchGoal } from '../../batch/core/batch';
 import type { cadreUndoBatch } from '../../undo/workflow/undo-batch';
 import type { MapActivities, MapBatch } from '../core/map-batch';

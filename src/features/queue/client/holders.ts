@@ -4,7 +4,7 @@ import { isNotFound } from '../../../client/connection/grpc-status';
 import { runningOf } from '../../../client/listing/listed';
 import type { InboxItem } from '../../../client/task/inbox';
 import type { TaskDescription } from '../../../client/task/task-description';
-import { QUEUE_WORKFLOW, resumeId, taskQueue } from '../../../core/names';
+import { QUEUE_WORKFLOW, resumeId, taskQueue } from '../../../core/naming/names';
 import { type QueueEntry, queueId } from '../../../core/task/queue';
 import { isOpen } from '../../../core/event-log/state';
 import { mapConcurrently } from '../../../util/map-concurrently';

@@ -6,7 +6,7 @@
  * 3. Each task receives the id of the task ahead, and again if that changes.
  * 4. A task that joins late gets its turn after a delay, because older tasks may still be on their way.
  */
-import { isRecord } from '../../../core/json';
+import { isRecord } from '../../../core/values/json';
 import {
   type QueueEntry,
   type QueueMember,

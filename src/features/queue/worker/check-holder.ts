@@ -1,7 +1,7 @@
 import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
 import { readFacts } from '../../../client/event-log/history-reader';
-import { LEAVE_SIGNAL } from '../../../core/names';
-import { heartbeatTimeoutOf } from '../../../core/policy';
+import { LEAVE_SIGNAL } from '../../../core/naming/names';
+import { heartbeatTimeoutOf } from '../../../core/attempt/policy';
 import { TaskProjection } from '../../../core/event-log/projection';
 import type { CheckHolder } from '../../../core/task/queue';
 import { needsResume } from '../../../core/saga/saga-resume';

@@ -1,5 +1,5 @@
 import type { Client } from '@temporalio/client';
-import { JOIN_SIGNAL, QUEUE_WORKFLOW, taskQueue } from '../../../core/names';
+import { JOIN_SIGNAL, QUEUE_WORKFLOW, taskQueue } from '../../../core/naming/names';
 import type { JoinRequest } from '../../../core/task/queue';
 import { checkHolderActivity } from './check-holder';
 

@@ -9,7 +9,7 @@ import {
   upsertMemo,
   workflowInfo,
 } from '@temporalio/workflow';
-import { JOIN_SIGNAL, LEAVE_SIGNAL, QUEUE_SIGNAL } from '../../../core/names';
+import { JOIN_SIGNAL, LEAVE_SIGNAL, QUEUE_SIGNAL } from '../../../core/naming/names';
 import type { QueueEntry, QueueNotice } from '../../../core/task/queue';
 import { patched } from '../../../workflows/patches';
 import { sleepOrUntil } from '../../../workflows/sleep-or-until';

@@ -1,6 +1,6 @@
 import { condition, proxyActivities, workflowInfo } from '@temporalio/workflow';
-import { backoff } from '../../../core/backoff';
-import { CHECK_HOLDER_ACTIVITY } from '../../../core/names';
+import { backoff } from '../../../core/time/backoff';
+import { CHECK_HOLDER_ACTIVITY } from '../../../core/naming/names';
 import type { CheckHolder } from '../../../core/task/queue';
 import { sleepOrUntil } from '../../../workflows/sleep-or-until';
 import type { Line } from '../core/line';

@@ -4,7 +4,7 @@
  */
 import type { LanguageModelV3, LanguageModelV3CallOptions } from '@ai-sdk/provider';
 import type { ModelMessage, ToolSet } from 'ai';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import { adaptRequest } from '../../../models/call/choose-model';
 import type { OpenModel } from '../../../models/call/send-call';
 import { outputTokensAfter } from '../../../models/cost/output-tokens';

@@ -1,5 +1,5 @@
-import { isRecord, parseJson, valueAt } from '../../../core/json';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { isRecord, parseJson, valueAt } from '../../../core/values/json';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import type { LanguageModelV3Content } from '@ai-sdk/provider';
 import type { ToolRights } from '../../../models/tools/tool-types';
 import type { CallRecord } from '../../../storage/call-journal';

@@ -2,8 +2,8 @@
 import { isNotFound } from '../../../client/connection/grpc-status';
 import { lastState } from '../../../client/task/last-state';
 import type { TaskSource } from '../../../client/task/task-source';
-import { CadreError, inputInvalid } from '../../../core/failures';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { CadreError, inputInvalid } from '../../../core/errors/failures';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import { hasAgent } from '../../../core/task/plan';
 import { type TaskState, agentOf, assignmentOf, rootOfStep } from '../../../core/event-log/state';
 import { readKey, recordsOf, unreportedUsage, usageKey, withoutMappedUsage } from '../../../core/task/usage';

@@ -1,7 +1,7 @@
 /** Keeps an answer that the agent could not use from passing as equal. */
 import type { LanguageModelV3CallOptions } from '@ai-sdk/provider';
 import { z } from 'zod';
-import { parseJson, valueAt } from '../../../core/json';
+import { parseJson, valueAt } from '../../../core/values/json';
 import { hashSettings } from '../../../models/loop/request-settings';
 import type { RequestSettings } from '../../../storage/transcript/entries';
 import { readContent } from './call-answer';

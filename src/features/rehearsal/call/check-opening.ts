@@ -2,8 +2,8 @@
 import type { ModelMessage } from 'ai';
 import type { AgentContext } from '../../../activities/agent-context';
 import { CallKeys } from '../../../activities/calls/call-keys';
-import { failureInfo } from '../../../core/failure-info';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { failureInfo } from '../../../core/errors/failure-info';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import { WORKFLOW_CODE } from '../../../core/task/step-inputs';
 import { FileContents } from '../../../models/file-parts';
 import { withHandedFiles } from '../../../models/handed-files';

@@ -1,5 +1,5 @@
 /** Collects the facts about a step and its schemas that the comparison of two answers needs. */
-import { isRecord, valueAt } from '../../../core/json';
+import { isRecord, valueAt } from '../../../core/values/json';
 import type { ToolRights } from '../../../models/tools/tool-types';
 import { type RequestSettings, conversationAt } from '../../../storage/transcript/entries';
 import { type FieldPath, listLeaves, nameField } from '../client/changed-fields';

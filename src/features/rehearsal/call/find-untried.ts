@@ -1,7 +1,7 @@
 /** Finds changes that act after the model has answered, so that an equal answer does not show them. */
 import type { LanguageModelV3CallOptions } from '@ai-sdk/provider';
-import { deepCopy } from '../../../core/deep-copy';
-import { canonicalJson, isRecord, parseJson, valueAt } from '../../../core/json';
+import { deepCopy } from '../../../core/values/deep-copy';
+import { canonicalJson, isRecord, parseJson, valueAt } from '../../../core/values/json';
 import { agentOf, planStep, stepState } from '../../../core/event-log/state';
 import { aiSdk } from '../../../models/ai-sdk';
 import type { Answer } from '../../../models/loop/conversation-options';

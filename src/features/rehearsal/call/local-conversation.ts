@@ -1,7 +1,7 @@
 /** Makes the instructions and tools of the local agent for a recorded step. Its calls share them, as they did in the step. */
 import type { AgentContext } from '../../../activities/agent-context';
-import { findRoleRules } from '../../../core/role-texts';
-import type { StoredFolder } from '../../../core/stored-folder';
+import { findRoleRules } from '../../../core/prompts/role-texts';
+import type { StoredFolder } from '../../../core/values/stored-folder';
 import { readBallotStep } from '../../../core/task/vote';
 import { type OpenedAgent, openAgent } from '../../../models/act';
 import { modelName } from '../../../models/providers/model-object';

@@ -1,5 +1,5 @@
 /** The reasons why a call is not rehearsed. */
-import { failureInfo } from '../../../core/failure-info';
+import { failureInfo } from '../../../core/errors/failure-info';
 import type { NotRehearsed, NotRehearsedReason } from './types';
 
 export const NOT_REHEARSED_MESSAGES: Readonly<Record<NotRehearsedReason, string>> = {

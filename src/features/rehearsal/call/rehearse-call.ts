@@ -2,8 +2,8 @@
 import type { LanguageModelV3CallOptions } from '@ai-sdk/provider';
 import type { AgentContext } from '../../../activities/agent-context';
 import type { CadreConfig } from '../../../activities/define-config';
-import { DEFAULT_CADRE } from '../../../core/names';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { DEFAULT_CADRE } from '../../../core/naming/names';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import { openForTask } from '../../../models/call/call-model';
 import { priceCall } from '../../../models/call/price-call';
 import { type OpenModel, sendCall } from '../../../models/call/send-call';

@@ -1,7 +1,7 @@
 /** The recorded model calls of one agent in one step. Each record is read once, however many calls need it. */
 import type { ModelMessage, ToolResultPart } from 'ai';
 import { loadInput } from '../../../activities/agent-activity';
-import { valueAt } from '../../../core/json';
+import { valueAt } from '../../../core/values/json';
 import type { StepInputs } from '../../../core/task/activity-payloads';
 import { type TaskState, planStep } from '../../../core/event-log/state';
 import { stepInputs } from '../../../core/task/step-inputs';

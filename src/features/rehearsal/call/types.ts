@@ -1,5 +1,5 @@
 /** The values that the rehearsal of one model call takes and returns. All of them are JSON. */
-import type { Amount, ModelUsage } from '../../../core/usage';
+import type { Amount, ModelUsage } from '../../../core/budget/usage';
 
 /** Identifies a recorded call of a model. */
 export interface CallRef {

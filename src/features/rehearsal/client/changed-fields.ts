@@ -1,5 +1,5 @@
 /** Lists the fields in which two JSON values differ, and tells texts from numbers, booleans, choices and ids. */
-import { isRecord } from '../../../core/json';
+import { isRecord } from '../../../core/values/json';
 import { formatValue } from '../core/format-change';
 
 /** The keys and list positions that lead to a value. The first key is the name of a tool, or `output`. */

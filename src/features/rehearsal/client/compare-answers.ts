@@ -1,6 +1,6 @@
 /** Compares the new answers of one step with the recorded ones, field by field. */
-import { canonicalJson } from '../../../core/json';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { canonicalJson } from '../../../core/values/json';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import { hashJson } from '../../../util/hash-json';
 import type { ProposedCall } from '../call/types';
 import { formatChange } from '../core/format-change';

@@ -1,5 +1,5 @@
 /** Finds the parts of a rehearsal that look checked, but are not. */
-import { countOf } from '../../../core/count-of';
+import { countOf } from '../../../core/text/count-of';
 import { type Excuse, type ScoredDifference, matchesField } from './excuse-differences';
 import type { ComparedCall } from './read-steps';
 import type { PlannedCall } from './rehearsal-records';

@@ -1,5 +1,5 @@
-import { countOf } from '../../../core/count-of';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { countOf } from '../../../core/text/count-of';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import type { CallRef } from '../call/types';
 import type { Difference } from './compare-answers';
 import type { CallGroup } from './rehearsal';

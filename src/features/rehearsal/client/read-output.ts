@@ -1,5 +1,5 @@
-import { parseJson } from '../../../core/json';
-import { removeFence } from '../../../core/remove-fence';
+import { parseJson } from '../../../core/values/json';
+import { removeFence } from '../../../core/text/remove-fence';
 import type { CallAnswer } from '../call/types';
 
 /** The first key of each field of a structured output. */

@@ -1,7 +1,7 @@
 /** Computes the report of a rehearsal from the answers under their sources. The report is never stored. */
-import { countOf } from '../../../core/count-of';
-import { omitUndefined } from '../../../core/omit-undefined';
-import { addUsage } from '../../../core/usage';
+import { countOf } from '../../../core/text/count-of';
+import { omitUndefined } from '../../../core/values/omit-undefined';
+import { addUsage } from '../../../core/budget/usage';
 import type { BatchClient } from '../../batch/client/batch-index';
 import { openBatch } from '../../batch/client/start-batch';
 import { AnswerStore } from './answer-store';

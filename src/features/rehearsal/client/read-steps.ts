@@ -1,5 +1,5 @@
 /** Reads the stored answers and verdicts of a rehearsal, and compares them step by step. */
-import type { ModelUsage } from '../../../core/usage';
+import type { ModelUsage } from '../../../core/budget/usage';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import type { Score } from '../../evaluation/client/score-of';
 import type { NotRehearsed, RehearsedCall } from '../call/types';

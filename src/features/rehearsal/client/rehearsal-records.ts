@@ -1,6 +1,6 @@
 /** The rehearsal's own records, `rehearsals/TEAM/ID`. They hold only ids, counts and options. */
 import { randomBytes } from 'node:crypto';
-import { CadreError } from '../../../core/failures';
+import { CadreError } from '../../../core/errors/failures';
 import { type DeletingStore, canDelete } from '../../../storage/owner-folder';
 import { RecordList, fromRecord, toRecord } from '../../../storage/record-list';
 import { digest } from '../../../util/digest';

@@ -1,7 +1,7 @@
 /** The options and the report of a rehearsal. */
 import type { Budget } from '../../../core/budget/budget';
-import type { TaskSelection } from '../../../core/selection';
-import type { ModelUsage } from '../../../core/usage';
+import type { TaskSelection } from '../../../core/task/selection';
+import type { ModelUsage } from '../../../core/budget/usage';
 import type { ScoreFunction } from '../../evaluation/client/evaluation-options';
 import type { CallAnswer, CallRef } from '../call/types';
 

@@ -3,7 +3,7 @@ import { TemporalBudgets } from '../../../client/budget/budgets';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { livePollers } from '../../../client/deployment/queue';
 import { taskAccount } from '../../../core/budget/budget';
-import { breakersQueue, budgetId, taskQueue } from '../../../core/names';
+import { breakersQueue, budgetId, taskQueue } from '../../../core/naming/names';
 import { ClosedAccounts } from '../../../storage/closed-accounts';
 import type { BatchClient } from '../../batch/client/batch-index';
 import { openBatch } from '../../batch/client/start-batch';

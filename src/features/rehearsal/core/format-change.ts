@@ -1,4 +1,4 @@
-import { canonicalJson } from '../../../core/json';
+import { canonicalJson } from '../../../core/values/json';
 
 export function formatValue(value: unknown): string {
   return value === undefined ? 'absent' : canonicalJson(value);

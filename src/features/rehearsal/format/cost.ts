@@ -1,5 +1,5 @@
 /** The figures of a rehearsal, for the command line and the workbench. */
-import { type ModelUsage, totalOf } from '../../../core/usage';
+import { type ModelUsage, totalOf } from '../../../core/budget/usage';
 import { dollars } from '../../../format/usage';
 
 export function formatCount(count: number, noun: string): string {

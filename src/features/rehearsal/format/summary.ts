@@ -1,5 +1,5 @@
 /** The words of a report, for the command line and the workbench. The report itself is never shortened. */
-import { oneLine } from '../../../core/one-line';
+import { oneLine } from '../../../core/text/one-line';
 import type { CallGroup, ExcusedGroup, RehearsalComparison } from '../client/rehearsal';
 import { formatChange, formatValue } from '../core/format-change';
 import { formatCount } from './cost';

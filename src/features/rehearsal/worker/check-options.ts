@@ -1,15 +1,15 @@
 import type { CadreConfig } from '../../../activities/define-config';
 import { type Budget, readBudget } from '../../../core/budget/budget';
-import { CadreError, inputInvalid } from '../../../core/failures';
-import { isRecord } from '../../../core/json';
-import { omitUndefined } from '../../../core/omit-undefined';
-import { AT_ONCE_MAXIMUM } from '../../../core/rows';
+import { CadreError, inputInvalid } from '../../../core/errors/failures';
+import { isRecord } from '../../../core/values/json';
+import { omitUndefined } from '../../../core/values/omit-undefined';
+import { AT_ONCE_MAXIMUM } from '../../../core/task/rows';
 import {
   SELECTION_FIELDS,
   type TaskSelection,
   fixSelection,
   isEmptySelection,
-} from '../../../core/selection';
+} from '../../../core/task/selection';
 import type { RehearsalOptions } from '../client/rehearsal';
 
 /** Without a budget, a rehearsal is refused after its estimate. */

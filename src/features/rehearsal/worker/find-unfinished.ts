@@ -1,5 +1,5 @@
 /** Finds the rehearsal that a repeated command continues. */
-import { CadreError } from '../../../core/failures';
+import { CadreError } from '../../../core/errors/failures';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import type { BatchClient } from '../../batch/client/batch-index';
 import { identifyCall } from '../call/rehearse-call';

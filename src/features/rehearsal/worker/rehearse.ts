@@ -1,14 +1,14 @@
 /** Runs a rehearsal: selects the calls or continues earlier ones, estimates them, runs their batch, and reports. */
 import type { SelectionSource } from '../../../client/listing/select-tasks';
-import { CadreError } from '../../../core/failures';
-import { omitUndefined } from '../../../core/omit-undefined';
-import { fixSelection } from '../../../core/selection';
-import { toIsoRange } from '../../../core/time-range';
+import { CadreError } from '../../../core/errors/failures';
+import { omitUndefined } from '../../../core/values/omit-undefined';
+import { fixSelection } from '../../../core/task/selection';
+import { toIsoRange } from '../../../core/time/time-range';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { teamHash } from '../../../workers/team-hash';
 import type { BatchClient } from '../../batch/client/batch-index';
 import { CallRecords } from '../call/call-records';
-import { LOCAL_AT_ONCE } from '../../../core/rows';
+import { LOCAL_AT_ONCE } from '../../../core/task/rows';
 import { isLocalModel } from '../../../models/providers/is-local-model';
 import { estimateCall } from '../call/rehearse-call';
 import { AnswerStore, READS_AT_ONCE } from '../client/answer-store';

@@ -1,10 +1,10 @@
 /** Lists the recorded model calls that a rehearsal sends again. */
 import { type SelectionSource, selectTasks } from '../../../client/listing/select-tasks';
-import { failureInfo } from '../../../core/failure-info';
-import { CadreError, inputInvalid } from '../../../core/failures';
-import { BATCH_WORKFLOW, taskQueue } from '../../../core/names';
-import { parseRowId, rowTaskId } from '../../../core/rows';
-import { fixSelection } from '../../../core/selection';
+import { failureInfo } from '../../../core/errors/failure-info';
+import { CadreError, inputInvalid } from '../../../core/errors/failures';
+import { BATCH_WORKFLOW, taskQueue } from '../../../core/naming/names';
+import { parseRowId, rowTaskId } from '../../../core/task/rows';
+import { fixSelection } from '../../../core/task/selection';
 import { ownerFolder, ownerOfRoot } from '../../../storage/owner-folder';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import type { BatchClient } from '../../batch/client/batch-index';

@@ -1,8 +1,8 @@
 import type { RecordedCalls } from '../../../activities/calls/call';
 import type { PlacedCall } from '../../../activities/calls/placed-call';
 import { CallKeys } from '../../../activities/calls/call-keys';
-import { omitUndefined } from '../../../core/omit-undefined';
-import type { ModelUsage } from '../../../core/usage';
+import { omitUndefined } from '../../../core/values/omit-undefined';
+import type { ModelUsage } from '../../../core/budget/usage';
 import { type AnswerStore, SourceDeleted } from '../client/answer-store';
 import type { PlannedCall } from '../client/rehearsal-records';
 

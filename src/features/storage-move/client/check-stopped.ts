@@ -1,7 +1,7 @@
 import type { Client } from '@temporalio/client';
 import { describeQueue, isGone, workerOf } from '../../../client/deployment/queue';
-import { CadreError } from '../../../core/failures';
-import { agentQueue, candidatesQueue, leaderQueue, taskQueue } from '../../../core/names';
+import { CadreError } from '../../../core/errors/failures';
+import { agentQueue, candidatesQueue, leaderQueue, taskQueue } from '../../../core/naming/names';
 
 interface Team {
   readonly cadre: string;

@@ -1,6 +1,6 @@
 import { readFile, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { codeOf } from '../../../core/error-code';
+import { codeOf } from '../../../core/errors/error-code';
 import { FileArtifactStore } from '../../../storage/artifact-store';
 import { encryptArtifacts, recordContext } from '../../../storage/encryption/encrypt-artifacts';
 import type { Keyring } from '../../../storage/encryption/keyring';

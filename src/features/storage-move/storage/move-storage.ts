@@ -1,5 +1,5 @@
-import { countOf } from '../../../core/count-of';
-import { CadreError } from '../../../core/failures';
+import { countOf } from '../../../core/text/count-of';
+import { CadreError } from '../../../core/errors/failures';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import type { Entries, Entry, Table } from './entry';
 import type { Source } from './source';

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { CadreError } from '../../../core/failures';
+import { CadreError } from '../../../core/errors/failures';
 import type { Keyring } from '../../../storage/encryption/keyring';
 import { FileLedger } from '../../../storage/file-ledger';
 import { type Environment, artifactsFolder, ledgerFile } from '../../../storage/folders';

@@ -5,7 +5,7 @@
  *    wrote. Another checksum shows that another program has added, changed or removed data.
  * 2. The row gets another path when the copy is verified. No write of a move can commit after that.
  */
-import { CadreError } from '../../../core/failures';
+import { CadreError } from '../../../core/errors/failures';
 import type { PostgresAddress } from '../../../storage/postgres/address';
 import { Database, type Query } from '../../../storage/postgres/database';
 import { Objects } from '../../../storage/postgres/objects';

@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import type { Command } from 'commander';
 import { isDaily } from '../../../core/budget/account';
-import { CadreError, inputInvalid } from '../../../core/failures';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { CadreError, inputInvalid } from '../../../core/errors/failures';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import { STOP_REASONS, readStopReason } from '../../../core/thread/stop-reason';
 import { BUDGET_FLAG, BUDGET_HELP, budgetOf } from '../../../cli/options/budget-flag';
 import type { TaskHandle } from '../../../assembly/task-handle';

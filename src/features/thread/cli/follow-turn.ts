@@ -1,9 +1,9 @@
 /** Prints a turn while it runs, and lets the person answer its questions. */
 import { TaskFailedError } from '../../../client/task/task-failed-error';
 import type { TaskHandle } from '../../../assembly/task-handle';
-import { isCadreError } from '../../../core/failures';
-import { LEFT_THREAD_MEMO } from '../../../core/names';
-import { orAborted } from '../../../core/or-aborted';
+import { isCadreError } from '../../../core/errors/failures';
+import { LEFT_THREAD_MEMO } from '../../../core/naming/names';
+import { orAborted } from '../../../core/time/or-aborted';
 import type { QuestionPart } from '../../../core/streams/part';
 import { ANSWERS, matchingOption } from '../../../core/task/approval';
 import { answerCommand } from '../../../core/task/details';

@@ -1,7 +1,7 @@
 import { type Interface, createInterface } from 'node:readline';
 import { PassThrough, pipeline } from 'node:stream';
 import type { Output } from '../../../cli/output';
-import { inputInvalid } from '../../../core/failures';
+import { inputInvalid } from '../../../core/errors/failures';
 import { toUtf8 } from '../../../storage/text-file';
 
 /** Reads the lines that a person types, or that a program pipes in. */

@@ -3,7 +3,7 @@ import type { CadreClient } from '../../../assembly/cadre-client';
 import { EXIT } from '../../../cli/exit';
 import { type Output, stamp } from '../../../cli/output';
 import { warnOfOtherTeams } from '../../../client/other-teams';
-import { oneLine } from '../../../core/one-line';
+import { oneLine } from '../../../core/text/one-line';
 import { listThreads } from '../client/list-threads';
 
 const CELL_MAXIMUM_LENGTH = 80;

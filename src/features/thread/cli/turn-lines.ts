@@ -1,8 +1,8 @@
-import { assertNever, shownJson } from '../../../core/json';
+import { assertNever, shownJson } from '../../../core/values/json';
 import type { TaskPart } from '../../../core/streams/part';
 import { STOP_REASONS, type StopReason } from '../../../core/thread/stop-reason';
 import type { Output } from '../../../cli/output';
-import { displayAgent } from '../../../core/display-names';
+import { displayAgent } from '../../../core/naming/display-names';
 
 /** Prints the parts of one turn: the answer as it arrives, and a line per tool call. */
 export class TurnLines {

@@ -1,5 +1,5 @@
 /** Imports messages into a thread once it is idle: stage, claim, check for a deletion, finish. */
-import { CadreError } from '../../../core/failures';
+import { CadreError } from '../../../core/errors/failures';
 import { Upload } from '../../../storage/copies/upload';
 import { Imports } from '../../../storage/thread/imports';
 import { readMessageIds } from '../../../storage/thread/message-ids';

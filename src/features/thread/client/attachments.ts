@@ -1,5 +1,5 @@
 /** Finds the files that users have sent to one thread. */
-import { type StoredFile, filesIn } from '../../../core/stored-file';
+import { type StoredFile, filesIn } from '../../../core/values/stored-file';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { unlessMissing } from '../../../storage/copies/find-copy';
 import { TurnRecords } from '../../../storage/thread/thread-store';

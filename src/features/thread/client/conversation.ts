@@ -1,5 +1,5 @@
 /** Reads the conversation of a thread: its ended and unfinished turns, without those that were replaced. */
-import { CadreError } from '../../../core/failures';
+import { CadreError } from '../../../core/errors/failures';
 import type { ThreadMessage } from '../../../core/thread/message';
 import type { EndedTurn, SentText } from '../../../core/thread/records';
 import type { ThreadMemo } from '../../../core/thread/turn';

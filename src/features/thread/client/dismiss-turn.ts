@@ -3,7 +3,7 @@ import { type Client, WorkflowUpdateFailedError } from '@temporalio/client';
 import { answers, isNotFound, isRefusedForNow, unlessNotFound } from '../../../client/connection/grpc-status';
 import { WORKER_TIME_LIMIT } from '../../../client/deployment/no-worker';
 import { lastState } from '../../../client/task/last-state';
-import { failureInfo } from '../../../core/failure-info';
+import { failureInfo } from '../../../core/errors/failure-info';
 import { DISMISS_UPDATE, waitsOnlyForUser } from '../../../core/thread/dismissal';
 import { isTurn } from '../../../core/thread/turn-of-task';
 import { pause } from '../../../util/waiting';

@@ -5,9 +5,9 @@
  * 2. Any other error, such as that of an interceptor, is a refusal. It counts only if the sender withdraws the turn before it begins.
  */
 import { GRPC_STATUS, hasStatus } from '../../../client/connection/grpc-status';
-import { failureInfo } from '../../../core/failure-info';
-import { CadreError } from '../../../core/failures';
-import { outageOf } from '../../../core/store-outage';
+import { failureInfo } from '../../../core/errors/failure-info';
+import { CadreError } from '../../../core/errors/failures';
+import { outageOf } from '../../../core/errors/store-outage';
 import type { SentText, ThreadState } from '../../../core/thread/records';
 import { ID_TAKEN } from '../../../core/thread/turn-task';
 import type { Claim } from '../../../storage/thread/claims';

@@ -1,7 +1,7 @@
 /** Finds the content that an import would drop: that of AI SDK 4, which is refused, and unknown fields, which warn. */
-import { CadreError } from '../../../core/failures';
-import { isRecord, valueAt } from '../../../core/json';
-import { oneLine } from '../../../core/one-line';
+import { CadreError } from '../../../core/errors/failures';
+import { isRecord, valueAt } from '../../../core/values/json';
+import { oneLine } from '../../../core/text/one-line';
 
 type Fields = Readonly<Record<string, unknown>>;
 

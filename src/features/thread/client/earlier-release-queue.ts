@@ -5,12 +5,18 @@ import {
   WithStartWorkflowOperation,
   WorkflowUpdateFailedError,
 } from '@temporalio/client';
-import { failureInfo } from '../../../core/failure-info';
-import { DEQUEUE_SIGNAL, ENQUEUE_UPDATE, THREAD_MEMO, THREAD_WORKFLOW, taskQueue } from '../../../core/names';
+import { failureInfo } from '../../../core/errors/failure-info';
+import {
+  DEQUEUE_SIGNAL,
+  ENQUEUE_UPDATE,
+  THREAD_MEMO,
+  THREAD_WORKFLOW,
+  taskQueue,
+} from '../../../core/naming/names';
 import { type NewTurn, type ThreadMemo, type ThreadStart, threadWorkflowId } from '../../../core/thread/turn';
 import { isNotFound, unlessNotFound } from '../../../client/connection/grpc-status';
 import { refusedUpdate } from '../../../client/task/refused-update';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import { callerSpan } from '../../../client/caller-span';
 import { isRunning } from './thread-client';
 import { waitForWorker } from './wait-for-worker';

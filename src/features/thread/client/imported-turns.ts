@@ -4,8 +4,8 @@
  * With `asNew`, `models/thread/imported-prompts.ts` and `imported-calls.ts` pass the turns through the agent's functions.
  */
 import { unescape } from 'node:querystring';
-import { omitUndefined } from '../../../core/omit-undefined';
-import { oneLine, truncate } from '../../../core/one-line';
+import { omitUndefined } from '../../../core/values/omit-undefined';
+import { oneLine, truncate } from '../../../core/text/one-line';
 import { type UiPart, isCall, toolNameOf } from '../../../core/streams/ui-part';
 import { escapeResult, formatCallRecord } from '../../../core/thread/call-record';
 import {

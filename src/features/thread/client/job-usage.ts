@@ -2,8 +2,8 @@
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { lastState } from '../../../client/task/last-state';
 import { knownUsage } from '../../../client/task/task-cost';
-import { usageByAgent } from '../../../core/cost';
-import { resumeId } from '../../../core/names';
+import { usageByAgent } from '../../../core/budget/cost';
+import { resumeId } from '../../../core/naming/names';
 import type { ThreadState } from '../../../core/thread/records';
 import { JobList } from '../../../storage/thread/job-list';
 import { mapConcurrently } from '../../../util/map-concurrently';

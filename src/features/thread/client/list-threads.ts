@@ -1,6 +1,6 @@
 /** Lists the threads of an owner from the artifact store alone, so that the list outlives Temporal's retention. */
-import { CadreError, inputInvalid } from '../../../core/failures';
-import { isRecord } from '../../../core/json';
+import { CadreError, inputInvalid } from '../../../core/errors/failures';
+import { isRecord } from '../../../core/values/json';
 import type { ThreadMessage } from '../../../core/thread/message';
 import { threadKey } from '../../../core/thread/turn';
 import { userMessage } from '../../../core/thread/user-message';

@@ -8,7 +8,7 @@
 import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { lastState } from '../../../client/task/last-state';
-import { TURN_MEMO } from '../../../core/names';
+import { TURN_MEMO } from '../../../core/naming/names';
 import { type TurnPlace, hashMessage, makeTurnGoal } from '../../../core/thread/turn-task';
 import type { TurnRecords } from '../../../storage/thread/thread-store';
 import { isRunning } from './thread-client';

@@ -1,6 +1,6 @@
 /** Adds a message to its thread: store, claim, check for a deletion, start. */
 import { callerSpan } from '../../../client/caller-span';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import type { SentText, ThreadState } from '../../../core/thread/records';
 import { type QueuedTurn, QUEUE_MAXIMUM, threadIsFull } from '../../../core/thread/turn';
 import { usesEarlierLayout } from '../../../storage/owner-folder';

@@ -1,6 +1,6 @@
 /** Checks the UI messages of an import, and ends their unfinished parts. */
-import { CadreError, inputInvalid } from '../../../core/failures';
-import { isRecord } from '../../../core/json';
+import { CadreError, inputInvalid } from '../../../core/errors/failures';
+import { isRecord } from '../../../core/values/json';
 import { hasEnded } from '../../../core/streams/ui-part';
 import { UNFINISHED_TOOL } from '../../../core/thread/message';
 import { hashOf } from '../../../core/thread/turn';

@@ -2,7 +2,7 @@
 import type { WorkflowExecutionDescription } from '@temporalio/client';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { undoStatusOf } from '../../../client/task/undo-status';
-import { NEEDS_ATTENTION, resumeId } from '../../../core/names';
+import { NEEDS_ATTENTION, resumeId } from '../../../core/naming/names';
 import type { JobRecord, Notice, ThreadJob } from '../../../core/thread/job';
 import { isOpenJob } from '../../../core/thread/job-status';
 import { readLimitsOf } from '../../../storage/read-limits';

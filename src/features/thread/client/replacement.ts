@@ -5,9 +5,9 @@
  * turn, if it has the same content and either that turn is unfinished, or it has answered the same request and is
  * still the last one.
  */
-import { CadreError } from '../../../core/failures';
-import { canonicalJson } from '../../../core/json';
-import { filesIn } from '../../../core/stored-file';
+import { CadreError } from '../../../core/errors/failures';
+import { canonicalJson } from '../../../core/values/json';
+import { filesIn } from '../../../core/values/stored-file';
 import type { SentText } from '../../../core/thread/records';
 import { type ThreadMemo, turnId } from '../../../core/thread/turn';
 import { listPageParts, userMessage } from '../../../core/thread/user-message';

@@ -2,10 +2,10 @@
 import { WorkflowExecutionAlreadyStartedError } from '@temporalio/client';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { startTaskWorkflow } from '../../../client/task/start-workflow';
-import { TASK_WORKFLOW, TURN_MEMO, taskQueue } from '../../../core/names';
-import { omitUndefined } from '../../../core/omit-undefined';
-import { fairnessOf } from '../../../core/task-scope';
-import { traceMemo } from '../../../core/task-trace';
+import { TASK_WORKFLOW, TURN_MEMO, taskQueue } from '../../../core/naming/names';
+import { omitUndefined } from '../../../core/values/omit-undefined';
+import { fairnessOf } from '../../../core/task/task-scope';
+import { traceMemo } from '../../../core/tracing/task-trace';
 import type { SentText, ThreadState } from '../../../core/thread/records';
 import type { QueuedTurn } from '../../../core/thread/turn';
 import { type ClaimId, type TurnPlace, hashMessage } from '../../../core/thread/turn-task';

@@ -1,6 +1,6 @@
 /** Finds the calls of an answer that have run as steps. A provider may give several calls the same id. */
-import { canonicalJson, valueAt } from '../../../core/json';
-import { kebabCase } from '../../../core/kebab-case';
+import { canonicalJson, valueAt } from '../../../core/values/json';
+import { kebabCase } from '../../../core/text/kebab-case';
 import type { Step } from '../../../core/task/plan';
 import type { ToolPart } from '../../../core/thread/message';
 import type { ArtifactStore } from '../../../storage/artifact-store';

@@ -1,5 +1,5 @@
 import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
-import { inputInvalid } from '../../../core/failures';
+import { inputInvalid } from '../../../core/errors/failures';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 
 export interface ThreadClient {

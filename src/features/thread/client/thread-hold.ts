@@ -2,7 +2,7 @@
 import type { WorkflowExecutionDescription } from '@temporalio/client';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { WORKER_TIME_LIMIT } from '../../../client/deployment/no-worker';
-import { THREAD_WORKFLOW } from '../../../core/names';
+import { THREAD_WORKFLOW } from '../../../core/naming/names';
 import { threadWorkflowId } from '../../../core/thread/turn';
 import { type ThreadClient, isRunning } from './thread-client';
 

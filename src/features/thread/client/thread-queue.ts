@@ -7,9 +7,14 @@
  */
 import type { WorkflowExecutionDescription } from '@temporalio/client';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
-import { CadreError } from '../../../core/failures';
-import { DENIED_MEMO, NEXT_TURN_WORKFLOW, THREAD_CHANGED_SIGNAL, taskQueue } from '../../../core/names';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { CadreError } from '../../../core/errors/failures';
+import {
+  DENIED_MEMO,
+  NEXT_TURN_WORKFLOW,
+  THREAD_CHANGED_SIGNAL,
+  taskQueue,
+} from '../../../core/naming/names';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import { type ThreadMemo, nextTurnWorkflowId, threadWorkflowId } from '../../../core/thread/turn';
 import { DROPPED, type ThreadChange } from '../../../core/thread/turn-task';
 import { AnswerIds } from '../../../storage/thread/answer-ids';

@@ -4,8 +4,8 @@
  * A writer checks the hold of a deletion after its claim, and a deletion checks the claims after its hold. So at least
  * one of them sees the other.
  */
-import { CadreError } from '../../../core/failures';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { CadreError } from '../../../core/errors/failures';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import { threadWorkflowId, turnId } from '../../../core/thread/turn';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import type { Upload } from '../../../storage/copies/upload';

@@ -1,14 +1,14 @@
 /** The handle of a turn. Its task does not exist while the turn is queued, and after Temporal's retention. */
 import type { Client } from '@temporalio/client';
-import { CadreError, isCadreError } from '../../../core/failures';
+import { CadreError, isCadreError } from '../../../core/errors/failures';
 import type { HistoryFact } from '../../../core/event-log/history-facts';
-import { DENIED_MEMO } from '../../../core/names';
+import { DENIED_MEMO } from '../../../core/naming/names';
 import { readOutcome } from '../../../core/thread/entry-outcome';
 import type { TurnOutcome, TurnStart } from '../../../core/thread/records';
 import { DROPPED, ID_TAKEN, WITHDRAWN } from '../../../core/thread/turn-task';
-import { isRecord } from '../../../core/json';
+import { isRecord } from '../../../core/values/json';
 import type { ArtifactStore } from '../../../storage/artifact-store';
-import { accessDenied } from '../../../core/store-outage';
+import { accessDenied } from '../../../core/errors/store-outage';
 import { load } from '../../../storage/stored-values';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import { unlessNotFound } from '../../../client/connection/grpc-status';

@@ -2,14 +2,14 @@
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { type Spent, amountTowardsLimit, newAccount } from '../../../core/budget/account';
 import { type Budget, limitsOf, taskAccount } from '../../../core/budget/budget';
-import { budgetId } from '../../../core/names';
-import { omitUndefined } from '../../../core/omit-undefined';
-import { scopeOf } from '../../../core/task-scope';
+import { budgetId } from '../../../core/naming/names';
+import { omitUndefined } from '../../../core/values/omit-undefined';
+import { scopeOf } from '../../../core/task/task-scope';
 import type { TaskInput } from '../../../core/task/input';
 import type { SentText, ThreadState } from '../../../core/thread/records';
 import { type QueuedTurn, threadWorkflowId } from '../../../core/thread/turn';
 import { type TurnInput, makeTurnGoal } from '../../../core/thread/turn-task';
-import { totalOf } from '../../../core/usage';
+import { totalOf } from '../../../core/budget/usage';
 import { ClosedAccounts } from '../../../storage/closed-accounts';
 import type { ThreadClient } from './thread-client';
 import { readJobUsage } from './job-usage';

@@ -1,5 +1,5 @@
 import { describeRun } from '../../../client/workflow-runs';
-import { countOf } from '../../../core/count-of';
+import { countOf } from '../../../core/text/count-of';
 import type { EndedTurn, SentText } from '../../../core/thread/records';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import { mapConcurrently } from '../../../util/map-concurrently';

@@ -2,7 +2,7 @@
  * Translates between turns and the ids that an app has chosen for their answers. A page names a turn by the id of its answer,
  * and the rest of the handler by the id of its task.
  */
-import { omitUndefined } from '../../../core/omit-undefined';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import type { AnswerIds } from '../../../storage/thread/answer-ids';
 import { PROTOCOL, type PageEvent, type PageState } from '../transport/protocol';
 import type { ChatRequest } from './chat-request';

@@ -1,6 +1,6 @@
 /** Gives a page the stored message of an answer, with the metadata and the errors that the developer has chosen. */
-import { isRecord } from '../../../core/json';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { isRecord } from '../../../core/values/json';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import { type UiCall, type UiPart, isCall, toolNameOf } from '../../../core/streams/ui-part';
 import { readBrowserError } from '../../../core/thread/browser-calls';
 import { type EndedAnswer, toEndedAnswer } from '../../../core/thread/ended-answer';

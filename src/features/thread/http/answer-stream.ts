@@ -12,7 +12,7 @@ import type { TaskHandle } from '../../../assembly/task-handle';
 import { readNewAnswer } from '../client/read-answer';
 import type { Thread } from '../client/thread';
 import type { PlacedChatEvent } from '../../../client/streams/chat-events';
-import { isCadreError } from '../../../core/failures';
+import { isCadreError } from '../../../core/errors/failures';
 import type { UiPart } from '../../../core/streams/ui-part';
 import { AnswerView, type AskedEvent } from '../../../core/thread/answer-view';
 import type { ThreadMessage } from '../../../core/thread/message';

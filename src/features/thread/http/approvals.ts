@@ -1,7 +1,7 @@
 /** The approvals that the user of a chat may answer. */
 import type { TaskHandle } from '../../../assembly/task-handle';
-import { isCadreError } from '../../../core/failures';
-import { isRecord, valueAt } from '../../../core/json';
+import { isCadreError } from '../../../core/errors/failures';
+import { isRecord, valueAt } from '../../../core/values/json';
 import { readPurpose } from '../../../core/task/question-purpose';
 import { type TaskState, isOpen } from '../../../core/event-log/state';
 import type { QuestionPart } from '../../../core/streams/part';

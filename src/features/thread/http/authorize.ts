@@ -1,7 +1,7 @@
 /** Tells the app's `authorize` what a request asks for, and turns its refusal into a response. */
 import type { UIMessage } from 'ai';
-import { assertNever } from '../../../core/json';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { assertNever } from '../../../core/values/json';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import { REFUSAL_HEADER } from '../transport/protocol';
 import type { ChatAccess } from './chat-access';
 import type { ChatRequest } from './chat-request';

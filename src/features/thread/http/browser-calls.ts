@@ -9,8 +9,8 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { TaskHandle } from '../../../assembly/task-handle';
 import { questionOf } from '../../../client/task/step-question';
-import { canonicalJson } from '../../../core/json';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { canonicalJson } from '../../../core/values/json';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import {
   type AskedCall,
   type BrowserCall,

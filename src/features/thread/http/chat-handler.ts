@@ -1,14 +1,14 @@
 /** Serves threads to the AI SDK's `useChat`. */
 import { CadreClient } from '../../../assembly/cadre-client';
 import type { Thread, ThreadOptions } from '../client/thread';
-import { CadreError, isCadreError } from '../../../core/failures';
-import { shownJson } from '../../../core/json';
-import { omitUndefined } from '../../../core/omit-undefined';
-import { outageOf } from '../../../core/store-outage';
+import { CadreError, isCadreError } from '../../../core/errors/failures';
+import { shownJson } from '../../../core/values/json';
+import { omitUndefined } from '../../../core/values/omit-undefined';
+import { outageOf } from '../../../core/errors/store-outage';
 import type { ThreadMessage } from '../../../core/thread/message';
 import { orLostServer } from '../../../client/connection/lost-server';
 import { warnOfOtherTeams } from '../../../client/other-teams';
-import { failureInfo } from '../../../core/failure-info';
+import { failureInfo } from '../../../core/errors/failure-info';
 import { readAhead } from '../../../util/read-ahead';
 import { warnOfUnknown } from '../../../util/warn-of-options';
 import { type JobReader, answerJob } from './job-routes';

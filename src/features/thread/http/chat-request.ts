@@ -1,10 +1,10 @@
 /** Parses the requests of the AI SDK's default chat transport, and of `cadre/chat`. */
 import type { UIMessage } from 'ai';
-import { isRecord, parseJson, valueAt } from '../../../core/json';
-import { omitUndefined } from '../../../core/omit-undefined';
-import type { StoredFile } from '../../../core/stored-file';
+import { isRecord, parseJson, valueAt } from '../../../core/values/json';
+import { omitUndefined } from '../../../core/values/omit-undefined';
+import type { StoredFile } from '../../../core/values/stored-file';
 import type { SentText } from '../../../core/thread/records';
-import { RESULT_TOO_DEEP, isResultTooDeep } from '../../../core/tool-result-depth';
+import { RESULT_TOO_DEEP, isResultTooDeep } from '../../../core/values/tool-result-depth';
 import { type WaitReason, isWaitReason } from '../../../core/thread/wait-reason';
 import { type ChatFiles, type FileAddress, parseFilePath } from './file-route';
 import { type PageContent, readPageContent } from './page-content';

@@ -1,5 +1,5 @@
 /** Compares the position of a page with its thread. Sending, resuming and watching all use this. */
-import { omitUndefined } from '../../../core/omit-undefined';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import type { ThreadMessage } from '../../../core/thread/message';
 import { TurnRecords } from '../../../storage/thread/thread-store';
 import type { ThreadSnapshot } from '../client/thread';

@@ -1,5 +1,5 @@
 /** Continues a turn with the approval or the outputs that a page has added to its answer. */
-import { isRecord } from '../../../core/json';
+import { isRecord } from '../../../core/values/json';
 import { type UiPart, isText } from '../../../core/streams/ui-part';
 import type { WaitReason } from '../../../core/thread/wait-reason';
 import { OUTDATED, type Reader, streamAnswer } from './answer-stream';

@@ -3,8 +3,8 @@
  *
  * A link grants nothing: `authorize` maps its chat to a thread, and only that thread's turns are searched.
  */
-import { fieldError, inputInvalid } from '../../../core/failures';
-import { isRecord } from '../../../core/json';
+import { fieldError, inputInvalid } from '../../../core/errors/failures';
+import { isRecord } from '../../../core/values/json';
 import { warnOfUnknown } from '../../../util/warn-of-options';
 import type { Thread } from '../client/thread';
 import { Refusal } from './refusal';

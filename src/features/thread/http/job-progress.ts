@@ -1,6 +1,6 @@
 import type { TaskHandle } from '../../../assembly/task-handle';
 import type { PartsOptions } from '../../../client/streams/task-parts';
-import { isCadreError } from '../../../core/failures';
+import { isCadreError } from '../../../core/errors/failures';
 import type { StreamedPart } from '../../../core/streams/ui-part';
 import { type Approver, listAsked, readApproval } from './approvals';
 import type { ChatJob } from '../transport/protocol';

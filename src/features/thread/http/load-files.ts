@@ -1,7 +1,7 @@
 /** Gets the files of a user's message from the request, the thread or a blob store. Call it only after `authorize`. */
 import { isIP } from 'node:net';
-import { assertNever, shownJson } from '../../../core/json';
-import { FILE_MAXIMUM_BYTES, type StoredFile } from '../../../core/stored-file';
+import { assertNever, shownJson } from '../../../core/values/json';
+import { FILE_MAXIMUM_BYTES, type StoredFile } from '../../../core/values/stored-file';
 import { type Admission, FetchFailure, checkedFetch, systemAddresses } from '../../../util/checked-fetch';
 import { hostOf } from '../../../util/pinned-request';
 import type { Thread } from '../client/thread';

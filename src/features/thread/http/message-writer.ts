@@ -9,8 +9,8 @@
  * 4. A chunk changes the last call with its id, `addToolOutput` changes all, and `metadata.undone` lists ids. Providers may
  *    reuse ids, so each call of a message gets a distinct one.
  */
-import { canonicalJson, valueAt } from '../../../core/json';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { canonicalJson, valueAt } from '../../../core/values/json';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import {
   type UiCall,
   type UiPart,

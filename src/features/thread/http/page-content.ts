@@ -1,6 +1,6 @@
 /** Parses the parts and the metadata of a user's message. It runs before `authorize`, so it fetches nothing. */
-import { jsonBytes, valueAt } from '../../../core/json';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { jsonBytes, valueAt } from '../../../core/values/json';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import type { SentText } from '../../../core/thread/records';
 import { hashOf } from '../../../core/thread/turn';
 import { type PagePart, isDataPart, withoutReserved } from '../../../core/thread/user-message';

@@ -1,6 +1,6 @@
 /** Converts a user's message back to the UI message that its page has sent. */
-import { omitUndefined } from '../../../core/omit-undefined';
-import { filesIn } from '../../../core/stored-file';
+import { omitUndefined } from '../../../core/values/omit-undefined';
+import { filesIn } from '../../../core/values/stored-file';
 import type { ThreadMessage } from '../../../core/thread/message';
 import { type PagePart, isLinkedFile, listPageParts } from '../../../core/thread/user-message';
 import type { ChatMessage } from './chat-message';

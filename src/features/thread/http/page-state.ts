@@ -1,6 +1,6 @@
 /** Reads what a page of `cadre/chat` says about itself. It decides what that page gets, and grants no right. */
-import { isRecord, shownJson } from '../../../core/json';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { isRecord, shownJson } from '../../../core/values/json';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import { PROTOCOL, type PageState } from '../transport/protocol';
 import { Refusal } from './refusal';
 

@@ -7,8 +7,8 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { TaskHandle } from '../../../assembly/task-handle';
-import { isCadreError } from '../../../core/failures';
-import { valueAt } from '../../../core/json';
+import { isCadreError } from '../../../core/errors/failures';
+import { valueAt } from '../../../core/values/json';
 import type { SentText } from '../../../core/thread/records';
 import { TurnRecords } from '../../../storage/thread/thread-store';
 import { PAGE_REQUEST } from '../client/replacement';

@@ -1,5 +1,5 @@
 import type { TaskHandle } from '../../../assembly/task-handle';
-import { isCadreError } from '../../../core/failures';
+import { isCadreError } from '../../../core/errors/failures';
 import { isOpen } from '../../../core/event-log/state';
 import { BrowserResults } from '../../../storage/browser-results';
 import { ownerOfRoot } from '../../../storage/owner-folder';

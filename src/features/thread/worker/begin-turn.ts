@@ -4,7 +4,7 @@ import { checkInput } from '../../../activities/agent-activity';
 import type { AnyAgent } from '../../../activities/define-agent';
 import { isModelAgent } from '../../../activities/model-agent-mark';
 import { hasTeamDefaults } from '../../../activities/team/team-mark';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import type { Plan } from '../../../core/task/plan';
 import type { SentText, StartedTurn, ThreadState, TurnStart } from '../../../core/thread/records';
 import { ANSWER_STEP } from '../../../core/thread/turn';

@@ -1,6 +1,6 @@
 /** Keeps the histories of the delegates with `remembers` in the state of their thread. An edit restores that state. */
 import { listThreadHistories } from '../../../core/delegation/remembered-calls';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import type { TaskState } from '../../../core/event-log/state';
 import type { KeptHistory, ThreadState } from '../../../core/thread/records';
 import type { ArtifactStore } from '../../../storage/artifact-store';

@@ -7,9 +7,9 @@
  */
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { undoStatusOf } from '../../../client/task/undo-status';
-import { resumeId } from '../../../core/names';
-import { omitUndefined } from '../../../core/omit-undefined';
-import { scopeOf } from '../../../core/task-scope';
+import { resumeId } from '../../../core/naming/names';
+import { omitUndefined } from '../../../core/values/omit-undefined';
+import { scopeOf } from '../../../core/task/task-scope';
 import { type JobRecord, jobOfTask } from '../../../core/thread/job';
 import { hashOf } from '../../../core/thread/turn';
 import { AnswerIds, deriveAnswerId } from '../../../storage/thread/answer-ids';

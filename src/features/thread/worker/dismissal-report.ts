@@ -3,8 +3,8 @@
  * conversation up to the last call of the model, and then a note on the calls that followed.
  */
 import { listEffects, openJournalOf } from '../../../client/task/effects';
-import { canonicalJson } from '../../../core/json';
-import { truncate } from '../../../core/one-line';
+import { canonicalJson } from '../../../core/values/json';
+import { truncate } from '../../../core/text/one-line';
 import type { Step } from '../../../core/task/plan';
 import type { TaskState } from '../../../core/event-log/state';
 import { DISMISSED_TURN } from '../../../core/thread/dismissal';

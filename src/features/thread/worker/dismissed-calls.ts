@@ -10,7 +10,7 @@ import { type AskedCall, listAskedCalls } from '../../../core/thread/browser-cal
 import { isDismissed } from '../../../core/thread/dismissal';
 import type { StoredGroup } from '../../../core/thread/finish-answer';
 import { UNFINISHED_TOOL } from '../../../core/thread/message';
-import { isWithWorkspace } from '../../../core/stored-folder';
+import { isWithWorkspace } from '../../../core/values/stored-folder';
 import { formatHandoffResult, makeToolName } from '../../../models/delegation/tool-texts';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { BrowserResults } from '../../../storage/browser-results';

@@ -4,7 +4,7 @@
  * 1. A turn is in `undoing` from the request of its undo until the list of undone turns has it.
  * 2. Meanwhile each new turn reads the progress of the undo, and reports only the calls whose fate has changed.
  */
-import { omitUndefined } from '../../../core/omit-undefined';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import type { EndedTurn, ThreadState, TurnEffects, UndoRequest } from '../../../core/thread/records';
 import { hashOf } from '../../../core/thread/turn';
 import type { Transcript } from '../../../storage/thread/thread-store';

@@ -1,19 +1,19 @@
 /** Adds an ended turn to the transcript. */
 import { log } from '@temporalio/activity';
-import { jsonBytes } from '../../../core/json';
+import { jsonBytes } from '../../../core/values/json';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { knownUsage } from '../../../client/task/task-cost';
 import { describeTask } from '../../../client/task/task-description';
-import { usageByAgent } from '../../../core/cost';
-import { isCadreError } from '../../../core/failures';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { usageByAgent } from '../../../core/budget/cost';
+import { isCadreError } from '../../../core/errors/failures';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import { type TaskState, INITIAL_TASK_STATE, isOpen, stepState } from '../../../core/event-log/state';
 import type { EndedTurn, History, ThreadState } from '../../../core/thread/records';
 import { readOutcome, shortenOutcome } from '../../../core/thread/entry-outcome';
 import type { ThreadMessage } from '../../../core/thread/message';
 import { findStepStarts } from '../../../core/thread/step-starts';
 import { userMessage } from '../../../core/thread/user-message';
-import { addUsage } from '../../../core/usage';
+import { addUsage } from '../../../core/budget/usage';
 import { type ArtifactStore, FileArtifactStore } from '../../../storage/artifact-store';
 import { isPostgresStore } from '../../../storage/postgres/postgres-artifact-store';
 import { appendExchange } from '../../../storage/thread/history-blocks';

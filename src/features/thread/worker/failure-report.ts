@@ -1,8 +1,8 @@
 /** Describes a turn that failed or was stopped, for people and for the models of later turns. */
 import { listEffects, openJournalOf } from '../../../client/task/effects';
 import { callersOf } from '../../../core/delegation/call-tree';
-import type { FailureInfo } from '../../../core/failures';
-import { oneLine, truncate } from '../../../core/one-line';
+import type { FailureInfo } from '../../../core/errors/failures';
+import { oneLine, truncate } from '../../../core/text/one-line';
 import type { Step } from '../../../core/task/plan';
 import { type TaskState, actorOf, stepState } from '../../../core/event-log/state';
 import { type MessagePart, joinTexts, markUndone } from '../../../core/thread/message';

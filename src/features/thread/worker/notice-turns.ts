@@ -6,7 +6,7 @@ import { appendExchange } from '../../../storage/thread/history-blocks';
 import { JobList } from '../../../storage/thread/job-list';
 import { type NumberedEntry, Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import { holdsUntrusted } from '../../../util/untrusted';
-import type { FailureInfo } from '../../../core/failures';
+import type { FailureInfo } from '../../../core/errors/failures';
 
 const NO_ANSWER = '[This notice got no answer.]';
 

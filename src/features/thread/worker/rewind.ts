@@ -7,8 +7,8 @@
  * 4. The notices of jobs stay, unless their jobs are undone.
  */
 import { unlessNotFound } from '../../../client/connection/grpc-status';
-import { LEFT_THREAD_MEMO } from '../../../core/names';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { LEFT_THREAD_MEMO } from '../../../core/naming/names';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import { NEW_THREAD, type SentText, type ThreadState } from '../../../core/thread/records';
 import { appendExchange } from '../../../storage/thread/history-blocks';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';

@@ -3,7 +3,7 @@ import { log } from '@temporalio/activity';
 import { readFacts } from '../../../client/event-log/history-reader';
 import { TaskLog } from '../../../client/event-log/task-log';
 import { readChatEvents } from '../../../client/streams/chat-events';
-import { isCadreError } from '../../../core/failures';
+import { isCadreError } from '../../../core/errors/failures';
 import { limitValue } from '../../../core/streams/items';
 import { type UiPart, isCall, toolNameOf } from '../../../core/streams/ui-part';
 import { AnswerView, type AskedEvent } from '../../../core/thread/answer-view';

@@ -2,9 +2,9 @@
 import { activityInfo } from '@temporalio/activity';
 import { readFacts } from '../../../client/event-log/history-reader';
 import { TaskLog } from '../../../client/event-log/task-log';
-import { BEGIN_TURN_ACTIVITY, END_TURN_ACTIVITY, TURN_UNDONE_ACTIVITY } from '../../../core/names';
-import { omitUndefined } from '../../../core/omit-undefined';
-import { toDeniedFailure } from '../../../core/store-outage';
+import { BEGIN_TURN_ACTIVITY, END_TURN_ACTIVITY, TURN_UNDONE_ACTIVITY } from '../../../core/naming/names';
+import { omitUndefined } from '../../../core/values/omit-undefined';
+import { toDeniedFailure } from '../../../core/errors/store-outage';
 import type { TaskState } from '../../../core/event-log/state';
 import { ANSWER_STEP, type BeginTurn, type EndTurn, type TurnUndone } from '../../../core/thread/turn';
 import {

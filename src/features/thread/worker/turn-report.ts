@@ -1,7 +1,7 @@
 /** Describes a completed turn for people and for the models of later turns. */
-import { idempotencyKey } from '../../../core/envelope';
-import { omitUndefined } from '../../../core/omit-undefined';
-import type { Stored } from '../../../core/stored';
+import { idempotencyKey } from '../../../core/attempt/envelope';
+import { omitUndefined } from '../../../core/values/omit-undefined';
+import type { Stored } from '../../../core/values/stored';
 import type { Step } from '../../../core/task/plan';
 import { type TaskState, actorOf, planStep, rootOfStep, stepState } from '../../../core/event-log/state';
 import { type MessagePart, type ThreadMessage, joinTexts, markUndone } from '../../../core/thread/message';
@@ -27,7 +27,7 @@ import { finishShownParts, readShownParts } from './streamed-parts';
 import type { UiPart } from '../../../core/streams/ui-part';
 import { untrusted } from '../../../util/untrusted';
 import { describeEffects } from '../client/turn-effects';
-import { type StoredFolder, isWithWorkspace } from '../../../core/stored-folder';
+import { type StoredFolder, isWithWorkspace } from '../../../core/values/stored-folder';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 
 export interface EndedTask {

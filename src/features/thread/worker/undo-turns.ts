@@ -8,8 +8,8 @@
 import type { WorkflowExecutionDescription } from '@temporalio/client';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { describeResumes, undoStatusOf } from '../../../client/task/undo-status';
-import { failureInfo } from '../../../core/failure-info';
-import { LEFT_THREAD_MEMO, NEEDS_ATTENTION } from '../../../core/names';
+import { failureInfo } from '../../../core/errors/failure-info';
+import { LEFT_THREAD_MEMO, NEEDS_ATTENTION } from '../../../core/naming/names';
 import type { EndedTurn, ThreadState, UndoRequest } from '../../../core/thread/records';
 import { UNDO_WAIT } from '../../../core/thread/turn';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';

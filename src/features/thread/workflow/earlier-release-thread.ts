@@ -22,8 +22,8 @@ import {
   upsertMemo,
   workflowInfo,
 } from '@temporalio/workflow';
-import { fairnessOf } from '../../../core/task-scope';
-import { withApplicationFailure } from '../../../core/failure-info';
+import { fairnessOf } from '../../../core/task/task-scope';
+import { withApplicationFailure } from '../../../core/errors/failure-info';
 import {
   BEGIN_TURN_ACTIVITY,
   DEQUEUE_SIGNAL,
@@ -31,7 +31,7 @@ import {
   ENQUEUE_UPDATE,
   TASK_WORKFLOW,
   THREAD_MEMO,
-} from '../../../core/names';
+} from '../../../core/naming/names';
 import type { TaskInput } from '../../../core/task/input';
 import {
   type BeginTurn,
@@ -47,9 +47,9 @@ import {
   UNDO_CHECK_INTERVALS,
 } from '../../../core/thread/turn';
 import { UNTIL_STORED, untilPermitted } from '../../../workflows/until-permitted';
-import { traceMemo } from '../../../core/task-trace';
+import { traceMemo } from '../../../core/tracing/task-trace';
 import { followCurrentVersion } from '../../../workflows/versions';
-import { backoff } from '../../../core/backoff';
+import { backoff } from '../../../core/time/backoff';
 
 /** History length at which a busy thread continues as new. */
 const HISTORY_MAXIMUM_EVENTS = 500;

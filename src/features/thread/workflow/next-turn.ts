@@ -6,8 +6,8 @@ import {
   setHandler,
   workflowInfo,
 } from '@temporalio/workflow';
-import { backoff } from '../../../core/backoff';
-import { THREAD_CHANGED_SIGNAL } from '../../../core/names';
+import { backoff } from '../../../core/time/backoff';
+import { THREAD_CHANGED_SIGNAL } from '../../../core/naming/names';
 import type { NextTurnActivities, ThreadChange } from '../../../core/thread/turn-task';
 import { UNTIL_STORED } from '../../../workflows/until-permitted';
 import { followCurrentVersion } from '../../../workflows/versions';

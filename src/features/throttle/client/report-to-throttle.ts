@@ -1,5 +1,5 @@
 import { type Client, WithStartWorkflowOperation } from '@temporalio/client';
-import { REPORT_UPDATE, THROTTLE_WORKFLOW, breakersQueue, throttleId } from '../../../core/names';
+import { REPORT_UPDATE, THROTTLE_WORKFLOW, breakersQueue, throttleId } from '../../../core/naming/names';
 import type { ThrottleReply, ThrottleReport } from '../core/throttle';
 
 /** In ms. It covers the move of the workflow from a dead worker to another one. */

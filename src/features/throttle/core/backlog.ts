@@ -1,5 +1,5 @@
 /** The backlog of a throttle: steps that sleep on long timers until the throttle wakes them. Pure. Times are in ms. */
-import { omitUndefined } from '../../../core/omit-undefined';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import { type OfTenant, type Turns, isSameTenant } from './turns';
 
 /** Identifies a step that a signal can wake. */

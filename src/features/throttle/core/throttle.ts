@@ -13,9 +13,9 @@
  * 8. Tenants take turns in the line and in the backlog. Rules 4, 5 and 7 order the steps of one tenant.
  */
 import { THROTTLE_POLL_MAXIMUM } from '../../../core/breaker/refusal';
-import { inputInvalid } from '../../../core/failures';
-import { isRecord } from '../../../core/json';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { inputInvalid } from '../../../core/errors/failures';
+import { isRecord } from '../../../core/values/json';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import {
   BACKLOG_MAXIMUM,
   type Sleeper,

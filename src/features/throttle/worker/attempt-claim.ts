@@ -12,8 +12,8 @@ import {
   waitsFor,
   whyWaiting,
 } from '../../../core/breaker/refusal';
-import { CadreError } from '../../../core/failures';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { CadreError } from '../../../core/errors/failures';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import { type Claim, LEASE, type ThrottleReply } from '../core/throttle';
 
 /** Longest wait in line of a step, and of a compensation. Neither waits for more than `SHARE` of its time limit. */

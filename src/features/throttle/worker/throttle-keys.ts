@@ -1,10 +1,10 @@
 import type { AnyAgent } from '../../../activities/define-agent';
 import { LEADER_AGENTS } from '../../../activities/election/roster';
 import { type AgentThrottle, KEY_EXPECTED } from '../../../activities/throttle';
-import { CadreError, fieldError } from '../../../core/failures';
-import { isKey } from '../../../core/key';
-import { fallbackOf } from '../../../core/policy';
-import { type TaskScope, scopeFields } from '../../../core/task-scope';
+import { CadreError, fieldError } from '../../../core/errors/failures';
+import { isKey } from '../../../core/naming/key';
+import { fallbackOf } from '../../../core/attempt/policy';
+import { type TaskScope, scopeFields } from '../../../core/task/task-scope';
 
 /** Returns the key for an attempt of a task. Throws AgentInputInvalid, which shows that the agent has not run. */
 export function throttleKey(

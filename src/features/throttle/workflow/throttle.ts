@@ -6,8 +6,8 @@ import {
   setHandler,
   workflowInfo,
 } from '@temporalio/workflow';
-import { withApplicationFailure } from '../../../core/failure-info';
-import { REPORT_UPDATE, WAKE_STEP_SIGNAL } from '../../../core/names';
+import { withApplicationFailure } from '../../../core/errors/failure-info';
+import { REPORT_UPDATE, WAKE_STEP_SIGNAL } from '../../../core/naming/names';
 import { patched } from '../../../workflows/patches';
 import { sleepOrUntil } from '../../../workflows/sleep-or-until';
 import { followCurrentVersion } from '../../../workflows/versions';

@@ -2,9 +2,9 @@
 import type { CommonFlags } from '../../../cli/options/connection-options';
 import { type SelectionFlags, selectionOfFlags } from '../../../cli/options/selection-flags';
 import { type WorkerFlags, formatWorkerFlag } from '../../../cli/options/worker-flags';
-import { CadreError } from '../../../core/failures';
-import { omitUndefined } from '../../../core/omit-undefined';
-import type { TaskSelection } from '../../../core/selection';
+import { CadreError } from '../../../core/errors/failures';
+import { omitUndefined } from '../../../core/values/omit-undefined';
+import type { TaskSelection } from '../../../core/task/selection';
 import { flagsOfSelection } from '../../../format/selection-flags';
 import { shellWord } from '../../../format/shell-word';
 import { type Verb, requireSelection } from '../client/selection/preview-records';

@@ -1,6 +1,6 @@
 /** Reads the file of `cadre undo --only`. Only the ids count, so a spreadsheet may change all other cells. */
-import { CadreError } from '../../../core/failures';
-import { oneLine } from '../../../core/one-line';
+import { CadreError } from '../../../core/errors/failures';
+import { oneLine } from '../../../core/text/one-line';
 import { csvRecords } from '../../batch/client/rows/csv-records';
 import { fileSource, standardInput } from '../../batch/client/rows/file-source';
 import { type Source, readWhole } from '../../batch/client/rows/source';

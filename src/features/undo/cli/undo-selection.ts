@@ -6,7 +6,7 @@ import type { Output } from '../../../cli/output';
 import type { Session } from '../../../cli/session';
 import { withTeam } from '../../../cli/task/follow';
 import { writeRange } from '../../../cli/write-range';
-import { CadreError } from '../../../core/failures';
+import { CadreError } from '../../../core/errors/failures';
 import { validToken } from '../client/selection/preview-records';
 import { UndoRecords } from '../client/selection/undo-records';
 import { followUndo } from '../client/selection/undo-selection';

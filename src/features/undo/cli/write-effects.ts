@@ -1,8 +1,8 @@
 /** Writes the file of `cadre undo --out`: a table with one row per effect. */
 import { writeFile } from 'node:fs/promises';
 import { basename, extname } from 'node:path';
-import { inputInvalid } from '../../../core/failures';
-import { isRecord } from '../../../core/json';
+import { inputInvalid } from '../../../core/errors/failures';
+import { isRecord } from '../../../core/values/json';
 import { DELIMITERS, cannotWrite, checkWritable } from '../../batch/cli/results-file';
 import { FORMULA, formatLine } from '../../batch/client/results/results-table';
 import type { EffectRow } from '../core/effect-rows';

@@ -6,7 +6,7 @@ import { lastState } from '../../../client/task/last-state';
 import { describeResumes, undoStatusOf } from '../../../client/task/undo-status';
 import { callStep, isDiscarded } from '../../../core/delegation/call-tree';
 import { mapBatchId } from '../../../core/delegation/map';
-import { resumeId } from '../../../core/names';
+import { resumeId } from '../../../core/naming/names';
 import { type TaskState, rootOfStep } from '../../../core/event-log/state';
 import { type UndoResult, countUndone } from '../../../core/saga/take-back';
 import { jobOfStep } from '../core/job-of-step';

@@ -2,7 +2,7 @@
 import type { Operation } from '../../../core/crdt/replica';
 import { isReversible } from '../../../core/crdt/reversal';
 import { isDiscarded } from '../../../core/delegation/call-tree';
-import type { Stored } from '../../../core/stored';
+import type { Stored } from '../../../core/values/stored';
 import type { Step } from '../../../core/task/plan';
 import { userOfTarget } from '../../../core/crdt/saving/saves';
 import { type TaskState, actorOf, stepState } from '../../../core/event-log/state';

@@ -3,7 +3,7 @@ import type { Client } from '@temporalio/client';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { executionStatus } from '../../../client/listing/execution-status';
 import { describeTask } from '../../../client/task/task-description';
-import { BATCH_WORKFLOW } from '../../../core/names';
+import { BATCH_WORKFLOW } from '../../../core/naming/names';
 import { mayRetryInBulk, waitId } from '../../../core/task/bulk-retry';
 import { formatQuestion, openQuestions } from '../../../core/task/details';
 import { isOpen, isUnwinding, mayBeCancelled } from '../../../core/event-log/state';

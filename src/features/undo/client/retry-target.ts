@@ -3,8 +3,8 @@ import { QueryNotRegisteredError } from '@temporalio/client';
 import { TaskHandle } from '../../../assembly/task-handle';
 import { answeredByWorker } from '../../../client/deployment/no-worker';
 import type { SelectionSource } from '../../../client/listing/select-tasks';
-import { isCadreError } from '../../../core/failures';
-import { BULK_RETRY_QUERY, taskQueue } from '../../../core/names';
+import { isCadreError } from '../../../core/errors/failures';
+import { BULK_RETRY_QUERY, taskQueue } from '../../../core/naming/names';
 import { resolveCommand } from '../../../core/task/details';
 import { readRunningTask } from './read-running-task';
 

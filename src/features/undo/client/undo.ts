@@ -2,9 +2,14 @@
 import type { WorkflowExecutionDescription } from '@temporalio/client';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import type { TaskSource } from '../../../client/task/task-source';
-import { CadreError } from '../../../core/failures';
-import { BATCH_WORKFLOW, SERVICE_WORKFLOWS, UNDO_BATCH_WORKFLOW, originalId } from '../../../core/names';
-import { parseRowId } from '../../../core/rows';
+import { CadreError } from '../../../core/errors/failures';
+import {
+  BATCH_WORKFLOW,
+  SERVICE_WORKFLOWS,
+  UNDO_BATCH_WORKFLOW,
+  originalId,
+} from '../../../core/naming/names';
+import { parseRowId } from '../../../core/task/rows';
 import { idFolder } from '../../../storage/owner-folder';
 import { inputOfRun } from '../../batch/client/batch-workflow';
 import type { UndoPreview } from '../core/preview';

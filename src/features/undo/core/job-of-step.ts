@@ -1,4 +1,4 @@
-import { valueAt } from '../../../core/json';
+import { valueAt } from '../../../core/values/json';
 import { type TaskState, stepState } from '../../../core/event-log/state';
 import { jobOfTask } from '../../../core/thread/job';
 

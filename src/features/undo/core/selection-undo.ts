@@ -1,5 +1,5 @@
 /** The data of an undo by selection. It is stored, so only add fields, and none with the content of a task. */
-import type { FixedSelection } from '../../../core/selection';
+import type { FixedSelection } from '../../../core/task/selection';
 import type { UndoResult } from '../../../core/saga/take-back';
 import type { EffectRow, RunRows } from './effect-rows';
 import type { UndoEffects, UndoWarning } from './preview';

@@ -1,7 +1,7 @@
 /** The data that the workflow of a batch's undo exchanges with its activity. */
 import type { UndoResult } from '../../../core/saga/take-back';
 import { type BatchInput, addByAgent } from '../../batch/core/batch';
-import type { BatchTotals } from '../../../core/rows';
+import type { BatchTotals } from '../../../core/task/rows';
 
 export interface UndoBatchInput {
   readonly id: string;

@@ -1,7 +1,7 @@
 /** The texts of a preview's rows, for the command line and the workbench. */
-import { countOf } from '../../../core/count-of';
-import { isRecord } from '../../../core/json';
-import { truncate } from '../../../core/one-line';
+import { countOf } from '../../../core/text/count-of';
+import { isRecord } from '../../../core/values/json';
+import { truncate } from '../../../core/text/one-line';
 import { stamp } from '../../../format/units';
 import { type EffectRow, isUndone } from '../core/effect-rows';
 import type { SelectedRun } from '../core/selection-undo';

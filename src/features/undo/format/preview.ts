@@ -1,7 +1,7 @@
 /** The sentences of an undo's preview, for the command line and the workbench. */
-import { countOf } from '../../../core/count-of';
+import { countOf } from '../../../core/text/count-of';
 import type { StayReason, UndoItem, UndoPreview } from '../core/preview';
-import { displayAgent, displayStep } from '../../../core/display-names';
+import { displayAgent, displayStep } from '../../../core/naming/display-names';
 
 const FILES = 'the changes to the files of the workspace';
 

@@ -1,5 +1,5 @@
 /** The lines of the preview and the report of an undo by selection. */
-import { countOf } from '../../../core/count-of';
+import { countOf } from '../../../core/text/count-of';
 import type {
   LeftRun,
   PreviewWithEffects,
@@ -11,7 +11,7 @@ import type {
 } from '../core/selection-undo';
 import { countRows, formatEffectTable } from './effect-rows';
 import { formatForks, formatItem, formatStaying } from './preview';
-import { displayMessage } from '../../../core/display-names';
+import { displayMessage } from '../../../core/naming/display-names';
 
 const RUN_STATUS: Readonly<Record<RunUndoStatus, string>> = {
   undone: 'undone',

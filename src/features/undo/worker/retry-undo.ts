@@ -1,7 +1,7 @@
 /** Retries the waiting compensations of a run by the rules of `cadre retry`, if possible on the current version. */
 import type { WorkflowExecutionDescription } from '@temporalio/client';
 import { hasWorkers, pinnedVersionOf } from '../../../client/deployment/pinned-version';
-import { failureInfo } from '../../../core/failure-info';
+import { failureInfo } from '../../../core/errors/failure-info';
 import { readRunningTask } from '../client/read-running-task';
 import { retryTarget } from '../client/retry-target';
 import { findWaitingUndos, listStranded, listWaitingTasks } from '../client/selection/find-waits';

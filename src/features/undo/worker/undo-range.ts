@@ -8,16 +8,16 @@ import type { Client } from '@temporalio/client';
 import { lastState } from '../../../client/task/last-state';
 import type { TaskSource } from '../../../client/task/task-source';
 import { describeResumes, undoStatusOf } from '../../../client/task/undo-status';
-import { backoff } from '../../../core/backoff';
-import { NEEDS_ATTENTION, TASK_WORKFLOW } from '../../../core/names';
-import { rowTaskId } from '../../../core/rows';
+import { backoff } from '../../../core/time/backoff';
+import { NEEDS_ATTENTION, TASK_WORKFLOW } from '../../../core/naming/names';
+import { rowTaskId } from '../../../core/task/rows';
 import type { TaskState } from '../../../core/event-log/state';
 import { countUndone } from '../../../core/saga/take-back';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { listRowSaves, readCompletedRows } from '../client/batch-undo';
 import { continueUndo, hasStepsToUndo, startUndo } from '../client/task-undo';
 import { type UndoRange, NOTHING_UNDONE, addUndone, type UndoTotals } from '../core/undo-range';
-import { usageMemo } from '../../../core/cost';
+import { usageMemo } from '../../../core/budget/cost';
 
 const HEARTBEAT_INTERVAL = 1000;
 /** First and longest time in ms between two checks of a row's undo. */

@@ -1,8 +1,8 @@
 /** Undoes the completed rows of a batch, the last range first. Rows that wait for a person do not hold up the others. */
 import { continueAsNew, proxyActivities, sleep, workflowInfo } from '@temporalio/workflow';
-import { backoff } from '../../../core/backoff';
-import { UNDO_RANGE_ACTIVITY, UNDO_SAVES_ACTIVITY } from '../../../core/names';
-import { DEFAULT_HEARTBEAT_TIMEOUT } from '../../../core/policy';
+import { backoff } from '../../../core/time/backoff';
+import { UNDO_RANGE_ACTIVITY, UNDO_SAVES_ACTIVITY } from '../../../core/naming/names';
+import { DEFAULT_HEARTBEAT_TIMEOUT } from '../../../core/attempt/policy';
 import {
   type UndoBatchInput,
   type UndoRange,

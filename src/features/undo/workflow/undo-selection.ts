@@ -3,10 +3,10 @@
  * children, so a cancellation does not reach them.
  */
 import { CancellationScope, continueAsNew, proxyActivities, sleep, workflowInfo } from '@temporalio/workflow';
-import { CadreError } from '../../../core/failures';
-import { toApplicationFailure } from '../../../core/failure-info';
-import { UNDO_ROUND_ACTIVITY } from '../../../core/names';
-import { DEFAULT_HEARTBEAT_TIMEOUT } from '../../../core/policy';
+import { CadreError } from '../../../core/errors/failures';
+import { toApplicationFailure } from '../../../core/errors/failure-info';
+import { UNDO_ROUND_ACTIVITY } from '../../../core/naming/names';
+import { DEFAULT_HEARTBEAT_TIMEOUT } from '../../../core/attempt/policy';
 import { followCurrentVersion } from '../../../workflows/versions';
 import type { UndoRound, UndoSelectionInput } from '../core/selection-undo';
 

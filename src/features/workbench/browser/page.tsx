@@ -1,8 +1,8 @@
 /** The page of `cadre ui`. */
 import { type JSX, render } from 'preact';
 import { useContext } from 'preact/hooks';
-import { registerToolNames } from '../../../core/display-names';
-import { formatTeamsWithWorkers } from '../../../core/format-teams';
+import { registerToolNames } from '../../../core/naming/display-names';
+import { formatTeamsWithWorkers } from '../../../core/team/format-teams';
 import { tokenOfId } from '../../undo/core/selection-undo';
 import type { TeamInfo } from '../api';
 import { ReportsView } from './changes/reports-view';

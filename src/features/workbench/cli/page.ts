@@ -4,7 +4,7 @@ import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { type PageServer, type PageServerOptions, servePage } from '../server/serve-page';
 import { TeamApi } from '../server/team-api';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import { webUiLink } from '../../../cli/links';
 import type { Session } from '../../../cli/session';
 import { PACKAGE } from '../../../util/package-folders';

@@ -2,8 +2,8 @@
 import type { CadreClient } from '../../../assembly/cadre-client';
 import type { LoadedConfig } from '../../../assembly/config';
 import { logLevel } from '../../../cli/options/log-level';
-import { CadreError } from '../../../core/failures';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { CadreError } from '../../../core/errors/failures';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import { CallRecords } from '../../rehearsal/call/call-records';
 import { estimateCall, findAndCheck } from '../../rehearsal/call/rehearse-call';
 import type { CallRef } from '../../rehearsal/call/types';

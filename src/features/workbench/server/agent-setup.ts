@@ -1,8 +1,8 @@
 /** Reads the settings of model agents for display. Options can hold secrets, so only named fields are copied. */
 import { readBuiltIn } from '../../../activities/built-in-mark';
 import type { AnyAgent } from '../../../activities/define-agent';
-import { isRecord, valueAt } from '../../../core/json';
-import { kebabCase } from '../../../core/kebab-case';
+import { isRecord, valueAt } from '../../../core/values/json';
+import { kebabCase } from '../../../core/text/kebab-case';
 import type { AgentSetup } from '../chat-api';
 
 type Fields = Readonly<Record<string, unknown>>;

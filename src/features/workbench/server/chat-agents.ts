@@ -1,8 +1,8 @@
 import type { AnyAgent } from '../../../activities/define-agent';
 import { jsonSchemaOf } from '../../../activities/json-schema';
 import { readBuiltIn } from '../../../activities/built-in-mark';
-import { isRecord, valueAt } from '../../../core/json';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { isRecord, valueAt } from '../../../core/values/json';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import type { ChatAgent } from '../chat-api';
 import { readAgentSetup } from './agent-setup';
 

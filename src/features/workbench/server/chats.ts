@@ -1,11 +1,11 @@
 /** Serves the page's chats with the handler of users' apps. The browser never names a thread, so it cannot write into a user's. */
 import type { CadreClient } from '../../../assembly/cadre-client';
 import type { InboxItem } from '../../../client/task/inbox';
-import { type FailureInfo, inputInvalid, isCadreError } from '../../../core/failures';
+import { type FailureInfo, inputInvalid, isCadreError } from '../../../core/errors/failures';
 import { rootCause } from '../../../core/engine/ending';
 import { type TaskState, planStep, stepState } from '../../../core/event-log/state';
 import { ANSWER_STEP } from '../../../core/thread/turn';
-import { readScope } from '../../../core/task-scope';
+import { readScope } from '../../../core/task/task-scope';
 import { cellOf } from '../../../format/field';
 import type { ChatAccess } from '../../thread/http/chat-access';
 import { type ChatHandler, createChatHandler } from '../../thread/http/chat-handler';

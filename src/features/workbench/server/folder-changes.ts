@@ -1,4 +1,4 @@
-import { truncate } from '../../../core/one-line';
+import { truncate } from '../../../core/text/one-line';
 import type { Entry } from '../../../storage/folder/entries';
 import { decodeUtf8 } from '../../../storage/folder/open-folder';
 import type { FolderStore } from '../../../storage/folder/packs';

@@ -8,7 +8,7 @@ import type { CadreClient } from '../../../assembly/cadre-client';
 import { readLabels } from '../../../client/listing/read-labels';
 import { readThreadOfTask } from '../../../client/listing/read-thread';
 import { type TaskSummary, withLabels } from '../../../client/task/list-tasks';
-import { failureInfo } from '../../../core/failure-info';
+import { failureInfo } from '../../../core/errors/failure-info';
 import { type TaskLabels, shortError } from '../../../core/task/labels';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { errorOfRun } from '../../batch/client/batch-workflow';

@@ -1,8 +1,8 @@
 import { orLostServer } from '../../../client/connection/lost-server';
 import { TaskFailedError } from '../../../client/task/task-failed-error';
-import { fixFor, isCadreError } from '../../../core/failures';
-import { omitUndefined } from '../../../core/omit-undefined';
-import { isRecord } from '../../../core/json';
+import { fixFor, isCadreError } from '../../../core/errors/failures';
+import { omitUndefined } from '../../../core/values/omit-undefined';
+import { isRecord } from '../../../core/values/json';
 import type { PageFailure } from '../api';
 
 /** Returns an error as the page shows it, with advice if there is any. */

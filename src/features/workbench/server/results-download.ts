@@ -1,7 +1,7 @@
 import type { BatchHandle, RowResult } from '../../batch/client';
 import { resultLine } from '../../batch/client/results/result-line';
 import { ResultsTable } from '../../batch/client/results/results-table';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import type { ResultsFormat } from '../api';
 import type { ScoreOf } from './row-scores';
 

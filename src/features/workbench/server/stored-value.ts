@@ -1,8 +1,8 @@
-import { type Stored, isArtifactReference } from '../../../core/stored';
+import { type Stored, isArtifactReference } from '../../../core/values/stored';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { load } from '../../../storage/stored-values';
 import type { StoredValue } from '../api';
-import { firstCharacters } from '../../../core/one-line';
+import { firstCharacters } from '../../../core/text/one-line';
 
 /** Values above this size are not sent to the page, in bytes of JSON. */
 const VALUE_MAXIMUM_BYTES = 2 * 1024 * 1024;

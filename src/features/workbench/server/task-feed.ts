@@ -2,7 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { TaskHandle } from '../../../assembly/task-handle';
 import type { PendingStep } from '../../../client/task/task-description';
-import { isUnreadable } from '../../../core/key-failure';
+import { isUnreadable } from '../../../core/errors/key-failure';
 import type { LoggedTaskEvent } from '../../../core/event-log/projection';
 import type { FeedItem } from '../api';
 import { Channel } from './channel';

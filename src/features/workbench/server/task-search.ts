@@ -5,8 +5,8 @@
 import type { CadreClient } from '../../../assembly/cadre-client';
 import { type CheckedTasks, checkTasks } from '../../../client/listing/select-tasks';
 import { type ListedPage, type TaskSummary, listPages } from '../../../client/task/list-tasks';
-import { rowTaskId } from '../../../core/rows';
-import { type TaskSelection, fixSelection, isEmptySelection } from '../../../core/selection';
+import { rowTaskId } from '../../../core/task/rows';
+import { type TaskSelection, fixSelection, isEmptySelection } from '../../../core/task/selection';
 import type { TaskPage, TasksRequest } from '../api';
 import { ListLabels } from './list-labels';
 

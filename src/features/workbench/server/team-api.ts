@@ -17,9 +17,9 @@ import { isGone } from '../../../client/deployment/queue';
 import { findTeamsWithWorkers } from '../../../client/deployment/teams-with-workers';
 import { rowLog } from '../../batch/client/row-log';
 import type { CadreStatus } from '../../../client/status/cadre-status';
-import { CadreError, inputInvalid } from '../../../core/failures';
+import { CadreError, inputInvalid } from '../../../core/errors/failures';
 import { isDaily } from '../../../core/budget/account';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import type { TaskInput } from '../../../core/task/input';
 import { storeFile } from '../../../storage/store-file';
 import type {

@@ -2,9 +2,9 @@
 import type { Client } from '@temporalio/client';
 import { type CadreUsage, type CostRun, readCadreUsage, sumUsage } from '../../../client/budget/cadre-cost';
 import { reportLostServer } from '../../../client/connection/lost-server';
-import type { CostKey, TaskUsage } from '../../../core/cost';
-import { originalId } from '../../../core/names';
-import { omitUndefined } from '../../../core/omit-undefined';
+import type { CostKey, TaskUsage } from '../../../core/budget/cost';
+import { originalId } from '../../../core/naming/names';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import type { CostGaps, ShownCost, TeamDays } from '../list-api';
 import { type TeamRun, summarizeDays } from './team-days';
 import { type RunLimits, TeamRuns } from './team-runs';

@@ -3,10 +3,16 @@ import { type CadreUsage, type CostRun, toCostRun } from '../../../client/budget
 import { executionStatus } from '../../../client/listing/execution-status';
 import type { ListedExecution } from '../../../client/listing/list-executions';
 import { labelsOfMemo } from '../../../client/listing/read-labels';
-import { addCosts } from '../../../core/cost';
-import { BATCH_WORKFLOW, BUILT_IN_WORKFLOWS, UNDO_MEMO, originalId, resumeId } from '../../../core/names';
-import { parseRowId } from '../../../core/rows';
-import { sumCost } from '../../../core/usage';
+import { addCosts } from '../../../core/budget/cost';
+import {
+  BATCH_WORKFLOW,
+  BUILT_IN_WORKFLOWS,
+  UNDO_MEMO,
+  originalId,
+  resumeId,
+} from '../../../core/naming/names';
+import { parseRowId } from '../../../core/task/rows';
+import { sumCost } from '../../../core/budget/usage';
 import type { TeamDay } from '../list-api';
 
 const DAYS = 30;

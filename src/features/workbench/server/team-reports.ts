@@ -1,8 +1,8 @@
 /** Lists and reads rehearsals, and undos, retries and cancellations by selection. The lists read no answers and no tasks. */
 import type { CadreClient } from '../../../assembly/cadre-client';
 import { orUnreadable } from '../../../client/listing/unreadable-task';
-import { CadreError } from '../../../core/failures';
-import { truncate } from '../../../core/one-line';
+import { CadreError } from '../../../core/errors/failures';
+import { truncate } from '../../../core/text/one-line';
 import { flagsOfSelection } from '../../../format/selection-flags';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { findBulkReport, listBulkReports } from '../../bulk/client/read-report';

@@ -7,13 +7,19 @@ import type { ThreadJob } from '../../../core/thread/job';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { ThreadQueue } from '../../thread/client/thread-queue';
 import { taskAccount } from '../../../core/budget/budget';
-import { addCosts } from '../../../core/cost';
-import { CadreError } from '../../../core/failures';
-import { NEEDS_ATTENTION, THREAD_WORKFLOW, TURN_MEMO, originalId, taskQueue } from '../../../core/names';
+import { addCosts } from '../../../core/budget/cost';
+import { CadreError } from '../../../core/errors/failures';
+import {
+  NEEDS_ATTENTION,
+  THREAD_WORKFLOW,
+  TURN_MEMO,
+  originalId,
+  taskQueue,
+} from '../../../core/naming/names';
 import { limitValue } from '../../../core/streams/items';
 import type { ThreadMessage } from '../../../core/thread/message';
-import { sumCost } from '../../../core/usage';
-import { omitUndefined } from '../../../core/omit-undefined';
+import { sumCost } from '../../../core/budget/usage';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import { threadKey, threadWorkflowId } from '../../../core/thread/turn';
 import type { TurnPlace } from '../../../core/thread/turn-task';
 import { isTurn, turnOfTask } from '../../../core/thread/turn-of-task';

@@ -1,7 +1,7 @@
 /** Compares the folder that a task returns with the one that it got. */
 import { constants } from 'node:buffer';
-import { CadreError, isCadreError } from '../../../core/failures';
-import type { StoredFolder } from '../../../core/stored-folder';
+import { CadreError, isCadreError } from '../../../core/errors/failures';
+import type { StoredFolder } from '../../../core/values/stored-folder';
 import type { FolderStore } from '../../../storage/folder/packs';
 import { FolderVersion } from '../../../storage/folder/version';
 import { unlessMissing } from '../../../storage/copies/find-copy';

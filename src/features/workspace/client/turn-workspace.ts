@@ -1,7 +1,7 @@
 /** Reads the workspace after a turn from the records of its thread. */
-import { idempotencyKey } from '../../../core/envelope';
-import { valueAt } from '../../../core/json';
-import { type StoredFolder, isStoredFolder } from '../../../core/stored-folder';
+import { idempotencyKey } from '../../../core/attempt/envelope';
+import { valueAt } from '../../../core/values/json';
+import { type StoredFolder, isStoredFolder } from '../../../core/values/stored-folder';
 import type { Step } from '../../../core/task/plan';
 import { type TaskState, actorOf, rootOfStep, stepState } from '../../../core/event-log/state';
 import { isDismissed, keepsWork } from '../../../core/thread/dismissal';

@@ -1,5 +1,5 @@
-import { isRecord } from '../../../core/json';
-import { isStoredFolder } from '../../../core/stored-folder';
+import { isRecord } from '../../../core/values/json';
+import { isStoredFolder } from '../../../core/values/stored-folder';
 
 /** Returns the record of a call as JSON. A note replaces the versions in the record of a workspace tool. */
 export function formatCallResult(result: unknown): string {

@@ -18,9 +18,9 @@ import {
   unlinkSync,
 } from 'node:fs';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { countOf } from '../../../core/count-of';
-import { codeOf } from '../../../core/error-code';
-import { CadreError, inputInvalid } from '../../../core/failures';
+import { countOf } from '../../../core/text/count-of';
+import { codeOf } from '../../../core/errors/error-code';
+import { CadreError, inputInvalid } from '../../../core/errors/failures';
 import { createEntry } from '../../../storage/folder/disk';
 import {
   type Entries,

@@ -11,7 +11,7 @@ import { existsSync, lstatSync, readdirSync, readlinkSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { basename, delimiter, isAbsolute, join, resolve } from 'node:path';
 import type { Readable } from 'node:stream';
-import { CadreError, fieldError } from '../../../core/failures';
+import { CadreError, fieldError } from '../../../core/errors/failures';
 import { type LocalFolders, LocalSession } from './local-session';
 import type { Sandbox, SandboxCommand } from './sandbox';
 import { markBuiltIn } from '../../../activities/built-in-mark';

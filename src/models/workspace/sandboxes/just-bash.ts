@@ -2,8 +2,8 @@
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import type * as piscina from 'piscina';
-import { codeOf } from '../../../core/error-code';
-import { CadreError } from '../../../core/failures';
+import { codeOf } from '../../../core/errors/error-code';
+import { CadreError } from '../../../core/errors/failures';
 import { SHELL_THREAD_FILE, builtFunction } from '../../../util/built-function';
 import { DIST } from '../../../util/package-folders';
 import { PEER_RANGES, checkPeerVersion } from '../../../util/peer-version';

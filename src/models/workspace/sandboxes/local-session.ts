@@ -4,7 +4,7 @@ import { chmod, mkdir, mkdtemp, readdir, rm } from 'node:fs/promises';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { codeOf } from '../../../core/error-code';
+import { codeOf } from '../../../core/errors/error-code';
 import { type IsIgnored, type ListedFile, listDisk, readDisk, writeDisk } from '../../../storage/folder/disk';
 import type { FileChange } from '../../../storage/folder/entries';
 import { digest } from '../../../util/digest';

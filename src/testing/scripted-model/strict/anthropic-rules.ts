@@ -1,5 +1,5 @@
 /** Requests that Anthropic's Messages API refuses. */
-import { valueAt } from '../../../core/json';
+import { valueAt } from '../../../core/values/json';
 import type { ModelFacts } from '../../../models/model-facts';
 import { BadRequest, listOf, textOf } from '../request';
 import { checkBoundThinking } from './bound-thinking';

@@ -8,7 +8,7 @@
  *    from the middle.
  * 3. Nothing is stored, so any process can check a signature.
  */
-import { canonicalJson, isRecord } from '../../../core/json';
+import { canonicalJson, isRecord } from '../../../core/values/json';
 import { BadRequest, listOf, textOf } from '../request';
 import { digest } from '../../../util/digest';
 

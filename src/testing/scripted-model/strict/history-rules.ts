@@ -1,5 +1,5 @@
 /** Earlier answers that providers refuse, such as those of another provider or account. */
-import { isRecord, valueAt } from '../../../core/json';
+import { isRecord, valueAt } from '../../../core/values/json';
 import { BadRequest, type ScriptedRequest, listOf, textOf } from '../request';
 import { openaiRefusal } from './refusals';
 

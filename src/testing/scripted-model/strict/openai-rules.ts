@@ -1,5 +1,5 @@
 /** Requests that OpenAI's Responses and Chat Completions APIs refuse. */
-import { valueAt } from '../../../core/json';
+import { valueAt } from '../../../core/values/json';
 import type { ModelFacts } from '../../../models/model-facts';
 import { type ScriptedRequest, partTypesOf, textOf } from '../request';
 import { checkToolCalls } from './history-rules';

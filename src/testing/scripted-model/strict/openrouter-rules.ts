@@ -1,5 +1,5 @@
 /** Requests that OpenRouter refuses. It translates them for the model's maker, and passes on the maker's errors. */
-import { isRecord, valueAt } from '../../../core/json';
+import { isRecord, valueAt } from '../../../core/values/json';
 import { anthropicError } from '../anthropic';
 import { SIGNS_IN_DETAILS } from '../openai';
 import { BadRequest, type ScriptedRequest, listOf, partTypesOf, textOf } from '../request';

@@ -13,7 +13,7 @@ import { ROUND } from '../../../../src/core/crdt/replicas/gossip';
 import { type OutgoingMessage, Outbox } from '../../../../src/core/crdt/replicas/outbox';
 import { encodeContext, encodeKnowledge } from '../../../../src/core/crdt/knowledge-json';
 import type { Operation } from '../../../../src/core/crdt/replica';
-import { jsonBytes } from '../../../../src/core/json';
+import { jsonBytes } from '../../../../src/core/values/json';
 
 /** 2023-11-14, in ms, at the start of a round. */
 const T = 1_700_000_000_000;

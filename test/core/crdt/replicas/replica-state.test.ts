@@ -26,7 +26,7 @@ import { MEMBERS } from '../../../../src/core/crdt/replicas/members';
 import { dotsAt } from '../../../../src/core/crdt/handles';
 import { encodeContext, encodeKnowledge } from '../../../../src/core/crdt/knowledge-json';
 import { type Operation, ReplicaState } from '../../../../src/core/crdt/replica';
-import { assertNever, jsonBytes } from '../../../../src/core/json';
+import { assertNever, jsonBytes } from '../../../../src/core/values/json';
 import { cases } from '../../../support/long';
 
 /** 2023-11-14, in ms. */

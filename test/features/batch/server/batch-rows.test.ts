@@ -6,7 +6,7 @@ import { z } from 'zod';
 import { defineTask } from '../../../../src/activities/tasks/define-task';
 import { type PlannedStep, step } from '../../../../src/activities/tasks/step';
 import type { BatchHandle, BatchOptions, RowResult } from '../../../../src/features/batch/client';
-import { CadreError } from '../../../../src/core/failures';
+import { CadreError } from '../../../../src/core/errors/failures';
 import { agent } from '../../../support/agents';
 import { until } from '../../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';

@@ -14,7 +14,7 @@ import { legacyRowsOfFile } from '../../../../src/features/batch/client/rows';
 import { errorOfRun, startRun } from '../../../../src/features/batch/client/batch-workflow';
 import { type RowSource, storeGiven } from '../../../../src/features/batch/client/given-rows';
 import { batchId, batchRoot } from '../../../../src/features/batch/core/batch';
-import { taskQueue } from '../../../../src/core/names';
+import { taskQueue } from '../../../../src/core/naming/names';
 import { agent } from '../../../support/agents';
 import { until } from '../../../support/cli';
 import { longTest } from '../../../support/long';

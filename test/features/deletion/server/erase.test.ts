@@ -7,7 +7,7 @@ import { CadreClient } from '../../../../src/assembly/cadre-client';
 import { CadreWorker } from '../../../../src/assembly/cadre-worker';
 import { connect } from '../../../../src/client/connection/connection';
 import { describeRun, listRuns } from '../../../../src/client/workflow-runs';
-import { omitUndefined } from '../../../../src/core/omit-undefined';
+import { omitUndefined } from '../../../../src/core/values/omit-undefined';
 import { MemoryLedger } from '../../../../src/storage/memory-ledger';
 import { deletionMarkOf, keyOfListing } from '../../../../src/storage/thread/owner-index';
 import { transcriptFolder } from '../../../../src/storage/thread/thread-store';

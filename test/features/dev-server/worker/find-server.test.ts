@@ -1,11 +1,11 @@
 // Needs a real Temporal CLI in CADRE_TEMPORAL_BINARY, on PATH or in the cache. Its servers listen on free
 // ports.
-import { fixFor } from '../../../../src/core/failures';
+import { fixFor } from '../../../../src/core/errors/failures';
 import { readFileSync, rmSync } from 'node:fs';
 import { type AddressInfo, type Server, type Socket, createServer } from 'node:net';
 import { join } from 'node:path';
 import { Client, Connection } from '@temporalio/client';
-import type { CadreError } from '../../../../src/core/failures';
+import type { CadreError } from '../../../../src/core/errors/failures';
 import { cacheFolder } from '../../../../src/storage/folders';
 import {
   type EmbeddedServer,

@@ -1,7 +1,7 @@
 // Uses fake programs for temporal and go, without a server.
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import type { CadreError } from '../../../../src/core/failures';
+import type { CadreError } from '../../../../src/core/errors/failures';
 import {
   type BinaryOptions,
   type ServerBinaryOptions,

@@ -3,7 +3,7 @@ import { Worker } from '@temporalio/worker';
 import { z } from 'zod';
 import { defineAgent, defineTeam, modelAgent } from '../../../../src';
 import { NoticeDelivery } from '../../../../src/features/thread/worker/deliver-notices';
-import { CadreError } from '../../../../src/core/failures';
+import { CadreError } from '../../../../src/core/errors/failures';
 import type { ThreadMessage } from '../../../../src/core/thread/message';
 import { nextTurnWorkflowId, threadKey } from '../../../../src/core/thread/turn';
 import { type ChatHandler, chatHandler } from '../../../../src/entries/http';

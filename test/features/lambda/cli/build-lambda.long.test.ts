@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { LOCAL_FUNCTIONS } from '../../../../src/core/names';
+import { LOCAL_FUNCTIONS } from '../../../../src/core/naming/names';
 import { Cli } from '../../../support/cli';
 import { TemporaryFolder } from '../../../support/temporary-folder';
 

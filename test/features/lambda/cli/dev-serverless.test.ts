@@ -6,7 +6,7 @@ import { spawnSync } from 'node:child_process';
 import { CadreClient } from '../../../../src/assembly/cadre-client';
 import { connect } from '../../../../src/client/connection/connection';
 import type { TaskHandle } from '../../../../src/assembly/task-handle';
-import { omitUndefined } from '../../../../src/core/omit-undefined';
+import { omitUndefined } from '../../../../src/core/values/omit-undefined';
 import { cacheFolder } from '../../../../src/storage/folders';
 import { FileArtifactStore } from '../../../../src/storage/artifact-store';
 import { fetchServerBinary, pickPort } from '../../../../src/features/dev-server/worker';

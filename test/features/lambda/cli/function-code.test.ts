@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { isProjectFile } from '../../../../src/features/dev-server/cli/imported-files';
 import { writeCode } from '../../../../src/features/lambda/cli/write-code';
-import { LOCAL_FUNCTIONS } from '../../../../src/core/names';
+import { LOCAL_FUNCTIONS } from '../../../../src/core/naming/names';
 import { ROOT } from '../../../support/cli';
 import { longTest } from '../../../support/long';
 import { TemporaryFolder } from '../../../support/temporary-folder';

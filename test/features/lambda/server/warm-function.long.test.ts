@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { LOCAL_FUNCTIONS } from '../../../../src/core/names';
+import { LOCAL_FUNCTIONS } from '../../../../src/core/naming/names';
 import { ROOT, jsonLines } from '../../../support/cli';
 import { startDevServer } from '../../../support/dev-server';
 import { TemporaryFolder } from '../../../support/temporary-folder';

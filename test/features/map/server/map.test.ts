@@ -27,7 +27,7 @@ import {
 import { batchFolder } from '../../../../src/features/batch/core/batch';
 import type { RunContext } from '../../../../src/activities/run/run-context';
 import { readShortfall } from '../../../../src/core/budget/account';
-import { fixFor } from '../../../../src/core/failures';
+import { fixFor } from '../../../../src/core/errors/failures';
 
 const model = modelOfFile();
 const { start, end, run, client, batchId } = useStage(team);

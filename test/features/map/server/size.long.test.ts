@@ -1,7 +1,7 @@
 // `map` at its limit of items, across continue-as-new, and with `prune`.
 import { setTimeout as delay } from 'node:timers/promises';
 import { readRows } from '../../../../src';
-import type { MappedRows } from '../../../../src/core/mapped-rows';
+import type { MappedRows } from '../../../../src/core/delegation/mapped-rows';
 import { broken, echo, useStage, world } from '../../../run/stage';
 import { booking, each, eachRow, numbered, team } from '../team';
 

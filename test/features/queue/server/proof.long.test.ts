@@ -4,7 +4,7 @@ import { loadavg } from 'node:os';
 import { join } from 'node:path';
 import type { CadreClient } from '../../../../src/assembly/cadre-client';
 import { readFacts } from '../../../../src/client/event-log/history-reader';
-import { opaqueName } from '../../../../src/core/opaque-names';
+import { opaqueName } from '../../../../src/core/naming/opaque-names';
 import { type QueueEntry, queueId } from '../../../../src/core/task/queue';
 import { mapConcurrently } from '../../../../src/util/map-concurrently';
 import { ROOT, jsonLines, until } from '../../../support/cli';

@@ -2,7 +2,7 @@
 import { setTimeout } from 'node:timers/promises';
 import { z } from 'zod';
 import { defineConfig, defineTask } from '../../../../src';
-import { opaqueName } from '../../../../src/core/opaque-names';
+import { opaqueName } from '../../../../src/core/naming/opaque-names';
 import { queueId } from '../../../../src/core/task/queue';
 import { checkBatch } from '../../../../src/features/batch/worker/check-batch';
 import { TestCadre, callTask, crashTest } from '../../../../src/testing';

@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { closeMcpServers, defineAgent, defineTask, defineTeam, modelAgent } from '../../../../src';
 import type { AgentContext } from '../../../../src/activities/agent-context';
 import type { AnyAgent } from '../../../../src/activities/define-agent';
-import { rowTaskId } from '../../../../src/core/rows';
+import { rowTaskId } from '../../../../src/core/task/rows';
 import { CallRecords } from '../../../../src/features/rehearsal/call/call-records';
 import { estimateCall } from '../../../../src/features/rehearsal/call/rehearse-call';
 import type { CallChange } from '../../../../src/features/rehearsal/call/types';

@@ -4,7 +4,7 @@ import { planner } from '../../../../src/features/research/worker/agents/planner
 import { runInWorkerThread } from '../../../../src/features/research/worker/worker-thread-pool';
 import { findPassages } from '../../../../src/features/research/worker/worker-threads/find-passages';
 import type { AnyAgent } from '../../../../src/activities/define-agent';
-import { fillInput } from '../../../../src/core/output-reference';
+import { fillInput } from '../../../../src/core/task/output-reference';
 import { type Plan, planProblems } from '../../../../src/core/task/plan';
 import { fakeAgentContext } from '../../../support/agent-context';
 import { removeTemporaryFolders, temporaryFolder } from '../documents/temporary-folder';

@@ -5,7 +5,7 @@ import { readContent } from '../../../../src/features/research/worker/documents/
 import { listDocuments } from '../../../../src/features/research/worker/documents/list-documents';
 import { parseDocument } from '../../../../src/features/research/worker/documents/readers';
 import { isInShard, planShards } from '../../../../src/features/research/worker/documents/shards';
-import { byCodeUnit } from '../../../../src/core/by-code-unit';
+import { byCodeUnit } from '../../../../src/core/values/by-code-unit';
 import { citableSentences, passagesOf } from '../../../../src/features/research/worker/documents/passages';
 import { readMarkdown } from '../../../../src/features/research/worker/documents/markdown';
 import { removeTemporaryFolders, temporaryFolder } from './temporary-folder';

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { defineAgent, modelAgent } from '../../../../src';
 import { TaskHandle } from '../../../../src/assembly/task-handle';
 import { TaskLog } from '../../../../src/client/event-log/task-log';
-import { CadreError } from '../../../../src/core/failures';
+import { CadreError } from '../../../../src/core/errors/failures';
 import { threadKey } from '../../../../src/core/thread/turn';
 import { type ChatHandler, chatHandler } from '../../../../src/entries/http';
 import { Transcript, TurnRecords } from '../../../../src/storage/thread/thread-store';

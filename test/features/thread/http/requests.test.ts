@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { CadreError } from '../../../../src/core/failures';
+import { CadreError } from '../../../../src/core/errors/failures';
 import { type ChatHandlerOptions, chatHandler } from '../../../../src/entries/http';
 import { readBody } from '../../../../src/features/thread/http/read-body';
 

@@ -3,7 +3,7 @@ import { anthropic } from '@ai-sdk/anthropic';
 import { type Tool, ToolLoopAgent } from 'ai';
 import { modelAgent } from '../../../../src';
 import type { Thread } from '../../../../src/features/thread/client/thread';
-import { idempotencyKey } from '../../../../src/core/envelope';
+import { idempotencyKey } from '../../../../src/core/attempt/envelope';
 import { StepInbox } from '../../../../src/storage/step-inbox';
 import {
   type ScriptedReply,

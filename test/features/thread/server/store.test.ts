@@ -10,7 +10,7 @@ import {
 } from '../../../../src/storage/thread/history-blocks';
 import { findReusedRecords } from '../../../../src/storage/thread/reused-records';
 import { Transcript, TurnRecords } from '../../../../src/storage/thread/thread-store';
-import { jsonBytes } from '../../../../src/core/json';
+import { jsonBytes } from '../../../../src/core/values/json';
 import { MemoryArtifacts } from '../../../../src/testing/memory-artifacts';
 import { TemporaryFolder } from '../../../support/temporary-folder';
 

@@ -8,7 +8,7 @@ import type { TaskHandle } from '../../../../src/assembly/task-handle';
 import type { Thread, ThreadOptions } from '../../../../src/features/thread/client/thread';
 import { taskAccount } from '../../../../src/core/budget/budget';
 import { shortfallFix } from '../../../../src/core/budget/format';
-import { budgetId } from '../../../../src/core/names';
+import { budgetId } from '../../../../src/core/naming/names';
 import { nextTurnWorkflowId, threadKey, threadWorkflowId } from '../../../../src/core/thread/turn';
 import { FileArtifactStore } from '../../../../src/storage/artifact-store';
 import type { ScriptedReply, ScriptedRequest } from '../../../../src/testing/scripted-model';

@@ -1,7 +1,7 @@
 // Steps that sleep in the backlog of a throttle.
 import { z } from 'zod';
 import { defineAgent, defineTask } from '../../../../src';
-import { WAKE_STEP_SIGNAL } from '../../../../src/core/names';
+import { WAKE_STEP_SIGNAL } from '../../../../src/core/naming/names';
 import { Gates } from '../../../support/gates';
 import { startServerCadre } from '../../../support/server-cadre';
 

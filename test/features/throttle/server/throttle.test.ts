@@ -6,7 +6,7 @@ import { type AnyAgent, defineAgent } from '../../../../src/activities/define-ag
 import { defineTask } from '../../../../src/activities/tasks/define-task';
 import type { AgentThrottle } from '../../../../src/activities/throttle';
 import type { TaskHandle } from '../../../../src/assembly/task-handle';
-import { throttleId } from '../../../../src/core/names';
+import { throttleId } from '../../../../src/core/naming/names';
 import { type PageServer, servePage } from '../../../../src/features/workbench/server/serve-page';
 import { TeamApi } from '../../../../src/features/workbench/server/team-api';
 import { modelAgent } from '../../../../src/models/model-agent';

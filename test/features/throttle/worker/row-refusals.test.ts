@@ -3,9 +3,9 @@ import { Isolation } from '../../../../src/activities/local-run/isolation';
 import { Retries } from '../../../../src/activities/local-run/retries';
 import type { RunRecord } from '../../../../src/activities/local-run/run-record';
 import type { Work } from '../../../../src/activities/local-run/work';
-import { toApplicationFailure } from '../../../../src/core/failure-info';
-import { CadreError } from '../../../../src/core/failures';
-import type { HandedBack } from '../../../../src/core/handed-back';
+import { toApplicationFailure } from '../../../../src/core/errors/failure-info';
+import { CadreError } from '../../../../src/core/errors/failures';
+import type { HandedBack } from '../../../../src/core/attempt/handed-back';
 
 const retry = { initialInterval: 1, backoffCoefficient: 1, maximumInterval: 1, maximumAttempts: 3 };
 

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { type AgentDefinition, defineAgent } from '../../../../src/activities/define-agent';
 import type { AgentThrottle } from '../../../../src/activities/throttle';
-import type { Envelope } from '../../../../src/core/envelope';
+import type { Envelope } from '../../../../src/core/attempt/envelope';
 import { IDLE_THROTTLE, LEASE, answerReport } from '../../../../src/features/throttle/core/throttle';
 import { WorkerThrottles } from '../../../../src/features/throttle/worker/worker-throttles';
 

@@ -4,7 +4,7 @@ import { ApplicationFailure } from '@temporalio/common';
 import { z } from 'zod';
 import { defineAgent, defineTask, defineTeam, modelAgent } from '../../../../src';
 import type { CadreClient } from '../../../../src/assembly/cadre-client';
-import type { TaskSelection } from '../../../../src/core/selection';
+import type { TaskSelection } from '../../../../src/core/task/selection';
 import { readStoredRows } from '../../../../src/features/undo/client/effects/list-rows';
 import { parseEffectId } from '../../../../src/features/undo/core/effect-rows';
 import type { PreviewWithEffects } from '../../../../src/features/undo/core/selection-undo';

@@ -5,7 +5,7 @@ import { ApplicationFailure } from '@temporalio/common';
 import { z } from 'zod';
 import { defineAgent, defineTask } from '../../../../src';
 import type { CadreClient } from '../../../../src/assembly/cadre-client';
-import type { TaskSelection } from '../../../../src/core/selection';
+import type { TaskSelection } from '../../../../src/core/task/selection';
 import type { PreviewWithEffects } from '../../../../src/features/undo/core/selection-undo';
 import { installRuntime } from '../../../../src/workers/runtime';
 import { until } from '../../../support/cli';

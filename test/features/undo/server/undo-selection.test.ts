@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { defineAgent, defineTask, defineTeam, modelAgent } from '../../../../src';
 import type { CadreClient } from '../../../../src/assembly/cadre-client';
 import { CadreWorker } from '../../../../src/assembly/cadre-worker';
-import type { TaskSelection } from '../../../../src/core/selection';
+import type { TaskSelection } from '../../../../src/core/task/selection';
 import {
   findSelectionUndo,
   listSelectionUndos,

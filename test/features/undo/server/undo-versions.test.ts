@@ -14,7 +14,7 @@ import { CadreWorker } from '../../../../src/assembly/cadre-worker';
 import { askCurrentWorkers } from '../../../../src/client/deployment/ask-workers';
 import { pinnedVersionOf } from '../../../../src/client/deployment/pinned-version';
 import { currentVersion } from '../../../../src/client/deployment/queue';
-import { compensateActivityName } from '../../../../src/core/names';
+import { compensateActivityName } from '../../../../src/core/naming/names';
 import { findSelectionUndo } from '../../../../src/features/undo/client/selection/read-report';
 import { moveUndo } from '../../../../src/features/undo/worker/move-undo';
 import { FileArtifactStore } from '../../../../src/storage/artifact-store';

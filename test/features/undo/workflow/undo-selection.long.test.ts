@@ -1,7 +1,7 @@
 // Runs the workflow of an undo by selection with scripted rounds, on the time-skipping server.
 import { Context } from '@temporalio/activity';
 import { Worker } from '@temporalio/worker';
-import { UNDO_ROUND_ACTIVITY, UNDO_SELECTION_WORKFLOW } from '../../../../src/core/names';
+import { UNDO_ROUND_ACTIVITY, UNDO_SELECTION_WORKFLOW } from '../../../../src/core/naming/names';
 import type { UndoRound } from '../../../../src/features/undo/core/selection-undo';
 import { PREBUILT_BUNDLE } from '../../../../src/workers/build-id';
 import { installRuntime } from '../../../../src/workers/runtime';

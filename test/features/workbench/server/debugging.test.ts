@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import type { CadreClient } from '../../../../src/assembly/cadre-client';
 import { type TimelineSpan, flatSpans } from '../../../../src/core/timeline/span';
-import { totalOf } from '../../../../src/core/usage';
+import { totalOf } from '../../../../src/core/budget/usage';
 import { ScriptedModel } from '../../../../src/testing/scripted-model';
 import { type PageServer, servePage } from '../../../../src/features/workbench/server/serve-page';
 import { TeamApi } from '../../../../src/features/workbench/server/team-api';

@@ -4,7 +4,7 @@ import { msToTs } from '@temporalio/common/lib/time';
 import { z } from 'zod';
 import { defineTask, modelAgent } from '../../../../src';
 import type { CadreClient } from '../../../../src/assembly/cadre-client';
-import { NEEDS_ATTENTION } from '../../../../src/core/names';
+import { NEEDS_ATTENTION } from '../../../../src/core/naming/names';
 import { type PageServer, servePage } from '../../../../src/features/workbench/server/serve-page';
 import { TaskSearch } from '../../../../src/features/workbench/server/task-search';
 import { TeamApi } from '../../../../src/features/workbench/server/team-api';

@@ -3,7 +3,13 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Client } from '@temporalio/client';
 import { costQuery, readCost } from '../../../../src/client/budget/cadre-cost';
 import { connect } from '../../../../src/client/connection/connection';
-import { TASK_WORKFLOW, TENANT_MEMO, USAGE_MEMO, resumeId, taskQueue } from '../../../../src/core/names';
+import {
+  TASK_WORKFLOW,
+  TENANT_MEMO,
+  USAGE_MEMO,
+  resumeId,
+  taskQueue,
+} from '../../../../src/core/naming/names';
 import type { ShownCost } from '../../../../src/features/workbench/list-api';
 import { TeamCost } from '../../../../src/features/workbench/server/team-cost';
 import { mapConcurrently } from '../../../../src/util/map-concurrently';

@@ -11,7 +11,7 @@ import {
   setWorkflowOptions,
   sleep,
 } from '@temporalio/workflow';
-import type { Resume } from '../../../../src/core/resume';
+import type { Resume } from '../../../../src/core/task/resume-input';
 import type { TaskState } from '../../../../src/core/event-log/state';
 import { Saga } from '../../../../src/workflows';
 

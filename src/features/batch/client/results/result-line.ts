@@ -1,4 +1,4 @@
-import { MICRO, totalOf } from '../../../../core/usage';
+import { MICRO, totalOf } from '../../../../core/budget/usage';
 import type { RowResult } from '..';
 
 /** Returns a result as one line of JSON Lines, with its line end. `more`: further fields. */

@@ -1,8 +1,8 @@
 import * as Papa from 'papaparse';
 import type { RowResult } from '..';
-import { isRecord } from '../../../../core/json';
-import { readNumber } from '../../../../core/typed-number';
-import { MICRO, totalOf } from '../../../../core/usage';
+import { isRecord } from '../../../../core/values/json';
+import { readNumber } from '../../../../core/text/typed-number';
+import { MICRO, totalOf } from '../../../../core/budget/usage';
 import { RowSpool } from './row-spool';
 
 /** Matches texts that a spreadsheet would evaluate. */

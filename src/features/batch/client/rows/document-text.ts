@@ -1,5 +1,5 @@
 import { extname } from 'node:path';
-import { CadreError, isCadreError } from '../../../../core/failures';
+import { CadreError, isCadreError } from '../../../../core/errors/failures';
 import { readDocxText } from '../../../../storage/office/docx-text';
 import { officeParts } from '../../../../storage/office/office-parts';
 import { notInstalled } from '../../../../util/not-installed';

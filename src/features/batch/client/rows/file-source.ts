@@ -1,6 +1,6 @@
 import { createReadStream } from 'node:fs';
-import { codeOf } from '../../../../core/error-code';
-import { CadreError } from '../../../../core/failures';
+import { codeOf } from '../../../../core/errors/error-code';
+import { CadreError } from '../../../../core/errors/failures';
 import { MEGABYTE, type Source, readWhole } from './source';
 
 /** Standard input can be read only once, but a batch is read for validation and again for its start. */

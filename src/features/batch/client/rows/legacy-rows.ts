@@ -8,8 +8,8 @@ import { extname, join } from 'node:path';
 import { TextDecoder } from 'node:util';
 import * as Papa from 'papaparse';
 import type { Decimals } from '../../core/batch';
-import { CadreError, inputInvalid } from '../../../../core/failures';
-import { readNumber } from '../../../../core/typed-number';
+import { CadreError, inputInvalid } from '../../../../core/errors/failures';
+import { readNumber } from '../../../../core/text/typed-number';
 import { decodeText, parseJson } from '../../../../storage/text-file';
 import type { RowsOfFile } from './rows-of-file';
 

@@ -1,4 +1,4 @@
-import { CadreError } from '../../../../core/failures';
+import { CadreError } from '../../../../core/errors/failures';
 import { MEGABYTE } from './source';
 import type { Line } from './source-text';
 import { type TableRecord, isFilled } from './table-header';

@@ -1,8 +1,8 @@
 import { stat } from 'node:fs/promises';
 import { basename, extname } from 'node:path';
 import type { Decimals } from '../../core/batch';
-import { inputInvalid } from '../../../../core/failures';
-import type { DateOrders } from '../../../../core/typed-date';
+import { inputInvalid } from '../../../../core/errors/failures';
+import type { DateOrders } from '../../../../core/text/typed-date';
 import { csvRecords } from './csv-records';
 import { cannotRead, fileSource, standardInput } from './file-source';
 import { type FolderFiles, folderRows } from './folder-rows';

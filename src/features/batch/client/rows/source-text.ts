@@ -1,7 +1,7 @@
 /** Decodes a source in bounded memory. Line ends stay as they are, and invalid bytes are refused. */
 import { isAscii, isUtf8 } from 'node:buffer';
 import { TextDecoder } from 'node:util';
-import { CadreError, inputInvalid } from '../../../../core/failures';
+import { CadreError, inputInvalid } from '../../../../core/errors/failures';
 import { decodeLabelled, decodeText } from '../../../../storage/text-file';
 import { ROW_TEXT_MAXIMUM, type Source, rowTooLarge } from './source';
 

@@ -1,4 +1,4 @@
-import { CadreError } from '../../../../core/failures';
+import { CadreError } from '../../../../core/errors/failures';
 
 /** A file or standard input that rows are read from. */
 export interface Source {

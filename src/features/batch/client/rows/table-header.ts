@@ -1,5 +1,5 @@
-import { readDate } from '../../../../core/typed-date';
-import { readNumber } from '../../../../core/typed-number';
+import { readDate } from '../../../../core/text/typed-date';
+import { readNumber } from '../../../../core/text/typed-number';
 
 /** A title, header or row of a table, with at least one filled cell. */
 export interface TableRecord {

@@ -1,7 +1,7 @@
-import { CadreError } from '../../../../core/failures';
-import { oneLine } from '../../../../core/one-line';
-import { type DateOrder, readDate } from '../../../../core/typed-date';
-import { type DecimalSeparator, readNumber } from '../../../../core/typed-number';
+import { CadreError } from '../../../../core/errors/failures';
+import { oneLine } from '../../../../core/text/one-line';
+import { type DateOrder, readDate } from '../../../../core/text/typed-date';
+import { type DecimalSeparator, readNumber } from '../../../../core/text/typed-number';
 import { firstFew } from '../../../../util/first-few';
 import { type PlacedRow, type Source } from './source';
 import { SAMPLE_RECORDS, type TableRecord, headerIndex, isFilled, isValue } from './table-header';

@@ -1,4 +1,4 @@
-import { CadreError, isCadreError } from '../../../../core/failures';
+import { CadreError, isCadreError } from '../../../../core/errors/failures';
 import { firstFew } from '../../../../util/first-few';
 import { officeParts } from '../../../../storage/office/office-parts';
 import { type Sheet, cellText, readSheets } from '../../../../storage/office/read-sheets';

@@ -1,6 +1,6 @@
 /** Resolves the flags of `cadre build lambda` to the settings of a CloudFormation stack. */
 import { basename } from 'node:path';
-import { CadreError, inputInvalid } from '../../../../core/failures';
+import { CadreError, inputInvalid } from '../../../../core/errors/failures';
 import { PROVIDERS, chosenModel } from '../../../../models/providers/providers';
 import { isPostgresAddress } from '../../../../storage/postgres/address';
 import type { Environment } from '../../../../storage/folders';

@@ -1,5 +1,5 @@
 /** Checks the variables of a function against Lambda's limit, which AWS only checks during the deployment. */
-import { CadreError } from '../../../../core/failures';
+import { CadreError } from '../../../../core/errors/failures';
 import type { Environment } from '../../../../storage/folders';
 import type { StackSettings } from './stack-settings';
 import { functionVariables } from './stack-template';

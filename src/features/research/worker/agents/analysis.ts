@@ -4,7 +4,7 @@ import { defineAgent } from '../../../../activities/define-agent';
 import { locatorOf } from '../documents/locator';
 import { runInWorkerThread } from '../worker-thread-pool';
 import type { Analysis } from '../worker-threads/analyse';
-import { countOf } from '../../../../core/count-of';
+import { countOf } from '../../../../core/text/count-of';
 import { analysisSchema, questionSchema, shardFindingsSchema, statisticsSchema } from './schemas';
 
 /** Input of {@link analysis}. */

@@ -1,9 +1,9 @@
-import { byCodeUnit } from '../../../../core/by-code-unit';
+import { byCodeUnit } from '../../../../core/values/by-code-unit';
 import type { Note } from '../documents/document';
 import { locatorOf, locationUnitOf } from '../documents/locator';
 import type { Analysis, Finding, Gap } from '../worker-threads/analyse';
 import type { Difference, Quote } from '../worker-threads/find-differences';
-import { countOf } from '../../../../core/count-of';
+import { countOf } from '../../../../core/text/count-of';
 
 const NOTES_APART = 3;
 

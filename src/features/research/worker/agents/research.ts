@@ -1,11 +1,11 @@
 import { z } from 'zod';
-import { CadreError } from '../../../../core/failures';
+import { CadreError } from '../../../../core/errors/failures';
 import type { AgentContext } from '../../../../activities/agent-context';
 import { defineAgent } from '../../../../activities/define-agent';
 import type { AgentKnowledge } from '../../../../activities/crdt/learning';
 import { runInWorkerThread } from '../worker-thread-pool';
 import type { FindPassagesResult, PassageRequest, ShardFindings } from '../worker-threads/find-passages';
-import { countOf } from '../../../../core/count-of';
+import { countOf } from '../../../../core/text/count-of';
 import { indexFolder } from './index-folder';
 import { docsSchema, questionSchema, shardFindingsSchema, shardSchema, statisticsSchema } from './schemas';
 

@@ -3,7 +3,7 @@ import type { AgentContext } from '../../../../activities/agent-context';
 import { defineAgent } from '../../../../activities/define-agent';
 import { locatorOf } from '../documents/locator';
 import { runInWorkerThread } from '../worker-thread-pool';
-import { countOf } from '../../../../core/count-of';
+import { countOf } from '../../../../core/text/count-of';
 import { indexFolder } from './index-folder';
 import { type ModelReport, composeReport } from './report';
 import { analysisSchema, docsSchema, questionSchema, reportSchema } from './schemas';

@@ -1,5 +1,5 @@
 import { type BigIntStats, closeSync, constants, fstatSync, lstatSync, openSync, readSync } from 'node:fs';
-import { codeOf } from '../../../../core/error-code';
+import { codeOf } from '../../../../core/errors/error-code';
 
 /** Content of a file, or the reason why it cannot be read. */
 export type Content =

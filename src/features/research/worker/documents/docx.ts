@@ -1,4 +1,4 @@
-import { oneLine } from '../../../../core/one-line';
+import { oneLine } from '../../../../core/text/one-line';
 import { readHtml } from './html';
 import { optionalPackage } from '../../../../activities/optional-package';
 import type { ReadDocument } from './document';

@@ -1,12 +1,12 @@
 import { type Dirent, lstatSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
-import { CadreError } from '../../../../core/failures';
-import { byCodeUnit } from '../../../../core/by-code-unit';
+import { CadreError } from '../../../../core/errors/failures';
+import { byCodeUnit } from '../../../../core/values/by-code-unit';
 import type { ListedDocument, Note } from './document';
 import { extensionOf } from './locator';
 import { isReadable } from './readers';
 import { type Shard, isInShard, mayHoldShard } from './shards';
-import { codeOf } from '../../../../core/error-code';
+import { codeOf } from '../../../../core/errors/error-code';
 
 /** Content of a folder. All lists are sorted by path, by code unit. */
 export interface Listing {

@@ -3,7 +3,7 @@ import { type Sentence, sentences } from '../text/sentences';
 import { type Block, lineAt } from './document';
 import { UNSPACED } from '../text/words';
 import { isFormLine, isLabelValue } from './label-value';
-import { omitUndefined } from '../../../../core/omit-undefined';
+import { omitUndefined } from '../../../../core/values/omit-undefined';
 
 /** Part of a document under one heading, with the length of a few paragraphs. */
 export interface Passage {

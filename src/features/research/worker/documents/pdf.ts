@@ -1,4 +1,4 @@
-import { oneLine } from '../../../../core/one-line';
+import { oneLine } from '../../../../core/text/one-line';
 import { optionalPackage } from '../../../../activities/optional-package';
 import { blocksOfLines } from './pdf-layout';
 import { type PdfItem, type PdfLine, linesOfItems } from './pdf-lines';

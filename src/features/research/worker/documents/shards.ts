@@ -1,6 +1,6 @@
 import type { ListedDocument } from './document';
 import { formatOf } from './readers';
-import { omitUndefined } from '../../../../core/omit-undefined';
+import { omitUndefined } from '../../../../core/values/omit-undefined';
 
 /**
  * A share of a folder's documents: all files with a path from `from` up to but not including `before`,

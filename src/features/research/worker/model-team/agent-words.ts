@@ -3,8 +3,8 @@
  * JSON schema.
  */
 import { BREAKER_WORDS } from '../../../../core/breaker/details';
-import { isRecord } from '../../../../core/json';
-import type { RosterEntry } from '../../../../core/policy';
+import { isRecord } from '../../../../core/values/json';
+import type { RosterEntry } from '../../../../core/attempt/policy';
 
 /**
  * Returns a description in one line. `shown`: true if the prompt already shows a step of this agent with its

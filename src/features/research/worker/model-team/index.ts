@@ -1,7 +1,7 @@
 import { embeddedAgents } from '../agents';
 import { writer } from '../agents/writer';
 import { type AnyAgent, defineAgent } from '../../../../activities/define-agent';
-import { EMBEDDED_PREFIX } from '../../../../core/names';
+import { EMBEDDED_PREFIX } from '../../../../core/naming/names';
 import { modelAnalysis } from './analysis';
 import { modelPlanner } from './planner';
 import { modelResearch } from './research';

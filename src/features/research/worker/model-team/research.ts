@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { countOf } from '../../../../core/count-of';
+import { countOf } from '../../../../core/text/count-of';
 import { findInShard, research, researchInput, recordFindings } from '../agents/research';
 import { defineAgent } from '../../../../activities/define-agent';
 import { generate } from '../../../../models/generate';

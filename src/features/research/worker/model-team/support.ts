@@ -2,7 +2,7 @@
  * Checks the citations of a model. Drops an id that does not exist, and one whose sentence does not support
  * the model's statement.
  */
-import { countOf } from '../../../../core/count-of';
+import { countOf } from '../../../../core/text/count-of';
 import { contentTerms } from '../text/words';
 import type { Quote } from '../worker-threads/find-differences';
 

@@ -1,5 +1,5 @@
 import type { Note } from '../documents/document';
-import { byCodeUnit } from '../../../../core/by-code-unit';
+import { byCodeUnit } from '../../../../core/values/by-code-unit';
 import { findClash, statement } from '../text/clash';
 import { chooseDiverse } from '../text/maximal-marginal-relevance';
 import { type Question, type QuestionPart, parseQuestion } from '../text/question';

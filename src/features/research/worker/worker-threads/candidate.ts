@@ -1,4 +1,4 @@
-import { byCodeUnit } from '../../../../core/by-code-unit';
+import { byCodeUnit } from '../../../../core/values/by-code-unit';
 import type { CitedSentence } from '../documents/passages';
 import type { RankedText } from '../text/rank';
 

@@ -1,7 +1,7 @@
 import { type Clash, type Statement, findClash, statement } from '../text/clash';
-import { byCodeUnit } from '../../../../core/by-code-unit';
+import { byCodeUnit } from '../../../../core/values/by-code-unit';
 import type { WeighedSentence } from './weigh-sentences';
-import { omitUndefined } from '../../../../core/omit-undefined';
+import { omitUndefined } from '../../../../core/values/omit-undefined';
 
 /** Location of a sentence. */
 export interface SourceLocation {

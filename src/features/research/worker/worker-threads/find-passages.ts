@@ -1,5 +1,5 @@
-import { isCadreError } from '../../../../core/failures';
-import { byCodeUnit } from '../../../../core/by-code-unit';
+import { isCadreError } from '../../../../core/errors/failures';
+import { byCodeUnit } from '../../../../core/values/by-code-unit';
 import type { Note } from '../documents/document';
 import type { IndexedDocument } from '../documents/indexed-document';
 import { IndexedFolder, indexIn } from '../documents/indexed-folder';

@@ -1,4 +1,4 @@
-import { byCodeUnit } from '../../../../core/by-code-unit';
+import { byCodeUnit } from '../../../../core/values/by-code-unit';
 import type { ListedDocument } from '../documents/document';
 import type { IndexedFolder } from '../documents/indexed-folder';
 import { work } from '../documents/shards';

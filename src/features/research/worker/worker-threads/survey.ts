@@ -1,4 +1,4 @@
-import { isCadreError } from '../../../../core/failures';
+import { isCadreError } from '../../../../core/errors/failures';
 import type { ListedDocument } from '../documents/document';
 import { IndexedFolder, indexIn } from '../documents/indexed-folder';
 import { type Listing, listDocuments } from '../documents/list-documents';

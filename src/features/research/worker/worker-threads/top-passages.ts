@@ -1,5 +1,5 @@
 import { type IndexedDocument, type PassageSpan } from '../documents/indexed-document';
-import { byCodeUnit } from '../../../../core/by-code-unit';
+import { byCodeUnit } from '../../../../core/values/by-code-unit';
 import { partWeights } from '../text/part-weights';
 import type { Question, QuestionPart } from '../text/question';
 import { type PassageStatistics, type RankedText, score } from '../text/rank';

@@ -3,7 +3,7 @@ import { isRemoval } from '../../../../core/crdt/collection';
 import { isReversible } from '../../../../core/crdt/reversal';
 import { isDiscarded } from '../../../../core/delegation/call-tree';
 import { FACTS, UNTRUSTED_FACTS } from '../../../../core/crdt/facts';
-import { parseJson } from '../../../../core/json';
+import { parseJson } from '../../../../core/values/json';
 import { type TaskState, stepState } from '../../../../core/event-log/state';
 import { type Change, type StepChanges, isChangesReference } from '../../../../core/task/step-changes';
 import type { ArtifactStore } from '../../../../storage/artifact-store';

@@ -1,5 +1,5 @@
 /** Makes the rows of a new preview, and reads those of a stored one again. */
-import { failureInfo } from '../../../../core/failure-info';
+import { failureInfo } from '../../../../core/errors/failure-info';
 import { mapConcurrently } from '../../../../util/map-concurrently';
 import { type EffectRow, type Fate, effectId, isUndone, outcomeOf } from '../../core/effect-rows';
 import type { SelectionUndoPreview } from '../../core/selection-undo';

@@ -1,10 +1,10 @@
 /** Reads the effects in the state of one task or row. Each has the fate that it gets if the task is undone. */
 import { openJournalOf } from '../../../../client/task/effects';
-import { failureInfo } from '../../../../core/failure-info';
-import { valueAt } from '../../../../core/json';
-import { PERSON } from '../../../../core/names';
-import { omitUndefined } from '../../../../core/omit-undefined';
-import { DAMAGED } from '../../../../core/store-outage';
+import { failureInfo } from '../../../../core/errors/failure-info';
+import { valueAt } from '../../../../core/values/json';
+import { PERSON } from '../../../../core/naming/names';
+import { omitUndefined } from '../../../../core/values/omit-undefined';
+import { DAMAGED } from '../../../../core/errors/store-outage';
 import type { Step } from '../../../../core/task/plan';
 import {
   type TaskState,

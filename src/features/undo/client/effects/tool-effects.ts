@@ -1,6 +1,6 @@
 /** Reads the calls of write tools without `compensate`, with their inputs, from the journal of a step. */
 import { memoryRecordName } from '../../../../core/crdt/facts';
-import { isRecord, parseJson, valueAt } from '../../../../core/json';
+import { isRecord, parseJson, valueAt } from '../../../../core/values/json';
 import {
   type CallEntry,
   type CallJournal,

@@ -5,8 +5,8 @@ import {
   formatStoppedVersion,
   workerCommand,
 } from '../../../../client/deployment/pinned-version';
-import { countOf } from '../../../../core/count-of';
-import { taskQueue } from '../../../../core/names';
+import { countOf } from '../../../../core/text/count-of';
+import { taskQueue } from '../../../../core/naming/names';
 import { mapConcurrently } from '../../../../util/map-concurrently';
 import type { SelectionUndoPreview, UndoWarning } from '../../core/selection-undo';
 import { findMissing, mayMiss } from './missing-compensations';

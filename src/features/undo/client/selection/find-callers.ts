@@ -1,9 +1,9 @@
 /** Turns the matches of a selection into the tasks, turns and batches that can be undone as a whole. */
 import { type SelectionSource, selectTasks } from '../../../../client/listing/select-tasks';
-import { CadreError } from '../../../../core/failures';
-import { originalId } from '../../../../core/names';
-import { parseRowId } from '../../../../core/rows';
-import type { FixedSelection } from '../../../../core/selection';
+import { CadreError } from '../../../../core/errors/failures';
+import { originalId } from '../../../../core/naming/names';
+import { parseRowId } from '../../../../core/task/rows';
+import type { FixedSelection } from '../../../../core/task/selection';
 import { jobOfTask } from '../../../../core/thread/job';
 import { JobList } from '../../../../storage/thread/job-list';
 import { inputOfRun } from '../../../batch/client/batch-workflow';

@@ -1,9 +1,9 @@
 /** Finds the compensations of a run that wait for a person. Their causes may have private text, so they are never stored. */
 import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
 import { listed } from '../../../../client/listing/listed';
-import { NEEDS_ATTENTION, UNDO_BATCH_WORKFLOW, originalId } from '../../../../core/names';
-import { oneLine } from '../../../../core/one-line';
-import { parseRowId } from '../../../../core/rows';
+import { NEEDS_ATTENTION, UNDO_BATCH_WORKFLOW, originalId } from '../../../../core/naming/names';
+import { oneLine } from '../../../../core/text/one-line';
+import { parseRowId } from '../../../../core/task/rows';
 import { readRunningTask } from '../read-running-task';
 import type { RunToUndo } from '../../core/selection-undo';
 import { makeStrandedCheck } from './find-stranded';

@@ -1,7 +1,7 @@
 /** Finds work that stays, and that has used a key after a run which the undo takes back. */
 import { unlessNotFound } from '../../../../client/connection/grpc-status';
 import { type TaskSummary, listPages } from '../../../../client/task/list-tasks';
-import { originalId } from '../../../../core/names';
+import { originalId } from '../../../../core/naming/names';
 import { mapConcurrently } from '../../../../util/map-concurrently';
 import { inputOfRun } from '../../../batch/client/batch-workflow';
 import type { UndoWarning } from '../../core/selection-undo';

@@ -1,9 +1,9 @@
 /** Finds the compensations that an undo needs, and that a worker does not have. */
 import { lastState } from '../../../../client/task/last-state';
 import type { TaskSource } from '../../../../client/task/task-source';
-import { displayAgent } from '../../../../core/display-names';
-import { isCadreError } from '../../../../core/failures';
-import { BATCH_WORKFLOW, compensateActivityName } from '../../../../core/names';
+import { displayAgent } from '../../../../core/naming/display-names';
+import { isCadreError } from '../../../../core/errors/failures';
+import { BATCH_WORKFLOW, compensateActivityName } from '../../../../core/naming/names';
 import type { StackEntry } from '../../../../core/saga/compensation-stack';
 import { type TaskState, planStep } from '../../../../core/event-log/state';
 import type { UndoEffects } from '../../core/preview';

@@ -1,10 +1,10 @@
 /** Narrows a preview to the runs whose rows were kept. It never adds a run. */
 import type { SelectionSource } from '../../../../client/listing/select-tasks';
-import { countOf } from '../../../../core/count-of';
-import { CadreError, inputInvalid } from '../../../../core/failures';
-import { omitUndefined } from '../../../../core/omit-undefined';
-import { oneLine } from '../../../../core/one-line';
-import type { TaskSelection } from '../../../../core/selection';
+import { countOf } from '../../../../core/text/count-of';
+import { CadreError, inputInvalid } from '../../../../core/errors/failures';
+import { omitUndefined } from '../../../../core/values/omit-undefined';
+import { oneLine } from '../../../../core/text/one-line';
+import type { TaskSelection } from '../../../../core/task/selection';
 import { firstFew } from '../../../../util/first-few';
 import {
   type EffectRow,

@@ -4,7 +4,7 @@ import type { Version } from '../../../../client/deployment/versions';
 import { listBatchRuns } from '../../../../client/listing/select-tasks';
 import { formatVersion, readVersions } from '../../../../client/listing/ran-on-version';
 import { describeResumes, undoStatusOf } from '../../../../client/task/undo-status';
-import { BATCH_WORKFLOW } from '../../../../core/names';
+import { BATCH_WORKFLOW } from '../../../../core/naming/names';
 import type { RunToUndo, UndoWarning } from '../../core/selection-undo';
 import { describeWorkflow } from './run-undo';
 

@@ -1,7 +1,7 @@
 /** The stored preview of a command with a selection, and the token that confirms it. Only a deletion replaces a preview. */
 import { gunzipSync, gzipSync } from 'node:zlib';
 import type { Client } from '@temporalio/client';
-import { CadreError, inputInvalid } from '../../../../core/failures';
+import { CadreError, inputInvalid } from '../../../../core/errors/failures';
 import {
   type FixedSelection,
   type TaskSelection,
@@ -9,7 +9,7 @@ import {
   SELECTION_KEYS,
   fixSelection,
   isEmptySelection,
-} from '../../../../core/selection';
+} from '../../../../core/task/selection';
 import type { ArtifactStore } from '../../../../storage/artifact-store';
 import { digest } from '../../../../util/digest';
 import { selectionUndoId, tokenOfId } from '../../core/selection-undo';

@@ -1,8 +1,8 @@
 /** Previews the undo of one run in a selection, and finds what decides its place in the order. */
 import { executionStatus } from '../../../../client/listing/execution-status';
 import { canBeDismissed, formatDismissHint } from '../../../../client/task/user-wait';
-import { failureInfo } from '../../../../core/failure-info';
-import { BATCH_WORKFLOW } from '../../../../core/names';
+import { failureInfo } from '../../../../core/errors/failure-info';
+import { BATCH_WORKFLOW } from '../../../../core/naming/names';
 import { hasSaves } from '../../../../core/crdt/saving/saves';
 import { pivotPassed } from '../../../../core/event-log/state';
 import { isTurn } from '../../../../core/thread/turn-of-task';

@@ -1,8 +1,8 @@
 /** Makes and stores the list of an undo by selection. */
 import type { SelectionSource } from '../../../../client/listing/select-tasks';
-import { originalId } from '../../../../core/names';
-import { omitUndefined } from '../../../../core/omit-undefined';
-import type { FixedSelection, TaskSelection } from '../../../../core/selection';
+import { originalId } from '../../../../core/naming/names';
+import { omitUndefined } from '../../../../core/values/omit-undefined';
+import type { FixedSelection, TaskSelection } from '../../../../core/task/selection';
 import { isTurn } from '../../../../core/thread/turn-of-task';
 import { JobList } from '../../../../storage/thread/job-list';
 import { Transcript, TurnRecords } from '../../../../storage/thread/thread-store';

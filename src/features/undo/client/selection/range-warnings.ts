@@ -1,9 +1,9 @@
 /** Warns of work that acted within the range of a selection, but that the selection does not find. */
 import { checkRetention } from '../../../../client/listing/retention';
 import { type SelectionSource, selectEarlierTasks } from '../../../../client/listing/select-tasks';
-import { countOf } from '../../../../core/count-of';
-import { originalId } from '../../../../core/names';
-import type { FixedSelection } from '../../../../core/selection';
+import { countOf } from '../../../../core/text/count-of';
+import { originalId } from '../../../../core/naming/names';
+import type { FixedSelection } from '../../../../core/task/selection';
 import { firstFew } from '../../../../util/first-few';
 import { mapConcurrently } from '../../../../util/map-concurrently';
 import type { SelectedRun, UndoWarning } from '../../core/selection-undo';

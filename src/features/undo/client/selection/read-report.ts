@@ -1,7 +1,7 @@
 /** Reads undos by selection. Needs no worker. */
 import { type ExecutionStatus, executionStatus } from '../../../../client/listing/execution-status';
 import { listed } from '../../../../client/listing/listed';
-import { UNDO_SELECTION_WORKFLOW, taskQueue } from '../../../../core/names';
+import { UNDO_SELECTION_WORKFLOW, taskQueue } from '../../../../core/naming/names';
 import { errorOfRun } from '../../../batch/client/batch-workflow';
 import { hasStopped } from '../../core/recovery';
 import { listBlockers } from '../../core/run-order';

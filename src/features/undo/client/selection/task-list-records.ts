@@ -1,5 +1,5 @@
 /** The records of a retry, a cancellation or a dismissal by selection: its list, and the statuses after its last confirmation. */
-import type { FixedSelection } from '../../../../core/selection';
+import type { FixedSelection } from '../../../../core/task/selection';
 import { PreviewRecords, type UndoClient, undosFolder } from './preview-records';
 
 export const TASK_LISTS = ['retry', 'cancel', 'dismiss'] as const;

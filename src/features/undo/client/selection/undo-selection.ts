@@ -2,10 +2,10 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Client } from '@temporalio/client';
 import { unlessNotFound } from '../../../../client/connection/grpc-status';
-import { backoff } from '../../../../core/backoff';
-import { CadreError, inputInvalid } from '../../../../core/failures';
-import { UNDO_SELECTION_WORKFLOW, taskQueue } from '../../../../core/names';
-import type { TaskSelection } from '../../../../core/selection';
+import { backoff } from '../../../../core/time/backoff';
+import { CadreError, inputInvalid } from '../../../../core/errors/failures';
+import { UNDO_SELECTION_WORKFLOW, taskQueue } from '../../../../core/naming/names';
+import type { TaskSelection } from '../../../../core/task/selection';
 import { warnOfUnknown } from '../../../../util/warn-of-options';
 import {
   type SelectionUndoPreview,

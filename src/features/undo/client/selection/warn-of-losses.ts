@@ -1,7 +1,7 @@
 /** The warnings about correct work that an undo may destroy, or cannot bring back. */
-import { countOf } from '../../../../core/count-of';
-import { BATCH_WORKFLOW, originalId } from '../../../../core/names';
-import type { FixedSelection } from '../../../../core/selection';
+import { countOf } from '../../../../core/text/count-of';
+import { BATCH_WORKFLOW, originalId } from '../../../../core/naming/names';
+import type { FixedSelection } from '../../../../core/task/selection';
 import { mapConcurrently } from '../../../../util/map-concurrently';
 import type { UndoWarning } from '../../core/selection-undo';
 import type { TaskSource } from '../../../../client/task/task-source';

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { BatchStatus } from '../../../batch/client';
-import { countOf } from '../../../../core/count-of';
+import { countOf } from '../../../../core/text/count-of';
 import { call } from '../data/call';
 import { Action } from '../parts/action';
 import { Dialog } from '../parts/dialog';

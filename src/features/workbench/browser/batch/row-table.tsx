@@ -12,7 +12,7 @@ import { useSettled } from '../data/use-settled';
 import { Failure } from '../parts/failure';
 import { Link } from '../parts/link';
 import { Badge, type Tone } from '../parts/tone';
-import { rowTaskId } from '../../../../core/rows';
+import { rowTaskId } from '../../../../core/task/rows';
 
 const INTERVAL = 5000;
 /** Longer texts wrap in their cells. */

@@ -1,6 +1,6 @@
 /** The report of a retry, a cancellation or a dismissal by selection. */
 import type { JSX } from 'preact';
-import { displayStep } from '../../../../core/display-names';
+import { displayStep } from '../../../../core/naming/display-names';
 import { flagsOfSelection } from '../../../../format/selection-flags';
 import type { AnyAction, BulkReport, BulkStatus } from '../../../bulk/core/bulk';
 import { formatBulkCounts, formatStatus } from '../../../bulk/format/bulk';

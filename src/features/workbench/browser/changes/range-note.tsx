@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { type TimeRange, formatRange } from '../../../../core/time-range';
+import { type TimeRange, formatRange } from '../../../../core/time/time-range';
 
 interface RangeNoteProps {
   readonly range: TimeRange;

@@ -1,7 +1,7 @@
 /** The report of a rehearsal. Each difference links to its recorded calls. */
 import type { JSX } from 'preact';
-import { countOf } from '../../../../core/count-of';
-import { displayMessage, displayStep } from '../../../../core/display-names';
+import { countOf } from '../../../../core/text/count-of';
+import { displayMessage, displayStep } from '../../../../core/naming/display-names';
 import type { CallAnswer } from '../../../rehearsal/call/types';
 import type { CallGroup, RehearsalComparison } from '../../../rehearsal/client/rehearsal';
 import { formatCost } from '../../../rehearsal/format/cost';

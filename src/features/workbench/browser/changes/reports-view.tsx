@@ -1,7 +1,7 @@
 /** The lists of rehearsals and of commands with a selection, or the report of one. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useRef, useState } from 'preact/hooks';
-import { countOf } from '../../../../core/count-of';
+import { countOf } from '../../../../core/text/count-of';
 import { parseBulkId } from '../../../bulk/core/bulk';
 import { formatCost } from '../../../rehearsal/format/cost';
 import { tokenOfId } from '../../../undo/core/selection-undo';

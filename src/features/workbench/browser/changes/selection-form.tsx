@@ -6,7 +6,7 @@ import {
   type TaskSelection,
   fixSelection,
   isEmptySelection,
-} from '../../../../core/selection';
+} from '../../../../core/task/selection';
 import { Team } from '../data/team';
 
 export type TypedSelection = { readonly [Field in keyof TaskSelection]?: string };

@@ -1,6 +1,6 @@
 /** The report of an undo by selection, or its preview if it has not started. */
 import type { JSX } from 'preact';
-import { displayMessage } from '../../../../core/display-names';
+import { displayMessage } from '../../../../core/naming/display-names';
 import { flagsOfSelection } from '../../../../format/selection-flags';
 import type { RunUndoStatus, SelectedRun, SelectionUndoReport } from '../../../undo/core/selection-undo';
 import { formatItem, formatStaying } from '../../../undo/format/preview';

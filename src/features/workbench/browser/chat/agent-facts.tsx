@@ -1,6 +1,6 @@
 /** The model, instructions and tools of the agent in a chat. */
 import type { JSX } from 'preact';
-import { countOf } from '../../../../core/count-of';
+import { countOf } from '../../../../core/text/count-of';
 import type { AgentSetup } from '../../chat-api';
 import { LongText } from '../parts/long-text';
 

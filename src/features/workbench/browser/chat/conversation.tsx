@@ -1,7 +1,7 @@
 /** The messages of a chat, its open questions, and the field for the next message. */
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { valueAt } from '../../../../core/json';
+import { valueAt } from '../../../../core/values/json';
 import type { ChatJob } from '../../../thread/transport/protocol';
 import type { ChatAgent } from '../../chat-api';
 import { call } from '../data/call';

@@ -1,10 +1,10 @@
 /** One message of a chat, which may still be streaming. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
-import { countOf } from '../../../../core/count-of';
+import { countOf } from '../../../../core/text/count-of';
 import { STOP_REASONS, readStopReason } from '../../../../core/thread/stop-reason';
 import { WAIT_REASONS } from '../../../../core/thread/wait-reason';
-import { MICRO } from '../../../../core/usage';
+import { MICRO } from '../../../../core/budget/usage';
 import { dollars } from '../../../../format/usage';
 import { CHAT_ROUTE } from '../../chat-api';
 import { call } from '../data/call';

@@ -1,6 +1,6 @@
 /** Connects the AI SDK's chat state to the page's chat handler. */
 import type { AbstractChat, ChatState, DynamicToolUIPart, ToolUIPart, UIMessage } from 'ai';
-import { valueAt } from '../../../../core/json';
+import { valueAt } from '../../../../core/values/json';
 import { chatTransport } from '../../../thread/transport/chat-transport';
 import { CHAT_ROUTE, type ChatHistory, type ChatMessage } from '../../chat-api';
 import { call, tokenHeader } from '../data/call';

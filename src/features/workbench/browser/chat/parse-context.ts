@@ -1,4 +1,4 @@
-import { isRecord } from '../../../../core/json';
+import { isRecord } from '../../../../core/values/json';
 import { jsonProblem } from '../data/json-problem';
 
 export const CONTEXT_EXAMPLE = '{ "user": { "id": "ada" } }';

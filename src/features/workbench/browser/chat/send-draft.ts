@@ -1,5 +1,5 @@
 import type { FileUIPart } from 'ai';
-import { omitUndefined } from '../../../../core/omit-undefined';
+import { omitUndefined } from '../../../../core/values/omit-undefined';
 import { type Chat, type Message, readText } from './open-chat';
 
 export interface Draft {

@@ -1,7 +1,7 @@
 /** A call in an answer. The developer approves it here, or types the output of a browser tool. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { omitUndefined } from '../../../../core/omit-undefined';
+import { omitUndefined } from '../../../../core/values/omit-undefined';
 import { call as callServer } from '../data/call';
 import { usePolled } from '../data/use-polled';
 import { jsonProblem } from '../data/json-problem';

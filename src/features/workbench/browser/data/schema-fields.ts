@@ -1,7 +1,7 @@
 /** Turns the JSON schema of a task's input into the fields of a form, and the texts of these fields into the input. */
-import { type FileField, fileFieldOf } from '../../../../core/file-field';
-import { assertNever, isRecord, parseJson } from '../../../../core/json';
-import { isFolderSchema } from '../../../../core/stored-folder';
+import { type FileField, fileFieldOf } from '../../../../core/values/file-field';
+import { assertNever, isRecord, parseJson } from '../../../../core/values/json';
+import { isFolderSchema } from '../../../../core/values/stored-folder';
 
 export interface SchemaField {
   readonly name: string;

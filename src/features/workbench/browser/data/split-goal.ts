@@ -1,4 +1,4 @@
-import { isRecord } from '../../../../core/json';
+import { isRecord } from '../../../../core/values/json';
 import type { Field } from '../../../../format/field';
 import type { TaskForm } from '../../api';
 

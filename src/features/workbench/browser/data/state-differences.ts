@@ -1,10 +1,10 @@
 /** Differences between two states of a task, or of a task and its fork, in words that a person can compare. */
-import { canonicalJson } from '../../../../core/json';
-import type { Stored } from '../../../../core/stored';
+import { canonicalJson } from '../../../../core/values/json';
+import type { Stored } from '../../../../core/values/stored';
 import { type TaskState, actorOf, planStep } from '../../../../core/event-log/state';
 import { phaseLook, stepLook } from '../parts/tone';
 import { inputOfCall } from '../../../../core/delegation/call-results';
-import { displayAgent, displayStep } from '../../../../core/display-names';
+import { displayAgent, displayStep } from '../../../../core/naming/display-names';
 
 export interface StateDifference {
   /** The step and its field, or a fact about the whole task. */

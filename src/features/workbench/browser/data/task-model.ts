@@ -9,7 +9,7 @@ import { Replacements } from '../../../../format/replacements';
 import { whoOf } from '../../../../format/event';
 import type { FeedItem } from '../../api';
 import { PageError, feed } from './call';
-import { lastCharacters } from '../../../../core/one-line';
+import { lastCharacters } from '../../../../core/text/one-line';
 
 /** Number of events between two states that are kept. */
 const STATES_EVERY = 500;

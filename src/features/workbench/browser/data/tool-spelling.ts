@@ -1,4 +1,4 @@
-import { kebabCase } from '../../../../core/kebab-case';
+import { kebabCase } from '../../../../core/text/kebab-case';
 import type { TimelineRow } from './call-selection';
 
 /**

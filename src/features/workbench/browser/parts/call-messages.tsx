@@ -1,14 +1,14 @@
 /** The messages that a call has sent to its model, as plain text. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { countOf } from '../../../../core/count-of';
-import type { PromptPart } from '../../../../core/prompt-message';
+import { countOf } from '../../../../core/text/count-of';
+import type { PromptPart } from '../../../../core/prompts/prompt-message';
 import { formatFile } from '../../../../format/timeline';
 import { call } from '../data/call';
 import { usePolled } from '../data/use-polled';
 import { Failure } from './failure';
 import { LongText } from './long-text';
-import { oneLine } from '../../../../core/one-line';
+import { oneLine } from '../../../../core/text/one-line';
 
 /** Number of messages at the end of a prompt that are shown at first. */
 const MESSAGES_SHOWN = 12;

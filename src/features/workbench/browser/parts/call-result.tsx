@@ -1,8 +1,8 @@
 /** The result of a recorded call: what a model answered and which tools it asked for, or what a tool returned. */
 import type { JSX } from 'preact';
 import type { StepCall } from '../../../../client/task/step-calls';
-import { isRecord } from '../../../../core/json';
-import { type StoredFolder, isStoredFolder } from '../../../../core/stored-folder';
+import { isRecord } from '../../../../core/values/json';
+import { type StoredFolder, isStoredFolder } from '../../../../core/values/stored-folder';
 import { jsonOrText } from '../data/schema-fields';
 import { FolderChanges } from './folder-changes';
 import { LongText } from './long-text';

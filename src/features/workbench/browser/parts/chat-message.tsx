@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
-import { displayMessage } from '../../../../core/display-names';
-import { type FailureInfo, fixFor } from '../../../../core/failures';
+import { displayMessage } from '../../../../core/naming/display-names';
+import { type FailureInfo, fixFor } from '../../../../core/errors/failures';
 import type { MessagePart, ThreadMessage } from '../../../../core/thread/message';
 import { STOP_REASONS, readStopReason } from '../../../../core/thread/stop-reason';
 import { taskPath } from '../data/route';

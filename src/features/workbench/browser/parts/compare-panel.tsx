@@ -1,7 +1,7 @@
 /** Compares two moments of a task, or a task with a fork of it. */
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
-import { displayStep } from '../../../../core/display-names';
+import { displayStep } from '../../../../core/naming/display-names';
 import { firstDivergence } from '../../../../core/event-log/diff';
 import { stateDifferences } from '../data/state-differences';
 import type { TaskModel } from '../data/task-model';

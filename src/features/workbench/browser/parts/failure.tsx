@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { Commands } from './commands';
-import { displayMessage } from '../../../../core/display-names';
+import { displayMessage } from '../../../../core/naming/display-names';
 
 interface FailureProps {
   readonly failure: {

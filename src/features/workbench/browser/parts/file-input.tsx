@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { useRef, useState } from 'preact/hooks';
-import { type FileField, checkFileSize } from '../../../../core/file-field';
-import type { StoredFile } from '../../../../core/stored-file';
+import { type FileField, checkFileSize } from '../../../../core/values/file-field';
+import type { StoredFile } from '../../../../core/values/stored-file';
 import { call } from '../data/call';
 
 interface FileInputProps {

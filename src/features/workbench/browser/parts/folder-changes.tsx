@@ -1,8 +1,8 @@
 /** Shows the difference between two versions of a folder. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { countOf } from '../../../../core/count-of';
-import type { StoredFolder } from '../../../../core/stored-folder';
+import { countOf } from '../../../../core/text/count-of';
+import type { StoredFolder } from '../../../../core/values/stored-folder';
 import { size } from '../../../../format/units';
 import type { FolderChangesRequest, ShownChange } from '../../api';
 import { call } from '../data/call';

@@ -9,7 +9,7 @@ import { Action } from './action';
 import { Dialog } from './dialog';
 import { ForkSummary } from './fork-summary';
 import { jsonProblem } from '../data/json-problem';
-import { displayStep } from '../../../../core/display-names';
+import { displayStep } from '../../../../core/naming/display-names';
 
 /** A running task may start or undo steps while the dialog is open. In ms. */
 const PREVIEW_INTERVAL = 3000;

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import type { ForkPreview } from '../../../../client/task/fork';
-import { countOf } from '../../../../core/count-of';
+import { countOf } from '../../../../core/text/count-of';
 
 const NAMES_SHOWN = 20;
 

@@ -9,7 +9,7 @@ import { Dialog } from './dialog';
 import { Failure } from './failure';
 import { Link } from './link';
 import { Badge } from './tone';
-import { rowTaskId } from '../../../../core/rows';
+import { rowTaskId } from '../../../../core/task/rows';
 
 const INTERVAL = 10_000;
 const ROWS_SHOWN = 100;

@@ -4,7 +4,7 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { LoggedTaskEvent } from '../../../../core/event-log/projection';
 import { duration } from '../../../../format/units';
 import { addsCall, whoOf } from '../../../../format/event';
-import { displayStep } from '../../../../core/display-names';
+import { displayStep } from '../../../../core/naming/display-names';
 
 const ROW_HEIGHT = 30;
 /** Rows above and below the visible ones, so that fast scrolling shows no gaps. */

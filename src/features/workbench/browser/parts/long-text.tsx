@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { firstCharacters } from '../../../../core/one-line';
+import { firstCharacters } from '../../../../core/text/one-line';
 
 /** Longer texts need a click. */
 const TEXT_SHOWN = 50_000;

@@ -1,15 +1,15 @@
 /** What matters about a task while no step is chosen: its result or failure, and what its agents are saying. */
 import type { JSX } from 'preact';
-import { fixFor } from '../../../../core/failures';
+import { fixFor } from '../../../../core/errors/failures';
 import { type TaskState, resultOf } from '../../../../core/event-log/state';
 import { usageRows } from '../../../../core/task/usage';
-import { addRows, totalCost } from '../../../../core/cost';
+import { addRows, totalCost } from '../../../../core/budget/cost';
 import { formatCost } from '../../../../format/usage';
 import type { TaskModel } from '../data/task-model';
 import { Failure } from './failure';
 import { Saying, sourceOfTask } from './step-panel';
 import { StoredValue } from './stored-value';
-import { displayAgent, displayMessage, displayStep } from '../../../../core/display-names';
+import { displayAgent, displayMessage, displayStep } from '../../../../core/naming/display-names';
 
 interface OverviewPanelProps {
   readonly model: TaskModel;

@@ -6,7 +6,7 @@ import type { PendingStep } from '../../../../client/task/task-description';
 import { type TaskState, actorOf } from '../../../../core/event-log/state';
 import { type PlacedStep, type PlanLayout, layoutPlan, predecessors } from '../data/plan-layout';
 import { Sign, type Tone, stepLook } from './tone';
-import { displayAgent, displayStep } from '../../../../core/display-names';
+import { displayAgent, displayStep } from '../../../../core/naming/display-names';
 
 interface PlanGraphProps {
   readonly state: TaskState;

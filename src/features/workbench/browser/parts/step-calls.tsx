@@ -1,9 +1,9 @@
 /** The recorded calls of a step: the selected one with its conversation, and the list of all. */
 import type { JSX } from 'preact';
 import type { StepCall } from '../../../../client/task/step-calls';
-import { countOf } from '../../../../core/count-of';
-import { isRecord } from '../../../../core/json';
-import { isStoredFolder } from '../../../../core/stored-folder';
+import { countOf } from '../../../../core/text/count-of';
+import { isRecord } from '../../../../core/values/json';
+import { isStoredFolder } from '../../../../core/values/stored-folder';
 import { duration } from '../../../../format/units';
 import { formatUsage } from '../../../../format/usage';
 import { jsonOrText } from '../data/schema-fields';

@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { displayStep } from '../../../../core/display-names';
+import { displayStep } from '../../../../core/naming/display-names';
 import type { Step } from '../../../../core/task/plan';
 import type { TaskState } from '../../../../core/event-log/state';
 import { Badge, stepLook } from './tone';

@@ -2,12 +2,12 @@
 import type { JSX } from 'preact';
 import type { PendingStep } from '../../../../client/task/task-description';
 import type { Decision } from '../../../../core/event-log/decision';
-import { fixFor } from '../../../../core/failures';
-import type { Stored } from '../../../../core/stored';
+import { fixFor } from '../../../../core/errors/failures';
+import type { Stored } from '../../../../core/values/stored';
 import type { AgentStep, Step } from '../../../../core/task/plan';
 import { type TaskState, actorOf, planStep, stepState } from '../../../../core/event-log/state';
 import { usageRows } from '../../../../core/task/usage';
-import { addUsage } from '../../../../core/usage';
+import { addUsage } from '../../../../core/budget/usage';
 import { formatUsage } from '../../../../format/usage';
 import type { TaskModel } from '../data/task-model';
 import { Failure, Source } from './failure';
@@ -22,11 +22,11 @@ import { SayForm } from './say-form';
 import { useEffect, useRef } from 'preact/hooks';
 import { causingStep } from '../../../../core/source/causing-step';
 import { lastSource } from '../../../../core/source/error-source';
-import { lastCharacters } from '../../../../core/one-line';
+import { lastCharacters } from '../../../../core/text/one-line';
 import type { Trace } from '../data/use-trace';
 import { listStepNotes } from '../../../../core/task/step-notes';
 import { CallList, SelectedCall } from './step-calls';
-import { displayAgent, displayMessage, displayStep } from '../../../../core/display-names';
+import { displayAgent, displayMessage, displayStep } from '../../../../core/naming/display-names';
 
 interface StepPanelProps {
   readonly model: TaskModel;

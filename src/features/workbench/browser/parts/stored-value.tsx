@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import type { ArtifactReference, Stored } from '../../../../core/stored';
+import type { ArtifactReference, Stored } from '../../../../core/values/stored';
 import { size } from '../../../../format/units';
 import { call } from '../data/call';
 import { usePolled } from '../data/use-polled';

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import type { TaskSummary } from '../../../../client/task/list-tasks';
-import { displayAgent, displayMessage } from '../../../../core/display-names';
-import { totalOf } from '../../../../core/usage';
+import { displayAgent, displayMessage } from '../../../../core/naming/display-names';
+import { totalOf } from '../../../../core/budget/usage';
 import { formatRows } from '../../../batch/format/rows';
 import { duration } from '../../../../format/units';
 import { formatCost } from '../../../../format/usage';

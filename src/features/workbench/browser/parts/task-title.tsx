@@ -1,7 +1,7 @@
 /** The title of a task: its name with its input below, or its goal if it has no name. */
 import type { JSX } from 'preact';
 import { useContext, useMemo } from 'preact/hooks';
-import { isRecord } from '../../../../core/json';
+import { isRecord } from '../../../../core/values/json';
 import type { TaskGoal } from '../../../../core/task/goal';
 import { type Field, fieldsOf } from '../../../../format/field';
 import { call } from '../data/call';
@@ -9,7 +9,7 @@ import { splitGoal } from '../data/split-goal';
 import { Team } from '../data/team';
 import { usePolled } from '../data/use-polled';
 import { Value } from './value';
-import { parseRowId } from '../../../../core/rows';
+import { parseRowId } from '../../../../core/task/rows';
 
 const FIELDS_SHOWN = 6;
 /** Longer values may be cut off in the title. */

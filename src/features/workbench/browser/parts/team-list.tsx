@@ -1,10 +1,10 @@
 /** Who called whom in a task, with the start of each input and output. Calls of models and tools open on demand. */
 import type { JSX } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { countOf } from '../../../../core/count-of';
-import { displayMessage, displayStep } from '../../../../core/display-names';
-import { oneLine } from '../../../../core/one-line';
-import type { ArtifactReference } from '../../../../core/stored';
+import { countOf } from '../../../../core/text/count-of';
+import { displayMessage, displayStep } from '../../../../core/naming/display-names';
+import { oneLine } from '../../../../core/text/one-line';
+import type { ArtifactReference } from '../../../../core/values/stored';
 import { BallotBox } from '../../../../core/task/ballot-box';
 import { type TaskState, stepState } from '../../../../core/event-log/state';
 import {

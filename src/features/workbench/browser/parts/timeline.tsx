@@ -1,14 +1,14 @@
 /** The timeline of a task: steps, attempts, calls and waits as nested bars. */
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { truncate } from '../../../../core/one-line';
+import { truncate } from '../../../../core/text/one-line';
 import type { TimelineSpan } from '../../../../core/timeline/span';
 import { spanCost, spanDuration, spanLength, spanName, spanOutcome } from '../../../../format/timeline';
 import type { TaskModel } from '../data/task-model';
 import { useNow } from '../data/use-now';
 import { Sign, type Tone } from './tone';
 import type { Trace } from '../data/use-trace';
-import { displayMessage } from '../../../../core/display-names';
+import { displayMessage } from '../../../../core/naming/display-names';
 
 /** Longer timelines have a search field. */
 const SEARCH_MINIMUM = 20;

@@ -2,7 +2,7 @@ import type { JSX } from 'preact';
 import type { ThreadName } from '../../api';
 import { taskPath, threadPath } from '../data/route';
 import { Link } from './link';
-import { parseRowId } from '../../../../core/rows';
+import { parseRowId } from '../../../../core/task/rows';
 
 interface TrailProps {
   readonly id: string;

@@ -2,10 +2,10 @@
 import type { JSX } from 'preact';
 import type { LoggedTaskEvent } from '../../../../core/event-log/projection';
 import { type TimelineEntry, sagaTimeline } from '../../../../core/saga/saga-timeline';
-import { countOf } from '../../../../core/count-of';
+import { countOf } from '../../../../core/text/count-of';
 import { duration } from '../../../../format/units';
 import { Badge, type Tone } from './tone';
-import { displayAgent, displayMessage, displayStep } from '../../../../core/display-names';
+import { displayAgent, displayMessage, displayStep } from '../../../../core/naming/display-names';
 
 const LOOKS = {
   waiting: ['idle', 'waiting'],

@@ -1,9 +1,9 @@
 /** Shows any JSON value as a tree, with its texts as Markdown or exactly as they are. */
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
-import { isStoredFile } from '../../../../core/stored-file';
-import { isStoredFolder } from '../../../../core/stored-folder';
-import { isDeeperThan } from '../../../../core/json';
+import { isStoredFile } from '../../../../core/values/stored-file';
+import { isStoredFolder } from '../../../../core/values/stored-folder';
+import { isDeeperThan } from '../../../../core/values/json';
 import { size } from '../../../../format/units';
 import { exactText, visibleText } from '../data/visible-text';
 import { FolderValue } from './folder-changes';

@@ -1,7 +1,7 @@
 /** Names the tasks that the cost and the charts leave out. */
 import type { JSX } from 'preact';
-import { countOf } from '../../../../core/count-of';
-import { utc } from '../../../../core/details-text';
+import { countOf } from '../../../../core/text/count-of';
+import { utc } from '../../../../core/text/details-text';
 import type { CostGaps } from '../../list-api';
 
 /** Time in ms between two requests while the server reads further tasks. */

@@ -1,7 +1,7 @@
 /** Cost, failures and latency per day, as charts and as a table. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { countOf } from '../../../../core/count-of';
+import { countOf } from '../../../../core/text/count-of';
 import { duration } from '../../../../format/units';
 import { dollars, formatCost } from '../../../../format/usage';
 import type { TeamDay, TeamDays } from '../../list-api';

@@ -1,7 +1,7 @@
 /** The knowledge that agents share. */
 import type { JSX } from 'preact';
 import type { CrdtStatus, Written } from '../../../../client/crdt/knowledge-status';
-import { countOf } from '../../../../core/count-of';
+import { countOf } from '../../../../core/text/count-of';
 import { agreementLine, formatBy, conflictsOf, formatCrdt, isCollection } from '../../../../format/agent';
 import { call } from '../data/call';
 import { localTime } from '../data/local-time';

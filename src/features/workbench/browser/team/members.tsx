@@ -2,8 +2,8 @@
 import type { JSX } from 'preact';
 import { useContext } from 'preact/hooks';
 import type { AgentStatus } from '../../../../client/crdt/replicas';
-import { countOf } from '../../../../core/count-of';
-import { displayAgent } from '../../../../core/display-names';
+import { countOf } from '../../../../core/text/count-of';
+import { displayAgent } from '../../../../core/naming/display-names';
 import { call } from '../data/call';
 import { localTime } from '../data/local-time';
 import { Team } from '../data/team';

@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { type ScheduleStatus, scheduleWarning } from '../../../../core/schedule';
+import { type ScheduleStatus, scheduleWarning } from '../../../../core/time/schedule';
 import { call } from '../data/call';
 import { localTime } from '../data/local-time';
 import { taskPath } from '../data/route';

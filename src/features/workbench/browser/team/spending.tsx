@@ -12,8 +12,8 @@ import { Failure } from '../parts/failure';
 import { Link } from '../parts/link';
 import { Gaps, shortenWhileLoading } from './cost-gaps';
 import { Section } from './section';
-import { NO_TENANT } from '../../../../core/cost';
-import { displayMessage } from '../../../../core/display-names';
+import { NO_TENANT } from '../../../../core/budget/cost';
+import { displayMessage } from '../../../../core/naming/display-names';
 
 const INTERVAL = 10_000;
 const COST_INTERVAL = shortenWhileLoading(INTERVAL);

@@ -1,8 +1,8 @@
 /** Sends a recorded model call again, with the current code, other instructions or another model. */
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { displayStep } from '../../../../core/display-names';
-import { omitUndefined } from '../../../../core/omit-undefined';
+import { displayStep } from '../../../../core/naming/display-names';
+import { omitUndefined } from '../../../../core/values/omit-undefined';
 import { dollars } from '../../../../format/usage';
 import type { CallRef } from '../../../rehearsal/call/types';
 import type { TryRequest } from '../../try-api';

@@ -1,7 +1,7 @@
 /** A batch: its progress, its cost, and its rows. */
 import type { JSX } from 'preact';
-import { displayMessage } from '../../../../core/display-names';
-import { totalOf } from '../../../../core/usage';
+import { displayMessage } from '../../../../core/naming/display-names';
+import { totalOf } from '../../../../core/budget/usage';
 import { PAUSE_ADVICE, formatChanges, formatRest } from '../../../batch/format/batch-start';
 import { continueAdvice } from '../../../batch/format/rows';
 import { formatCost } from '../../../../format/usage';

@@ -11,7 +11,7 @@ import { Failure } from '../parts/failure';
 import { FileInput } from '../parts/file-input';
 import { BudgetFields } from '../parts/budget-fields';
 import type { Budget } from '../../../../core/budget/budget';
-import { omitUndefined } from '../../../../core/omit-undefined';
+import { omitUndefined } from '../../../../core/values/omit-undefined';
 
 export function StartView(props: { readonly chosen: string | undefined }): JSX.Element {
   const { value: team, error } = usePolled(() => call('team'), 'team');

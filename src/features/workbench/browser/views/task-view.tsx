@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { TaskLineage } from '../../../../client/task/task-lineage';
-import { countOf } from '../../../../core/count-of';
+import { countOf } from '../../../../core/text/count-of';
 import { openQuestions } from '../../../../core/task/details';
 import { needsResume } from '../../../../core/saga/saga-resume';
 import { type TaskState, agentOf, isOpen, mayBeCancelled, planStep } from '../../../../core/event-log/state';
@@ -43,7 +43,7 @@ import { Link } from '../parts/link';
 import type { CallRef } from '../../../rehearsal/call/types';
 import { useTrace } from '../data/use-trace';
 import { TryDialog } from '../try/try-dialog';
-import { omitUndefined } from '../../../../core/omit-undefined';
+import { omitUndefined } from '../../../../core/values/omit-undefined';
 
 const TABS = { team: 'Agents', timeline: 'Timeline', log: 'Log', undo: 'Undo', compare: 'Compare' } as const;
 type Tab = keyof typeof TABS;

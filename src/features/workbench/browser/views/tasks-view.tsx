@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useMemo, useRef, useState } from 'preact/hooks';
 import type { TaskSummary } from '../../../../client/task/list-tasks';
-import { fixSelection, isEmptySelection } from '../../../../core/selection';
+import { fixSelection, isEmptySelection } from '../../../../core/task/selection';
 import { flagsOfSelection } from '../../../../format/selection-flags';
 import type { TaskPage } from '../../api';
 import { CopyCommand } from '../changes/copy-command';

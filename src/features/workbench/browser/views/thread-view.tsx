@@ -1,7 +1,7 @@
 /** One thread as a chat. */
 import { Fragment, type JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { countOf } from '../../../../core/count-of';
+import { countOf } from '../../../../core/text/count-of';
 import { formatCost } from '../../../../format/usage';
 import { readChatId } from '../../chat-api';
 import { call } from '../data/call';

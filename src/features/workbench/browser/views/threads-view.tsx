@@ -1,7 +1,7 @@
 /** The recent threads: active ones first, then those whose last turn ended last. */
 import type { JSX } from 'preact';
 import { useRef, useState } from 'preact/hooks';
-import { countOf } from '../../../../core/count-of';
+import { countOf } from '../../../../core/text/count-of';
 import { formatCost } from '../../../../format/usage';
 import type { ThreadSummary } from '../../api';
 import { call } from '../data/call';

@@ -1,7 +1,7 @@
 /** The rules of the daily budget of a user's tenant. */
 import { unlessNotFound } from '../../../../../src/client/connection/grpc-status';
 import type { AccountState } from '../../../../../src/core/budget/account';
-import { budgetId } from '../../../../../src/core/names';
+import { budgetId } from '../../../../../src/core/naming/names';
 import type { ChatMessage } from '../../../../../src/entries/http';
 import { type Life, check } from './life';
 

@@ -1,5 +1,5 @@
 /** Erases the user at the end of a life, and checks the rules of an erasure. They have no exceptions. */
-import { failureInfo } from '../../../../../src/core/failure-info';
+import { failureInfo } from '../../../../../src/core/errors/failure-info';
 import type { Erasure } from '../../../../../src/features/deletion/client/erasure';
 import { WRITERS, leaveChats } from './ending';
 import { type Life, check } from './life';

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { unlessNotFound } from '../../../../../src/client/connection/grpc-status';
-import { NEEDS_ATTENTION } from '../../../../../src/core/names';
+import { NEEDS_ATTENTION } from '../../../../../src/core/naming/names';
 import type { Thread } from '../../../../../src/features/thread/client/thread';
 import { type ChatHandler, type ChatMessage, chatHandler } from '../../../../../src/entries/http';
 import { readName } from './messages';

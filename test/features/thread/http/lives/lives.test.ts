@@ -7,7 +7,7 @@
  * - `CADRE_TEST_ENDING='job approval killed@12'` repeats its ending.
  * - `CADRE_TEST_SHRINK` and `CADRE_TEST_PATIENCE` limit the shrinking and each wait, in ms.
  */
-import { omitUndefined } from '../../../../../src/core/omit-undefined';
+import { omitUndefined } from '../../../../../src/core/values/omit-undefined';
 import { rounds } from '../../../../support/long';
 import { readSeeds, splitSeeds } from '../../../../support/seeds';
 import { Neighbour } from './neighbour';

@@ -1,6 +1,6 @@
 /** A user of the team. Each has an id and private words that no other user has, so a search can find their data. */
 import type { CadreClient } from '../../../../../src/assembly/cadre-client';
-import { omitUndefined } from '../../../../../src/core/omit-undefined';
+import { omitUndefined } from '../../../../../src/core/values/omit-undefined';
 import type { Thread, ThreadOptions } from '../../../../../src/features/thread/client/thread';
 
 const HEADS = {

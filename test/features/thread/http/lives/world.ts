@@ -1,5 +1,5 @@
 /** The outside world of one life. It records the reports of the model and the tools, and makes slow work wait. */
-import { assertNever } from '../../../../../src/core/json';
+import { assertNever } from '../../../../../src/core/values/json';
 
 interface ToolCall {
   readonly name: string;

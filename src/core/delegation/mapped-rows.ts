@@ -1,0 +1,28 @@
+/** The result of `map`. Histories and the artifact store have these types, so only add fields. */
+import type { FailureInfo } from '../errors/failures';
+import type { ArtifactReference } from '../values/stored';
+
+/** A small reference to the outcomes of all rows of a `map`. Read them with `readRows`. */
+export interface MappedRows<Output = unknown> extends ArtifactReference {
+  readonly type: 'rows';
+  readonly count: number;
+  /** Never present at run time. It carries the type. */
+  readonly types?: { readonly output: Output };
+}
+
+export interface MapResult<Output = unknown> {
+  readonly rows: MappedRows<Output>;
+  readonly completed: number;
+  readonly failed: number;
+}
+
+/** The outcome of one item. */
+export type MappedRow<Output = unknown> = {
+  /** Position of the item, from 1. */
+  readonly row: number;
+  /** The field `id` of the item, if it has one. */
+  readonly id?: string | number;
+} & (
+  | { readonly kind: 'completed'; readonly output: Output }
+  | { readonly kind: 'failed'; readonly failure: FailureInfo }
+);
