@@ -70,7 +70,7 @@ class ScratchCopy {
   async compile(file) {
     const isPage = file.startsWith('src/features/workbench/browser/');
     const config = {
-      extends: isPage ? './src/features/page/browser/tsconfig.json' : './tsconfig.json',
+      extends: isPage ? './src/features/workbench/browser/tsconfig.json' : './tsconfig.json',
       compilerOptions: { noResolve: true, declaration: false, types: [] },
       include: [file],
       exclude: [],

@@ -23,7 +23,11 @@ test.each(['--help', '--help --all', '--version'])(
     const loaded = (JSON.parse(stderr) as string[]).map((file) => relative(DIST, file));
     expect(loaded).toContain('cli/command-table.js');
     expect(
-      loaded.filter((file) => /^(features|cli\/commands)\/|node_modules\/(?!commander\/)/.test(file)),
+      loaded.filter((file) =>
+        /^(features|cli\/(commands|election|event-log|saga|crdt|breaker))\/|node_modules\/(?!commander\/)/.test(
+          file,
+        ),
+      ),
     ).toEqual([]);
   },
 );

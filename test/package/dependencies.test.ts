@@ -31,7 +31,7 @@ function listUndeclared(folder: string, files: RegExp, declared: readonly string
 test('the sources import only packages that users get', () => {
   // The workflow bundler maps this name to the user's module.
   const declared = [...SHIPPED, 'cadre-own-workflows'];
-  expect(listUndeclared('src', /^(?!features\/page\/browser\/).*\.m?ts$/, declared)).toEqual([]);
+  expect(listUndeclared('src', /^(?!features\/workbench\/browser\/).*\.m?ts$/, declared)).toEqual([]);
 });
 
 test('the built types, including inferred ones, name only packages that users get', () => {

@@ -174,7 +174,7 @@ function workerSource(artifacts: string): string {
   return `
 const { NativeConnection } = require(${JSON.stringify(join(ROOT, 'node_modules', '@temporalio', 'worker'))});
 const { defineAgent } = require(${dist('index.js')});
-const { TemporalBreakers } = require(${dist('client', 'breakers.js')});
+const { TemporalBreakers } = require(${dist('client', 'breaker', 'breakers.js')});
 const { CadreWorker } = require(${dist('workers', 'index.js')});
 const { FileArtifactStore } = require(${dist('storage', 'artifact-store.js')});
 const { installRuntime } = require(${dist('workers', 'runtime.js')});

@@ -368,7 +368,7 @@ describe.each<[string, () => EffectLedger]>([
 /** Program that creates a file as its effect, and then stops without recording an outcome. */
 const effectProcess = (database: string, effect: string): string => `
 const { writeFileSync } = require('node:fs');
-const { makeOnce } = require(${JSON.stringify(join(ROOT, 'dist', 'activities', 'once.js'))});
+const { makeOnce } = require(${JSON.stringify(join(ROOT, 'dist', 'activities', 'saga', 'once.js'))});
 const { FileLedger } = require(${JSON.stringify(join(ROOT, 'dist', 'storage', 'file-ledger.js'))});
 const once = makeOnce({
   ledger: new FileLedger(${JSON.stringify(database)}),

@@ -394,7 +394,7 @@ function source(folder: string): string {
 const { existsSync } = require('node:fs');
 const { join } = require('node:path');
 const { defineAgent, defineConfig } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
-const { TemporalBreakers } = require(${JSON.stringify(join(ROOT, 'dist', 'client', 'breakers.js'))});
+const { TemporalBreakers } = require(${JSON.stringify(join(ROOT, 'dist', 'client', 'breaker', 'breakers.js'))});
 (${waitForAnswers.toString()})(TemporalBreakers, 'model');
 const anything = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } };
 const make = (name, breaker) =>

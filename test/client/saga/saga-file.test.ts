@@ -11,7 +11,7 @@ import { STEP_KINDS } from '../../../src/core/saga/compensation-stack';
 import { cases, rounds } from '../../support/long';
 import { TemporaryFolder } from '../../support/temporary-folder';
 
-const ROOT = join(__dirname, '..', '..');
+const ROOT = join(__dirname, '..', '..', '..');
 
 const problemsOf = (text: string): string[] =>
   parseSaga(text).problems.map((problem) => problemText('x.yaml', problem));

@@ -38,7 +38,7 @@ export interface PageServer {
 export const DEFAULT_PORT = 7400;
 const TOKEN_MINIMUM_LENGTH = 16;
 export const HOST = '127.0.0.1';
-const ASSETS = join(DIST, 'features', 'page', 'assets');
+const ASSETS = join(DIST, 'features', 'workbench', 'assets');
 /** Larger requests are refused. The input of a task may have 1 MiB. */
 const BODY_MAXIMUM_BYTES = 2 * 1024 * 1024;
 /** Base64 makes a file a third larger. */

@@ -27,7 +27,7 @@ export type TryReply<Value> = { readonly value: Value } | { readonly failure: Pa
 
 /** Time in ms that the child gets to end its rehearsal after the request has ended. */
 export const STOP_TIME_LIMIT = 20_000;
-const CHILD = join(DIST, 'features', 'page', 'cli', 'try-child.js');
+const CHILD = join(DIST, 'features', 'workbench', 'cli', 'try-child.js');
 const STDERR_KEPT = 1000;
 
 /** Returns an error that the page shows with the type `name`. */
