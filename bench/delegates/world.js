@@ -51,7 +51,8 @@ class ExpectedTask {
   /** Throws unless the task has done all its work once. A kill may repeat the calls that it has interrupted. */
   check(answer) {
     strictEqual(answer, this.answer);
-    deepStrictEqual(this.bookings.toSorted(), this.topics.toSorted());
+    strictEqual(this.bookings.length, this.topics.length);
+    deepStrictEqual(new Set(this.bookings), new Set(this.topics));
     const needed = 2 + this.topics.length * (TOOL_NAMES.length + 1);
     const interrupted = this.onReporting ? this.topics.length : 0;
     ok(this.modelCalls <= needed + interrupted, `Expected ${needed} model calls, got ${this.modelCalls}`);

@@ -71,7 +71,7 @@ async function startPinned(buildId: string, count: number): Promise<void> {
 async function linesBeforeWork(): Promise<string> {
   const lines: string[] = [];
   const output = new Output(false);
-  output.line = (text = '') => void lines.push(text);
+  output.line = (text) => void lines.push(text ?? '');
   output.paint = (_, text) => text;
   const session = { client, config: { cadre: 'cadre', agents: [], tasks: [] } };
   await withWorker(
