@@ -155,6 +155,7 @@ export async function takeBackSaves(
     const results = await mapConcurrently(groups.slice(next, next + READS_AT_ONCE), READS_AT_ONCE, (group) =>
       takeBackGroup(dependencies, group, { task, isLast, isSent: checks > 0 }),
     );
+    // Only the team's group can wait. It is the first, so no earlier failure is lost below.
     const waitsForReplica = results.includes('waits');
     // The next call checks the same groups again. After the last check, the replica counts as stuck.
     if (waitsForReplica && checks < checksMaximum) return { isUnfinished: true, from: next };

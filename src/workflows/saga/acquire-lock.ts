@@ -7,7 +7,7 @@ import type { TaskRecord } from '../event-log/task-record';
  * Acquires the lock that the task's options name, unless the task already has it. Fails as LockHeld if
  * another task holds the lock. The undo of a completed task waits for it instead.
  */
-export async function claimLock(task: TaskRecord): Promise<void> {
+export async function acquireTaskLock(task: TaskRecord): Promise<void> {
   const { options, locked, takenBack } = task.state;
   const key = options?.lock;
   if (key === undefined || locked) return;
@@ -34,7 +34,7 @@ async function waitForLock(task: TaskRecord, key: string): Promise<void> {
 }
 
 /** Releases the task's lock, if it has one. */
-export async function giveLockBack({ state }: TaskRecord): Promise<void> {
+export async function releaseTaskLock({ state }: TaskRecord): Promise<void> {
   const { options, locked, root } = state;
   if (options?.lock !== undefined && locked) await releaseLock(options.lock, root);
 }

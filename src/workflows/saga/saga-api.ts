@@ -19,7 +19,7 @@ import { type TaskState } from '../../core/event-log/state';
 import { earliest, startEvents } from '../../core/event-log/start-events';
 import type { AgentInput, AgentName, AgentOutput, AnyTeam } from '../../core/team/team';
 import { HumanInput } from '../task/human-input';
-import { claimLock, giveLockBack } from './acquire-lock';
+import { acquireTaskLock, releaseTaskLock } from './acquire-lock';
 import { ObservedPromise } from '../observed-promise';
 import { timeLimitReached } from '../../core/engine/ending';
 import { endOf } from '../task/ending';
@@ -272,9 +272,9 @@ export class Saga<Team = AnyTeam> {
     );
     this.stopTimer();
     const keepsLock = savesUnderLock(this.task.state);
-    if (!keepsLock) await giveLockBack(this.task);
+    if (!keepsLock) await releaseTaskLock(this.task);
     await saveCompleted(this.task, this.humanInput);
-    if (keepsLock) await giveLockBack(this.task);
+    if (keepsLock) await releaseTaskLock(this.task);
     this.task.record({ type: 'taskCompleted' });
   }
 
@@ -291,9 +291,9 @@ export class Saga<Team = AnyTeam> {
       this.steps.compensationInput(step.id, undoes),
     );
     const keepsLock = savesUnderLock(this.task.state);
-    if (!keepsLock) await giveLockBack(this.task);
+    if (!keepsLock) await releaseTaskLock(this.task);
     await saveFailed(this.task, this.humanInput, failureInfo(reason));
-    if (keepsLock) await giveLockBack(this.task);
+    if (keepsLock) await releaseTaskLock(this.task);
     return endOf(this.task, reason, guard.whole?.consideredCancelled);
   }
 
@@ -373,7 +373,7 @@ export class Saga<Team = AnyTeam> {
         ...omitUndefined({ deadline }),
       });
     }
-    await claimLock(this.task);
+    await acquireTaskLock(this.task);
   }
 
   private timeIsOver(): void {

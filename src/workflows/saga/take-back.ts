@@ -10,7 +10,7 @@ import { takeBackSaves } from '../crdt/remembering';
 import type { HumanInput } from '../task/human-input';
 import type { QueuePlace } from '../task/queue-place';
 import type { TaskRecord } from '../event-log/task-record';
-import { claimLock, giveLockBack } from './acquire-lock';
+import { acquireTaskLock, releaseTaskLock } from './acquire-lock';
 import { unwind } from './unwinding';
 import { notifyThread } from './notify-thread';
 
@@ -23,11 +23,11 @@ export function takeBack(
   return CancellationScope.nonCancellable(async () => {
     await notifyThread(task.state, true);
     await waitForTerminated(resume);
-    await claimLock(task);
+    await acquireTaskLock(task);
     if (queue.mustWait) await queue.waitForTurn();
     await unwind(task, humanInput, UNDO_REQUESTED);
     if (hasSaves(task.state)) await takeBackSaves(task, humanInput, selectAll(task.state));
-    await giveLockBack(task);
+    await releaseTaskLock(task);
     if (task.state.queue) await queue.leave();
     await notifyThread(task.state);
     for (const event of [...resultEvents(task.state), completedEvent(task.state)]) task.record(event);

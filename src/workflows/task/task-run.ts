@@ -48,7 +48,7 @@ import { RowTask } from './row-task';
 import { TurnTask } from './turn-task';
 import type { TurnInput } from '../../core/thread/turn-task';
 import { HumanInput } from './human-input';
-import { claimLock, giveLockBack } from '../saga/acquire-lock';
+import { acquireTaskLock, releaseTaskLock } from '../saga/acquire-lock';
 import { resultEvents } from '../../core/election/local-decisions';
 import { endOf } from './ending';
 import { decidesLocally, onLeader } from '../election/on-leader';
@@ -119,14 +119,14 @@ export class TaskRun {
     if (this.state.stack !== undefined) await undoGivenUp(this.task, this.humanInput);
     if (this.state.rowSaves) await takeBackSaves(this.task, this.humanInput, selectGivenUp(this.state));
     const keepsLock = savesUnderLock(this.state);
-    if (this.state.locked && !keepsLock) await giveLockBack(this.task);
+    if (this.state.locked && !keepsLock) await releaseTaskLock(this.task);
     try {
       const saving = this.savesItself() ? saveCompleted(this.task, this.humanInput) : undefined;
       if (saving !== undefined) await saving;
     } catch (error) {
       throw await this.fail(error);
     }
-    if (keepsLock) await giveLockBack(this.task);
+    if (keepsLock) await releaseTaskLock(this.task);
     const reporting = this.row?.reportEnd();
     if (reporting !== undefined) await reporting;
     // The next task may read what this one has saved.
@@ -159,9 +159,9 @@ export class TaskRun {
     const undo = unwind(this.task, this.humanInput, failureInfo(reason));
     await (this.turn?.watchUndo(undo, reason) ?? undo);
     const keepsLock = savesUnderLock(this.state);
-    if (this.state.locked && !keepsLock) await giveLockBack(this.task);
+    if (this.state.locked && !keepsLock) await releaseTaskLock(this.task);
     if (this.savesItself()) await saveFailed(this.task, this.humanInput, failureInfo(reason));
-    if (keepsLock) await giveLockBack(this.task);
+    if (keepsLock) await releaseTaskLock(this.task);
     await this.row?.reportEnd();
     if (this.state.queue) await this.queue.leave();
     if (isAnnounced) await CancellationScope.nonCancellable(() => notifyThread(this.state));
@@ -208,7 +208,7 @@ export class TaskRun {
     const waking = resume && resume.origin.kind !== 'continuedAsNew' ? wakeThread() : undefined;
     if (waking !== undefined) await waking;
     if (resume?.origin.kind === 'terminated') await this.afterTerminate(resume);
-    if (this.state.options?.lock !== undefined) await claimLock(this.task);
+    if (this.state.options?.lock !== undefined) await acquireTaskLock(this.task);
     if (!this.led || resume?.origin.kind === 'forked') await this.pin();
     else if (this.state.plan === undefined)
       await this.makePlan(this.turn === undefined ? given : await this.turn.open(start as TurnInput));
