@@ -403,7 +403,7 @@ export class TaskProjection {
       const why = hasProgressed(details) ? ({ progressed: true } as const) : {};
       yield { event: { type: 'stepHandedBack', step, ...why }, actor: agent, cause };
     } else if (isRefusal(failure)) {
-      // The call must wait, for example for a breaker or a throttle.
+      // A breaker or a throttle refused the call. The step waits, fails or moves to its fallback agent.
       for (const event of refusalEvents(this.current, step, agent, failure, details)) {
         yield { event, actor: agent, cause };
       }

@@ -15,7 +15,7 @@ export function afterTerminate(state: TaskState): TaskState {
   const cut = state.plan?.steps.find(({ id, kind }) => kind === 'pivot' && isUnsettled(state, id));
   const steps = Object.entries(state.steps).map(([id, step]): [string, StepState] => {
     if (id !== cut?.id) return [id, resumeStep(step, isClosed(state, id), forward)];
-    // Nobody knows whether the pivot took effect, so it waits for a person.
+    // The outcome of the pivot is unknown, so it waits for a person.
     if (step.kind === 'parked') return [id, step];
     return [id, { kind: 'parked', failure: CUT_OFF }];
   });
@@ -43,8 +43,8 @@ function resumeStep(step: StepState, isClosedCall: boolean, forward: boolean): S
   const isHeld = HELD.includes(step.kind);
   // The step runs again. Keep the state that the last attempt left for the next one.
   if (forward) return isHeld ? step : { kind: 'waiting' };
-  const isBeforeAttempt = step.kind === 'awaitingApproval' || isHeld;
-  return isBeforeAttempt ? { kind: 'waiting' } : { kind: 'cancelled' };
+  const awaitsNextAttempt = step.kind === 'awaitingApproval' || isHeld;
+  return awaitsNextAttempt ? { kind: 'waiting' } : { kind: 'cancelled' };
 }
 
 const IN_FLIGHT: readonly StepState['kind'][] = [
