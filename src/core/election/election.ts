@@ -5,8 +5,10 @@
  * 1. Terms always increase, also from run to run. Each term is offered once, so the term alone is the fencing
  *    token. Terms follow the clock, so they increase even if the election's history is lost, reset or
  *    restored.
- * 2. A term has at most one leader: the one whose announcement arrived while the term was offered.
+ * 2. A term has at most one leader: the worker that runs its `lead` activity. Its announcement reports who it is.
  * 3. The state has a limited size. It contains the last {@link PAST_TERMS} terms.
+ *
+ * `leader-requests.ts` discards results of older terms, and `workflows/election/on-leader.ts` schedules that work again.
  */
 import { backoff } from '../time/backoff';
 import { assertNever, isRecord } from '../values/json';

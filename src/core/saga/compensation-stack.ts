@@ -5,6 +5,9 @@
  * 2. A step that certainly never started is not on the stack.
  * 3. Steps are undone in reverse order of their starts. Steps that ran concurrently are undone together. No
  *    step is undone twice.
+ *
+ * `core/event-log/fold/steps.ts` pushes the steps. `TaskRun.fail` starts the undo in `workflows/saga/unwinding.ts`,
+ * and `activities/agent-activity.ts` calls `compensate`.
  */
 import type { FailureInfo, FailureType } from '../errors/failures';
 import { type FieldProblem, isRecord } from '../values/json';

@@ -1,3 +1,4 @@
+// Histories fix the name `agent` of this workflow. It holds a CRDT replica, and agents themselves run as activities.
 import { setDefaultSignalHandler, setHandler } from '@temporalio/workflow';
 import type { AgentStart } from '../../core/crdt/replicas/replica-start';
 import { AgentRun } from './replica-run';

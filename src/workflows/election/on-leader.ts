@@ -1,6 +1,7 @@
 /**
  * Runs an activity on the leader. Each activity has one attempt. If the leader is lost, the activity is
  * scheduled again, as often as necessary. Only failures of the work itself count as failed attempts.
+ * A turn and a task from `defineTask` first try a local activity, and then the leader's queue.
  */
 import {
   ActivityCancellationType,
