@@ -1,33 +1,23 @@
-/** Pages of the manual, with the subject of each. */
-const INDEX: Readonly<Record<string, string>> = {
-  'README.md': 'the index of all pages',
-  'getting-started.md': 'a first agent and task',
-  'concepts.md': 'the main terms',
-  'guides/agents.md': 'agents, retries, effects that happen once',
-  'guides/models.md': 'models and providers',
-  'guides/tools.md': 'tools',
-  'guides/tasks.md': 'tasks, and the rules for `run`',
-  'guides/delegation.md': 'agents that call agents',
-  'guides/threads.md': 'conversations',
-  'guides/http.md': 'chat in a web app',
-  'guides/move-a-chat.md': 'moving a chat from `streamText`',
-  'guides/people.md': 'questions and approvals',
-  'guides/trust.md': 'untrusted content',
-  'guides/undo.md': 'undoing effects',
-  'guides/costs.md': 'costs and budgets',
-  'guides/batches.md': 'one task for many rows',
-  'guides/testing.md': 'tests without a real model',
-  'guides/debugging.md': 'finding out why a task failed',
-  'guides/production.md': 'deployment',
-  'reference/api.md': 'all exports',
-  'reference/cli.md': 'all commands',
-  'reference/configuration.md': 'the configuration and environment variables',
-  'reference/troubleshooting.md': 'errors and their fixes',
-};
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { PACKAGE } from '../util/package-folders';
+
+/** Matches a link to a whole page of the manual. */
+const PAGE_LINK = /\[([^\]]+)\]\((\w[\w/-]*\.md)\)/g;
+
+/** Returns the pages in the manual's index, with the title of each. */
+function listPages(): Map<string, string> {
+  const index = readFileSync(join(PACKAGE, 'docs', 'README.md'), 'utf8');
+  const pages = new Map([['README.md', 'The index, with the usual terms for each subject']]);
+  for (const [, title = '', page = ''] of index.matchAll(PAGE_LINK)) {
+    if (!pages.has(page)) pages.set(page, title);
+  }
+  return pages;
+}
 
 /** Returns the AGENTS.md of a project. `docs` is the path from the project to the installed manual. */
 export function formatAgentsMd(docs: string): string {
-  const index = Object.entries(INDEX).map(([page, subject]) => `- \`${docs}/${page}\`: ${subject}`);
+  const index = [...listPages()].map(([page, subject]) => `- \`${docs}/${page}\`: ${subject}`);
   return `# Cadre
 
 This project runs its AI agents with Cadre. Read the page for your subject before you write code: it matches the installed version.
@@ -36,6 +26,7 @@ This project runs its AI agents with Cadre. Read the page for your subject befor
 - \`cadre dev\` runs the agents until it is stopped. \`cadre show ID --json\` reports what a task did.
 - A task's \`run\` may start again from its first line. Keep effects and I/O in agents and tools.
 - An interrupted tool runs again. Pass its \`idempotencyKey\` to each write, and mark reads with \`effect: 'read'\`.
+- The trust rule: after a model has read untrusted content, a write tool asks a person before it runs. Every tool result is untrusted by default. Set \`trusted: true\` only if no stranger can write it.
 
 ## Manual
 

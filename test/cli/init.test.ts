@@ -56,6 +56,9 @@ test('in an existing app, cadre init writes only the configuration and AGENTS.md
   ]);
   expect(stdout).toContain('cadre dev -- npm run dev\n');
   expect(read('shop', 'AGENTS.md')).toContain('`../node_modules/cadre/docs/concepts.md`');
+  const notes = read('shop', 'AGENTS.md');
+  expect(readdirSync('docs/guides').filter((guide) => !notes.includes(`/guides/${guide}`))).toEqual([]);
+  expect(notes).toContain('The trust rule');
 });
 
 test('cadre init keeps the AGENTS.md and the JavaScript configuration of an app', async () => {
