@@ -177,7 +177,7 @@ const textOf = ({ parts }: ChatMessage): string =>
       folder.remove();
     };
     const runFromManual = (program: string): Promise<unknown> => {
-      const manual = readFileSync(join(ROOT, 'docs/reference/backup.md'), 'utf8');
+      const manual = readFileSync(join(ROOT, 'docs/reference/storage.md'), 'utf8');
       const [command = 'false'] = new RegExp(`${program} --.*`).exec(manual) ?? [];
       const env = { DATABASE_URL: address, PATH: `${postgres.bin}${delimiter}${process.env['PATH']}` };
       return promisify(execFile)('sh', ['-c', command], { cwd: folder.path, env }).catch((error: unknown) =>
