@@ -1,4 +1,4 @@
-/** The intended differences between the AI SDK alone and Cadre. `docs/reference/ai-sdk.md` explains them. */
+/** The intended differences between the AI SDK alone and Cadre. See `docs/reference/models.md`. */
 import { types } from 'node:util';
 import { canonicalJson, isRecord } from '../../../src/core/values/json';
 import { UNTRUSTED_RULE, withoutMarks } from '../../../src/util/untrusted';

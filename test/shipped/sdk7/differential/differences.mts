@@ -1,4 +1,4 @@
-// Removes the intended differences. Each one is in the list in docs/reference/ai-sdk.md.
+// Removes the intended differences. See docs/reference/models.md and src/models/frameworks/README.md.
 import type { UIMessage } from 'ai';
 import { ORIGIN } from './page.mts';
 import { cadreRoute } from './routes.mts';
