@@ -30,7 +30,11 @@ function takeTables() {
   return printed.splice(0);
 }
 
-/** Formats rows as a Markdown table. The first row is the header. */
+/**
+ * Formats rows as a Markdown table. The first row is the header.
+ *
+ * @param {unknown[][]} table
+ */
 function markdownTable([head, ...rows]) {
   const line = (cells) => `| ${cells.map((cell) => String(cell).replaceAll('|', '\\|')).join(' | ')} |`;
   const rule = `|${head.map((_, at) => (at === 0 ? '---|' : '---:|')).join('')}`;

@@ -6,7 +6,9 @@ const { fillMarkers, rewritePage } = require('../performance-page');
 const { tablesOf } = require('./tables');
 
 function fillPage(page, saved) {
-  return fillMarkers(page, 'chat', saved, tablesOf(saved.results));
+  const { ratios, size } = tablesOf(saved.results);
+  // A run in which all peers have failed has no ratios.
+  return fillMarkers(page, 'chat', saved, ratios ? { ratios, size } : { size });
 }
 
 function updatePage() {

@@ -68,7 +68,11 @@ function makeReads({ reads }, { sidebar }) {
   ];
 }
 
-/** Returns the tables by the names of their markers in docs/performance.md. Two of them need Cadre's results. */
+/**
+ * Returns the tables by name. Two of them need Cadre's results.
+ *
+ * @returns {Record<string, unknown[][]>}
+ */
 function tablesOf({ sizes, systems }) {
   const cadre = systems.find(({ name }) => name === 'cadre');
   const peers = systems.filter((system) => system !== cadre);

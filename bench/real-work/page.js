@@ -6,7 +6,8 @@ const { fillMarkers, rewritePage } = require('../performance-page');
 const { tablesOf } = require('./tables');
 
 function fillPage(page, saved) {
-  return fillMarkers(page, 'real-work', saved, tablesOf(saved.results));
+  const { actions, writes } = tablesOf(saved.results);
+  return fillMarkers(page, 'real-work', saved, { actions, writes });
 }
 
 function updatePage() {

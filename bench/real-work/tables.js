@@ -20,7 +20,11 @@ function format(value, digits = 0) {
   return Number.isFinite(value) ? value.toLocaleString('en-US', options) : '-';
 }
 
-/** Returns the tables by name. */
+/**
+ * Returns the tables by name.
+ *
+ * @returns {Record<string, unknown[][]>}
+ */
 function tablesOf(results) {
   return {
     instant: listTable(results.lists, 'instant'),

@@ -1,6 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fillPage } from '../../bench/chat/page';
+import { tablesOf } from '../../bench/chat/tables';
+import { markdownTable } from '../../bench/measure';
 
 const PAGE = readFileSync(join(__dirname, '..', '..', 'docs', 'performance.md'), 'utf8');
 const TURN = { firstText: 100, delay: 50, end: 20 };
@@ -34,13 +36,19 @@ const SAVED = {
 };
 
 test.each([
-  '| CPU per turn, one chat | 0.50 |',
-  '| CPU per turn, 2 at once | 1.50 |',
   '| CPU ms, worker | 300 | - |',
   '| round trips in sequence after the last piece | 9.1 | 23 |',
+  '| a sidebar page of 100 chats | 7 | 0 |',
+])('the tables of the chat benchmark have the row %s', (row) => {
+  const tables = Object.values(tablesOf(SAVED.results)).map((rows) => markdownTable(rows));
+  expect(tables.join('\n')).toContain(row);
+});
+
+test.each([
+  '| CPU per turn, one chat | 0.50 |',
+  '| CPU per turn, 2 at once | 1.50 |',
   '| tables and indexes without live output, KB | 30 | 30 |',
   "| Temporal's history, KB | 9.0 | - |",
-  '| a sidebar page of 100 chats | 7 | 0 |',
 ])('a saved run of the chat benchmark fills the performance page with %s', (row) => {
   expect(fillPage(PAGE, SAVED)).toContain(row);
 });

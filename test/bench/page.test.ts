@@ -1,6 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fillPage } from '../../bench/real-work/page';
+import { tablesOf } from '../../bench/real-work/tables';
+import { markdownTable } from '../../bench/measure';
 
 const PAGE = readFileSync(join(__dirname, '..', '..', 'docs', 'performance.md'), 'utf8');
 
@@ -27,11 +29,17 @@ const SAVED = {
 test.each([
   '| Cadre with a budget | 500 | 1,000 / 500 / 100 | 0.50 | 2.0 | 300 |',
   '| Restate, lanes | 250 | 250 | 0.25 | 2.0 | 300 |',
-  '| instant model | 0.20 |',
-  '| a turn | 21 |',
-])('a saved run fills the performance page with %s', (row) => {
-  expect(fillPage(PAGE, SAVED)).toContain(row);
+])('the tables of the real-work benchmark have the row %s', (row) => {
+  const tables = Object.values(tablesOf(SAVED.results)).map((rows) => markdownTable(rows));
+  expect(tables.join('\n')).toContain(row);
 });
+
+test.each(['| instant model | 0.20 |', '| a turn | 21 |'])(
+  'a saved run fills the performance page with %s',
+  (row) => {
+    expect(fillPage(PAGE, SAVED)).toContain(row);
+  },
+);
 
 test('a second run replaces the tables of the first', () => {
   const earlier = { ...SAVED, results: { ...SAVED.results, actions: [] } };
@@ -39,5 +47,5 @@ test('a second run replaces the tables of the first', () => {
 });
 
 test('a page without the marker of a table is refused', () => {
-  expect(() => fillPage(PAGE.replace('real-work:tasks', ''), SAVED)).toThrow('real-work:tasks');
+  expect(() => fillPage(PAGE.replace('real-work:actions', ''), SAVED)).toThrow('real-work:actions');
 });
