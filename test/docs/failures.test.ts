@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import { FAILURES } from '../../src/core/errors/failures';
 import { ROOT } from '../support/cli';
 
-const rows = readFileSync(join(ROOT, 'docs', 'reference', 'troubleshooting.md'), 'utf8').split('\n');
+const rows = readFileSync(join(ROOT, 'docs', 'reference', 'errors.md'), 'utf8').split('\n');
 
 test.each(Object.entries(FAILURES))(
-  'docs/reference/troubleshooting.md explains the error %s and says whether it is retried',
+  'docs/reference/errors.md explains the error %s and says whether it is retried',
   (type, { retryable }) => {
     const row = rows.find((line) => line.startsWith(`| \`${type}\` |`));
     expect(row).toMatch(retryable ? /\| yes \|$/ : /\| no \|$/);

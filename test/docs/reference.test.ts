@@ -1,4 +1,5 @@
 // The reference pages name every flag, variable, event and reserved name of the code.
+import { execFileSync } from 'node:child_process';
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { BUILT_IN_WORKFLOWS, RESERVED_ACTIVITIES } from '../../src/core/naming/names';
@@ -16,16 +17,28 @@ const found = (text: string, pattern: RegExp): string[] => [
   ...new Set([...text.matchAll(pattern)].map(([, group = '']) => group)),
 ];
 
-test('docs/reference/cli.md names every flag', () => {
-  const flags = found(sources('src/cli'), /'(--[a-z][a-z-]*)[ ']/g);
-  expect(flags.length).toBeGreaterThan(40);
-  expect(flags.filter((flag) => !read('docs/reference/cli.md').includes(flag))).toEqual([]);
+test('the pages of commands, errors and sizes are current; if not, run `npm run api-report`', () => {
+  // The built commands load with `import()`, so the generator runs outside Jest.
+  const script = `require('./scripts/reference-tables').referenceTables(process.cwd())
+    .then((pages) => console.log(JSON.stringify([...pages])))`;
+  const output = execFileSync(process.execPath, ['-e', script], { cwd: ROOT, encoding: 'utf8' });
+  const pages = JSON.parse(output) as [page: string, text: string][];
+  expect(pages).toHaveLength(3);
+  for (const [page, text] of pages) expect(read(page)).toBe(text);
 });
 
-test('docs/reference/client.md names every event of a task', () => {
+test('docs/reference/commands.md names every flag', () => {
+  const flags = found(sources('src/cli'), /'(--[a-z][a-z-]*)[ ']/g);
+  expect(flags.length).toBeGreaterThan(40);
+  expect(flags.filter((flag) => !read('docs/reference/commands.md').includes(flag))).toEqual([]);
+});
+
+test('docs/reference/api/client.md names every event of a task', () => {
   const events = found(read('src/core/event-log/event.ts'), /type: '(\w+)'/g);
   expect(events.length).toBeGreaterThan(50);
-  expect(events.filter((event) => !read('docs/reference/client.md').includes(`\`${event}\``))).toEqual([]);
+  expect(
+    events.filter((event) => !read('docs/reference/api/client.md').includes(`type: '${event}'`)),
+  ).toEqual([]);
 });
 
 test('docs/reference/configuration.md names every field of the configuration', () => {
