@@ -8,6 +8,8 @@
  */
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
+import { fetchTestServerBinary } from '../../src/features/dev-server/worker';
+import { cacheFolder } from '../../src/storage/folders';
 import { CLI, Cli, type CliProcess, ROOT, until } from '../support/cli';
 import { startDevServer } from '../support/dev-server';
 import type { TemporaryFolder } from '../support/temporary-folder';
@@ -62,10 +64,16 @@ export function hasPrograms(page: string): boolean {
 export async function runPrograms(page: string, onOutput?: (text: string) => void): Promise<string[]> {
   mkdirSync(FOLDER, { recursive: true });
   const path = mkdtempSync(join(FOLDER, 'page-'));
+  const testServer = await fetchTestServerBinary({
+    cacheFolder: cacheFolder(),
+    say: () => undefined,
+    atHand: true,
+  });
   const server = await startDevServer();
   const cli = new Cli({ path } as TemporaryFolder, {
     TEMPORAL_ADDRESS: server.address,
     CADRE_CACHE: join(FOLDER, 'cache'),
+    CADRE_TEST_SERVER_BINARY: testServer,
     PATH: [writeCommands(path), process.env['PATH']].join(delimiter),
   });
   const started: CliProcess[] = [];
@@ -97,7 +105,7 @@ async function runCommand(
   shown: string,
   started: CliProcess[],
 ): Promise<{ actual: string; matches: boolean }> {
-  const line = command.replace(/\s+# .*$/, '').replace(/\bnpx (?:--no-install )?(cadre|tsx)\b/g, '$1');
+  const line = command.replace(/\s+# .*$/, '').replace(/\bnpx (?:--no-install )?(cadre|tsx|jest)\b/g, '$1');
   const keepsRunning = /\s&$/.test(line);
   const child = cli.spawn('setsid', [
     'bash',
@@ -121,9 +129,10 @@ function killGroup({ pid, child }: CliProcess): void {
   if (child.exitCode === null && child.signalCode === null) process.kill(-pid, 'SIGKILL');
 }
 
-/** Writes the commands `cadre` and `tsx`, and returns their folder. */
+/** Writes the commands `cadre`, `tsx` and `jest`, and returns their folder. */
 function writeCommands(project: string): string {
-  const programs = { cadre: CLI, tsx: join(ROOT, 'node_modules', '.bin', 'jiti') };
+  const installed = join(ROOT, 'node_modules', '.bin');
+  const programs = { cadre: CLI, tsx: join(installed, 'jiti'), jest: join(installed, 'jest') };
   for (const [name, program] of Object.entries(programs)) {
     const file = join(project, '.bin', name);
     writeFile(file, `#!/bin/sh\nexec "${process.execPath}" "${program}" "$@"\n`);

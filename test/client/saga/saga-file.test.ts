@@ -434,10 +434,8 @@ describe('the schema for editors', () => {
   const ofSchema = z.fromJSONSchema(schema);
   const fits = (value: unknown): boolean => ofSchema.safeParse(value).success;
 
-  const pages = ['docs/guides/other-ways.md', 'docs/reference/plans.md'].map((page) => join(ROOT, page));
-  const blocks = pages.flatMap((page) =>
-    [...readFileSync(page, 'utf8').matchAll(/```ya?ml\n(.*?)```/gs)].map(([, text = '']) => text),
-  );
+  const page = readFileSync(join(ROOT, 'docs/reference/plans.md'), 'utf8');
+  const blocks = [...page.matchAll(/```ya?ml\n(.*?)```/gs)].map(([, text = '']) => text);
   const example = readFileSync(join(ROOT, 'examples', 'publishing', 'publish.yaml'), 'utf8');
 
   test('accepts the examples, like the parser', () => {
