@@ -14,17 +14,17 @@ async function runDemo(...flags: string[]): Promise<string> {
 }
 
 test(
-  'the demo takes back only the wrong refunds, and prints the lines of the README',
+  'the demo takes back only the wrong refunds, and prints the lines of examples/README.md',
   async () => {
     const stdout = await runDemo();
     expect(stdout).toContain('The shop has paid 138 refunds of $40 and 12 refunds of $975.');
     expect(listOutputs(stdout, 'undo')[2]).toContain('not started');
-    const shown = codeBlocks('README.md')
+    const shown = codeBlocks('examples/README.md')
       .flatMap(({ code }) => (code.includes('refund') ? code : []))
       .join('');
     expect(shown).toContain('$ cadre rehearse');
     expect(shown).toContain('The 138 refunds of $40 stay.');
-    // The README shortens ids and lines with an ellipsis.
+    // The page shortens ids and lines with an ellipsis.
     for (const piece of shown.split(/[\n…]/)) expect(stdout).toContain(piece.trim());
   },
   TIME_LIMIT,

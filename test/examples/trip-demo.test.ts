@@ -12,22 +12,22 @@ import { TemporaryFolder } from '../support/temporary-folder';
 const TRIP = join(ROOT, 'examples', 'trip');
 const folder = TemporaryFolder.ofEachTest();
 
-const blockOf = (language: string): string =>
-  codeBlocks('README.md').find((block) => block.language === language)?.code ?? '';
+const blockOf = (page: string, language: string): string =>
+  codeBlocks(page).find((block) => block.language === language)?.code ?? '';
 const withoutNumbers = (text: string): string => text.replaceAll(/ *[\d.,]+/g, '');
 
 test('the README shows the file that the demo runs', () => {
-  expect(blockOf('ts')).toBe(readFileSync(join(TRIP, 'cadre.config.ts'), 'utf8'));
+  expect(blockOf('README.md', 'ts')).toBe(readFileSync(join(TRIP, 'cadre.config.ts'), 'utf8'));
 });
 
-longTest('the demo prints the lines of the README, and leaves no booking', async () => {
+longTest('the demo prints the lines of examples/README.md, and leaves no booking', async () => {
   const server = await startDevServer();
   try {
     const env = { ...process.env, TEMPORAL_ADDRESS: server.address, CADRE_DATA: folder.path };
     const { stdout, stderr } = await promisify(execFile)(process.execPath, [join(TRIP, 'demo.js')], { env });
     expect(stdout).toContain('Model calls: 3. Bookings made: 2. Bookings left: 0.');
     const printed = withoutNumbers(stdout + stderr);
-    const shown = withoutNumbers(blockOf('text')).split('\n');
+    const shown = withoutNumbers(blockOf('examples/README.md', 'text')).split('\n');
     expect(shown.length).toBeGreaterThan(10);
     expect(shown.filter((line) => !printed.includes(line))).toEqual([]);
   } finally {

@@ -1,0 +1,23 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { ROOT } from '../support/cli';
+
+const PATTERNS = ['leader election', 'sagas', 'circuit breakers', 'crdts', 'event sourcing'];
+
+const read = (page: string): string => readFileSync(join(ROOT, page), 'utf8');
+
+test.each(['README.md', 'docs/README.md'])('%s has a link for each of the five patterns', (page) => {
+  const text = read(page).toLowerCase();
+  expect(PATTERNS.filter((pattern) => !text.includes(`[${pattern}`))).toEqual([]);
+});
+
+test('the README has at most 150 lines', () => {
+  expect(read('README.md').trimEnd().split('\n').length).toBeLessThanOrEqual(150);
+});
+
+test('the README has the figures of the benchmark of teams', () => {
+  const rows = read('README.md').match(/(?:\| [\d,]+ ){4}\|$/gm) ?? [];
+  const measured = read('docs/performance.md');
+  expect(rows.length).toBeGreaterThan(0);
+  expect(rows.filter((row) => !measured.includes(row))).toEqual([]);
+});
