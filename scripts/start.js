@@ -32,12 +32,6 @@ if (process.platform === 'win32')
 
 if (!dependenciesAreInstalled() || !isBuilt()) prepareApart();
 
-if (process.argv.length === 2) {
-  process.once('exit', (code) => {
-    if (code === 0) process.stderr.write('\nNext, run `npm run demo` to see a team survive failures.\n');
-  });
-}
-
 // Run the command in this process, so that standard input and output, signals and the exit code work without
 // forwarding.
 const main = path.join(ROOT, 'dist', 'cli', 'main.js');

@@ -273,7 +273,7 @@ async function runTask(
   if (input.docs === EXAMPLE_DOCS && code === EXIT.done && !flags.detach) {
     output.line();
     output.line(
-      `Next, in the clone: ${output.paint('bold', 'npm run demo:trip')} kills a worker and undoes a failed task.`,
+      `Next, in the clone: ${output.paint('bold', 'npm run demo')} kills a leader, opens a breaker and undoes a failed task.`,
     );
   }
   return code;
