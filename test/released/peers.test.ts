@@ -11,7 +11,7 @@ interface Manifest {
 const current = jest.requireActual<Manifest>('../../package.json');
 const releases = jest.requireActual<Record<string, Manifest>>('./peers.json');
 
-/** The first release had the Temporal SDK as a dependency. docs/upgrading.md describes that change. */
+/** The first release had the Temporal SDK as a dependency. CHANGELOG.md describes that change. */
 const SDK_PEERS = [
   ...['activity', 'client', 'common', 'proto', 'testing', 'worker', 'workflow'].map(
     (name) => `@temporalio/${name}`,
@@ -49,7 +49,7 @@ describe.each(Object.entries(releases))('since the release %s', (commit, release
     const narrowed = Object.entries(PEER_RANGES)
       .filter(([name, range]) => !includesRange(range, accepted[name] ?? range))
       .map(([name]) => name);
-    // docs/upgrading.md describes this exception.
+    // CHANGELOG.md describes this exception.
     expect(narrowed).toEqual(commit === '9ef85176' ? ['just-bash'] : []);
   });
 });
