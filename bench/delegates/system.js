@@ -80,7 +80,7 @@ class System {
     this.app.kill('SIGKILL');
     await once(this.app, 'exit');
     await this.#startApp();
-    // The new process recovers these tasks by itself. The request only waits for their results.
+    // The new process recovers these tasks at its start. The request only waits for their results.
     for (const id of this.#open.keys()) this.app.send(id);
   }
 

@@ -73,6 +73,9 @@ async function main() {
     console.log(
       `\nModel calls: ${model.calls.length}. Bookings made: ${made}. Bookings left: ${bookings.size}.`,
     );
+    console.log(
+      'The failure of the car is intended. To inspect such a trip, run: npm start -- log examples/trip/history.json',
+    );
     process.exitCode = model.calls.length === 3 && made === 2 && bookings.size === 0 ? 0 : 1;
   } finally {
     for (const child of children) child.kill('SIGTERM');

@@ -6,7 +6,7 @@
  *
  * 1. An answer that is in the history before a cancellation completes the turn.
  * 2. Any other outcome, and an answer that may come from a local agent, first waits for the next workflow task.
- *    That includes a dismissal, whose update is lost if its workflow task fails.
+ *    A dismissal waits too, because its update is lost if its workflow task fails.
  *
  * A stopped turn leaves its thread early if its undo needs a person or takes long.
  * The thread then tracks the remaining compensations, as it does after an edit.
