@@ -132,21 +132,24 @@ test.concurrent("the page shows the retries of a delegate's model", async () => 
 
 test.concurrent('the page shows an open breaker, and after Stop the lack of a worker', async () => {
   const app = await makeApp('broken', () => 'Done.');
-  const stopFirst = await app.startWorker();
-  await app.client.breakers.operate('desk', 'isolate');
-  // A running worker notices the change only after some seconds.
-  await stopFirst();
   const stopWorker = await app.startWorker();
+  await app.client.breakers.operate('desk', 'isolate');
   const page = app.open();
-  void page.sendMessage({ text: 'Hello' });
-  await page.waitsFor('breaker');
+  const showsBreaker = (): boolean => page.lastMessage?.metadata?.waitsFor === 'breaker';
+  // The worker answers messages until it has noticed the change.
+  while (!showsBreaker()) {
+    let isAnswered = false;
+    void page.sendMessage({ text: 'Hello' }).then(() => (isAnswered = true));
+    await until(() => isAnswered || showsBreaker());
+  }
   await stopWorker();
   const cancelled = page.cancel();
   await page.waitsFor('worker');
   await app.startWorker();
   await cancelled;
   await page.endsAfterWait('cancelled');
-  expect(app.model.calls).toEqual([]);
+  const answered = page.messages.filter(({ metadata }) => metadata?.status === 'completed');
+  expect(app.model.calls).toHaveLength(answered.length);
 });
 
 test.concurrent('a chat shows that a slow answer has reserved the budget, and that answer shows no wait', async () => {
