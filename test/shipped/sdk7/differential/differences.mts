@@ -50,7 +50,7 @@ export function normalizeCadre(messages: readonly UIMessage[]): Promise<Fields[]
   return Promise.all(
     messages.map(async (message) => ({
       ...omit(message, 'id'),
-      metadata: omit(message.metadata, 'status', 'undone'),
+      metadata: omitOwnMetadata(message.metadata),
       parts: message.role === 'user' ? await Promise.all(message.parts.map(inlineAttachment)) : message.parts.map(omitIds),
     })),
   );
@@ -62,4 +62,10 @@ async function inlineAttachment(part: UIMessage['parts'][number]): Promise<Field
   const response = await cadreRoute(new Request(new URL(part.url, ORIGIN)));
   const content = Buffer.from(await response.arrayBuffer()).toString('base64');
   return { ...part, url: `data:${response.headers.get('content-type')};base64,${content}` };
+}
+
+/** An answer that has waited, for example for a worker, keeps `waitsFor: null`. Any other value stays a difference. */
+function omitOwnMetadata(metadata: unknown): Fields {
+  const rest = omit(metadata, 'status', 'undone');
+  return rest['waitsFor'] === null ? omit(rest, 'waitsFor') : rest;
 }
