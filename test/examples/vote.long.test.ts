@@ -22,7 +22,8 @@ test('two of three voters approve the release by a quorum', async () => {
 });
 
 test('without a unanimous vote, the leader chooses the answer with the most ballots', async () => {
-  const plan = JSON.parse(PLAN.replace('majority', 'unanimous')) as Plan;
+  const unanimous = '"quorum": "unanimous", "requireQuorum": false, "choices"';
+  const plan = JSON.parse(PLAN.replace('"choices"', unanimous)) as Plan;
   const { outputs } = await cadre.run({ goal: 'ship 2.1?', plan });
   expect(outputs).toEqual({
     decide: {

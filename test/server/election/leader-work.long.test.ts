@@ -117,8 +117,8 @@ describe('a vote', () => {
       'no',
       /most ballots: 1 ballot/,
     ],
-    ['a spoiled ballot', ['spoiled', 'no'], {}, 'noQuorum', 'no', /most ballots/],
-    ['an answer that was no choice', ['no', 'yes'], { choices: ['yes', 'maybe'] }, 'noQuorum', 'yes', /most/],
+    ['a spoiled ballot', ['no', 'spoiled'], {}, 'noQuorum', 'no', /most ballots/],
+    ['an answer that was no choice', ['yes', 'no'], { choices: ['yes', 'maybe'] }, 'noQuorum', 'yes', /most/],
   ] as const)(
     'with %s is decided by the leader, and the log shows that',
     async (_what, voters, more, why, choice, reason) => {
@@ -128,6 +128,14 @@ describe('a vote', () => {
       expect(of('voteDecided')[0]?.outcome.reason).toMatch(reason);
     },
   );
+
+  test.each([
+    ['a spoiled ballot', ['spoiled', 'no'], {}],
+    ['an answer that was no choice', ['no', 'yes'], { choices: ['yes', 'maybe'] }],
+  ] as const)('with %s fails if that voter would have won a tie', async (_what, voters, more) => {
+    const { result } = await run([vote('a', [...voters], more)]);
+    expect(result).toMatchObject({ details: { failed: { failure: { type: 'VoteUndecided' } } } });
+  });
 
   test('without any answer fails the task, with the reason', async () => {
     const { result, of } = await run([vote('a', ['spoiled', 'spoiled'])]);
@@ -147,7 +155,7 @@ describe('a vote', () => {
       })),
     ];
     const { result } = await run([vote('a', ['yes', 'no'], { choices: ['yes', 'no'] })]);
-    expect(result).toMatchObject({ a: { choice: 'no', by: 'leader', reason: 'of 5' } });
+    expect(result).toMatchObject({ a: { choice: 'no', by: 'leader', reason: 'of 6' } });
   });
 });
 

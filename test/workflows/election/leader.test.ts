@@ -185,6 +185,8 @@ describe('on a real server with any behaviour of its leaders, a task', () => {
 
   test('ends with its result, its terms never decrease, and its state equals the fold of its log', async () => {
     const seen = new Set<string>();
+    // Most random votes have a majority, so a run could miss the arbitration.
+    const tie = { steps: [{ vote: { agents: ['yes', 'no'] } }], faults: [] };
     await fc.assert(
       fc.asyncProperty(anyTask, async (given) => {
         faults = [...given.faults];
@@ -206,7 +208,7 @@ describe('on a real server with any behaviour of its leaders, a task', () => {
         expect(state).toEqual(projection.state);
         expect(state.aggregated?.term).toBe(term);
       }),
-      cases(3, 25),
+      { ...cases(3, 25), examples: LONG ? [[tie]] : [] },
     );
     const all = ['leaderWorkReturned', 'assigned', 'arbitrationRequested', 'voteDecided', 'ballotSpoiled'];
     if (LONG) expect([...seen]).toEqual(expect.arrayContaining(all));
