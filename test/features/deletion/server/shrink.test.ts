@@ -117,6 +117,7 @@ describe.each(stores)('in %s', (_name, openStore) => {
   afterAll(() => close());
   beforeEach(() => {
     id = `chat-${threads++}`;
+    actions.length = 0;
     model.becomes(reply);
   });
   afterEach(() => jest.restoreAllMocks());
@@ -216,7 +217,7 @@ describe.each(stores)('in %s', (_name, openStore) => {
     await client.delete(id, { ledger });
     expect(await list('tasks', 'threads', 'turns', 'copies', 'owners')).toEqual([]);
     expect(actions).toHaveLength(3);
-    for (const action of actions.splice(0)) expect(await ledger.erase?.(action)).toBe(0);
+    for (const action of actions) expect(await ledger.erase?.(action)).toBe(0);
   });
 
   test('calls stay while a turn is open, a fork exists or a deletion runs, and an interrupted run can be repeated', async () => {
