@@ -35,7 +35,7 @@ beforeAll(async () => {
     packed.tarball,
     'zod@4',
   );
-}, 180_000);
+}, 600_000);
 
 afterAll(async () => {
   project.remove();
