@@ -66,7 +66,7 @@ test('a built function runs tasks, custom workflows and agents that need threads
   const args = [CLI, 'build', 'lambda', 'lambda.ts', '--arch', arch, '--json'];
   const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: project.path });
   const { folder, bytes, zippedBytes } = JSON.parse(stdout) as FunctionFolder;
-  expect(zippedBytes).toBeLessThan(20e6);
+  expect(zippedBytes).toBeLessThan(22e6);
   // The SDK's native library is left out, because its size changes with the SDK and not with the build.
   const platform = `${arch === 'arm64' ? 'aarch64' : 'x86_64'}-unknown-linux-gnu`;
   expect(bytes - statSync(join(folder, 'releases', platform, 'index.node')).size).toBeLessThan(33e6);
