@@ -171,6 +171,16 @@ const ACCESS = [
     test: { file: 'test/features/thread/http/dismiss.test.ts', title: 'a turn that %s is not dismissed' },
   },
   {
+    title: 'a dismissal by selection leaves a turn that has continued since the preview',
+    file: 'src/features/bulk/client/dismiss.ts',
+    text: '(await readIdleSince(temporal, id)) !== idleSince',
+    replacement: 'false',
+    test: {
+      file: 'test/features/bulk/server/dismiss.test.ts',
+      title: 'neither an age nor an earlier preview dismisses a turn whose user has just answered',
+    },
+  },
+  {
     title: 'a chat stays untrusted if prepareStep drops the untrusted text',
     file: 'src/models/thread/turn.ts',
     text: 'if (untrusted) tools.trust.readsAgent(',
