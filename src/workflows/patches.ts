@@ -5,8 +5,8 @@
 // oxlint-disable-next-line no-restricted-imports -- The rule sends all other workflow code to this table.
 import { patched as temporalPatched } from '@temporalio/workflow';
 
-/** The folder of a release in `test/released`, or `unreleased`. */
-type Release = 'f890a82' | 'abab908d' | '9ef85176' | 'b730a9a5' | 'd0d9f378' | 'unreleased';
+/** The folder of a release in `test/released`, its version, or `unreleased`. */
+type Release = 'f890a82' | 'abab908d' | '9ef85176' | 'b730a9a5' | 'd0d9f378' | '0.5.0' | 'unreleased';
 
 /** The first release with each patch. Its comment says how a history without the patch behaves. */
 const PATCHES = {
@@ -70,9 +70,9 @@ const PATCHES = {
   'vote-waits-for-store': 'd0d9f378',
 
   /** A replaced agent shares its keys and is not undone, and an agent that has delegated is not replaced. */
-  'separates-agents': 'unreleased',
+  'separates-agents': '0.5.0',
   /** A stopped turn blocks its thread until all its compensations have ended. */
-  'stopped-turn-leaves': 'unreleased',
+  'stopped-turn-leaves': '0.5.0',
 } as const satisfies Record<string, Release>;
 
 /** Calls Temporal's `patched`. It records a marker and returns true, except in the replay of a history without one. */
