@@ -51,9 +51,10 @@ export function turn(given: PathContext): Start {
     const send = async (sent: readonly JobStep[], replacing = {}): Promise<Run> => {
       const submit = () => thread.send(JSON.stringify({ cell, steps: sent }), { id, ...replacing });
       const task = await submit().catch((error: unknown) => {
+        if (!isCadreError(error) || error.type !== 'NoWorker') throw error;
         // On a busy machine, a new worker with 30 cells can take longer than `send` waits.
-        if (isCadreError(error) && error.type === 'NoWorker') return submit();
-        throw error;
+        process.stderr.write(`No worker has taken the turn of ${cell}. Sending it again.\n`);
+        return submit();
       });
       return {
         ...(await follow(task, context, sent === steps ? answers : {})),
