@@ -41,7 +41,7 @@ function callClerk(kit, options) {
   return callDesk(kit, { agents: [agent] });
 }
 
-/** Votes and planners need a server. */
+/** Votes, planners and replacements need a server. */
 async function runOnServer({ testing }, team, input) {
   const server = await testing.TestCadre.create(team);
   try {
@@ -51,7 +51,7 @@ async function runOnServer({ testing }, team, input) {
   }
 }
 
-exports.TEAM_SCENARIOS = {
+const TEAM_SCENARIOS = {
   'delegate that finishes': {
     since,
     replies: [[CLERK], [SEND], 'Sent.'],
@@ -188,4 +188,18 @@ exports.TEAM_SCENARIOS = {
       }
     },
   },
+};
+
+module.exports = {
+  CLERK,
+  FIND,
+  GPT,
+  SEND,
+  TEAM_SCENARIOS,
+  callClerk,
+  callDesk,
+  find,
+  order,
+  runOnServer,
+  send,
 };
