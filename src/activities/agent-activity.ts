@@ -93,13 +93,14 @@ export function runStep(
       readAttemptState(attempt.context).restarted = answers && request.restarted;
       readAttemptState(attempt.context).isReadByModel = request.isReadByModel === true;
       readAttemptState(attempt.context).remembering = request.remembering;
+      readAttemptState(attempt.context).handedTallies = request.handedTallies;
       giveRole(attempt.context, agent, voter);
       if (replacement !== undefined) {
         const writes = await readReplacedWrites(
           openCallStore(scope.rowCalls ?? stored),
           replacement.replaced,
         );
-        readAttemptState(attempt.context).replacement = { writes, sharedAction: replacement.sharedAction };
+        readAttemptState(attempt.context).replacement = { ...replacement, writes };
       }
       const acting = actOn(agent, checked, attempt, replacement && agents?.get(replacement.called));
       onStart();
@@ -331,11 +332,11 @@ async function storeOutcome(
   const returns = isArtifactReference(stored) && stored.bytes <= returnMaximum;
   const { usage, decisions: repeated } = await attempt.report();
   const decisions = [...repeated, ...attempt.decisions];
-  const { report, history } = readAttemptState(attempt.context);
+  const { report, noWrites, history } = readAttemptState(attempt.context);
   return {
     output: stored,
     ...(returns ? { returned: output } : {}),
-    ...omitUndefined({ report, history }),
+    ...omitUndefined({ report, noWrites, history }),
     ...(decisions.length === 0 ? {} : { decisions: await store(artifacts, decisions, inlineMaximum) }),
     ...usageField({ usage }),
   };

@@ -36,3 +36,14 @@ export function readUserFields<Value extends object>(value: Value): Partial<Valu
   const changed = Object.entries(value).filter(([name, field]) => field !== fields?.[name]);
   return Object.fromEntries(changed) as Partial<Value>;
 }
+
+/** Returns true if `act` is still Cadre's own function, and no function of a user around it. */
+export function hasBuiltInAct(agent: { readonly act: object } | undefined): boolean {
+  return agent !== undefined && BUILT_IN in agent.act;
+}
+
+/** Gives the `act` of a test helper's `wrapper` the mark of the function that it calls, and returns `wrapper`. */
+export function keepActMark<Agent extends { readonly act: object }>(wrapper: Agent, { act }: Agent): Agent {
+  if (BUILT_IN in act) Object.assign(wrapper.act, { [BUILT_IN]: act[BUILT_IN] });
+  return wrapper;
+}

@@ -2,7 +2,7 @@
 import type { ToolSet } from 'ai';
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { AgentContext } from '../activities/agent-context';
-import { readAttemptState } from '../activities/attempt/attempt-state';
+import { type AttemptState, readAttemptState } from '../activities/attempt/attempt-state';
 import { markParsed } from '../activities/attempt/parsed-values';
 import type { Role } from '../activities/election/role';
 import { failureInfo } from '../core/errors/failure-info';
@@ -12,7 +12,7 @@ import { isWithWorkspace } from '../core/values/stored-folder';
 import { ANSWER_STEP } from '../core/thread/turn';
 import { holdsUntrusted } from '../util/untrusted';
 import { converse } from './conversation';
-import { type Delegates, resolveHandoffs } from './delegation/delegates';
+import { type Delegates, listDelegateTools, resolveHandoffs } from './delegation/delegates';
 import { Delegation } from './delegation/delegation';
 import { followRole } from './follow-role';
 import { withHandedFiles } from './handed-files';
@@ -34,8 +34,12 @@ import { ToolRun } from './tools/tool-run';
 import type { WorkspaceSettings } from './workspace/options';
 import { Workspace } from './workspace/workspace';
 import type { JobTools } from './delegation/job-tools';
-import { DelegateEnding, reportWork } from './delegation/report-work';
+import { DelegateEnding, findNoWrites, reportWork } from './delegation/report-work';
 import { readEarlierCalls, withEarlierCalls } from './delegation/earlier-calls';
+import { hasBuiltInAct } from '../activities/built-in-mark';
+import { CallCounter } from './rules/call-counter';
+import { type CallRules, checkRuleNames } from './rules/call-rules';
+import { listInheritedCalls } from './rules/inherited-calls';
 
 /** A model agent after the checks of its options. */
 export interface CheckedAgent<Input, Output> {
@@ -51,6 +55,8 @@ export interface CheckedAgent<Input, Output> {
   /** The schema of the step's output. */
   readonly returned: StandardSchemaV1<unknown, Output>;
   readonly maxSteps: number;
+  /** The option `calls`. Absent if a copy of an earlier release has defined the agent. */
+  readonly rules?: CallRules;
 }
 
 export interface OpenedAgent<Input, Output> {
@@ -78,11 +84,20 @@ export function readChecked(agent: object): CheckedAgent<unknown, unknown> | und
 
 /** Makes the instructions and the tools of a conversation. Rehearsals call it too, so it must write only through `context`. */
 export async function openAgent<Input, Output>(
-  { definition, factory, delegates, jobs, per, space, maxSteps }: CheckedAgent<Input, Output>,
+  {
+    definition,
+    factory,
+    delegates,
+    jobs,
+    per,
+    space,
+    maxSteps,
+    rules: ownRules = new Map(),
+  }: CheckedAgent<Input, Output>,
   input: Input,
   context: AgentContext,
 ): Promise<OpenedAgent<Input, Output>> {
-  const { name, output, stream } = definition;
+  const { name, output, stream, check } = definition;
   const prepared = await runPrepare(definition, input, context);
   const { activeTools } = prepared;
   const asked = output === undefined ? undefined : structured(context, output);
@@ -114,6 +129,15 @@ export async function openAgent<Input, Output>(
     ? new Map([...delegates].filter(([tool]) => activeTools.includes(tool)))
     : delegates;
   const delegation = new Delegation(name, active, transcript.context, tools);
+  // A hook may add the tools that only `rights` names.
+  const rights = 'agent' in definition ? definition.rights : undefined;
+  const names = [...Object.keys({ ...declared.tools, ...rights }), ...listDelegateTools(delegates)];
+  checkRuleNames(name, ownRules.keys(), names);
+  const rules = new Map([...ownRules, ...inheritRules(name, attempt, names)]);
+  if (rules.size > 0 || check !== undefined) {
+    const earlier = listInheritedCalls({ attempt, tools, rights: loop.rights, settings });
+    tools.counter = new CallCounter(rules, names, transcript, earlier);
+  }
   const instructions =
     typeof definition.instructions === 'function'
       ? await new PromptFunctions(name, input, context).instructions(definition.instructions)
@@ -131,7 +155,7 @@ export async function openAgent<Input, Output>(
         ? settings.instructions
         : undefined,
     settings: { ...settings, ...omitUndefined({ instructions, output: asked?.output }) },
-    system: [...(asked?.paragraphs ?? []), ...facts],
+    system: [...(tools.counter?.describeRules() ?? []), ...(asked?.paragraphs ?? []), ...facts],
     hasMarkedInstructions: holdsUntrusted(instructions ?? ''),
     maxSteps: prepared.maxSteps ?? maxSteps,
     followsStepCount: 'agent' in definition && (prepared.maxSteps ?? definition.maxSteps) === undefined,
@@ -143,8 +167,22 @@ export async function openAgent<Input, Output>(
     },
     ...omitUndefined({ stream }),
     read: asked === undefined ? readWithSdk<Output> : (_answer, text) => asked.read(text),
+    ...(check && { check: (value, work) => check(value, { ...work, input }) }),
   };
   return { conversation, delegation, turn, workspace };
+}
+
+/** Returns the rules of the agents that `agent` has replaced, for its `names`. The first agent's rule wins. */
+function inheritRules(
+  agent: string,
+  { step, replacement, team }: AttemptState,
+  names: readonly string[],
+): CallRules {
+  if (replacement === undefined || step?.agent !== agent) return new Map();
+  const all = replacement.replaced
+    .toReversed()
+    .flatMap((one) => [...(readChecked(team?.get(one.agent) ?? {})?.rules ?? [])]);
+  return new Map(all.filter(([name]) => names.includes(name)));
 }
 
 export async function act<Input, Output>(
@@ -193,6 +231,10 @@ export async function act<Input, Output>(
   }
   const isSilent = ending?.reason !== undefined;
   reportWork(attempt, transcript.state, isSilent, (tool) => agent.delegates.has(tool) || mayWrite(tool));
+  // A user's function around `act` may write too.
+  const isWrapped = !hasBuiltInAct(team?.get(definition.name));
+  if (isOwnStep && attempt.isReadByModel && !isWrapped)
+    attempt.noWrites = findNoWrites(conversation, mayWrite);
 
   const { handsOver } = delegation;
   const whole = workspace?.addTo(answer, handsOver) ?? answer;

@@ -7,6 +7,7 @@
  * 2. If an answer was cut off, it is requested again with a higher token limit. If the user has fixed the limit, a
  *    text ends there in a chat, and is continued elsewhere.
  * 3. A repair removes no tool that has run.
+ * 4. No answer counts before the agent's `calls` and `check` are satisfied. See `rules/unfinished-work.ts`.
  */
 import type { ModelMessage } from 'ai';
 import type { AgentContext } from '../activities/agent-context';
@@ -18,7 +19,7 @@ import { ModelCalls } from './call/call-model';
 import { ModelOrder } from './call/choose-model';
 import { withdrawAnswer } from './live-answers';
 import { Compaction } from './loop/compaction';
-import { CALLS_TO_FINISH } from './loop/last-call';
+import { CALLS_TO_FINISH, findCutOff } from './loop/last-call';
 import {
   type Problem,
   REPAIRS_MAXIMUM,
@@ -46,13 +47,22 @@ import { ToolRun } from './tools/tool-run';
 import { RefusedContent } from './thread/refused-content';
 import { closeMessages } from './thread/turn-ending';
 import { rememberCall } from './delegation/earlier-calls';
+import { checkAnswer } from './rules/check-answer';
+import { restoreCounts } from './rules/inherited-calls';
+import {
+  type UnfinishedWork,
+  describeFailedCheck,
+  findMissingCalls,
+  requestMoreWork,
+} from './rules/unfinished-work';
+import { CUT_OFFS } from '../core/delegation/report-line';
 
 const CONTINUE =
   'Your last answer was cut off by the limit of its length. Continue it exactly where it ended, and repeat nothing of it.';
 
 /**
  * Returns the value of the first usable answer. Throws ModelOutputInvalid after two repairs, or if the model
- * still calls tools when its steps are used up. Also throws the errors of models, and errors of
+ * still calls tools when its steps are used up. Also throws WorkIncomplete, RequiredCallRefused, the errors of models, and errors of
  * tools that end the attempt. `ending`: present if the answer may have no text.
  */
 export async function converse<Value>(
@@ -71,6 +81,7 @@ export async function converse<Value>(
     transcript.open(conversation, toMessages(conversation.prompt), steering),
     turn !== undefined && steering.isEmpty(),
   ]);
+  if (wasBegun) await restoreCounts(conversation);
   if (!wasBegun) {
     const hasWaited = await compaction.beginTurn();
     await beginAsking(transcript, steering, hasNoTexts && !hasWaited);
@@ -82,6 +93,7 @@ export async function converse<Value>(
   }
   for (; ; await beginAsking(transcript, steering)) {
     const end = await loop.ask();
+    conversation.tools.throwIfOutOfReach();
     const { answer, output, isStopped, isLimitFixed } = end;
     const { state, messages } = transcript;
     if (delegation?.handsOver) {
@@ -108,7 +120,9 @@ export async function converse<Value>(
       stopReason: reason,
       read: (last, whole) => read(last, whole, output),
     });
-    if (!('value' in reading)) sendBack(conversation, models, end, { ...reading, text });
+    const unfinished = await findUnfinishedWork(conversation, end, reading);
+    if (unfinished !== undefined) sendBackUnfinished(conversation, models, end, unfinished);
+    else if (!('value' in reading)) sendBack(conversation, models, end, { ...reading, text });
     else if (!(await steering.check({ isEnd: true }))) {
       if (ending && reason) {
         ending.reason = reason;
@@ -126,7 +140,12 @@ async function beginAsking(transcript: StepTranscript, steering: Steering, isEmp
   const { state } = transcript;
   if (steering.isDue || (await steering.check({ isEmpty }))) {
     transcript.addText(steering.take(), transcript.lastRole === 'user', true);
-    Object.assign(state, { left: Math.max(state.left, CALLS_TO_FINISH), repairs: 0, before: undefined });
+    Object.assign(state, {
+      left: Math.max(state.left, CALLS_TO_FINISH),
+      repairs: 0,
+      before: undefined,
+      sentBack: undefined,
+    });
   }
   Object.assign(state, {
     askedAt: transcript.messages.length,
@@ -139,6 +158,43 @@ async function beginAsking(transcript: StepTranscript, steering: Steering, isEmp
 /** Returns the index of the last answer, or of the first paused one that it continues. */
 function lastAnswerAt({ messages, state }: StepTranscript): number {
   return Math.max(state.askedAt, messages.findLastIndex((message) => message?.role !== 'assistant') + 1);
+}
+
+async function findUnfinishedWork<Value>(
+  conversation: Conversing<Value>,
+  { answer }: LoopEnd,
+  reading: { readonly value: Value } | Problem,
+): Promise<UnfinishedWork | undefined> {
+  // The output limit may have cut off the missing calls, so its repair comes first.
+  if ('problem' in reading && answer.finishReason === 'length') return undefined;
+  const missing = findMissingCalls(conversation.tools.counter);
+  if (missing !== undefined || 'problem' in reading) return missing;
+  const problem = await checkAnswer(conversation, reading.value);
+  return problem === undefined ? undefined : describeFailedCheck(problem);
+}
+
+/** Lets the model continue its work, or throws WorkIncomplete. */
+function sendBackUnfinished<Value>(
+  conversation: Conversing<Value>,
+  models: ModelCalls,
+  end: LoopEnd,
+  work: UnfinishedWork,
+): void {
+  const { context, transcript } = conversation;
+  const { answer } = end;
+  // The text may claim work that has not happened.
+  if (ownCalls(answer).length === 0) withdrawAnswer(context, models.shownId);
+  const request = requestMoreWork(conversation, models, work, describeForcedEnd(transcript, end));
+  if (isBroken(answer)) removeAnswer(transcript, answer);
+  const writes = listProviderWrites(conversation, transcript.messages.slice(lastAnswerAt(transcript)));
+  transcript.addText(request + describeWrites(writes), transcript.lastRole !== 'assistant');
+}
+
+/** Returns undefined if the model itself has ended the loop. */
+function describeForcedEnd({ state }: StepTranscript, { answer, isStopped }: LoopEnd): string | undefined {
+  if (isStopped) return 'was stopped by `stopWhen`';
+  const cutOff = ownCalls(answer).length > 0 ? findCutOff(state, true) : undefined;
+  return cutOff && CUT_OFFS[cutOff];
 }
 
 /** Asks for a better answer, or throws ModelOutputInvalid. */

@@ -40,6 +40,8 @@ import {
 import { readMemoryField } from './memory/user-memory';
 import { markBuiltIn } from '../activities/built-in-mark';
 import { JobTools } from './delegation/job-tools';
+import { readCallRules } from './rules/call-rules';
+import { checkDeclaredRules } from './rules/declared-rules';
 
 /** The result of an agent to which the conversation is handed. Its workspace becomes that of the step. */
 type HandedResult<Output> = Output extends WithWorkspace<infer Result> ? Result : Output;
@@ -171,6 +173,8 @@ export function modelAgent<Input, Output>(accepted: AnyDefinition<Input, Output,
     throw invalid(definition.name, 'prompt', 'a function of the input', definition.prompt);
   if (definition.prepare !== undefined && typeof definition.prepare !== 'function')
     throw invalid(definition.name, 'prepare', 'a function of the input', typeof definition.prepare);
+  if (definition.check !== undefined && typeof definition.check !== 'function')
+    throw invalid(definition.name, 'check', 'a function of the output', typeof definition.check);
   if (output !== undefined) checkOutput(definition.name, output);
   warnOfUnused(definition.name, { ...definition });
   const factory = 'agent' in definition ? makeAgentLoop(definition) : makeModelLoop(definition);
@@ -201,7 +205,9 @@ export function modelAgent<Input, Output>(accepted: AnyDefinition<Input, Output,
     space,
     returned,
     maxSteps,
+    rules: readCallRules(definition.name, definition.calls),
   };
+  checkDeclaredRules(checked);
   const actAsModel = (given: Input, context: AgentContext): Promise<Output> =>
     act(checked, given, context, findRole(context, actAsModel));
   const agent = defineAgent<Input, Output>({
@@ -343,4 +349,14 @@ const MODEL_FIELDS = [
   'reasoningEffort',
   'providerOptions',
 ] as const;
-const OWN_FIELDS = [...MODEL_FIELDS, 'prompt', 'prepare', 'agent', 'rights', 'agents', 'handoffs'] as const;
+const OWN_FIELDS = [
+  ...MODEL_FIELDS,
+  'prompt',
+  'prepare',
+  'agent',
+  'rights',
+  'agents',
+  'handoffs',
+  'calls',
+  'check',
+] as const;

@@ -2,7 +2,7 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { AgentDefinition, AgentMemory, AnyAgent } from '../activities/define-agent';
 import type { Delegate } from './delegation/delegates';
-import type { Model } from './loop/conversation-options';
+import type { CheckedWork, Model } from './loop/conversation-options';
 import type { McpServers } from './mcp/mcp-server';
 import type { PreparedSettings } from './prepare';
 import type { MessageFunction, Prompt, PromptFunction } from './prompt-functions';
@@ -58,6 +58,27 @@ interface Common<Input, Output, Handoff, Prompted, Chosen>
    * twice. Then the step fails with ModelOutputInvalid.
    */
   readonly output?: StandardSchemaV1<unknown, Output>;
+  /**
+   * The calls that the model must and may make per step or chat turn, by the name of a tool or a delegate. A number means
+   * exactly that many. A call beyond `max` does not start. An answer before `min` calls have completed is sent back, at
+   * most twice without progress. Then the step fails with WorkIncomplete. Default: the model decides.
+   *
+   * @example
+   * calls: { flight: 1, hotel: 1, search: { max: 10 } }
+   */
+  readonly calls?: Readonly<Record<string, number | { readonly min?: number; readonly max?: number }>>;
+  /**
+   * Checks an answer that satisfies `output` and `calls`. Returns the problem, or undefined. A problem goes back to the
+   * model like a missing call. The result is recorded. After a handoff, only the other agent's `check` runs. Default: none.
+   *
+   * @example
+   * check: (_answer, { calls }) => (calls.train || calls.flight ? undefined : 'Book a train or a flight')
+   */
+  check?(
+    this: void,
+    output: NoInfer<Output>,
+    work: CheckedWork & { readonly input: NoInfer<Input> },
+  ): string | undefined | Promise<string | undefined>;
   /**
    * Maximum number of model calls per step, including repairs. The last of several calls has no tools, so that the model
    * answers. Default 20; 1 to 10,000. A higher step count in the `stopWhen` of a `ToolLoopAgent` replaces the default.

@@ -3,7 +3,7 @@
  * context, so a user's `{ ...context }` keeps it.
  */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import type { RestartedAgent } from '../../core/task/activity-payloads';
+import type { Replacement, RestartedAgent } from '../../core/task/activity-payloads';
 import type { AgentContext } from '../agent-context';
 import type { AttemptScope } from './scope';
 import type { AgentCalls } from '../delegation/agent-calls';
@@ -13,8 +13,9 @@ import type { Role } from '../election/role';
 import type { JobAccess } from '../job-access';
 import type { ReplacedWrites } from './replaced-work';
 import type { AnyAgent } from '../define-agent';
-import type { WorkReport } from '../../core/delegation/work-report';
+import type { NoWrites, WorkReport } from '../../core/delegation/work-report';
 import type { DelegateHistory, Remembering } from '../../core/delegation/types';
+import type { CallTally } from '../../core/delegation/call-tally';
 
 export interface AttemptState {
   /** Absent in a context that a test has made by hand. */
@@ -35,14 +36,18 @@ export interface AttemptState {
   team?: ReadonlyMap<string, AnyAgent> | undefined;
   /** Present in a fork: the work of the original task that this step may repeat. */
   restarted?: readonly RestartedAgent[] | undefined;
-  /** Present if the agent has taken the step over. `sharedAction`: the key of the step's texts from `task.say`. */
-  replacement?: { readonly writes: ReplacedWrites; readonly sharedAction: string };
+  /** Present if the agent has taken the step over. */
+  replacement?: Replacement & { readonly writes: ReplacedWrites };
+  /** Present if a conversation returns to the agent: its counts before the handoff. */
+  handedTallies?: readonly CallTally[] | undefined;
   /** Present if the agent with this `act` votes or decides for the leader. */
   inRole?: { readonly act: unknown; readonly role: Role } | undefined;
   /** True if a model gets the step's output, together with its report. */
   isReadByModel?: boolean;
   /** Present if a conversation did not end cleanly. */
   report?: WorkReport;
+  /** Present if a model reads the step's output, and the step's own model began no write. */
+  noWrites?: NoWrites | undefined;
   /** Present if the step is a call of a delegate with `remembers`. */
   remembering?: Remembering | undefined;
   /** The history that such a call leaves for the next one. */

@@ -3,7 +3,7 @@ import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { CadreError } from '../../core/errors/failures';
 import { isRecord } from '../../core/values/json';
 import type { ReplacedAgent } from '../../core/task/activity-payloads';
-import { CallJournal, isWrite } from '../../storage/call-journal';
+import { type CallEntry, CallJournal, isWrite } from '../../storage/call-journal';
 import type { CallStore } from '../../storage/call-places';
 import type { EffectLedger, Intent } from '../../storage/effect-ledger';
 import { readEffect } from '../../storage/read-effect';
@@ -13,6 +13,7 @@ import type { Ask } from '../ask';
 import type { AnyAgent } from '../define-agent';
 import type { EffectCheck } from '../saga/once';
 import { validate } from '../validate';
+import type { RemainingWork } from '../../core/delegation/call-tally';
 
 /** The calls of write tools without `compensate` that replaced agents have begun. */
 export interface ReplacedWrites {
@@ -20,6 +21,15 @@ export interface ReplacedWrites {
   readonly callers: ReadonlyMap<string, string>;
   /** The calls that have returned, by their keys. */
   readonly completed: ReadonlyMap<string, CompletedWrite>;
+  readonly remaining: readonly RemainingCall[];
+}
+
+/** A call of an earlier try that may have had an effect, which no undo takes back. */
+export interface RemainingCall {
+  readonly name: string;
+  readonly work: RemainingWork;
+  /** Present if the same call gets this one's result: the key of its record, or the id of its step. */
+  readonly key?: string;
 }
 
 export interface CompletedWrite {
@@ -37,11 +47,13 @@ export async function readReplacedWrites(
 ): Promise<ReplacedWrites> {
   const callers = new Map<string, string>();
   const completed = new Map<string, CompletedWrite>();
+  const remaining: RemainingCall[] = [];
   for (const { action, agent } of replaced) {
     const journal = new CallJournal(store, action, agent);
     await journal.open();
     const writes = journal.begun.filter(isWrite);
     const records = await mapConcurrently(writes, READS_AT_ONCE, ({ call }) => journal.recall(call));
+    remaining.push(...(await readRemainingCalls(writes, async (key) => (await journal.recall(key))?.result)));
     for (const [index, { call, name, use }] of writes.entries()) {
       const result = records[index]?.result;
       // A tool with `compensate` is a step, which the task undoes. A workspace is dropped with its agent.
@@ -52,7 +64,29 @@ export async function readReplacedWrites(
         completed.set(call, { agent, result, isTrusted: use?.trusted === true });
     }
   }
-  return { callers, completed };
+  return { callers, completed, remaining };
+}
+
+/** The fields of a record whose tool has not run in its agent's step. */
+const NOT_RUN = ['step', 'refusal', 'limit', 'reused'];
+
+/** Returns the calls among `entries` that may have run, each once. */
+export async function readRemainingCalls(
+  entries: readonly CallEntry[],
+  readResult: (key: string) => Promise<unknown>,
+): Promise<RemainingCall[]> {
+  const names = new Map(entries.map(({ call, name }) => [call, name]));
+  const calls = await mapConcurrently(
+    [...names],
+    READS_AT_ONCE,
+    async ([key, name]): Promise<RemainingCall[]> => {
+      const result = await readResult(key);
+      const fields = isRecord(result) ? Object.keys(result) : [];
+      if (NOT_RUN.some((field) => fields.includes(field))) return [];
+      return [fields.includes('output') ? { name, work: 'completed', key } : { name, work: 'started' }];
+    },
+  );
+  return calls.flat();
 }
 
 /** Returns the check that asks a person before `once` begins an effect that a replaced agent has begun. */

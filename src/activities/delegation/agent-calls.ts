@@ -27,6 +27,7 @@ import { usesEarlierLayout } from '../../storage/owner-folder';
 import type { FinishedDelegate } from '../../storage/transcript/entries';
 import { digest } from '../../util/digest';
 import type { StepReports } from '../../core/delegation/work-report';
+import type { RemainingCall } from '../attempt/replaced-work';
 
 /** Many agents may delegate at once, so their inputs get little room in the state. */
 const INLINE_BYTES = 384;
@@ -112,7 +113,23 @@ export class AgentCalls {
 
   /** Returns the name of the agent that was called at a place of a transcript. */
   agentAt(place: string): string | undefined {
-    return this.recorded.length === 0 ? undefined : this.matcher.findAt(place)?.agent;
+    return this.recordAt(place)?.agent;
+  }
+
+  recordAt(place: string): CallRecord | undefined {
+    return this.recorded.length === 0 ? undefined : this.matcher.findAt(place);
+  }
+
+  /** Returns the spare calls with work that no undo takes back. */
+  listRemaining(): RemainingCall[] {
+    return this.recorded.flatMap(({ id, remains, reusable }) =>
+      remains === undefined ? [] : [{ ...remains, ...(reusable && { key: id }) }],
+    );
+  }
+
+  /** Returns the id of the spare call whose result this call of a model would get. */
+  findReusable(...call: Parameters<CallMatcher['findReusable']>): string | undefined {
+    return this.matcher.findReusable(...call)?.id;
   }
 
   /** Returns the reports of the completed call at a place. Undefined if it ended cleanly. */

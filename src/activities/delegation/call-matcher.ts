@@ -72,6 +72,14 @@ export class CallMatcher {
     return place === undefined ? undefined : this.recorded.find((one) => one.place === place && !one.spare);
   }
 
+  /** Returns the spare call whose result a model's call of `who` would get. */
+  findReusable(who: AgentLike | Task, input: unknown): CallRecord | undefined {
+    if (!this.recorded.some(({ reusable }) => reusable)) return undefined;
+    const key = hashText(canonicalJson({ ...identifyCallee(who), input }));
+    const [next] = this.unmatched.get(key) ?? [];
+    return next?.reusable && next;
+  }
+
   /** Throws CallInvalid. */
   call(
     who: AgentLike | readonly AgentLike[] | Task,
@@ -88,6 +96,7 @@ export class CallMatcher {
       toolCallId,
       returnsFailure,
       remembers,
+      tallies,
       ...options
     } = all;
     const placed = this.findAt(place);
@@ -98,9 +107,8 @@ export class CallMatcher {
     checkCommonOptions(name, all);
     if (isTask(who)) checkTaskCall(who, options);
     const input = copyAsJson(name, given);
-    const agents = 'name' in who ? name : who.map((one) => one.name);
     return this.match(
-      { [isTask(who) ? 'task' : 'agents']: agents, input, own, instruction: options.instruction },
+      { ...identifyCallee(who), input, own, instruction: options.instruction },
       own ?? name,
       this.findUntrusted(trusted),
       (id) => ({
@@ -109,7 +117,7 @@ export class CallMatcher {
           : makeStep(id, who, undefined, options)),
         ...omitUndefined({ input, conversation, workspace }),
       }),
-      omitUndefined({ place, toolCallId, returnsFailure, remembers }),
+      omitUndefined({ place, toolCallId, returnsFailure, remembers, tallies }),
     );
   }
 
@@ -161,7 +169,7 @@ export class CallMatcher {
     name: string,
     untrusted: string | undefined,
     make: (id: string) => Step,
-    origin: Pick<CallOrigin, 'place' | 'toolCallId' | 'returnsFailure' | 'remembers'> = {},
+    origin: Pick<CallOrigin, 'place' | 'toolCallId' | 'returnsFailure' | 'remembers' | 'tallies'> = {},
   ): MatchedCall {
     const key = hashText(canonicalJson(identity));
     const record = this.takeNext(key, origin.place !== undefined);
@@ -210,6 +218,11 @@ export class CallMatcher {
 
 export function invalidCall(name: string, field: string, expected: string, got: unknown): CadreError {
   return fieldError('CallInvalid', `${field} of the call of ${name}`, expected, got);
+}
+
+function identifyCallee(who: AgentLike | readonly AgentLike[] | Task): object {
+  if (isTask(who)) return { task: who.name };
+  return { agents: 'name' in who ? who.name : who.map(({ name }) => name) };
 }
 
 function isSilentSpare({ spare, reports }: CallRecord): boolean {

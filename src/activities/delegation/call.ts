@@ -11,6 +11,7 @@ import type {
 import type { Stored } from '../../core/values/stored';
 import type { StoredFolder } from '../../core/values/stored-folder';
 import type { MapResult } from '../../core/delegation/mapped-rows';
+import type { CallTally } from '../../core/delegation/call-tally';
 
 interface Trust {
   /**
@@ -31,6 +32,7 @@ export type HandoffOptions = AgentCallOptions & {
   readonly toolCallId?: string;
   readonly returnsFailure?: true;
   readonly remembers?: true;
+  readonly tallies?: readonly CallTally[];
 };
 
 /** Options of a call of several agents, which vote. */

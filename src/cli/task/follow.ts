@@ -20,6 +20,7 @@ import { type Session, configOf, openSessionWithServer } from '../session';
 import { StreamLines } from './stream-lines';
 import { writeModel } from './model-lines';
 import { WithoutModel } from './without-model';
+import type { CutOffSteps } from './cut-off-steps';
 
 const SERVER_STOPS =
   'The server of this run stops, too. To continue the task, run `npx --no-install cadre server` and, in another terminal, `npx --no-install cadre worker`.';
@@ -144,13 +145,14 @@ export async function follow(
   link: string | undefined,
   output: Output,
   signal: AbortSignal,
+  cutOff?: CutOffSteps,
 ): Promise<number | undefined> {
   const webUi = link === undefined ? {} : { webUi: link };
   if (flags.detach) {
     output.value({ task: task.id, ...webUi });
     return EXIT.done;
   }
-  await followEvents(task, flags.follow ?? false, output, signal);
+  await followEvents(task, flags.follow ?? false, output, signal, cutOff);
   if (!signal.aborted) return undefined;
   output.line(
     `The task is not finished. It continues when a worker runs. Its state: npx --no-install cadre show ${task.id}. To stop it: npx --no-install cadre cancel ${task.id}.`,
@@ -168,6 +170,7 @@ async function followEvents(
   every: boolean,
   output: Output,
   signal: AbortSignal,
+  cutOff: CutOffSteps | undefined,
 ): Promise<void> {
   const lines = new EventLines(output, every, task.id);
   const withoutModel = new WithoutModel();
@@ -193,6 +196,7 @@ async function followEvents(
       streams.end(event);
       lines.write(event);
       withoutModel.add(event);
+      cutOff?.add(event);
       if (every) output.value(event);
     }
     if (!signal.aborted) withoutModel.write(output);

@@ -10,6 +10,7 @@ import { type TaskState, actorOf, policyOf, stepState } from '../event-log/state
 import { callStep, callerState, callsOf, openCalls } from './call-tree';
 import type { CallRecord, TaskMessage } from './types';
 import { collectReports } from './collect-reports';
+import { describeEffects } from './call-effects';
 
 /** Returns the result of a call, or undefined while it is open. A reached budget is no result: it stops the task. */
 export function callResult(state: TaskState, step: Step, reassigns: boolean): CallRecord['result'] {
@@ -69,6 +70,7 @@ export function agentCallRecords(
     .slice(skipped)
     .map((step) => ({
       ...callRecord(state, step, reassigns),
+      ...(step.call?.place !== undefined && describeEffects(state, step)),
       ...omitUndefined({
         position: positions.get(step.id),
         reports: step.call?.place === undefined ? undefined : collectReports(state, step),

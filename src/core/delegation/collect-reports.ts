@@ -12,6 +12,7 @@ import {
   hasUnfinishedCalls,
   limitCounts,
 } from './work-report';
+import { wasIdle } from './call-effects';
 
 const REPORTS_MAXIMUM = 5;
 
@@ -33,9 +34,10 @@ function listReports(state: TaskState, step: Step, caller: string | undefined): 
   const counts = countCallsOfCode(state, calls);
   const replaced = step.agent === agent ? undefined : step.agent;
   const isClean = now.report === undefined && replaced === undefined && !counts.some(hasUnfinishedCalls);
-  if (isClean) return below;
+  const idle = (caller === undefined && wasIdle(state, step)) || undefined;
+  if (isClean && !idle) return below;
   const all = limitCounts(addCounts(now.report?.calls ?? [], counts));
-  return [{ ...now.report, agent, ...omitUndefined({ caller, replaced }), calls: all }, ...below];
+  return [{ ...now.report, agent, ...omitUndefined({ caller, replaced, idle }), calls: all }, ...below];
 }
 
 /** Counts the calls that code has made. A model's calls are in the report of its step. */

@@ -9,7 +9,7 @@ import {
   type WorkReport,
 } from './work-report';
 
-const CUT_OFFS: Readonly<Record<CutOff, string>> = {
+export const CUT_OFFS: Readonly<Record<CutOff, string>> = {
   maxSteps: 'stopped at its step limit',
   sameCalls: 'stopped because it repeated the same calls',
   repairs: 'stopped after unusable answers',
@@ -17,11 +17,12 @@ const CUT_OFFS: Readonly<Record<CutOff, string>> = {
 };
 const SILENT = 'gave no answer';
 const SKIPPED = 'was skipped by a person';
+const IDLE = 'began no write in this call';
 const TOOK_OVER = 'took over from';
 const UNFINISHED = 'had calls that did not succeed';
 
 const NAME = '[\\w./-]{1,80}';
-const PHRASES = [...Object.values(CUT_OFFS), SILENT, SKIPPED, TOOK_OVER, UNFINISHED].join('|');
+const PHRASES = [...Object.values(CUT_OFFS), SILENT, SKIPPED, IDLE, TOOK_OVER, UNFINISHED].join('|');
 const START = `\\[${NAME}(?:, working for ${NAME},)? (?:${PHRASES})`;
 const LINE = `\\n${START}[^\\n]*\\]`;
 const IMITATION = new RegExp(START.replaceAll(' ', '\\s+'), 'i');
@@ -44,6 +45,7 @@ function formatReport({
   skipped,
   cutOff,
   silent,
+  idle,
   calls,
   partial,
 }: StepReport): string {
@@ -52,6 +54,7 @@ function formatReport({
     skipped && SKIPPED,
     cutOff && CUT_OFFS[cutOff],
     silent && SILENT,
+    idle && IDLE,
   ].filter((fact) => fact !== undefined);
   const subject = caller === undefined ? agent : `${agent}, working for ${caller},`;
   const sentences = [

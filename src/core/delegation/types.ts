@@ -6,6 +6,7 @@ import type { FailureInfo } from '../errors/failures';
 import type { ArtifactReference, Stored } from '../values/stored';
 import type { StoredFolder } from '../values/stored-folder';
 import type { StepReports } from './work-report';
+import type { CallTally, RemainingWork } from './call-tally';
 
 /** Id of the step for the function `run` of a task. A task that it calls has the id of that call. */
 export const RUN_STEP = 'run';
@@ -74,6 +75,8 @@ export interface CallOrigin {
   readonly returnsFailure?: true;
   /** @internal Present if the delegate continues its earlier calls. See `remembered-calls.ts`. */
   readonly remembers?: true;
+  /** @internal Present for the handoff of an agent with `calls` or `check`: its counts so far. */
+  readonly tallies?: readonly CallTally[];
 }
 
 /** The history that the call of a delegate with `remembers` continues. */
@@ -163,6 +166,12 @@ export interface CallRecord {
   readonly position?: number;
   /** @internal Present for a model's call if it, or a call below it, completed but not cleanly. */
   readonly reports?: StepReports;
+  /** @internal Present for a model's call whose output comes from a model that was cut off. */
+  readonly cutOff?: true;
+  /** @internal Present for a model's call that has failed before its agent started. */
+  readonly neverBegan?: true;
+  /** @internal Present for a model's spare call with work that no undo takes back: the called agent, and that work. */
+  readonly remains?: { readonly name: string; readonly work: RemainingWork };
 }
 
 /** A message from `task.send`. */

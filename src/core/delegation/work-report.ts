@@ -8,6 +8,9 @@ import { jsonBytes } from '../values/json';
 /** The reason why a model had to answer without tools. */
 export type CutOff = 'maxSteps' | 'sameCalls' | 'repairs' | 'taskFull';
 
+/** The reason why a model began no write: it had nothing that writes, or it used none of that. Its steps are judged separately. */
+export type NoWrites = 'readOnly' | 'idle';
+
 export const CALL_OUTCOMES = ['done', 'failed', 'refused'] as const;
 export type CallOutcome = (typeof CALL_OUTCOMES)[number];
 
@@ -34,6 +37,8 @@ export interface StepReport extends WorkReport {
   readonly replaced?: string;
   /** Present if a person has skipped the step. */
   readonly skipped?: true;
+  /** Present if the step could write, but neither it nor a step below it began a write. */
+  readonly idle?: true;
 }
 
 /** The reports of a step and its calls. `more`: the number of those that are left out. */

@@ -33,6 +33,7 @@ import type { MapRequest } from '../delegation/map';
 import { describeReplacement } from '../task/replacement';
 import { isReadByModel } from '../delegation/collect-reports';
 import { describeRemembering } from '../delegation/remembered-calls';
+import { findHandedTallies } from '../delegation/call-effects';
 
 /** `agent`: the agent whose work it is, or whose work is undone. Default: the step's current agent. */
 export function makeEnvelope(
@@ -87,6 +88,7 @@ export function actRequest(
       knowledgeOf,
       replacement: describeReplacement(state, step),
       remembering: describeRemembering(state, step),
+      handedTallies: findHandedTallies(state, step),
     }),
     ...omitUndefined({ storedAnswers: storedAnswersTo(state, id), room: estimateRoom(state, id) }),
   };

@@ -14,6 +14,7 @@ const ASSIGNMENTS_MAXIMUM = 2;
 const NOT_REASSIGNABLE: readonly FailureType[] = [
   'ApprovalRefused',
   'ApprovalTimedOut',
+  'RequiredCallRefused',
   'QuestionExpired',
   'OutcomeUnknown',
   'RecordsMissing',

@@ -158,6 +158,14 @@ export const FAILURES = {
     retryable: false,
     fix: "Describe the expected answer in the agent's instructions. If the answer was cut off, raise `maxOutputTokens`. If the model only called tools, raise `maxSteps`. Or use another model.",
   },
+  WorkIncomplete: {
+    retryable: false,
+    fix: "Run `cadre show ID` to see the model's calls. Describe the required work in the agent's instructions, raise `maxSteps`, or use another model. If a call has failed, correct its cause.",
+  },
+  RequiredCallRefused: {
+    retryable: false,
+    fix: "The step cannot complete without this call. If it should, remove the call's `min` from the agent's `calls`.",
+  },
   ModelUnknown: {
     retryable: false,
     fix: 'Set CADRE_MODEL to provider/model, such as openai/gpt-6-luna or ollama/llama3.2. See docs/guides/models.md.',

@@ -31,7 +31,7 @@ import type { DelegateHistory, TaskMessage, Mapped } from '../delegation/types';
 import type { TaskContext } from '../task/task-scope';
 import type { SourceField } from '../source/source-field';
 import type { RowCounts } from '../delegation/map';
-import type { WorkReport } from '../delegation/work-report';
+import type { NoWrites, WorkReport } from '../delegation/work-report';
 
 /** Model usage of all attempts. For failed work, the failure contains it. Absent if there were no calls. */
 type Usage = readonly ModelUsage[];
@@ -207,6 +207,8 @@ export type TaskEvent =
       readonly knowledge?: Stored<readonly Operation[]>;
       /** @internal Present if the step's model did not end cleanly. */
       readonly report?: WorkReport;
+      /** @internal Present if a model reads the step's output, and the step's own model began no write. */
+      readonly noWrites?: NoWrites;
       /** @internal Present if the step is a call of a delegate with `remembers`. */
       readonly history?: DelegateHistory;
       readonly usage?: Usage;

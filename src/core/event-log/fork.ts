@@ -171,8 +171,8 @@ export function forkedStep(state: TaskState, id: string): TaskState['steps'][str
   const step = stepState(state, id);
   if (step.kind === 'scheduled' && isClosed(state, id)) return { kind: 'cancelled' };
   if (step.kind !== 'completed') return isClosed(state, id) ? step : { kind: 'waiting' };
-  const { output, skipped, report, history } = step;
-  return { kind: 'completed', output, ...omitUndefined({ skipped, report, history }) };
+  const { output, skipped, report, noWrites, history } = step;
+  return { kind: 'completed', output, ...omitUndefined({ skipped, report, noWrites, history }) };
 }
 
 /** A fork keeps the unread messages. The others may be sent to it again with their ids. */

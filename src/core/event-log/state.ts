@@ -22,7 +22,7 @@ import type { QueueState } from '../task/queue';
 import type { SaveState } from '../crdt/saving/save-state';
 import type { LearningState } from '../task/step-changes';
 import type { Envelope } from '../attempt/envelope';
-import type { WorkReport } from '../delegation/work-report';
+import type { NoWrites, WorkReport } from '../delegation/work-report';
 
 /** The phase of a task. */
 export type TaskPhase =
@@ -96,6 +96,8 @@ export type StepState =
       readonly dismissed?: true;
       /** @internal Present if the step's model did not end cleanly. */
       readonly report?: WorkReport;
+      /** @internal Present if a model reads the step's output, and the step's own model began no write. */
+      readonly noWrites?: NoWrites;
       /** @internal Present if the step is a call of a delegate with `remembers`. */
       readonly history?: DelegateHistory;
     }

@@ -22,7 +22,8 @@ import type {
 } from '../delegation/types';
 import type { StoredFolder } from '../values/stored-folder';
 import type { LearnedStep } from './step-changes';
-import type { WorkReport } from '../delegation/work-report';
+import type { NoWrites, WorkReport } from '../delegation/work-report';
+import type { CallTally } from '../delegation/call-tally';
 
 /** The data that an agent receives to run or undo a step. */
 export interface StepInputs extends TaskGoal {
@@ -114,6 +115,8 @@ export interface ActRequest extends StepInputs {
   readonly isReadByModel?: true;
   /** @internal Present if the step is a call of a delegate with `remembers`. */
   readonly remembering?: Remembering;
+  /** @internal Present if a conversation returns to an agent with `calls` or `check`: its counts so far. */
+  readonly handedTallies?: readonly CallTally[];
   /** Present if the calls of a model are at or near a limit. */
   readonly room?: CallRoom;
   /** Present if the task shares knowledge: the latest steps whose changes this one sees. */
@@ -196,6 +199,8 @@ export interface ActOutcome {
   readonly knowledge?: Stored<readonly Operation[]>;
   /** @internal Present if the step's model did not end cleanly. */
   readonly report?: WorkReport;
+  /** @internal Present if a model reads the step's output, and the step's own model began no write. */
+  readonly noWrites?: NoWrites;
   /** @internal Present if the step is a call of a delegate with `remembers`. */
   readonly history?: DelegateHistory;
   /** Model usage of all attempts. Absent if there were no calls. */

@@ -9,6 +9,7 @@ const DECIDED_SINGLY: readonly string[] = [
   'RecordsMissing',
   'ApprovalRefused',
   'ApprovalTimedOut',
+  'RequiredCallRefused',
   'QuestionExpired',
 ] satisfies FailureType[];
 

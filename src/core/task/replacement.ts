@@ -13,6 +13,7 @@ import type { StackEntry } from '../saga/compensation-stack';
 import type { AgentStep, Step } from './plan';
 import {
   type TaskState,
+  actorOf,
   agentOf,
   assignmentOf,
   pivotPassed,
@@ -78,6 +79,11 @@ function hasOutcome(state: TaskState, id: string): boolean {
 
 export function isOnStack({ stack = [] }: TaskState, { step, agent }: StackEntry): boolean {
   return stack.some((one) => one.step === step && one.agent === agent);
+}
+
+/** Returns true if the work of the step's current agent is undone when the step is discarded. */
+export function willBeUndone(state: TaskState, step: Step): boolean {
+  return isOnStack(state, { step: step.id, agent: actorOf(state, step) });
 }
 
 /** Returns true if another agent with other keys has taken over from the agent of `entry`. */

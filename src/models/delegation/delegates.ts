@@ -92,6 +92,13 @@ export function readDelegates(
   return delegates;
 }
 
+/** Returns the tools of the delegates that are no handoffs, and the tools that come with background jobs. */
+export function listDelegateTools(delegates: Delegates): string[] {
+  const names = [...delegates].flatMap(([tool, { isHandoff }]) => (isHandoff ? [] : [tool]));
+  const hasJobs = [...delegates.values()].some(({ background }) => background);
+  return hasJobs ? [...names, LIST_JOBS, CANCEL_JOB] : names;
+}
+
 function readNamedHandoff(name: string, field: string, given: string): Omit<ListedDelegate, 'isHandoff'> {
   if (given === name) throw invalid(name, field, 'the name of another agent', given);
   const standIn: Pick<AnyAgent, 'name' | 'description' | 'input'> = {

@@ -24,6 +24,8 @@ import { addReportLine, imitatesReport } from '../../core/delegation/report-line
 import type { CallLimit } from '../../core/delegation/types';
 import { valueAt } from '../../core/values/json';
 import { formatHandoffResult } from './tool-texts';
+import { isApprovalFailure } from '../../core/task/approval';
+import { LIMIT_REASONS } from '../../core/delegation/call-limits';
 
 const DROPPED = '\n[It has changed nothing in the workspace.]';
 
@@ -62,8 +64,8 @@ export class Delegation {
           run.inOrder(tool, async () => {
             const slot = run.takeSlot(toolCallId, tool);
             return isHandoff
-              ? this.choose(agent, () => inputOf(given), slot)
-              : this.call(delegate, inputOf(given), slot);
+              ? this.choose(tool, agent, () => inputOf(given), slot)
+              : this.call(tool, delegate, inputOf(given), slot);
           }),
       };
     }
@@ -87,9 +89,9 @@ export class Delegation {
     const agent = { name } as AnyAgent;
     const start = async (input: unknown, toolCallId: string): Promise<string> => {
       const slot = this.run.takeSlot(toolCallId, call.toolName);
-      if (called === undefined) return this.choose(agent, () => input, slot);
+      if (called === undefined) return this.choose(call.toolName, agent, () => input, slot);
       if (slot && delegation?.agentAt(slot.place))
-        return this.call({ agent, onFailure: 'return' }, input, slot);
+        return this.call(call.toolName, { agent, onFailure: 'return' }, input, slot);
       throw new Error(`The tool ${call.toolName} no longer exists`);
     };
     const execute = (input: unknown, { toolCallId }: { readonly toolCallId: string }): unknown =>
@@ -103,14 +105,24 @@ export class Delegation {
     // The conversation includes the results of the last tools.
     this.run.beforeCall();
     const conversation = await store(this.context.artifacts, asText(this.name, messages, namesUser), 0);
-    const options = { conversation: withFilesOf(messages, conversation), ...omitUndefined({ place }) };
+    const tallies = this.run.counter?.tallies;
+    const options = {
+      conversation: withFilesOf(messages, conversation),
+      ...omitUndefined({ place, tallies }),
+    };
     this.context.decide({ type: 'handedOff', rationale: `The conversation was handed to ${agent.name}` });
     return this.run.callStep(agent, readInput(), options, undefined).output;
   }
 
-  private choose(agent: Delegate['agent'], readInput: () => unknown, slot: ToolSlot | undefined): string {
+  private choose(
+    tool: string,
+    agent: Delegate['agent'],
+    readInput: () => unknown,
+    slot: ToolSlot | undefined,
+  ): string {
     if (this.handoff === undefined) {
       const place = slot && handoffPlace(slot.place);
+      this.refuseEarlyHandoff(tool, place);
       const limit = place && this.run.attempt.step?.delegation?.reserve(place);
       if (limit) throw this.refuse(agent, slot, limit);
       this.handoff = { agent, readInput, place };
@@ -118,15 +130,33 @@ export class Delegation {
     return formatHandoffResult(this.handoff.agent.name);
   }
 
+  /** Throws the error for the model if a `min` of `calls` was unmet before this answer. */
+  private refuseEarlyHandoff(tool: string, place: string | undefined): void {
+    const { counter, attempt } = this.run;
+    if (counter === undefined || counter.missing === 0) return;
+    // A deployment has added the rule since the handoff began.
+    if (place !== undefined && attempt.step?.delegation?.agentAt(place) !== undefined) return;
+    throw this.run.refuseByRule(
+      tool,
+      `The call of ${tool} did not run, because these calls must complete before it: ${counter.describeMissing()}. Call it again when you have their results.`,
+    );
+  }
+
   private async call(
+    tool: string,
     { agent, onFailure, remembers: isRemembering, ...options }: Delegate,
     input: unknown,
     slot: ToolSlot | undefined,
   ): Promise<string> {
     const { delegation } = this.run.attempt.step ?? {};
+    const record = slot && delegation?.recordAt(slot.place);
+    this.run.admit(tool, slot, () => (record ? undefined : delegation?.findReusable(agent, input)));
     const limit = slot && delegation?.limitAt(slot.place);
-    if (slot && limit !== undefined) throw this.refuse(agent, slot, limit);
-    if (options.approval && slot && delegation?.agentAt(slot.place) === undefined)
+    if (slot && limit !== undefined) {
+      this.run.noteIncomplete({ name: tool, reason: LIMIT_REASONS[limit], mayHaveEffect: false });
+      throw this.refuse(agent, slot, limit);
+    }
+    if (options.approval && slot && record === undefined)
       void logWait(this.context, 'delegate', `May the agent ${agent.name} run?`);
     if (slot !== undefined) delegation?.reserve(slot.place);
     const returnsFailure = onFailure === 'return' || undefined;
@@ -149,12 +179,19 @@ export class Delegation {
       merging = this.run.workspace?.merge(agent.name, returned);
       output = await step.output;
     } catch (error) {
+      this.run.throwIfOutOfReach();
       if (!returnsFailure || !isCadreError(error) || error.type === 'CallInvalid') {
         this.run.failSteps(error);
         throw error;
       }
-      const isRefused = valueAt(error.details, ['failed', 'failure', 'type']) === 'ApprovalRefused';
-      if (slot && isRefused) this.run.noteRefusal(slot.call.toolName);
+      const type = String(valueAt(error.details, ['failed', 'failure', 'type']));
+      if (type === 'ApprovalRefused') this.run.noteRefusal(tool);
+      this.run.noteIncomplete({
+        name: tool,
+        reason: error.message,
+        mayHaveEffect: !record?.neverBegan,
+        isRefused: isApprovalFailure({ type }) || type === 'RequiredCallRefused',
+      });
       throw new Error(this.shown(agent, isTrusted, error.message) + (merging ? DROPPED : ''), {
         cause: error,
       });
@@ -163,6 +200,13 @@ export class Delegation {
       this.run.failSteps(error);
       throw error;
     });
+    if (record?.cutOff)
+      this.run.noteIncomplete({
+        name: tool,
+        reason: 'The delegate was cut off',
+        mayHaveEffect: true,
+        isCutOff: true,
+      });
     const result = isWithWorkspace(output) ? output.result : output;
     const end = note ?? this.describeLostFiles(agent, output);
     const shown = this.shown(agent, isTrusted, typeof result === 'string' ? result : JSON.stringify(result));

@@ -1,12 +1,12 @@
 /** Decides how a delegate's conversation may end, and reports that ending. The facts are in the transcript, so all attempts report the same. */
 import type { AttemptState } from '../../activities/attempt/attempt-state';
-import { addCounts, hasUnfinishedCalls, limitCounts } from '../../core/delegation/work-report';
+import { type NoWrites, addCounts, hasUnfinishedCalls, limitCounts } from '../../core/delegation/work-report';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { StopReason } from '../../core/thread/stop-reason';
 import type { LoopState } from '../../storage/transcript/entries';
 import { REPAIRS_MAXIMUM } from '../loop/read-answer';
 import type { AnswerEnding, LoopEnd } from '../loop/sdk-loop';
-import type { StepTranscript } from '../loop/transcript';
+import type { Conversing, StepTranscript } from '../loop/transcript';
 import { ownCalls } from '../tools/provider-tools';
 
 /** Accepts the silence of a delegate after a write. Its caller needs an answer, so the model is first asked again. */
@@ -54,4 +54,18 @@ export function reportWork(
     ...(isSilent && { silent: true }),
     calls: limitCounts(addCounts(before?.calls ?? [], calls)),
   };
+}
+
+/** Returns undefined if the conversation may have begun a write in its own step. The task judges the steps that it has called. */
+export function findNoWrites(
+  { transcript, settings, delegation, toolSteps }: Omit<Conversing<unknown>, 'prompt'>,
+  mayWrite: (tool: string) => boolean,
+): NoWrites | undefined {
+  if (transcript.hasUncountedCalls || transcript.listDroppedCalls().length > 0) return undefined;
+  const steps = [...Object.keys(delegation?.tools ?? {}), ...(toolSteps?.keys() ?? [])];
+  const begun = (transcript.state.calls ?? []).filter(({ done, failed }) => done ?? failed);
+  // A provider may have run an undeclared tool.
+  if (begun.some(({ name }) => name === undefined || (mayWrite(name) && !steps.includes(name))))
+    return undefined;
+  return [...Object.keys(settings.tools ?? {}), ...steps].some(mayWrite) ? 'idle' : 'readOnly';
 }

@@ -99,6 +99,16 @@ export interface Conversation<Value> {
   readonly stream?: boolean;
   /** Reads an answer. `text` is the whole text, even if it came in several parts. `output`: the SDK's setting. */
   readonly read: (answer: Answer, text: string, output?: Output) => Promise<Reading<Value>> | Reading<Value>;
+  /** The agent's `check`, bound to its input. */
+  check?(this: void, output: Value, work: CheckedWork): unknown;
+}
+
+/** The recorded facts about the work behind an answer. */
+export interface CheckedWork {
+  /** The number of completed calls of each tool and delegate, as `min` of `calls` counts them. */
+  readonly calls: Readonly<Record<string, number>>;
+  /** True if the model had to answer without tools, for example at `maxSteps`. */
+  readonly cutOff: boolean;
 }
 
 export interface TurnHooks {

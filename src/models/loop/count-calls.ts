@@ -1,25 +1,21 @@
-/** Counts the results of a conversation's tool calls, for the report of its step. */
+/** Counts the results of a conversation's tool calls, for the report of its step and for the option `calls`. */
 import type { ModelMessage, ToolResultPart } from 'ai';
 import { type CallCount, type CallOutcome, addCounts } from '../../core/delegation/work-report';
 import type { StepTranscript } from './transcript';
+import type { ToolRun } from '../tools/tool-run';
 
 /** An MCP server chooses the names of its tools. A name with other characters could imitate a part of the report. */
 const PLAIN_NAME = /^[\w.-]{1,64}$/;
 
-/**
- * Adds the results of a step to the counts. Must run before the transcript takes the step. `refused`: the name of the
- * tool for each call that was not allowed to run.
- */
+/** Adds the results of a step to the counts. Must run before the transcript takes the step. */
 export function countCalls(
-  { state, steps }: StepTranscript,
+  { state, hasUncountedCalls }: StepTranscript,
   messages: readonly ModelMessage[],
   declared: readonly string[],
-  refused: readonly string[],
+  tools: ToolRun,
 ): void {
-  // An earlier release has made calls without counting them.
-  if (state.calls === undefined && steps.some(({ tools, delegates }) => tools ?? delegates))
-    state.hasUncountedCalls = true;
-  const refusals = [...refused];
+  if (hasUncountedCalls) state.hasUncountedCalls = true;
+  const refusals = tools.takeRefused();
   const judge = ({ toolName, output }: ToolResultPart): CallOutcome => {
     if (output.type === 'execution-denied') return 'refused';
     if (output.type !== 'error-text' && output.type !== 'error-json') return 'done';
@@ -33,6 +29,9 @@ export function countCalls(
     const isNamed = declared.includes(name) && PLAIN_NAME.test(name);
     return { ...(isNamed && { name }), [judge(result)]: 1 };
   });
+  // If a deployment has removed the rule, a later one must not find outdated counts.
+  if (tools.counter === undefined) state.tallies = undefined;
+  else tools.counter.finishAnswer(counts);
   if (counts.length > 0) state.calls = addCounts(state.calls ?? [], counts);
 }
 

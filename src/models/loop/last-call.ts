@@ -30,8 +30,8 @@ export function lastCallReason(state: LoopState, hasTools: boolean): string | un
  * Returns the reason why the next model call must give the answer, so that the work so far is not lost. Returns
  * undefined if the model may still call tools.
  */
-function findCutOff(
-  { answers, left, same, repairs, brokenAnswers = 0, isTaskFull }: LoopState,
+export function findCutOff(
+  { answers, left, same, repairs, brokenAnswers = 0, isTaskFull, sentBack }: LoopState,
   hasTools: boolean,
 ): CutOff | undefined {
   if (isTaskFull) return 'taskFull';
@@ -40,7 +40,8 @@ function findCutOff(
   if (!hasTools) return undefined;
   if (Math.max(repairs, brokenAnswers) >= REPAIRS_MAXIMUM) return 'repairs';
   // A repair resets `answers`.
-  return left <= 1 && repairs + brokenAnswers > 0 ? 'maxSteps' : undefined;
+  const wasSentBack = repairs + brokenAnswers > 0 || sentBack !== undefined;
+  return left <= 1 && wasSentBack ? 'maxSteps' : undefined;
 }
 
 /** Returns `LoopState.cutOff` after `step`. `state`: the one before its call. */

@@ -53,6 +53,7 @@ import { type Prepared, StepHistory, type StepOptions } from './step-history';
 import { ToolSearch } from './tool-search';
 import type { Conversing, StepTranscript } from './transcript';
 import { countCalls } from './count-calls';
+import { checkProviderRules } from '../rules/call-rules';
 
 /** AI SDK 6 copies all messages of a run after each step. So Cadre's own loop starts again after this many. */
 const STEPS_PER_RUN = 25;
@@ -187,6 +188,7 @@ export class LoopRun {
     const approvals = SdkApprovals.of(settings);
     await recorded?.readRepairs();
     const { offered, resumed, search } = this.openTools(settings, approvals);
+    conversation.tools.counter?.checkReach(Object.keys({ ...offered, ...resumed?.tools }));
     const paragraphs = listParagraphs(conversation, offered !== undefined, messages);
     const conditions = [settings.stopWhen ?? []].flat();
     const counts = conditions.map(readStepCount);
@@ -236,6 +238,7 @@ export class LoopRun {
     const { rights, tools: run, delegation, toolSteps } = conversation;
     const { tools = {} } = settings;
     checkToolSteps(toolSteps?.keys() ?? [], conversation.settings, settings);
+    if (run.counter) checkProviderRules(run.agent, run.counter.rules, tools);
     models.describeTool = (name) => describeTool(conversation, tools, approvals, name);
     const search = ToolSearch.of(tools, this);
     const own = mapTools(tools, (tool, name) => ({
@@ -368,6 +371,7 @@ export class LoopRun {
     conversation.tools.throwIfEnded();
     this.latest = step;
     this.takeLatest();
+    conversation.tools.counter?.checkReach(Object.keys(this.call.offered ?? {}));
     if (conversation.delegation?.handsOver || listApprovals(step).length > 0) return true;
     // The SDK would ask the provider to run a call that was cut off.
     if (step.finishReason === 'length' && state.unfinished && ownCalls(step).length === 0) return true;
@@ -378,10 +382,16 @@ export class LoopRun {
     this.hasNoTexts = undefined;
     const isSteered = state.unfinished === undefined && (await steering.check({ isEmpty }));
     if (isSteered || state.left <= 0 || this.isStopped) return true;
+    // An answer without tools could not make the missing calls.
+    if (this.missingCalls > 0 && lastCallReason(state, true) !== undefined) return true;
     const isLong =
       conversation.hasOwnLoop === true && this.taken.steps >= STEPS_PER_RUN && state.unfinished === undefined;
     const isResumed = resumed?.hasRemoved === true || recorded?.isImported === true;
     return (this.continues = compaction.isDue || isResumed || isLong);
+  }
+
+  private get missingCalls(): number {
+    return this.conversation.tools.counter?.missing ?? 0;
   }
 
   /** Adds the step that has ended last to the transcript, unless it is there. */
@@ -394,11 +404,13 @@ export class LoopRun {
     taken.steps += 1;
     taken.messages += messages.length;
     const declared = Object.keys({ ...this.call.offered, ...this.call.resumed?.tools });
-    countCalls(transcript, messages, declared, this.conversation.tools.takeRefused());
+    const missingBefore = this.missingCalls;
+    countCalls(transcript, messages, declared, this.conversation.tools);
     state.cutOff = trackCutOff(state, step);
     state.left -= 1;
     state.answers += 1;
-    state.same = countSame(state.same, step);
+    // Equal calls are no loop while the option `calls` requires them.
+    state.same = countSame(this.missingCalls < missingBefore ? undefined : state.same, step);
     state.unfinished = readUnfinished(step);
     state.toolsEnded = undefined;
     this.noteCutCalls(step);

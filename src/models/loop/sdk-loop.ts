@@ -5,7 +5,7 @@
  * 2. Every run starts in the same way, whether it follows a crash, a wait or a summary. See `loop-run.ts`.
  * 3. The AI SDK does not retry. A failed call ends the attempt.
  */
-import type { OutputInterface as Output } from 'ai';
+import type { OutputInterface as Output, ToolChoiceViolationError } from 'ai';
 import type { ModelCalls } from '../call/call-model';
 import { isOverflow } from '../context-overflow';
 import { isUnparsable } from '../model-failure';
@@ -15,9 +15,13 @@ import { type Compaction, TURNS_TOO_LONG } from './compaction';
 import type { Answer } from './conversation-options';
 import { HookEvents } from './hook-events';
 import { LoopRun } from './loop-run';
-import { canRepair, invalidAnswerError } from './read-answer';
+import { canRepair, describeWrites, invalidAnswerError } from './read-answer';
 import type { Conversing } from './transcript';
 import type { StopReason } from '../../core/thread/stop-reason';
+import { addCounts } from '../../core/delegation/work-report';
+import { withdrawAnswer } from '../live-answers';
+import { type UnfinishedWork, readMissedChoice, requestMoreWork } from '../rules/unfinished-work';
+import { isWriteTool } from '../tools/provider-tools';
 
 const UNPARSABLE_REPAIR =
   'The server could not parse your last answer, so none of it was used. Try again, and write each tool call in the exact format, with valid JSON.';
@@ -78,11 +82,30 @@ export class SdkLoop {
   /** Changes the prompt if it is too long, or the provider has refused it or its answer. Throws if no change is left to try. */
   private async recover(error: unknown): Promise<void> {
     this.conversation.tools.throwIfEnded();
+    const missedChoice = readMissedChoice(error);
     if (error === TURNS_TOO_LONG) await this.compaction.shortenTurns();
+    else if (missedChoice) this.repeatChoice(missedChoice, error as ToolChoiceViolationError);
     else if (isUnparsable(error)) this.repairUnparsable(error);
     else if (isOverflow(error)) {
       if (await this.compaction.makeRoom(error)) this.models.forgetShortening();
     } else if (!(await this.refused.hideNext(error))) throw error;
+  }
+
+  /** Asks again after an answer that has ignored `toolChoice`. The AI SDK has dropped it, and has run none of its calls. */
+  private repeatChoice(work: UnfinishedWork, { content, finishReason }: ToolChoiceViolationError): void {
+    const { conversation, models } = this;
+    const { context, transcript, settings } = conversation;
+    const { state } = transcript;
+    state.left -= 1;
+    if (finishReason === 'length' && !models.isLimitFixed) state.doublings += 1;
+    // The provider has run its own tools all the same. The model does not get their results.
+    const ran = content.flatMap((part) => (part.type === 'tool-result' ? [part.toolName] : []));
+    const writes = ran.filter((name) => isWriteTool(conversation, name));
+    if (writes.length > 0) state.calls = addCounts(state.calls ?? [], [{ done: writes.length }]);
+    const named = Object.keys(settings.tools ?? {}).filter((name) => writes.includes(name));
+    withdrawAnswer(context, models.shownId);
+    const request = requestMoreWork(conversation, models, work);
+    transcript.addText(request + describeWrites(named), transcript.lastRole !== 'assistant');
   }
 
   /** Asks again after output that the server could not parse. That call counts towards `maxSteps`. */

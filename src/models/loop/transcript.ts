@@ -46,6 +46,7 @@ import { packSettings } from './request-settings';
 import { canonicalJson } from '../../core/values/json';
 import { type Answer, type Conversation, readsSteps } from './conversation-options';
 import type { StoredFolder } from '../../core/values/stored-folder';
+import type { CallEntry } from '../../storage/call-journal';
 
 /** A conversation with its transcript. The loop gets all that it needs in this value. */
 export type Conversing<Value> = Conversation<Value> & { readonly transcript: StepTranscript };
@@ -119,6 +120,24 @@ export class StepTranscript {
   /** True if an earlier release has recorded another answer after the latest one. */
   get hasLaterAnswer(): boolean {
     return this.imported?.hasNextAnswer(this.steps.at(-1)?.answer) === true;
+  }
+
+  /** True if an earlier release has made calls without counting them. */
+  get hasUncountedCalls(): boolean {
+    const { state, steps } = this;
+    if (state.calls !== undefined) return state.hasUncountedCalls === true;
+    return steps.some(({ tools, delegates }) => tools ?? delegates);
+  }
+
+  /** Returns the entries of the tool calls that were dropped when the conversation went back to an earlier answer. */
+  listDroppedCalls(): CallEntry[] {
+    const kept = new Set(this.steps.flatMap(({ tools = [] }) => tools.flatMap(({ keys }) => keys)));
+    const ofTools =
+      this.stored?.journal.begun.filter(({ use, place = '' }) => use && conversationAt(place) === this.id) ??
+      [];
+    for (const { place, call } of ofTools)
+      if (place?.startsWith(`${this.id}/${this.position?.number}/`)) kept.add(call);
+    return ofTools.filter(({ call }) => !kept.has(call));
   }
 
   /** Returns the transcript for the summary of `text`. */

@@ -35,6 +35,7 @@ import {
   approveCall,
   approveWrite,
   needsApproval,
+  parseRefusalByRule,
   refusalByRule,
 } from './tool-approval';
 import { withQuestions } from './tool-questions';
@@ -50,6 +51,7 @@ import type {
 } from './tool-types';
 import type { Ask } from '../../activities/ask';
 import { findReplacedCaller, warnOfReplaced } from './replaced-writes';
+import { LIMIT_REASONS } from '../../core/delegation/call-limits';
 
 interface RunningCall extends PlannedCall {
   /** Resolves to true if a person must approve the call. */
@@ -75,7 +77,7 @@ export function callTool(tools: ToolRun, call: ToolCall): Promise<unknown> {
           ?.admit(call.browser !== undefined, running.isApprovalNeeded, () => record(tools, running))
           .finally(running.stopWorking) ?? record(tools, running);
       [ran] = await Promise.all([recording, running.isApprovalNeeded]);
-      if (ran.step) ran = await runAsStep(tools, running, ran);
+      if (ran.step) ran = countOutcome(tools, running, await runAsStep(tools, running, ran));
       else if (running.slot) tools.attempt.step?.delegation?.release(running.slot.place);
     } catch (error) {
       tools.end(error);
@@ -144,7 +146,7 @@ function record(tools: ToolRun, running: RunningCall): Promise<Ran> {
   const { call, request, use, slot, workspace, stopWorking } = running;
   const { toolCallId, input } = request;
   const version = tools.workspace?.has(call.name) ? workspace : undefined;
-  return withQuestions(tools, use, (ask) => {
+  return withQuestions(tools, use, async (ask) => {
     const recorded: Call<Ran> = {
       kind: 'tool',
       name: call.name,
@@ -169,8 +171,28 @@ function record(tools: ToolRun, running: RunningCall): Promise<Ran> {
       },
       unpaid: (error) => !context.signal.aborted || (isCadreError(error) && isQuestionFailure(error)),
     };
-    return context.calls.run(slot?.placeCall(recorded, use) ?? recorded);
+    // Parallel calls ask next, so a refusal must count before this one releases them.
+    return countOutcome(tools, running, await context.calls.run(slot?.placeCall(recorded, use) ?? recorded));
   }).finally(stopWorking);
+}
+
+/** Counts a call that has not completed for the option `calls`, and returns `ran`. Throws if a `min` is now out of reach. */
+function countOutcome(tools: ToolRun, { call, slot }: PlannedCall, ran: Ran): Ran {
+  const { name, rights } = call;
+  const { error, refusal, limit, decisions = [] } = ran;
+  const reason = refusal ?? error ?? (limit && LIMIT_REASONS[limit]);
+  if (reason === undefined) return ran;
+  // The refusal of `approveWrite` is recorded as an error, so only the decision identifies all refusals.
+  const isDenied = decisions.some(({ type, rationale }) => type === 'toolRefused' && rationale === reason);
+  const step = slot && tools.attempt.step?.delegation?.recordAt(slot.place);
+  const hasRun = error !== undefined && !isDenied && !step?.neverBegan;
+  tools.noteIncomplete({
+    name,
+    reason,
+    mayHaveEffect: hasRun && rights.effect !== 'read',
+    isRefused: isDenied && parseRefusalByRule(reason, name) === undefined,
+  });
+  return ran;
 }
 
 /** Returns the content of the call's record. A tool with `compensate` is only approved here, and then runs as a step. */

@@ -9,7 +9,7 @@ import { keepTypes, splitName } from './tool-names';
 import type { ToolRun } from './tool-run';
 import type { Ran, ToolCall, ToolRights } from './tool-types';
 import { isRestrictedWrite } from './trust';
-import { findReplacedCaller, findReplacedResult } from './replaced-writes';
+import { findReplacedCaller, findReplacedResult, makeToolKey } from './replaced-writes';
 
 export interface PlannedCall {
   readonly call: ToolCall;
@@ -32,7 +32,7 @@ export interface PlannedCall {
   readonly workspace: StoredFolder | undefined;
 }
 
-/** `refusedAfter`: the origin of the untrusted text after which the tool must not run. */
+/** `refusedAfter`: the origin of the untrusted text after which the tool must not run. Throws if the call exceeds its `max`. */
 export function planCall(tools: ToolRun, call: ToolCall): PlannedCall | { readonly refusedAfter: string } {
   const { toolCallId, name } = call;
   const { trust } = tools;
@@ -48,9 +48,11 @@ export function planCall(tools: ToolRun, call: ToolCall): PlannedCall | { readon
 
   const sent = tools.sentInputs.get(toolCallId) ?? input;
   const { id, asker, first } = begun ?? tools.namer.next(tools.agent, name, input, sent, position);
-  if (slot !== undefined) slot.names = { id, asker, first };
   const [, number] = splitName(id);
   const reused = findReplacedResult(tools, call, input, number - 1);
+  const runsAgain = reused === undefined && findReplacedCaller(tools, call) !== undefined;
+  tools.admit(name, slot, () => (runsAgain ? undefined : makeToolKey(name, input, number - 1)));
+  if (slot !== undefined) slot.names = { id, asker, first };
   return {
     call,
     request: { tool: name, toolCallId, input },

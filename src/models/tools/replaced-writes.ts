@@ -11,6 +11,11 @@ export function findReplacedCaller(tools: ToolRun, { name, rights }: ToolCall): 
   return tools.attempt.replacement?.writes.callers.get(name);
 }
 
+/** Returns the key of a call's record. `before`: the number of equal calls before this one. */
+export function makeToolKey(name: string, input: unknown, before: number): string {
+  return callKey(before, { kind: 'tool', name, request: { input } });
+}
+
 /** Returns the record of a replaced agent's same call. `before`: the number of equal calls before this one. */
 export function findReplacedResult(
   tools: ToolRun,
@@ -19,8 +24,7 @@ export function findReplacedResult(
   before: number,
 ): Ran | undefined {
   if (findReplacedCaller(tools, call) === undefined) return undefined;
-  const key = callKey(before, { kind: 'tool', name: call.name, request: { input } });
-  const write = tools.attempt.replacement?.writes.completed.get(key);
+  const write = tools.attempt.replacement?.writes.completed.get(makeToolKey(call.name, input, before));
   // The result of an untrusted tool must not reach a model as trusted text.
   if (write === undefined || (call.rights.trusted === true && !write.isTrusted)) return undefined;
   const { output, modelOutput, modelOutputError, files, knowledge } = write.result as Ran;

@@ -28,6 +28,7 @@ export async function runInBrowser(
     stopWorking();
     await tools.waitForOthers();
   }
+  tools.throwIfOutOfReach();
   const result = await question.readResult(key);
   if ('refusal' in result) decide({ type: 'toolRefused', rationale: result.refusal });
   return 'refusal' in result || 'error' in result ? result : output.check(result.output);

@@ -31,10 +31,11 @@ export function readQuestionState(attempt: AttemptState): NonNullable<AttemptSta
 
 /** Runs one tool call with its `ask` function. `run` must include the recording of the call's result. */
 export async function withQuestions<Result>(
-  { context, attempt }: { readonly context: AgentContext; readonly attempt: AttemptState },
+  tools: { readonly context: AgentContext; readonly attempt: AttemptState; throwIfOutOfReach?(): void },
   { asker: call, first: place, exclusive }: Pick<BegunTool, 'asker' | 'first' | 'exclusive'>,
   run: (ask: Ask) => Promise<Result>,
 ): Promise<Result> {
+  const { context, attempt } = tools;
   const state = readQuestionState(attempt);
   const [, nth] = splitName(call);
   const prefix = exclusive && nth > 1 ? `${place}-${nth}` : `${place}`;
@@ -52,6 +53,7 @@ export async function withQuestions<Result>(
     }
     await locked;
     context.signal.throwIfAborted();
+    tools.throwIfOutOfReach?.();
     const named = { ...question, name: `${prefix}.${question.name}` };
     const answer = await context.ask(named);
     if (!exclusive || (await claim(context, named, call))) return answer;

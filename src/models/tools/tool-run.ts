@@ -26,6 +26,7 @@ import type { ToolRights, ToolWorkspace } from './tool-types';
 import { ConversationTrust } from './trust';
 import { failureInfo } from '../../core/errors/failure-info';
 import { isWait } from '../../activities/attempt/is-wait';
+import type { CallCounter, IncompleteCall } from '../rules/call-counter';
 
 /** A call of an agent. `isTrusted`: true if its result contains no untrusted text. */
 interface StepCall {
@@ -53,6 +54,8 @@ export class ToolRun {
   isTaskFull = false;
   /** The order of the latest answer's calls. Present if the conversation has browser tools. */
   browser: BrowserOrder | undefined;
+  /** Present if the agent has the option `calls` or `check`. */
+  counter: CallCounter | undefined;
   private step: OpenStep | undefined;
   /** The tool of each call that was not allowed to run, until the transcript has counted it. */
   private readonly refused: string[] = [];
@@ -106,11 +109,46 @@ export class ToolRun {
     this.working = [];
     this.browser &&= new BrowserOrder(this.context);
     this.distrusted.clear();
+    this.counter?.expect(
+      calls.map(({ toolName }) => toolName),
+      step?.slots.filter((slot) => this.hasBegun(slot)) ?? [],
+    );
     for (const { begun } of step?.slots ?? []) if (begun !== undefined) this.namer.restore(begun);
     this.sentInputs = new Map(calls.map(({ toolCallId, input }) => [toolCallId, input]));
     // Some servers give several calls the same id. A person must not see the input of another call.
     for (const { toolCallId, input } of calls)
       if (this.sentInputs.get(toolCallId) !== input) this.sentInputs.delete(toolCallId);
+  }
+
+  private hasBegun(slot: ToolSlot): boolean {
+    return slot.hasBegun || this.attempt.step?.delegation?.agentAt(slot.place) !== undefined;
+  }
+
+  /** Throws the error for the model if a call would exceed its `max`. See {@link CallCounter.admit}. */
+  admit(name: string, slot: ToolSlot | undefined, findKey: () => string | undefined): void {
+    this.throwIfOutOfReach();
+    const refusal = this.counter?.admit(name, slot, findKey());
+    if (refusal !== undefined) throw this.refuseByRule(name, refusal);
+  }
+
+  /** Logs that the option `calls` has not let a call run. Returns the error for the model. */
+  refuseByRule(name: string, rationale: string): Error {
+    this.noteRefusal(name);
+    this.context.decide({ type: 'toolRefused', rationale });
+    return new Error(rationale);
+  }
+
+  /** Notes an admitted call that has not completed. Ends the conversation if it cannot do without that call. */
+  noteIncomplete(call: IncompleteCall): void {
+    this.counter?.noteIncomplete(call);
+    if (this.counter?.failure === undefined) return;
+    this.failSteps(this.counter.failure);
+    throw this.counter.failure;
+  }
+
+  /** Keeps a call from starting or asking after a parallel one has put a `min` out of reach. */
+  throwIfOutOfReach(): void {
+    if (this.counter?.failure !== undefined) throw this.counter.failure;
   }
 
   /** Must run before the model is offered a browser tool. */

@@ -14,6 +14,7 @@ import type { Packed } from './packed';
 import type { StoredFolder } from '../../core/values/stored-folder';
 import type { Change } from '../../core/task/step-changes';
 import type { CallCount, CutOff } from '../../core/delegation/work-report';
+import type { CallTally } from '../../core/delegation/call-tally';
 
 /** The fields that a conversation adds to the entry of a call. */
 export interface TranscriptFields {
@@ -184,6 +185,12 @@ export interface LoopState {
   calls?: readonly CallCount[] | undefined;
   /** Present if `calls` lacks those of an earlier release. */
   hasUncountedCalls?: true | undefined;
+  /** The same calls as the options `calls` and `check` count them. Absent without these options. */
+  tallies?: readonly CallTally[] | undefined;
+  /** The keys of inherited calls whose results the conversation has reused. `tallies` includes them. */
+  reusedCalls?: readonly string[] | undefined;
+  /** Number of answers that went back for unfinished work without progress, and the numbers of calls at the last one. */
+  sentBack?: { readonly times: number; readonly missing: number; readonly completed: number } | undefined;
   /** Present if the agent's `prepareStep` has had nothing to pass on to later steps. */
   isHookStateless?: true | undefined;
   /** Present if the last summary has failed. It counts the finished steps in `at`. */

@@ -1,9 +1,10 @@
 /**
  * Lets cassettes of earlier versions match, although Cadre's own texts for the model have changed.
  * If you change such a text, add a rule here. Keep it narrow, so that a change of a user's text still fails.
+ * A new sentence belongs in `added-sentences.ts`.
  */
 import { EMPTY_PROMPT } from '../../models/prompt';
-import { REPORT_LINES } from '../../core/delegation/report-line';
+import { removeAddedSentences } from './added-sentences';
 
 type Rule = readonly [earlier: RegExp, today: string];
 
@@ -54,18 +55,11 @@ const RULES: readonly Rule[] = [
     'To change text that is not UTF-8, use edit_file or sed -i.',
   ],
   rewordResult('(.+) is not a text in UTF-8', '$1 is not a text file'),
-  // A recording does not show whether there were binary files, so this rule removes today's note.
-  [/(?<=\[No line contains the text\.) Binary files were not searched\.(?=\])/g, ''],
 
   // Texts of 0.3.0. Handoffs and summaries quote the prompt, so it may be anywhere in a text.
   [/Your part of it: \n\n(?=Input:\n|Output of step )/g, ''],
   [/\n\nYour part of it: (?=$|\n)/g, ''],
   [/Your part of it: (?=$|\n)/g, EMPTY_PROMPT],
-
-  // Texts of 0.4.0. A recording does not show how a delegate ended, so this rule removes today's report.
-  [REPORT_LINES, ''],
-  // Earlier repairs did not name the writes of the provider's tools.
-  [/ These tools have already run, so do not repeat their calls: [^\n]*/g, ''],
 
   // The id of a mark is a hash of its text, which the rules above may have changed.
   [/(?<=<\/?untrusted id=\\*")[0-9a-f]{16}/g, ''],
@@ -73,7 +67,10 @@ const RULES: readonly Rule[] = [
 
 /** Returns a form of `text` that is the same for all versions. Use it only for comparisons. */
 export function normalizeText(text: string): string {
-  return RULES.reduce((result, [earlier, today]) => result.replace(earlier, today), text);
+  return RULES.reduce(
+    (result, [earlier, today]) => result.replace(earlier, today),
+    removeAddedSentences(text),
+  );
 }
 
 /** Removes the generated goal with which prompts begin in cassettes of earlier versions. */

@@ -28,6 +28,7 @@ import { convertSchemas } from './earlier-schemas';
 import { mapTexts, normalizeText, removeGeneratedGoal } from './earlier-texts';
 import { type Exchange, type RecordedReply, type RecordedRequest, fileSchema } from './exchange';
 import { omitUndefined } from '../../core/values/omit-undefined';
+import { removeAddedSentences } from './added-sentences';
 
 /** The `revision` of new recordings. */
 const REVISION = 2;
@@ -278,7 +279,9 @@ function essentialOf(request: RecordedRequest): RecordedRequest {
     (of: unknown, field) => without(of, field.split('.')),
     request.body,
   );
-  return { ...request, body: mapTexts(normalizeResults(convertSchemas(wellFormed(body))), normalizeText) };
+  // An added sentence would hide the end of a result from `normalizeResults`.
+  const bare = mapTexts(wellFormed(body) ?? null, removeAddedSentences);
+  return { ...request, body: mapTexts(normalizeResults(convertSchemas(bare)), normalizeText) };
 }
 
 const LIMITS = ['max_tokens', 'max_completion_tokens', 'max_output_tokens'] as const;

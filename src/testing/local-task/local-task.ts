@@ -40,6 +40,7 @@ import { Isolation } from '../../activities/local-run/isolation';
 import { type LocalSaves, memoryOf } from '../save-knowledge';
 import { localMap } from './local-map';
 import { RowPlanner } from '../../features/batch/worker/row-planner';
+import { keepActMark } from '../../activities/built-in-mark';
 
 /** Options that `callTask` and `crashTest` have in common. */
 export interface LocalTaskOptions extends Pick<CallOptions, 'answers' | 'context' | 'tenant'> {
@@ -137,7 +138,9 @@ export class LocalTask {
     const { artifacts, ledger, accounts, functions, wrapAgent = same, wrapTeam = same } = worker;
     const stop = (error: unknown): void => run.interrupt(error, true);
     const tasks = tasksByName(config.tasks ?? []);
-    const agents = agentsByName(config.agents.map((agent) => testedAgent(wrapAgent(agent), options, stop)));
+    const agents = agentsByName(
+      config.agents.map((agent) => keepActMark(testedAgent(wrapAgent(agent), options, stop), agent)),
+    );
     const team = wrapTeam(
       localTeam({
         artifacts,

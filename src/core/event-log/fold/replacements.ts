@@ -3,16 +3,8 @@ import { callerState, callsOf, subtreeOf } from '../../delegation/call-tree';
 import { PERSON } from '../../naming/names';
 import { omitUndefined } from '../../values/omit-undefined';
 import type { Step } from '../../task/plan';
-import { isOnStack, needsOwnKeys } from '../../task/replacement';
-import {
-  type Assignment,
-  type TaskState,
-  actorOf,
-  assignmentOf,
-  isUndoable,
-  planStep,
-  stepState,
-} from '../state';
+import { needsOwnKeys, willBeUndone } from '../../task/replacement';
+import { type Assignment, type TaskState, assignmentOf, isUndoable, planStep, stepState } from '../state';
 import { type Put, withStep } from './changes';
 import { withoutFailure } from './failures';
 
@@ -74,10 +66,6 @@ function findStayingCalls(state: TaskState, caller: string): Assignment['staying
 function hasStayingPredecessor(state: TaskState, { id }: Step): boolean {
   const { before = [] } = assignmentOf(state, id) ?? {};
   return before.some((agent) => !isUndoable(state, { step: id, agent }));
-}
-
-function willBeUndone(state: TaskState, step: Step): boolean {
-  return isOnStack(state, { step: step.id, agent: actorOf(state, step) });
 }
 
 /** Takes the calls away from `caller`, so that its next agent starts without any. */

@@ -1,0 +1,80 @@
+/** Reads from a task's state what a call has achieved, and what it may have changed. An unknown effect counts as one. */
+import { type TaskState, actorOf, assignmentOf, stepState } from '../event-log/state';
+import { PERSON } from '../naming/names';
+import type { Step } from '../task/plan';
+import { willBeUndone } from '../task/replacement';
+import type { CallTally, RemainingWork } from './call-tally';
+import { callersOf, callsOf, subtreeOf } from './call-tree';
+import type { CallRecord } from './types';
+
+/** Returns the facts by which the option `calls` of the caller counts a call. */
+export function describeEffects(
+  state: TaskState,
+  step: Step,
+): Pick<CallRecord, 'cutOff' | 'neverBegan' | 'remains'> {
+  if (step.call?.spare) {
+    const work = findRemainingWork(state, step);
+    return work === undefined ? {} : { remains: { name: step.agent ?? '', work } };
+  }
+  if (hasNeverBegun(state, step)) return { neverBegan: true };
+  return wasCutOff(state, step) ? { cutOff: true } : {};
+}
+
+/** Returns true if the step's model could write, but neither it nor anything below it has begun a write. */
+export function wasIdle(state: TaskState, step: Step): boolean {
+  const tree = [step, ...subtreeOf(state, step.id)];
+  const couldWrite = tree.some(({ id }) => {
+    const now = stepState(state, id);
+    return now.kind === 'completed' && now.noWrites === 'idle';
+  });
+  return couldWrite && !tree.some((one) => mayHaveWritten(state, one));
+}
+
+/** Returns the counts with which the step's agent last handed this conversation over. */
+export function findHandedTallies(state: TaskState, step: Step): readonly CallTally[] | undefined {
+  const names = [step.agent, actorOf(state, step)];
+  let handoff = step;
+  for (const caller of callersOf(state, step.id)) {
+    if (handoff.conversation === undefined) return undefined;
+    if (names.includes(caller.agent) || names.includes(actorOf(state, caller))) return handoff.call?.tallies;
+    handoff = caller;
+  }
+  return undefined;
+}
+
+function hasNeverBegun(state: TaskState, { id }: Step): boolean {
+  if (stepState(state, id).kind !== 'failed' || state.attempted?.[id] === true) return false;
+  // `attempted` is only about the step's last agent.
+  return assignmentOf(state, id) === undefined && callsOf(state, id).length === 0;
+}
+
+/** Returns true if the model that gave the step's output had to answer without tools, also after a handoff. */
+function wasCutOff(state: TaskState, { id }: Step): boolean {
+  const now = stepState(state, id);
+  if (now.kind !== 'completed') return false;
+  const handoff = callsOf(state, id).find(({ conversation, call }) => conversation && !call?.spare);
+  return handoff === undefined ? now.report?.cutOff !== undefined : wasCutOff(state, handoff);
+}
+
+/** Judges the step itself, without its calls. */
+function mayHaveWritten(state: TaskState, step: Step): boolean {
+  if (step.run !== undefined || step.wait !== undefined || step.agent === PERSON) return false;
+  const now = stepState(state, step.id);
+  if (now.kind !== 'completed') return !hasNeverBegun(state, step);
+  return now.noWrites === undefined || assignmentOf(state, step.id) !== undefined;
+}
+
+/** Returns undefined if nothing of a spare call stays after the task has undone it. */
+function findRemainingWork(state: TaskState, step: Step): RemainingWork | undefined {
+  const tree = [step, ...subtreeOf(state, step.id)];
+  if (!tree.some((one) => mayHaveWritten(state, one) && !willBeUndone(state, one))) return undefined;
+  if (stepState(state, step.id).kind !== 'completed' || wasCutOff(state, step)) return 'started';
+  return tree.some((one) => losesWork(state, one)) ? 'started' : 'completed';
+}
+
+/** Returns true if the task undoes a discarded step, or drops its files or its knowledge. */
+function losesWork(state: TaskState, step: Step): boolean {
+  const now = stepState(state, step.id);
+  const hasKnowledge = now.kind === 'completed' && now.knowledge !== undefined;
+  return hasKnowledge || step.workspace !== undefined || willBeUndone(state, step);
+}

@@ -1,0 +1,33 @@
+/** Checks the option `calls` when an agent is defined. The agent's first step checks the names that only an MCP server knows. */
+import type { ToolSet } from 'ai';
+import type { CheckedAgent } from '../act';
+import { listDelegateTools } from '../delegation/delegates';
+import { modelToolName } from '../mcp/mcp-tools';
+import { MEMORY_TOOLS } from '../memory/user-memory';
+import { WORKSPACE_TOOLS } from '../workspace/options';
+import { checkProviderRules, checkRuleNames } from './call-rules';
+
+/** Throws ConfigInvalid. */
+export function checkDeclaredRules<Input, Output>({
+  definition,
+  delegates,
+  per,
+  space,
+  rules,
+}: Required<CheckedAgent<Input, Output>>): void {
+  const isWrapped = 'agent' in definition;
+  const tools = (isWrapped ? definition.agent.tools : definition.tools) as ToolSet | undefined;
+  const known = [
+    ...Object.keys({ ...tools, ...(isWrapped && definition.rights) }),
+    ...listDelegateTools(delegates),
+    ...(per === undefined ? [] : MEMORY_TOOLS),
+    ...(space === undefined ? [] : WORKSPACE_TOOLS),
+  ];
+  let names = [...rules.keys()];
+  for (const [server, { tools: chosen }] of Object.entries(isWrapped ? {} : (definition.mcp ?? {}))) {
+    if (chosen === 'all') names = names.filter((name) => !name.startsWith(modelToolName(server, '')));
+    else known.push(...Object.keys(chosen).map((tool) => modelToolName(server, tool)));
+  }
+  checkRuleNames(definition.name, names, known);
+  checkProviderRules(definition.name, rules, tools);
+}

@@ -1,0 +1,96 @@
+/**
+ * Sends back an answer that comes before the work is done: a `min` of `calls` is unmet, `check` has found a problem, or
+ * the model has ignored `toolChoice`. Unlike the repair of an answer's form, this leaves the model its tools.
+ */
+import { CadreError } from '../../core/errors/failures';
+import { isRecord, valueAt } from '../../core/values/json';
+import type { LoopState } from '../../storage/transcript/entries';
+import type { ModelCalls } from '../call/call-model';
+import { CALLS_TO_FINISH } from '../loop/last-call';
+import type { Conversing } from '../loop/transcript';
+import type { CallCounter } from './call-counter';
+
+export interface UnfinishedWork {
+  readonly kind: 'calls' | 'check' | 'toolChoice';
+  readonly problem: string;
+  /** The request to the model. */
+  readonly remedy: string;
+  /** The least number of model calls that the remedy needs. */
+  readonly steps: number;
+}
+
+/** Maximum number of times that an answer goes back without progress. */
+const RETURNS_MAXIMUM = 2;
+
+export function findMissingCalls(counter: CallCounter | undefined): UnfinishedWork | undefined {
+  if (counter === undefined || counter.missing === 0) return undefined;
+  return {
+    kind: 'calls',
+    problem: `required calls are missing: ${counter.describeMissing()}`,
+    remedy: 'Call these tools now, and then answer.',
+    steps: CALLS_TO_FINISH,
+  };
+}
+
+export function describeFailedCheck(problem: string): UnfinishedWork {
+  return {
+    kind: 'check',
+    problem: problem.trim().replace(/\.$/, ''),
+    remedy: 'Correct this, and then give your whole answer again.',
+    steps: 1,
+  };
+}
+
+/** Returns undefined for any other error. No `instanceof`: the agent may use another AI SDK. */
+export function readMissedChoice(error: unknown): UnfinishedWork | undefined {
+  if (!isRecord(error) || error['name'] !== 'AI_ToolChoiceViolationError') return undefined;
+  const kind = 'toolChoice';
+  if (valueAt(error, ['toolChoice', 'type']) === 'none')
+    return { kind, problem: 'no tool call was allowed', remedy: 'Answer without one.', steps: 1 };
+  const name = valueAt(error, ['toolChoice', 'toolName']);
+  const problem = `a call of ${typeof name === 'string' ? name : 'a tool'} was required`;
+  return { kind, problem, remedy: 'Make that call now.', steps: CALLS_TO_FINISH };
+}
+
+/**
+ * Counts and logs that an answer goes back, and returns the text for the model. Throws WorkIncomplete if the model gets
+ * no further chance. `ended`: the reason if the loop must not continue.
+ */
+export function requestMoreWork(
+  { context, transcript, tools }: Pick<Conversing<unknown>, 'context' | 'transcript' | 'tools'>,
+  models: ModelCalls,
+  work: UnfinishedWork,
+  ended?: string,
+): string {
+  const { state } = transcript;
+  const missing = tools.counter?.missing ?? 0;
+  const completed = (state.calls ?? []).reduce((sum, { done = 0 }) => sum + done, 0);
+  const last = state.sentBack ?? { times: 0, missing, completed };
+  const hasProgressed = work.kind === 'calls' ? missing < last.missing : completed > last.completed;
+  let times = hasProgressed ? 0 : last.times;
+  const obstacle = ended ?? findObstacle(state, work, times);
+  if (obstacle !== undefined) {
+    if (models.hasSent || state.retries >= context.resolutions) {
+      const message = `The model did not finish its work, and ${obstacle}: ${work.problem}`;
+      throw (
+        tools.counter?.makeFailure('WorkIncomplete', message) ?? new CadreError('WorkIncomplete', message)
+      );
+    }
+    // The step has failed with this answer before. A person retried it and wants a new one.
+    Object.assign(state, { retries: state.retries + 1, left: state.maxSteps });
+    times = 0;
+  }
+  state.sentBack = { times: times + 1, missing, completed };
+  // Earlier repairs would take the tools away.
+  Object.assign(state, { repairs: 0, brokenAnswers: undefined, before: undefined });
+  context.decide({
+    type: 'answerSentBack',
+    rationale: `An answer of the model was sent back: ${work.problem}`,
+  });
+  return `Your last answer was not used: ${work.problem}. ${work.remedy}`;
+}
+
+function findObstacle({ left }: LoopState, { steps }: UnfinishedWork, times: number): string | undefined {
+  if (times >= RETURNS_MAXIMUM) return 'made no progress after two reminders';
+  return left < steps ? 'has too few steps left (`maxSteps`)' : undefined;
+}

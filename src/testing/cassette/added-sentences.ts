@@ -1,0 +1,18 @@
+/**
+ * The sentences that Cadre has added to requests since a release. Comparisons leave them out, so that earlier cassettes match.
+ * A new sentence needs only a row here. Never add one that states a user's text, schema or rules: their change must mismatch.
+ */
+import { REPORT_LINES } from '../../core/delegation/report-line';
+
+const ADDED_SENTENCES: readonly RegExp[] = [
+  // How a delegate ended, and whether it began a write
+  REPORT_LINES,
+  // The writes of a provider's tools in an answer that goes back
+  / These tools have already run, so do not repeat their calls: [^\n]*/g,
+  // The limit of a search in a workspace
+  /(?<=\[No line contains the text\.) Binary files were not searched\.(?=\])/g,
+];
+
+export function removeAddedSentences(text: string): string {
+  return ADDED_SENTENCES.reduce((rest, sentence) => rest.replace(sentence, ''), text);
+}
