@@ -1,4 +1,4 @@
-// A model chooses which specialists to call. If one fails, the bookings of the others are undone.
+// A model must call each of three specialists once. If one fails, the bookings of the others are undone.
 import { ApplicationFailure, defineAgent, defineTask, defineTeam, modelAgent } from 'cadre';
 import { z } from 'zod';
 
@@ -22,8 +22,9 @@ const specialist = (name: string) =>
 const lead = modelAgent({
   name: 'lead',
   description: 'Organises a trip',
-  instructions: 'Book what the traveller asks for, then summarise the trip.',
+  instructions: 'Book a flight, a hotel and a car, then summarise the trip.',
   agents: [specialist('flight'), specialist('hotel'), specialist('car')],
+  calls: { flight: 1, hotel: 1, car: 1 },
 });
 
 export const trip = defineTask({
