@@ -523,6 +523,57 @@ const EFFECTS = [
       title: 'fails the step if it does not match the schema of the called agent',
     },
   },
+  {
+    title: 'a call beyond max never starts',
+    file: 'src/models/rules/call-counter.ts',
+    text: '|| taken < max',
+    replacement: '|| taken <= max',
+    test: { file: 'test/models/rules/call-rules.test.ts', title: 'stops parallel and later calls of %s' },
+  },
+  {
+    title: 'a failed write counts towards max',
+    file: 'src/models/rules/call-counter.ts',
+    text: 'started: mayHaveEffect ? 0 : -1,',
+    replacement: 'started: -1,',
+    test: {
+      file: 'test/models/rules/call-rules.test.ts',
+      title: 'counts a failed call of %s, which may have had an effect',
+    },
+  },
+  {
+    title: 'no answer counts before min is met',
+    file: 'src/models/rules/unfinished-work.ts',
+    text: 'counter.missing === 0',
+    replacement: 'counter.missing >= 0',
+    test: { file: 'test/models/rules/call-rules.test.ts', title: 'fails and undoes the step: %s' },
+  },
+  {
+    title: 'no handoff starts before min is met',
+    file: 'src/models/delegation/delegation.ts',
+    text: 'this.refuseEarlyHandoff(tool, place);',
+    replacement: '',
+    test: { file: 'test/models/rules/call-rules.test.ts', title: 'does not start before min is met' },
+  },
+  {
+    title: 'no agent takes over after the refusal of a required call',
+    file: 'src/core/engine/step-failure.ts',
+    text: "'RequiredCallRefused',",
+    replacement: '',
+    test: {
+      file: 'test/models/rules/people-and-chats.test.ts',
+      title: 'a refused required call ends %s without another question or agent',
+    },
+  },
+  {
+    title: 'no parallel call asks after the refusal of a required call',
+    file: 'src/models/tools/tool-questions.ts',
+    text: 'tools.throwIfOutOfReach?.();',
+    replacement: '',
+    test: {
+      file: 'test/models/rules/people-and-chats.test.ts',
+      title: 'a refused required call ends %s without another question or agent',
+    },
+  },
 ];
 
 module.exports = { GUARDS: [...MONEY, ...ACCESS, ...ENCRYPTION, ...ERASURE, ...EFFECTS] };
