@@ -5,6 +5,7 @@ import first from './0.1.0/exports.json';
 import fourth from './9ef85176/exports.json';
 import third from './abab908d/exports.json';
 import fifth from './b730a9a5/exports.json';
+import seventh from './bc352c14/exports.json';
 import sixth from './d0d9f378/exports.json';
 import second from './f890a82/exports.json';
 
@@ -15,6 +16,7 @@ const RELEASES = {
   '9ef85176': fourth,
   b730a9a5: fifth,
   d0d9f378: sixth,
+  bc352c14: seventh,
 };
 
 const programs = Object.keys(RELEASES)

@@ -15,14 +15,13 @@ const {
   prepare,
   until,
 } = require('../storing');
+const { storeBatches } = require('./store-batches');
 
 // The installation imports this file.
 bundleChat(__dirname);
 
 const requireTypeScript = createJiti(__filename);
-const { collect } = requireTypeScript('../client-steps.ts');
-const { CLI } = requireTypeScript('../site.ts');
-const { FILE_BATCH, LIST_BATCH, STORES, actFor, listGuests } = requireTypeScript('./inputs.ts');
+const { STORES, actFor } = requireTypeScript('./inputs.ts');
 const { Installation } = requireTypeScript('./installation.ts');
 const { FIRST_HALF, findPosition, reply } = requireTypeScript('./script.ts');
 
@@ -146,20 +145,6 @@ async function storeWaitingAgents(site) {
   await talk(site, 'librarian', 'mcp-asks');
   await until(() => site.client.task('delegate-asks').question('manager.clerk'));
   await until(() => site.client.task('mcp-asks').question('librarian'));
-}
-
-/** Returns the ids of the batches. */
-async function storeBatches(site) {
-  writeFileSync(site.file('guests.csv'), `guest\n${listGuests('file').join('\n')}\n`);
-  const command = site.serve([CLI, ...FILE_BATCH], 'SIGKILL');
-  const list = (await site.client.batch(LIST_BATCH)).id;
-  await Promise.all([hangs(site, 'file-3-hangs'), hangs(site, 'list-3-hangs')]);
-  await command.stop('SIGKILL');
-  const workflows = await collect(site.client.temporal.workflow.list());
-  const file = workflows.find(
-    ({ type, workflowId }) => type === 'cadreBatch' && workflowId !== list,
-  ).workflowId;
-  return { file, list };
 }
 
 /** Returns the messages of a tab with half an answer. */
