@@ -38,8 +38,8 @@ import { DelegateEnding, findNoWrites, reportWork } from './delegation/report-wo
 import { readEarlierCalls, withEarlierCalls } from './delegation/earlier-calls';
 import { hasBuiltInAct } from '../activities/built-in-mark';
 import { CallCounter } from './rules/call-counter';
-import { type CallRules, checkRuleNames } from './rules/call-rules';
-import { listInheritedCalls } from './rules/inherited-calls';
+import { type CallRules, checkRuleNames, inheritRules, withoutMinimum } from './rules/call-rules';
+import { readInheritedCalls } from './rules/inherited-calls';
 
 /** A model agent after the checks of its options. */
 export interface CheckedAgent<Input, Output> {
@@ -97,7 +97,7 @@ export async function openAgent<Input, Output>(
   input: Input,
   context: AgentContext,
 ): Promise<OpenedAgent<Input, Output>> {
-  const { name, output, stream, check } = definition;
+  const { name, output, stream } = definition;
   const prepared = await runPrepare(definition, input, context);
   const { activeTools } = prepared;
   const asked = output === undefined ? undefined : structured(context, output);
@@ -133,9 +133,16 @@ export async function openAgent<Input, Output>(
   const rights = 'agent' in definition ? definition.rights : undefined;
   const names = [...Object.keys({ ...declared.tools, ...rights }), ...listDelegateTools(delegates)];
   checkRuleNames(name, ownRules.keys(), names);
-  const rules = new Map([...ownRules, ...inheritRules(name, attempt, names)]);
+  const replaced = listReplaced(name, attempt);
+  const allRules = inheritRules(
+    ownRules,
+    replaced.flatMap((one) => one.rules ?? []),
+    names,
+  );
+  const rules = withoutMinimum(allRules, ofJobs?.paused ?? []);
+  const check = definition.check ?? replaced.find((one) => one.definition.check)?.definition.check;
   if (rules.size > 0 || check !== undefined) {
-    const earlier = listInheritedCalls({ attempt, tools, rights: loop.rights, settings });
+    const earlier = await readInheritedCalls({ attempt, tools, rights: loop.rights, settings });
     tools.counter = new CallCounter(rules, names, transcript, earlier);
   }
   const instructions =
@@ -172,17 +179,13 @@ export async function openAgent<Input, Output>(
   return { conversation, delegation, turn, workspace };
 }
 
-/** Returns the rules of the agents that `agent` has replaced, for its `names`. The first agent's rule wins. */
-function inheritRules(
+/** Returns the model agents that `agent` has replaced in its step, in their order. */
+function listReplaced(
   agent: string,
   { step, replacement, team }: AttemptState,
-  names: readonly string[],
-): CallRules {
-  if (replacement === undefined || step?.agent !== agent) return new Map();
-  const all = replacement.replaced
-    .toReversed()
-    .flatMap((one) => [...(readChecked(team?.get(one.agent) ?? {})?.rules ?? [])]);
-  return new Map(all.filter(([name]) => names.includes(name)));
+): CheckedAgent<unknown, unknown>[] {
+  if (replacement === undefined || step?.agent !== agent) return [];
+  return replacement.replaced.flatMap((one) => readChecked(team?.get(one.agent) ?? {}) ?? []);
 }
 
 export async function act<Input, Output>(

@@ -184,15 +184,20 @@ function sendBackUnfinished<Value>(
   const { answer } = end;
   // The text may claim work that has not happened.
   if (ownCalls(answer).length === 0) withdrawAnswer(context, models.shownId);
-  const request = requestMoreWork(conversation, models, work, describeForcedEnd(transcript, end));
+  const request = requestMoreWork(conversation, models, work, describeForcedEnd(transcript, end, work));
   if (isBroken(answer)) removeAnswer(transcript, answer);
   const writes = listProviderWrites(conversation, transcript.messages.slice(lastAnswerAt(transcript)));
-  transcript.addText(request + describeWrites(writes), transcript.lastRole !== 'assistant');
+  transcript.addText(request + describeWrites(writes), transcript.lastRole === 'user');
+  transcript.state.withdrawnAt = transcript.messages.length;
 }
 
 /** Returns undefined if the model itself has ended the loop. */
-function describeForcedEnd({ state }: StepTranscript, { answer, isStopped }: LoopEnd): string | undefined {
-  if (isStopped) return 'was stopped by `stopWhen`';
+function describeForcedEnd(
+  { state }: StepTranscript,
+  { answer, isStopped, stepsBeforeStop }: LoopEnd,
+  { steps }: UnfinishedWork,
+): string | undefined {
+  if (isStopped || stepsBeforeStop < steps) return 'was stopped by `stopWhen`';
   const cutOff = ownCalls(answer).length > 0 ? findCutOff(state, true) : undefined;
   return cutOff && CUT_OFFS[cutOff];
 }

@@ -541,6 +541,16 @@ const EFFECTS = [
     },
   },
   {
+    title: 'the retry of a row counts the writes that have stayed',
+    file: 'src/core/engine/requests.ts',
+    text: 'leftovers: findLeftovers(state, step),',
+    replacement: '',
+    test: {
+      file: 'test/models/rules/people-and-chats.test.ts',
+      title: 'the retry of a row of %s after %j ends with one of each',
+    },
+  },
+  {
     title: 'no answer counts before min is met',
     file: 'src/models/rules/unfinished-work.ts',
     text: 'counter.missing === 0',

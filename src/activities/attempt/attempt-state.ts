@@ -15,7 +15,7 @@ import type { ReplacedWrites } from './replaced-work';
 import type { AnyAgent } from '../define-agent';
 import type { NoWrites, WorkReport } from '../../core/delegation/work-report';
 import type { DelegateHistory, Remembering } from '../../core/delegation/types';
-import type { CallTally } from '../../core/delegation/call-tally';
+import type { CallTally, Leftovers } from '../../core/delegation/call-tally';
 
 export interface AttemptState {
   /** Absent in a context that a test has made by hand. */
@@ -40,6 +40,8 @@ export interface AttemptState {
   replacement?: Replacement & { readonly writes: ReplacedWrites };
   /** Present if a conversation returns to the agent: its counts before the handoff. */
   handedTallies?: readonly CallTally[] | undefined;
+  /** Present if a model agent runs again in the retry of a row. */
+  leftovers?: Leftovers | undefined;
   /** Present if the agent with this `act` votes or decides for the leader. */
   inRole?: { readonly act: unknown; readonly role: Role } | undefined;
   /** True if a model gets the step's output, together with its report. */

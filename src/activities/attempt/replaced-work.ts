@@ -13,7 +13,7 @@ import type { Ask } from '../ask';
 import type { AnyAgent } from '../define-agent';
 import type { EffectCheck } from '../saga/once';
 import { validate } from '../validate';
-import type { RemainingWork } from '../../core/delegation/call-tally';
+import type { RemainingCall } from '../../core/delegation/call-tally';
 
 /** The calls of write tools without `compensate` that replaced agents have begun. */
 export interface ReplacedWrites {
@@ -22,14 +22,6 @@ export interface ReplacedWrites {
   /** The calls that have returned, by their keys. */
   readonly completed: ReadonlyMap<string, CompletedWrite>;
   readonly remaining: readonly RemainingCall[];
-}
-
-/** A call of an earlier try that may have had an effect, which no undo takes back. */
-export interface RemainingCall {
-  readonly name: string;
-  readonly work: RemainingWork;
-  /** Present if the same call gets this one's result: the key of its record, or the id of its step. */
-  readonly key?: string;
 }
 
 export interface CompletedWrite {

@@ -27,7 +27,7 @@ import { usesEarlierLayout } from '../../storage/owner-folder';
 import type { FinishedDelegate } from '../../storage/transcript/entries';
 import { digest } from '../../util/digest';
 import type { StepReports } from '../../core/delegation/work-report';
-import type { RemainingCall } from '../attempt/replaced-work';
+import type { RemainingCall } from '../../core/delegation/call-tally';
 
 /** Many agents may delegate at once, so their inputs get little room in the state. */
 const INLINE_BYTES = 384;

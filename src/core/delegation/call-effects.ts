@@ -3,7 +3,8 @@ import { type TaskState, actorOf, assignmentOf, stepState } from '../event-log/s
 import { PERSON } from '../naming/names';
 import type { Step } from '../task/plan';
 import { willBeUndone } from '../task/replacement';
-import type { CallTally, RemainingWork } from './call-tally';
+import { omitUndefined } from '../values/omit-undefined';
+import type { CallTally, RemainingCall } from './call-tally';
 import { callersOf, callsOf, subtreeOf } from './call-tree';
 import type { CallRecord } from './types';
 
@@ -11,13 +12,12 @@ import type { CallRecord } from './types';
 export function describeEffects(
   state: TaskState,
   step: Step,
-): Pick<CallRecord, 'cutOff' | 'neverBegan' | 'remains'> {
-  if (step.call?.spare) {
-    const work = findRemainingWork(state, step);
-    return work === undefined ? {} : { remains: { name: step.agent ?? '', work } };
-  }
-  if (hasNeverBegun(state, step)) return { neverBegan: true };
-  return wasCutOff(state, step) ? { cutOff: true } : {};
+): Pick<CallRecord, 'cutOff' | 'noEffect' | 'remains'> {
+  if (step.call?.spare) return omitUndefined({ remains: findRemainingWork(state, step) });
+  if (hasNeverBegun(state, step)) return { noEffect: true };
+  if (!wasCutOff(state, step)) return {};
+  const mayHaveEffect = [step, ...subtreeOf(state, step.id)].some((one) => mayHaveWritten(state, one));
+  return mayHaveEffect ? { cutOff: true } : { cutOff: true, noEffect: true };
 }
 
 /** Returns true if the step's model could write, but neither it nor anything below it has begun a write. */
@@ -48,12 +48,15 @@ function hasNeverBegun(state: TaskState, { id }: Step): boolean {
   return assignmentOf(state, id) === undefined && callsOf(state, id).length === 0;
 }
 
-/** Returns true if the model that gave the step's output had to answer without tools, also after a handoff. */
+/** Returns true if the step's output rests on a model that had to answer without tools. */
 function wasCutOff(state: TaskState, { id }: Step): boolean {
   const now = stepState(state, id);
   if (now.kind !== 'completed') return false;
-  const handoff = callsOf(state, id).find(({ conversation, call }) => conversation && !call?.spare);
-  return handoff === undefined ? now.report?.cutOff !== undefined : wasCutOff(state, handoff);
+  // A model reads the reports of its delegates. A handoff and code only pass their outputs on.
+  const sources = callsOf(state, id).filter(
+    ({ conversation, call }) => conversation ?? call?.place === undefined,
+  );
+  return now.report?.cutOff !== undefined || sources.some((one) => !one.call?.spare && wasCutOff(state, one));
 }
 
 /** Judges the step itself, without its calls. */
@@ -64,12 +67,13 @@ function mayHaveWritten(state: TaskState, step: Step): boolean {
   return now.noWrites === undefined || assignmentOf(state, step.id) !== undefined;
 }
 
-/** Returns undefined if nothing of a spare call stays after the task has undone it. */
-function findRemainingWork(state: TaskState, step: Step): RemainingWork | undefined {
+/** Returns undefined if nothing of a discarded call stays after the task has undone it. */
+export function findRemainingWork(state: TaskState, step: Step): RemainingCall | undefined {
   const tree = [step, ...subtreeOf(state, step.id)];
   if (!tree.some((one) => mayHaveWritten(state, one) && !willBeUndone(state, one))) return undefined;
-  if (stepState(state, step.id).kind !== 'completed' || wasCutOff(state, step)) return 'started';
-  return tree.some((one) => losesWork(state, one)) ? 'started' : 'completed';
+  const isFinished = stepState(state, step.id).kind === 'completed' && !wasCutOff(state, step);
+  const staysWhole = isFinished && !tree.some((one) => losesWork(state, one));
+  return { name: step.agent ?? '', work: staysWhole ? 'completed' : 'started' };
 }
 
 /** Returns true if the task undoes a discarded step, or drops its files or its knowledge. */

@@ -11,6 +11,7 @@ import { callStep, callerState, callsOf, openCalls } from './call-tree';
 import type { CallRecord, TaskMessage } from './types';
 import { collectReports } from './collect-reports';
 import { describeEffects } from './call-effects';
+import { isApprovalFailure } from '../task/approval';
 
 /** Returns the result of a call, or undefined while it is open. A reached budget is no result: it stops the task. */
 export function callResult(state: TaskState, step: Step, reassigns: boolean): CallRecord['result'] {
@@ -71,11 +72,21 @@ export function agentCallRecords(
     .map((step) => ({
       ...callRecord(state, step, reassigns),
       ...(step.call?.place !== undefined && describeEffects(state, step)),
+      ...(step.call?.place !== undefined && wasRefused(state, step) && { refused: true }),
       ...omitUndefined({
         position: positions.get(step.id),
         reports: step.call?.place === undefined ? undefined : collectReports(state, step),
       }),
     }));
+}
+
+/** Returns true if the step has failed for lack of a person's approval, also that of a call below it. */
+function wasRefused(state: TaskState, step: Step): boolean {
+  const now = stepState(state, step.id);
+  if (now.kind !== 'failed') return false;
+  const cause = uncaughtCall(state, step, now.failure);
+  if (cause !== undefined) return wasRefused(state, cause);
+  return isApprovalFailure(now.failure) || now.failure.type === ('RequiredCallRefused' satisfies FailureType);
 }
 
 /** Returns the input of a call or of a task's function, or undefined if it has none. */

@@ -9,8 +9,21 @@ export interface CallTally {
   readonly started: number;
 }
 
-/** The way in which a call counts that an earlier try has left behind. */
-export type RemainingWork = 'completed' | 'started';
+/** A call of an earlier try that may have had an effect, which no undo takes back. */
+export interface RemainingCall {
+  readonly name: string;
+  readonly work: 'completed' | 'started';
+  /** Present if the same call gets this one's result: the key of its record, or the id of its step. */
+  readonly key?: string;
+}
+
+/** The work of a step before the retries of its row. */
+export interface Leftovers {
+  /** The journals with its tool calls. `action`: an idempotency key. */
+  readonly tries: readonly { readonly agent: string; readonly action: string }[];
+  /** Its calls of delegates that the row's state no longer has. */
+  readonly calls: readonly RemainingCall[];
+}
 
 /** Returns the sums by name, in the order in which the names first occur. */
 export function sumTallies(tallies: readonly CallTally[]): CallTally[] {

@@ -6,7 +6,7 @@ import type { FailureInfo } from '../errors/failures';
 import type { ArtifactReference, Stored } from '../values/stored';
 import type { StoredFolder } from '../values/stored-folder';
 import type { StepReports } from './work-report';
-import type { CallTally, RemainingWork } from './call-tally';
+import type { CallTally, RemainingCall } from './call-tally';
 
 /** Id of the step for the function `run` of a task. A task that it calls has the id of that call. */
 export const RUN_STEP = 'run';
@@ -168,10 +168,12 @@ export interface CallRecord {
   readonly reports?: StepReports;
   /** @internal Present for a model's call whose output comes from a model that was cut off. */
   readonly cutOff?: true;
-  /** @internal Present for a model's call that has failed before its agent started. */
-  readonly neverBegan?: true;
-  /** @internal Present for a model's spare call with work that no undo takes back: the called agent, and that work. */
-  readonly remains?: { readonly name: string; readonly work: RemainingWork };
+  /** @internal Present for a model's call that has failed before its start, or was cut off before any write. */
+  readonly noEffect?: true;
+  /** @internal Present for a model's call that has failed because a person did not approve it, or a call below it. */
+  readonly refused?: true;
+  /** @internal Present for a model's spare call with work that no undo takes back. */
+  readonly remains?: RemainingCall;
 }
 
 /** A message from `task.send`. */

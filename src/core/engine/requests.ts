@@ -34,6 +34,7 @@ import { describeReplacement } from '../task/replacement';
 import { isReadByModel } from '../delegation/collect-reports';
 import { describeRemembering } from '../delegation/remembered-calls';
 import { findHandedTallies } from '../delegation/call-effects';
+import { findLeftovers } from '../delegation/leftovers';
 
 /** `agent`: the agent whose work it is, or whose work is undone. Default: the step's current agent. */
 export function makeEnvelope(
@@ -89,6 +90,7 @@ export function actRequest(
       replacement: describeReplacement(state, step),
       remembering: describeRemembering(state, step),
       handedTallies: findHandedTallies(state, step),
+      leftovers: findLeftovers(state, step),
     }),
     ...omitUndefined({ storedAnswers: storedAnswersTo(state, id), room: estimateRoom(state, id) }),
   };

@@ -23,6 +23,7 @@ import type { SaveState } from '../crdt/saving/save-state';
 import type { LearningState } from '../task/step-changes';
 import type { Envelope } from '../attempt/envelope';
 import type { NoWrites, WorkReport } from '../delegation/work-report';
+import type { Leftovers } from '../delegation/call-tally';
 
 /** The phase of a task. */
 export type TaskPhase =
@@ -171,6 +172,8 @@ export interface TaskState extends TaskScope, SaveState {
   readonly forkedMaps?: Readonly<Record<string, string>>;
   /** Steps that may have had an effect: an attempt started and ended without an output. By step id. */
   readonly attempted?: Readonly<Record<string, true>>;
+  /** @internal Present after the retry of a row. See `delegation/leftovers.ts`. */
+  readonly leftovers?: Readonly<Record<string, Leftovers>>;
   /** Number of times that a person chose to retry, by step id or {@link undoStep}. */
   readonly resolutions?: Readonly<Record<string, number>>;
   /** @internal The records of work that has failed, by step id or {@link undoStep}. */

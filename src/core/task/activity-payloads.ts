@@ -23,7 +23,7 @@ import type {
 import type { StoredFolder } from '../values/stored-folder';
 import type { LearnedStep } from './step-changes';
 import type { NoWrites, WorkReport } from '../delegation/work-report';
-import type { CallTally } from '../delegation/call-tally';
+import type { CallTally, Leftovers } from '../delegation/call-tally';
 
 /** The data that an agent receives to run or undo a step. */
 export interface StepInputs extends TaskGoal {
@@ -117,6 +117,8 @@ export interface ActRequest extends StepInputs {
   readonly remembering?: Remembering;
   /** @internal Present if a conversation returns to an agent with `calls` or `check`: its counts so far. */
   readonly handedTallies?: readonly CallTally[];
+  /** @internal Present if a model agent runs again in the retry of a row. */
+  readonly leftovers?: Leftovers;
   /** Present if the calls of a model are at or near a limit. */
   readonly room?: CallRoom;
   /** Present if the task shares knowledge: the latest steps whose changes this one sees. */

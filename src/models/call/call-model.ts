@@ -277,16 +277,28 @@ export class ModelCalls {
       if (isContent(part)) model.hangTimer?.refresh();
     };
     const { context, transcript, stream } = this.conversation;
+    const { holdsText } = this;
+    const reader = holdsText && model.stream === true ? { ...model, stream: (): void => undefined } : model;
     const received = withOrigin(
-      await sendCall(model, request, context, { countPiece: onPiece, describe: this.describeTool }),
+      await sendCall(reader, request, context, { countPiece: onPiece, describe: this.describeTool }),
       model.name,
       model.because,
     );
     const answer = noteWindow(received, request, model);
+    if (holdsText)
+      return markWhole(context, answer, this.describeTool, stream === false || !needsResults(answer));
     const isWhole = model.stream === false && transcript.isKept;
     if (isWhole && stream === undefined && this.conversation.turn)
       warnOfWholeAnswers(context, this.conversation.tools.agent);
     return isWhole ? markWhole(context, answer, this.describeTool, stream === false) : answer;
+  }
+
+  /** True if a chat's next answer may go back for unfinished work. A page cannot take back a text that has streamed. */
+  private get holdsText(): boolean {
+    const { turn, transcript, tools, check, stream } = this.conversation;
+    if (turn === undefined || !transcript.isKept) return false;
+    if ((tools.counter?.missing ?? 0) > 0) return true;
+    return check !== undefined && stream !== true;
   }
 
   /** Prepares the tools for the calls in an answer, whether it is new or recorded. */
@@ -344,6 +356,13 @@ export class ModelCalls {
     this.opened.set(model, opening);
     return opening;
   }
+}
+
+/** Returns true if the conversation continues after `answer`, with the result of a tool or of an approval. */
+function needsResults({ content }: Answer): boolean {
+  return content.some((part) =>
+    part.type === 'tool-call' ? part.providerExecuted !== true : part.type === 'tool-approval-request',
+  );
 }
 
 async function openForConversation(

@@ -24,7 +24,6 @@ import { addReportLine, imitatesReport } from '../../core/delegation/report-line
 import type { CallLimit } from '../../core/delegation/types';
 import { valueAt } from '../../core/values/json';
 import { formatHandoffResult } from './tool-texts';
-import { isApprovalFailure } from '../../core/task/approval';
 import { LIMIT_REASONS } from '../../core/delegation/call-limits';
 
 const DROPPED = '\n[It has changed nothing in the workspace.]';
@@ -184,13 +183,13 @@ export class Delegation {
         this.run.failSteps(error);
         throw error;
       }
-      const type = String(valueAt(error.details, ['failed', 'failure', 'type']));
+      const type = valueAt(error.details, ['failed', 'failure', 'type']);
       if (type === 'ApprovalRefused') this.run.noteRefusal(tool);
       this.run.noteIncomplete({
         name: tool,
         reason: error.message,
-        mayHaveEffect: !record?.neverBegan,
-        isRefused: isApprovalFailure({ type }) || type === 'RequiredCallRefused',
+        mayHaveEffect: !record?.noEffect,
+        isRefused: record?.refused === true,
       });
       throw new Error(this.shown(agent, isTrusted, error.message) + (merging ? DROPPED : ''), {
         cause: error,
@@ -204,7 +203,7 @@ export class Delegation {
       this.run.noteIncomplete({
         name: tool,
         reason: 'The delegate was cut off',
-        mayHaveEffect: true,
+        mayHaveEffect: !record.noEffect,
         isCutOff: true,
       });
     const result = isWithWorkspace(output) ? output.result : output;

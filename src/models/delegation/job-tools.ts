@@ -20,6 +20,13 @@ import { toolInput } from './tool-input';
 
 type Workspace = { readonly version: StoredFolder } | undefined;
 
+interface OpenedJobs {
+  readonly tools: AnyTools;
+  readonly steps?: ReadonlyMap<string, AnyAgent>;
+  /** The jobs that cannot start in this turn, because it answers a notice. */
+  readonly paused?: readonly string[];
+}
+
 const ENDED_JOBS_LISTED = 50;
 const TAKE_BACK: ToolCompensation = {
   compensate: ({ action }, context) => accessOf(context).takeBack(context, action),
@@ -47,10 +54,7 @@ export class JobTools {
   }
 
   /** Returns the tools of one conversation. A start that is refused needs no step, and asks no person. */
-  async open(
-    context: AgentContext,
-    workspace: Workspace,
-  ): Promise<{ readonly tools: AnyTools; readonly steps?: ReadonlyMap<string, AnyAgent> } | undefined> {
+  async open(context: AgentContext, workspace: Workspace): Promise<OpenedJobs | undefined> {
     if (this.jobs.length === 0) return undefined;
     const makeStarts = (refuse?: (name: string) => Error): AnyTools =>
       Object.fromEntries(
@@ -64,7 +68,8 @@ export class JobTools {
       );
     if (!isTurn(context.task)) return { tools: makeStarts((name) => outsideThread(this.owner, name)) };
     const sent = await new TurnRecords(context.artifacts, context.task).message.read();
-    if (sent?.notice) return { tools: { ...makeStarts(afterNotice), ...makeControls() } };
+    if (sent?.notice)
+      return { tools: { ...makeStarts(afterNotice), ...makeControls() }, paused: [...this.steps.keys()] };
     return { tools: { ...makeStarts(), ...makeControls(listExempt(this.jobs)) }, steps: this.steps };
   }
 }

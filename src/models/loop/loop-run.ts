@@ -129,6 +129,11 @@ export class LoopRun {
     return this.call.settings.output ?? this.conversation.settings.output;
   }
 
+  /** Number of steps that a step count in `stopWhen` still allows. */
+  get stepsBeforeStop(): number {
+    return (this.call.stepCount ?? Infinity) - this.history.length;
+  }
+
   /** Returns the last step. */
   async generate(): Promise<Answer> {
     const { prompt, context, callOptions } = this.conversation;

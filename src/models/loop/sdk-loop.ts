@@ -20,7 +20,12 @@ import type { Conversing } from './transcript';
 import type { StopReason } from '../../core/thread/stop-reason';
 import { addCounts } from '../../core/delegation/work-report';
 import { withdrawAnswer } from '../live-answers';
-import { type UnfinishedWork, readMissedChoice, requestMoreWork } from '../rules/unfinished-work';
+import {
+  type UnfinishedWork,
+  findEndlessChoice,
+  readMissedChoice,
+  requestMoreWork,
+} from '../rules/unfinished-work';
 import { isWriteTool } from '../tools/provider-tools';
 
 const UNPARSABLE_REPAIR =
@@ -30,6 +35,8 @@ export interface LoopEnd {
   readonly answer: Answer;
   /** True if the agent's `stopWhen` has ended the loop. */
   readonly isStopped: boolean;
+  /** Number of steps that a step count in `stopWhen` still allows. */
+  readonly stepsBeforeStop: number;
   /** True if the agent, a hook or middleware has set the output limit of the answer. */
   readonly isLimitFixed: boolean;
   /** The setting `output`, as `prepareCall` has left it. */
@@ -68,7 +75,13 @@ export class SdkLoop {
       try {
         const answer = await run.generate();
         if (run.continues) continue;
-        return { answer, isStopped: run.isStopped, isLimitFixed: models.isLimitFixed, output: run.output };
+        return {
+          answer,
+          isStopped: run.isStopped,
+          stepsBeforeStop: run.stepsBeforeStop,
+          isLimitFixed: models.isLimitFixed,
+          output: run.output,
+        };
       } catch (caught) {
         conversation.context.signal.throwIfAborted();
         await this.recover(caught).catch(async (error: unknown) => {
@@ -104,8 +117,8 @@ export class SdkLoop {
     if (writes.length > 0) state.calls = addCounts(state.calls ?? [], [{ done: writes.length }]);
     const named = Object.keys(settings.tools ?? {}).filter((name) => writes.includes(name));
     withdrawAnswer(context, models.shownId);
-    const request = requestMoreWork(conversation, models, work);
-    transcript.addText(request + describeWrites(named), transcript.lastRole !== 'assistant');
+    const request = requestMoreWork(conversation, models, work, findEndlessChoice(conversation));
+    transcript.addText(request + describeWrites(named), transcript.lastRole === 'user');
   }
 
   /** Asks again after output that the server could not parse. That call counts towards `maxSteps`. */

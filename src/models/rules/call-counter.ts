@@ -7,12 +7,11 @@
  * 3. A call that an earlier attempt has begun keeps its place.
  * 4. The step fails as soon as a `min` is out of reach, so that it has no further effects and asks no further questions.
  */
-import { type CallTally, sumTallies } from '../../core/delegation/call-tally';
+import { type CallTally, type RemainingCall, sumTallies } from '../../core/delegation/call-tally';
 import type { CallCount } from '../../core/delegation/work-report';
 import { CadreError } from '../../core/errors/failures';
 import { countOf } from '../../core/text/count-of';
 import { oneLine } from '../../core/text/one-line';
-import type { RemainingCall } from '../../activities/attempt/replaced-work';
 import type { LoopState } from '../../storage/transcript/entries';
 import type { ToolSlot } from '../loop/open-step';
 import { type CallRules, formatRange } from './call-rules';

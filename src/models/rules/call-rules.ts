@@ -3,7 +3,7 @@ import type { ToolSet } from 'ai';
 import { invalid } from '../../activities/agent-fields';
 import { refuseUnknown } from '../../activities/policy-fields';
 import { oneLine } from '../../core/text/one-line';
-import { isRecord } from '../../core/values/json';
+import { isRecord, valueAt } from '../../core/values/json';
 import { providerToolNames } from '../tools/provider-tools';
 
 /** `max` is Infinity if the rule has none. */
@@ -50,15 +50,44 @@ export function checkRuleNames(agent: string, names: Iterable<string>, known: re
   throw invalid(agent, 'calls', `an object with names of its tools and delegates (${listed})`, unknown);
 }
 
-/** Throws ConfigInvalid if a tool that the provider runs has a `max`. */
+/** Throws ConfigInvalid if a tool that the provider runs has a `max`, or is a whole MCP server. */
 export function checkProviderRules(agent: string, rules: CallRules, tools: ToolSet | undefined): void {
   for (const name of providerToolNames(tools)) {
     const range = rules.get(name);
-    if (range === undefined || range.max === Infinity) continue;
+    if (range === undefined) continue;
+    if (String(valueAt(tools, [name, 'id'])).endsWith('.mcp'))
+      throw invalid(
+        agent,
+        `calls.${name}`,
+        'left out, because Cadre cannot count the calls of a hosted MCP server. Use `mcp` of the agent',
+        range,
+      );
+    if (range.max === Infinity) continue;
     const expected =
       '{ min } without a maximum, because the provider runs this tool and Cadre cannot stop a call';
     throw invalid(agent, `calls.${name}`, expected, range);
   }
+}
+
+/** Returns the rules of a replacement with these `names`. An earlier agent's rule wins, but a lower `max` that fits into it stays. */
+export function inheritRules(
+  own: CallRules,
+  replaced: readonly CallRules[],
+  names: readonly string[],
+): CallRules {
+  const rules = new Map(own);
+  for (const [name, { min, max }] of replaced.toReversed().flatMap((earlier) => [...earlier])) {
+    if (!names.includes(name)) continue;
+    const lowest = Math.min(max, rules.get(name)?.max ?? Infinity);
+    rules.set(name, { min, max: Math.max(min, lowest) });
+  }
+  return rules;
+}
+
+export function withoutMinimum(rules: CallRules, names: readonly string[]): CallRules {
+  return new Map(
+    [...rules].map(([name, range]) => [name, names.includes(name) ? { ...range, min: 0 } : range]),
+  );
 }
 
 /** Returns a text such as `exactly 1` or `at most 10`. */

@@ -1,21 +1,42 @@
 /** Finds the calls that count for a conversation, although they are not in its transcript. */
-import { type RemainingCall, readRemainingCalls } from '../../activities/attempt/replaced-work';
+import { readRemainingCalls, readReplacedWrites } from '../../activities/attempt/replaced-work';
 import { CadreError } from '../../core/errors/failures';
 import type { Conversation } from '../loop/conversation-options';
 import type { Conversing } from '../loop/transcript';
 import { isWriteTool } from '../tools/provider-tools';
 import type { InheritedCalls } from './call-counter';
+import type { Leftovers, RemainingCall } from '../../core/delegation/call-tally';
+import { openCallStore } from '../../storage/call-places';
 
 type Parts = Pick<Conversation<unknown>, 'attempt' | 'tools' | 'rights' | 'settings'>;
 
-/** Returns the agent's calls before a handoff, and the work of replaced agents that no undo takes back. */
-export function listInheritedCalls(conversation: Parts): InheritedCalls {
-  const { step, replacement, handedTallies = [] } = conversation.attempt;
+/** Returns the agent's calls before a handoff, and the lasting work of replaced agents and of a row's earlier tries. */
+export async function readInheritedCalls(conversation: Parts): Promise<InheritedCalls> {
+  const { step, replacement, leftovers, handedTallies: handed = [] } = conversation.attempt;
   // Other code has called `act` in its own step.
   if (step?.agent !== conversation.tools.agent) return { handed: [], remaining: [] };
-  if (replacement === undefined) return { handed: handedTallies, remaining: [] };
-  const ofTools = keepLastingWrites(conversation, replacement.writes.remaining);
-  return { handed: handedTallies, remaining: [...ofTools, ...(step.delegation?.listRemaining() ?? [])] };
+  // A fork has spare calls too, but it is a new task.
+  if (replacement === undefined && leftovers === undefined) return { handed, remaining: [] };
+  const ofTools = [
+    ...(replacement?.writes.remaining ?? []),
+    ...(await readEarlierTries(conversation, leftovers?.tries ?? [])),
+  ];
+  const ofDelegates = [...(step.delegation?.listRemaining() ?? []), ...(leftovers?.calls ?? [])];
+  return { handed, remaining: [...keepLastingWrites(conversation, ofTools), ...ofDelegates] };
+}
+
+/** Returns the writes in the journals that the attempt does not read anyway. No call gets their results. */
+async function readEarlierTries(
+  { attempt, tools }: Parts,
+  tries: Leftovers['tries'],
+): Promise<RemainingCall[]> {
+  const { artifacts, idempotencyKey } = tools.context;
+  const read = [{ agent: tools.agent, action: idempotencyKey }, ...(attempt.replacement?.replaced ?? [])];
+  const others = tries.filter(
+    ({ agent, action }) => !read.some((one) => one.agent === agent && one.action === action),
+  );
+  const { remaining } = await readReplacedWrites(openCallStore(attempt.scope?.rowCalls ?? artifacts), others);
+  return remaining.map(({ name, work }) => ({ name, work }));
 }
 
 /** Completes the counts after an attempt has restored its transcript. Throws WorkIncomplete if they are unknown. */

@@ -9,6 +9,7 @@ import type { ModelCalls } from '../call/call-model';
 import { CALLS_TO_FINISH } from '../loop/last-call';
 import type { Conversing } from '../loop/transcript';
 import type { CallCounter } from './call-counter';
+import { isWriteTool } from '../tools/provider-tools';
 
 export interface UnfinishedWork {
   readonly kind: 'calls' | 'check' | 'toolChoice';
@@ -49,7 +50,22 @@ export function readMissedChoice(error: unknown): UnfinishedWork | undefined {
     return { kind, problem: 'no tool call was allowed', remedy: 'Answer without one.', steps: 1 };
   const name = valueAt(error, ['toolChoice', 'toolName']);
   const problem = `a call of ${typeof name === 'string' ? name : 'a tool'} was required`;
-  return { kind, problem, remedy: 'Make that call now.', steps: CALLS_TO_FINISH };
+  return {
+    kind,
+    problem,
+    remedy: 'Make that call now, without repeating finished work.',
+    steps: CALLS_TO_FINISH,
+  };
+}
+
+/** Returns the reason to give up if each reminder would ask for a completed write again. */
+export function findEndlessChoice(conversation: Conversing<unknown>): string | undefined {
+  const { toolChoice, prepareStep } = conversation.settings;
+  if (typeof toolChoice !== 'object' || prepareStep !== undefined) return undefined;
+  const { toolName } = toolChoice;
+  const isDone = conversation.transcript.state.calls?.some(({ name, done }) => name === toolName && done);
+  if (!isDone || !isWriteTool(conversation, toolName)) return undefined;
+  return 'cannot end, because `toolChoice` requires its write in every step';
 }
 
 /**

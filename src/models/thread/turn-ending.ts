@@ -24,15 +24,14 @@ export class TurnEnding implements AnswerEnding {
 
   /** True if the turn has a text, a file, or a write that has succeeded. */
   get hasResponded(): boolean {
-    const { messages, view } = this.conversation.transcript;
-    return (
-      this.hadResponded ||
+    const { messages, view, state } = this.conversation.transcript;
+    const listFrom = (start: number): Part[] =>
       messages
-        .slice(view.opening)
+        .slice(start)
         .filter(({ role }) => role === 'assistant' || role === 'tool')
-        .flatMap(listParts)
-        .some((part) => isText(part) || part.type === 'file' || this.isWrite(part))
-    );
+        .flatMap(listParts);
+    if (this.hadResponded || listFrom(state.withdrawnAt ?? view.opening).some(isText)) return true;
+    return listFrom(view.opening).some((part) => part.type === 'file' || this.isWrite(part));
   }
 
   findReason({ answer, isStopped, isLimitFixed, output }: LoopEnd, text: string): StopReason | undefined {

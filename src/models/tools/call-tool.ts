@@ -185,7 +185,7 @@ function countOutcome(tools: ToolRun, { call, slot }: PlannedCall, ran: Ran): Ra
   // The refusal of `approveWrite` is recorded as an error, so only the decision identifies all refusals.
   const isDenied = decisions.some(({ type, rationale }) => type === 'toolRefused' && rationale === reason);
   const step = slot && tools.attempt.step?.delegation?.recordAt(slot.place);
-  const hasRun = error !== undefined && !isDenied && !step?.neverBegan;
+  const hasRun = error !== undefined && !isDenied && !step?.noEffect;
   tools.noteIncomplete({
     name,
     reason,

@@ -191,6 +191,8 @@ export interface LoopState {
   reusedCalls?: readonly string[] | undefined;
   /** Number of answers that went back for unfinished work without progress, and the numbers of calls at the last one. */
   sentBack?: { readonly times: number; readonly missing: number; readonly completed: number } | undefined;
+  /** Number of messages after the last such answer. A chat does not show its text. */
+  withdrawnAt?: number | undefined;
   /** Present if the agent's `prepareStep` has had nothing to pass on to later steps. */
   isHookStateless?: true | undefined;
   /** Present if the last summary has failed. It counts the finished steps in `at`. */

@@ -1,6 +1,8 @@
 // The options `calls` and `check`, in a team with the default settings of `defineTeam`.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { anthropic } from '@ai-sdk/anthropic';
-import { ToolLoopAgent, hasToolCall, tool } from 'ai';
+import { ToolLoopAgent, hasToolCall, stepCountIs, tool } from 'ai';
 import { z } from 'zod';
 import type { AnyAgent } from '../../../src/activities/define-agent';
 import { defineTeam } from '../../../src/activities/team/define-team';
@@ -12,9 +14,13 @@ import { normalizeText } from '../../../src/testing/cassette/earlier-texts';
 import { crashTest } from '../../../src/testing/crash-test/crash-test';
 import { TemporaryFolder } from '../../support/temporary-folder';
 import { EARLY, type Move, begun, makeAgent, makeTask, resetWorld, standing, useMoves } from './travel';
+import { openai } from '@ai-sdk/openai';
+import { closeMcpServers } from '../../../src/models/mcp/mcp-connections';
 
 const model = useMoves();
 const folder = TemporaryFolder.ofEachTest();
+afterEach(() => closeMcpServers());
+
 const DOWN: Move = { kind: 'error', status: 503 };
 const SILENCE: Move = { kind: 'answer', text: '' };
 const times = (length: number, move: Move): Move[] => Array.from({ length }, () => move);
@@ -60,6 +66,13 @@ describe('the definition', () => {
     const tools = { web: anthropic.tools.webSearch_20250305() };
     expect(() => lead({ web: 1 }, { tools })).toThrow('the provider runs this tool');
     expect(() => lead({ web: { min: 1 } }, { tools })).not.toThrow();
+  });
+
+  test('refuses a rule for a hosted MCP server', () => {
+    const tools = {
+      tracker: openai.tools.mcp({ serverLabel: 'tracker', serverUrl: 'https://tracker.test' }),
+    };
+    expect(() => lead({ tracker: { min: 1 } }, { tools })).toThrow('hosted MCP server');
   });
 
   test('is told to the model, and a cassette compares it', async () => {
@@ -156,6 +169,24 @@ describe('min', () => {
     );
   });
 
+  test('asks for no call that the step count leaves no answer after', async () => {
+    expect(
+      await play(wrap({ stopWhen: stepCountIs(2) }, { calls: { book: 1 } }), { lead: [EARLY, 'book'] }),
+    ).toContain('`stopWhen`');
+    expect(model.requests()).toHaveLength(1);
+  });
+
+  test('reminds a silent model at the end of its request', async () => {
+    await play(lead({ seat: 1 }), { lead: ['search', SILENCE, 'seat'] });
+    expect(model.requests()[2]?.messages.at(-1)?.text).toContain('required calls are missing');
+  });
+
+  test('allows another call of a delegate that was cut off before any write', async () => {
+    const agents = [makeAgent('clerk', { maxSteps: 3 })];
+    const moves = { lead: ['clerk', 'clerk'], clerk: ['search', 'search', EARLY, 'seat'] };
+    expect([await play(lead({ clerk: 1 }, { agents }), moves), standing()]).toEqual(['Done.', ['seat']]);
+  });
+
   test('fails before any request if prepare has removed the tool', async () => {
     const agent = lead({ mail: 1 }, { prepare: () => ({ activeTools: ['search'] }) });
     expect(await play(agent, {})).toContain('not among the active tools');
@@ -173,6 +204,18 @@ describe('min', () => {
     expect(await play(lead({ [name]: { min: 1 } }, { agents }), moves)).toContain(`${name} 0 of at least 1`);
     expect([begun(), standing()]).toEqual([['seat'], []]);
   });
+});
+
+test('a rule covers the tools of an MCP server, whose names are checked when the step starts', async () => {
+  const args = [join(__dirname, '../mcp/server.js'), folder.path, 'Reads'];
+  const mcp = { files: { command: process.execPath, args, tools: 'all' } };
+  expect(
+    await play(lead({ files_write_file: 1 }, { mcp }), {
+      lead: [EARLY, 'files_write_file files_write_file'],
+    }),
+  ).toBe('Done.');
+  expect(readFileSync(join(folder.path, 'seen'), 'utf8').match(/wrote/g)).toHaveLength(1);
+  expect(await play(lead({ files_nope: 1 }, { mcp }), {})).toContain('got "files_nope"');
 });
 
 describe('a handoff', () => {
@@ -224,6 +267,21 @@ describe('a replacement', () => {
     expect(check.mock.calls).toMatchObject([['Done.', { calls: { [name]: 1 } }]]);
   });
 
+  test('keeps its lower max', async () => {
+    await play(
+      lead({ mail: { min: 1 } }, { skills }),
+      { backup: ['mail', 'mail:Oslo'] },
+      makeAgent('backup', { skills, calls: { mail: 1 } }),
+    );
+    expect(begun()).toEqual(['mail']);
+  });
+
+  test('does not avoid the check', async () => {
+    expect(await play(lead(undefined, { skills, check: () => 'No bed' }), {}, backup)).toMatch(
+      /backup.*No bed/,
+    );
+  });
+
   test('keeps its own rule for other names', async () => {
     const other = makeAgent('backup', { skills, agents: [], calls: { mail: 1 } });
     expect(await play(lead({ hotel: 1 }, { skills }), { backup: [EARLY, 'mail'] }, other)).toBe('Done.');
@@ -266,6 +324,11 @@ describe('check', () => {
 describe('a missed toolChoice', () => {
   const toolChoice = { type: 'tool', toolName: 'book' };
   const prepareStep = ({ stepNumber }: { stepNumber: number }) => (stepNumber === 0 ? { toolChoice } : {});
+
+  test('does not ask for a completed write again and again', async () => {
+    expect(await play(wrap({ toolChoice }), { lead: ['book', EARLY, 'book'] })).toContain('in every step');
+    expect(model.requests()).toHaveLength(2);
+  });
 
   test('goes back to the model', async () => {
     expect(await play(wrap({ prepareStep }), { lead: [EARLY, 'end', 'book'] })).toBe('Done.');

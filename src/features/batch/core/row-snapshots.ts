@@ -19,6 +19,8 @@ import { omitUndefined } from '../../../core/values/omit-undefined';
 import { withoutSaved } from '../../../core/crdt/saving/learned';
 import type { Compensation } from '../../../core/saga/compensation-stack';
 import { isReplaced } from '../../../core/task/replacement';
+import { collectLeftovers } from '../../../core/delegation/leftovers';
+import { resolvedOnceMore } from '../../../core/event-log/fold/changes';
 
 /** Returns the event that replaces the state of a row. */
 export function resumedEvent(snapshot: TaskState): TaskEvent & { type: 'taskResumed' } {
@@ -121,7 +123,7 @@ export function restart(
     steps: { ...Object.fromEntries(steps), ...called.steps },
     reruns: Object.fromEntries(reruns),
     assignments: pick(before.assignments, isKept),
-    resolutions: pick(before.resolutions, () => true),
+    resolutions: countRetries(before),
     usage: pick(before.usage, (key) => !isRenewedWork(key)),
     ...(stack.length === 0 ? {} : { stack }),
     ...omitUndefined({ saves: before.saves }),
@@ -130,7 +132,20 @@ export function restart(
     row.facts.spent ?? {},
     usageMemo({ usage: pick(before.usage, isRenewedWork) }) ?? {},
   );
-  return { events: [resumedEvent(snapshot)], facts: { end: null, sharedAs: null, spent } };
+  // A changed input asks for new work.
+  const leftovers = isRevised ? undefined : collectLeftovers(before, snapshot);
+  const resumed = resumedEvent({ ...snapshot, ...omitUndefined({ leftovers }) });
+  return { events: [resumed], facts: { end: null, sharedAs: null, spent } };
+}
+
+/** Gives a model that did not finish its work a bulk retry. Its step would otherwise only read its recorded answers again. */
+function countRetries(before: TaskState): NonNullable<TaskState['resolutions']> {
+  let state = before;
+  for (const [id, step] of Object.entries(before.steps)) {
+    if (step.kind !== 'failed' || step.failure.type !== ('WorkIncomplete' satisfies FailureType)) continue;
+    state = resolvedOnceMore(state, id, (record, key, value) => ({ ...record, [key]: value }), true);
+  }
+  return { ...state.resolutions };
 }
 
 /** Keeps the input of a function whose calls stand. With a newly generated default, it would make them again. */
