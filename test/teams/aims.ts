@@ -34,3 +34,28 @@ export const AIMS: readonly Call[] = [
   call('third', { clerk: play('fails', mail), temp: play('fails', mail), intern: play('fails', mail) }),
   call('spend', { clerk: play('loops', book) }),
 ];
+
+const answer: Move = { kind: 'answer', id: 'early' };
+const room: Write = { kind: 'book', id: 'room' };
+const card: Write = { kind: 'mail', id: 'card' };
+const toSales = call('resume', { sales: play('answers', room) }, 'handoff');
+const toSupport = call('pass', { support: play('answers', toSales) }, 'handoff');
+const idle = call('idle', { clerk: play('answers') });
+
+/** Calls of the agents that have `calls` or `check`. */
+export const RULED_AIMS: readonly Call[] = [
+  call('excess', { booker: { rounds: [[answer], [book, room, book, mail, card]], ending: 'answers' } }),
+  call('inherit', {
+    booker: { rounds: [[book, mail]], ending: 'answers' },
+    standin: { rounds: [[answer], [book, room, card]], ending: 'answers' },
+  }),
+  call('circle', { sales: { rounds: [[book, toSupport], [toSupport]], ending: 'answers' } }),
+  call('refusal', { payer: { rounds: [[{ ...mail, verdict: 'no' }, book]], ending: 'answers' } }),
+  call('veto', {
+    buyer: play('answers', { ...call('order', { north: play('answers', book) }), verdict: 'no' }, mail),
+  }),
+  call('partial', { planner: play('answers', call('long', { clerk: play('loops') }), answer, idle) }),
+  call('audit', { auditor: play('answers', book, answer, mail) }),
+  call('unreachable', { sales: play('answers', { ...book, losesReply: true }, room) }),
+  call('limit', { sales: play('loops') }),
+];

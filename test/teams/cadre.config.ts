@@ -10,7 +10,7 @@ import {
   modelAgent,
 } from 'cadre';
 import { z } from 'zod';
-import { CAST, CHOICES, type Member, OUTPUTS, VOTERS } from './cast';
+import { CAST, CHOICES, MAX_STEPS, type Member, OUTPUTS, VOTERS, findProblem } from './cast';
 import { type Actor, type Given, type Report, formatReceipt } from './ledger';
 import type { Call, Move, Script } from './team';
 
@@ -19,8 +19,6 @@ type Place = z.infer<typeof place>;
 type Context = Omit<AgentContext, 'call' | 'calls' | 'checkpoint' | 'lastCheckpoint'>;
 
 const MODEL = 'openai/scripted';
-/** A loop of the default length only costs more time. */
-const MAX_STEPS = 8;
 /** A default breaker needs more calls to open than a step makes. */
 const BREAKER = { minimumCalls: 2 };
 
@@ -105,7 +103,7 @@ async function playRound(
   const by = formatReceipt(actor);
   const [move] = round;
   if (move?.kind === 'note') await note(actor.agent, move.id, context);
-  if (move?.kind === 'book') await report(task, { type: 'book', by, key: idempotencyKey });
+  if (move?.kind === 'book') await report(task, { type: 'book', by, owner: by, key: idempotencyKey });
   if (move?.kind === 'mail') {
     const mail = { by, id: move.id, channel: `once ${move.id}`, key: `${idempotencyKey}/${move.id}` };
     await context.once(move.id, () => report(task, { type: 'mail', ...mail }), {
@@ -120,7 +118,7 @@ async function playRound(
   await report(task, { type: 'given', by, round: index, given });
 }
 
-function makeTools(agent: string) {
+function makeTools(agent: string, approvals: readonly string[]) {
   const write = {
     description: 'Writes',
     input: place.extend({ losesReply: z.boolean().optional() }),
@@ -146,18 +144,21 @@ function makeTools(agent: string) {
     },
     mail: {
       ...write,
+      approval: approvals.includes('mail'),
       async run({ id, losesReply }: Input, { task, step, idempotencyKey: key }: Context) {
         const by = formatReceipt({ step, agent });
-        const sent = await report<string>(task, { type: 'mail', by, id, channel: 'tool', key });
+        const sent = await report<string>(task, { type: 'mail', by, id, channel: 'tool', key, losesReply });
         if (losesReply) throw new Error('The reply was lost');
         return sent;
       },
     },
     book: {
       ...write,
-      async run({ losesReply }: Input, { task, step, idempotencyKey: key }: Context) {
+      approval: approvals.includes('book'),
+      async run({ losesReply }: Input, { task, step, caller = '', idempotencyKey: key }: Context) {
         const by = formatReceipt({ step, agent: 'book' });
-        await report(task, { type: 'book', by, key });
+        const owner = formatReceipt({ step: caller, agent });
+        await report(task, { type: 'book', by, owner, key, losesReply });
         return losesReply ? fail('The reply was lost') : by;
       },
       compensate: cancel,
@@ -166,7 +167,7 @@ function makeTools(agent: string) {
 }
 
 function defineModel(name: string, member: Member, common: object): AnyAgent {
-  const { output, fallback, delegates = {}, handoffs = [] } = member;
+  const { output, fallback, delegates = {}, handoffs = [], calls, checks, approvals = [] } = member;
   return modelAgent({
     ...common,
     name,
@@ -178,9 +179,18 @@ function defineModel(name: string, member: Member, common: object): AnyAgent {
     // An outage of one step must not open the breaker of another.
     ...(fallback && { prepare: ({ id }: Place, { task }: Context) => ({ breaker: `${task}-${id}` }) }),
     maxSteps: MAX_STEPS,
-    tools: makeTools(name),
-    agents: Object.entries(delegates).map(([one, onFailure]) => ({ agent: findAgent(one), onFailure })),
+    tools: makeTools(name, approvals),
+    agents: Object.entries(delegates).map(([one, onFailure]) => ({
+      agent: findAgent(one),
+      onFailure,
+      ...(approvals.includes(one) && { approval: {} }),
+    })),
     handoffs,
+    ...(calls && { calls }),
+    ...(checks && {
+      check: (_output: unknown, work: { calls: Readonly<Record<string, number>>; cutOff?: unknown }) =>
+        findProblem(work.calls, Boolean(work.cutOff)),
+    }),
   });
 }
 

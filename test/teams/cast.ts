@@ -12,6 +12,28 @@ export interface Member {
   /** The value is the `onFailure` of a model's entry. Code decides for each call. */
   readonly delegates?: Readonly<Record<string, 'fail' | 'return'>>;
   readonly handoffs?: readonly string[];
+  readonly calls?: Readonly<Record<string, number | Partial<Range>>>;
+  /** Present if its `check` is {@link findProblem}. */
+  readonly checks?: true;
+  /** The tools and delegates that need an approval. */
+  readonly approvals?: readonly string[];
+}
+
+export interface Range {
+  readonly min: number;
+  readonly max: number;
+}
+
+/** A loop of the default length only costs more time. */
+export const MAX_STEPS = 8;
+
+/** A rule that `calls` cannot express. */
+export function findProblem(
+  { book = 0, mail = 0 }: Readonly<Record<string, number>>,
+  isCutOff: boolean,
+): string | undefined {
+  if (isCutOff) return 'the work was cut off';
+  return mail < book ? 'each booking needs a mail' : undefined;
 }
 
 /** A receipt in a list fits only the loose schema, which the replacements have. */
@@ -38,6 +60,8 @@ const STRICT = {
   legal: 'return',
 } as const;
 const LEADS = { manager: 'return', broker: 'return' } as const;
+const HELPERS = { poster: 'return', clerk: 'return', booker: 'return' } as const;
+const TRIP = { book: 2, mail: 1 };
 
 /** Each agent comes after its delegates and its fallback. */
 export const CAST: Readonly<Record<string, Member>> = {
@@ -60,12 +84,51 @@ export const CAST: Readonly<Record<string, Member>> = {
   lead: { kind: 'model', fallback: 'deputy', delegates: { ...CAREFUL, ...LEADS } },
   billing: { kind: 'model', delegates: STRICT, handoffs: ['desk'] },
   desk: { kind: 'model', delegates: CAREFUL, handoffs: ['billing', 'clerk'] },
+  booker: { kind: 'model', skill: 'trip', calls: TRIP },
+  standin: { kind: 'model', skill: 'trip' },
+  guide: { kind: 'model', fallback: 'standin', calls: TRIP },
+  payer: {
+    kind: 'model',
+    skill: 'pay',
+    calls: { mail: { min: 1, max: 2 }, book: { max: 1 } },
+    approvals: ['mail', 'book'],
+  },
+  cashier: { kind: 'model', skill: 'pay' },
+  buyer: {
+    kind: 'model',
+    skill: 'buy',
+    delegates: { north: 'return' },
+    calls: { north: 1 },
+    approvals: ['north', 'mail'],
+  },
+  shopper: { kind: 'model', skill: 'buy', delegates: { express: 'return' }, calls: { express: 1 } },
+  planner: {
+    kind: 'model',
+    skill: 'plan',
+    delegates: HELPERS,
+    calls: { clerk: { min: 1, max: 2 }, poster: { max: 1 } },
+  },
+  organizer: { kind: 'model', skill: 'plan', delegates: HELPERS },
+  auditor: { kind: 'model', output: 'strict', calls: { book: { min: 1 } }, checks: true },
+  support: { kind: 'model', handoffs: ['sales'], calls: { mail: { max: 1 } } },
+  sales: { kind: 'model', handoffs: ['support'], calls: { book: 1, mail: { max: 2 } } },
 };
 
 export function findMember(name: string): Member {
   const member = CAST[name];
   if (member === undefined) throw new Error(`Expected an agent of the cast, got ${name}`);
   return member;
+}
+
+/** Returns the rule of `calls` for the agent `name`, in a step that was meant for `called`. */
+export function listRanges(name: string, called: string): (Range & { readonly name: string })[] {
+  const { calls, delegates = {} } = findMember(name);
+  return Object.entries({ ...calls, ...findMember(called).calls })
+    .filter(([one]) => !(one in CAST) || one in delegates)
+    .map(([one, rule]) => ({
+      name: one,
+      ...(typeof rule === 'number' ? { min: rule, max: rule } : { min: 0, max: Infinity, ...rule }),
+    }));
 }
 
 /** Returns the agents that can take over a step of `name`. */

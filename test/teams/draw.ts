@@ -1,7 +1,7 @@
 /** Draws a team from a seed. */
 import { Random } from '../support/random';
-import { AIMS } from './aims';
-import { VOTERS, findMember, listReplacements } from './cast';
+import { AIMS, RULED_AIMS } from './aims';
+import { VOTERS, findMember, listRanges, listReplacements } from './cast';
 import {
   type Call,
   type Ending,
@@ -11,6 +11,7 @@ import {
   type Vote,
   isCall,
   listMoves,
+  nameCallee,
 } from './team';
 
 /** A silent delegate returns no receipt, so the results of two equal calls could not be told apart. */
@@ -38,8 +39,19 @@ export function drawTeam(seed: number, mayKill: boolean): Team {
   const budget = seed % 5 === 0 ? { budget: 10_000 } : tight;
   const kill = mayKill && seed % 13 === 0 && { killAt: draw.count(2, 10) };
   const ending = seed % 20 === 8 || seed % 20 === 17 ? 'fails' : 'answers';
+  // A tight budget would end the task in this call.
+  if (!tight) rounds.splice(seed % 2, 0, ...drawRuledRounds(seed, draw));
   return { seed, script: { rounds, ending }, ...budget, ...kill };
 }
+
+/** Returns the calls of agents with rules. To keep CI short, the first 20 seeds get only fixed ones. */
+function drawRuledRounds(seed: number, draw: Draw): Move[][] {
+  const aim = RULED_AIMS[(seed - 1) % 40];
+  if (aim !== undefined) return [[{ ...aim, isCaught: true }]];
+  return seed > 20 ? [[draw.ruledRun()]] : [];
+}
+
+const RULED = ['booker', 'guide', 'payer', 'buyer', 'planner', 'planner', 'auditor', 'sales'];
 
 const CALLED_BY_RUN = [
   'lead',
@@ -78,6 +90,11 @@ class Draw {
     return rounds;
   }
 
+  ruledRun(): Call {
+    this.handoffs = 0;
+    return { ...this.call(this.random.oneOf(RULED)), ...(this.chance(0.85) && { isCaught: true }) };
+  }
+
   private repeat<Item>(minimum: number, maximum: number, make: () => Item): Item[] {
     return Array.from({ length: this.count(minimum, maximum) }, make);
   }
@@ -109,6 +126,7 @@ class Draw {
 
   /** A replacement gets a script only if the agent before it may fail. */
   private call(agent: string): Call {
+    if (findMember(agent).calls) return this.ruledCall(agent);
     const id = this.nextId();
     let last = this.script(agent, 0.5);
     const scripts = { [agent]: last };
@@ -118,6 +136,62 @@ class Draw {
       scripts[other] = last;
     }
     return { kind: 'call', id, agent, scripts };
+  }
+
+  /** A rule can fail any script, so each replacement gets one. */
+  private ruledCall(agent: string): Call {
+    const first = this.ruledScript(agent, agent, []);
+    const others = listReplacements(agent).map((one) => [
+      one,
+      this.ruledScript(one, agent, first.rounds.flat()),
+    ]);
+    return {
+      kind: 'call',
+      id: this.nextId(),
+      agent,
+      scripts: { [agent]: first, ...Object.fromEntries(others) },
+    };
+  }
+
+  /** Skips and repeats the calls that the rule asks for. `earlier`: the moves of the replaced agent. */
+  private ruledScript(agent: string, called: string, earlier: readonly Move[]): Script {
+    const { delegates = {}, handoffs } = findMember(agent);
+    const names = listRanges(agent, called).flatMap(({ name, min }) =>
+      Array.from({ length: Math.max(0, min + this.random.oneOf([-1, 0, 0, 0, 1, 1, 2])) }, () => name),
+    );
+    names.push(
+      ...this.repeat(0, 2, () => this.random.oneOf(['mail', 'mail', 'book', ...Object.keys(delegates)])),
+    );
+    const rounds: Move[][] = [];
+    while (names.length > 0) {
+      const [name = ''] = names.splice(this.count(0, names.length - 1), 1);
+      this.append(rounds, this.ruledMove(name, [...earlier, ...rounds.flat()]));
+    }
+    if (handoffs && this.handoffs < 3 && this.chance(0.85)) {
+      this.handoffs += 1;
+      const handoff: Call = { ...this.call(this.random.oneOf(handoffs)), kind: 'handoff' };
+      // Only `sales` has a `min`, so only its handoff can come too early.
+      if (agent === 'sales' && this.chance(0.5)) rounds[0]?.push(handoff);
+      rounds.push([handoff]);
+    }
+    for (const id of this.repeat(0, this.chance(0.5) ? 2 : 0, () => this.nextId()))
+      rounds.splice(this.count(0, rounds.length), 0, [{ kind: 'answer', id }]);
+    const ending = this.ending(agent, agent === called && !handoffs ? 0.35 : 0.1);
+    return { rounds, ending: ending === 'misfits' ? 'answers' : ending };
+  }
+
+  /** Adds a move to the last round, or as a new round. */
+  private append(rounds: Move[][], move: Move): void {
+    if (rounds.length === 0 || this.chance(0.5)) rounds.push([]);
+    rounds.at(-1)?.push(move);
+  }
+
+  private ruledMove(name: string, earlier: readonly Move[]): Move {
+    const same = earlier.filter((move) => nameCallee(move) === name && !mayEndSilently(move));
+    if (same.length > 0 && this.chance(0.4)) return this.random.oneOf(same);
+    if (name === 'book' || name === 'mail')
+      return { kind: name, id: this.nextId(), ...(this.chance(0.1) && { losesReply: true }) };
+    return { ...this.call(name), ...(name === 'clerk' && this.chance(0.25) && { scripts: {} }) };
   }
 
   private script(agent: string, failures: number): Script {

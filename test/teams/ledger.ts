@@ -1,6 +1,6 @@
 /** The outside record of one task: its effects, and what each agent, caller and person has really seen. */
 import type { QuestionEvent } from 'cadre';
-import { type Call, JUST_ANSWERS, type Script, isCall } from './team';
+import { type Call, JUST_ANSWERS, type Move, type Script, isCall } from './team';
 
 /** One agent in one step. A replacement is another actor in the same step. */
 export interface Actor {
@@ -30,6 +30,20 @@ export interface Played extends Actor {
   readonly replaces: readonly Played[];
   /** The last answer of a model, if it had no tool calls. */
   ended?: 'answered' | 'cut off' | 'silent' | 'failed';
+  /** The requests to its model, in the order of the conversation. A retry replaces its entry. */
+  readonly turns: Turn[];
+}
+
+export interface Turn {
+  readonly hasTools: boolean;
+  /** True if the request says that the last answer was not used. */
+  readonly isSentBack: boolean;
+  /** True if the calls so far satisfy `min` and `check`. Undefined if the ledger cannot tell. */
+  readonly isComplete: boolean | undefined;
+  /** The scripted moves of the reply. */
+  readonly moves: readonly Move[];
+  /** True if the reply claims success. */
+  readonly isAnswer: boolean;
 }
 
 /** The result of a call. Code gets a `value` or a `failure`, and a model gets `text`. */
@@ -42,13 +56,19 @@ export interface Given {
   readonly text?: string;
 }
 
-export interface Booking {
+interface Effect {
   /** The receipt of the actor, or of a tool's step. */
   readonly by: string;
   readonly key: string;
+  readonly losesReply?: boolean | undefined;
 }
 
-export interface Mail extends Booking {
+export interface Booking extends Effect {
+  /** The receipt of the actor, also if its tool has booked. */
+  readonly owner: string;
+}
+
+export interface Mail extends Effect {
   readonly id: string;
   /** `tool`, or `once` with the effect's name. */
   readonly channel: string;
@@ -68,6 +88,17 @@ export interface Answer {
   readonly answer: string;
   /** The number of mail requests before it. */
   readonly after: number;
+  /** Present if the question is about a call of a model. */
+  readonly call: AskedCall | undefined;
+}
+
+export interface AskedCall {
+  readonly actor: Played;
+  readonly move: Move;
+  /** The number of the model's reply that has the call. */
+  readonly turn: number;
+  /** True if its `min` was unmet at the time of the question. */
+  readonly isRequired: boolean;
 }
 
 export type Report =
@@ -117,6 +148,7 @@ export class Ledger {
       script: call.scripts[actor.agent] ?? JUST_ANSWERS,
       parent,
       replaces,
+      turns: [],
     };
     this.actors.set(receipt, played);
     return played;

@@ -54,6 +54,25 @@ export function listPath(actor: Played | undefined): Played[] {
   return actor === undefined ? [] : [...listPath(actor.parent), actor];
 }
 
+/** Returns the actors of a step and of all steps below it, also the replaced ones. */
+export function listSubtree(ledger: Ledger, { step }: Played): Played[] {
+  return [...ledger.actors.values()].filter((actor) => listPath(actor).some((one) => one.step === step));
+}
+
+/** Returns the write requests of a step and of all steps below it. */
+export function listWrites(ledger: Ledger, actor: Played): Pick<Ledger, 'bookings' | 'mails'> {
+  const receipts = new Set(listSubtree(ledger, actor).map(({ receipt }) => receipt));
+  return {
+    bookings: ledger.bookings.filter(({ owner }) => receipts.has(owner)),
+    mails: ledger.mails.filter(({ by }) => receipts.has(by)),
+  };
+}
+
+/** Returns the actors that have handed the conversation on to `actor`, and then `actor`. */
+export function listHandoffChain(actor: Played): Played[] {
+  return actor.parent && actor.call.kind === 'handoff' ? [...listHandoffChain(actor.parent), actor] : [actor];
+}
+
 /**
  * Returns true if a replacement repeats with `mail` the `earlier` write of a replaced agent: both use the same tool or
  * effect name themselves, or both reach it through the same delegate without a compensation.

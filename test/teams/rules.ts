@@ -1,7 +1,25 @@
 /** The rules that each team must keep. A rule returns its violations. To add one, add an entry. */
+import {
+  checkEarlyAnswers,
+  checkFailures,
+  checkHandoffs,
+  checkMaximum,
+  checkMinimum,
+  checkRefusals,
+  mayBeIncomplete,
+} from './call-rules';
 import { CAST, OUTPUTS, findMember } from './cast';
 import { type Answer, type Given, type Ledger, type Mail, type Played, RECEIPT } from './ledger';
-import { type Outcome, findConfirmedMail, findReceipt, findRelied, isRepeat, listPath } from './outcome';
+import {
+  type Outcome,
+  findConfirmedMail,
+  findReceipt,
+  findRelied,
+  isRepeat,
+  listPath,
+  listSubtree,
+  listWrites,
+} from './outcome';
 import { type Vote, listMoves } from './team';
 
 type Rule = (outcome: Outcome) => string[] | Promise<string[]>;
@@ -12,7 +30,13 @@ export const RULES: Readonly<Record<string, Rule>> = {
   'no retry repeats a write, and each call of a model is a new write': checkRetries,
   'no replacement repeats a write without asking': checkReplacements,
   'a caller gets a value that fits the schema of the called agent, or a failure': checkOutputs,
-  'a calling model learns if its delegate did not finish': checkReports,
+  'a calling model learns if its delegate did not finish, or began no write': checkReports,
+  'the work on which a completed task relies satisfies `min` and `check`': checkMinimum,
+  'a call is blocked exactly if it exceeds `max`, and then asks nobody': checkMaximum,
+  'only an early answer goes back, with the tools, and at most twice in a row': checkEarlyAnswers,
+  'a handoff starts exactly if the earlier calls satisfy `min`': checkHandoffs,
+  'the refusal of a required call ends its step': checkRefusals,
+  'a rule fails no model that has followed it or still can': checkFailures,
   'saved knowledge is the merge of the steps that were not discarded': checkKnowledge,
   'saved knowledge keeps concurrent values': checkRegister,
   'a task stays within its budget': checkBudget,
@@ -30,7 +54,13 @@ function checkEnd({ failure, ledger, team }: Outcome): string[] {
       ...(team.script.ending === 'fails' ? ['It completed although `run` throws'] : []),
     ];
   const isAtBudget = failure.startsWith('BudgetReached') && team.budget !== undefined;
-  return [...ledger.problems, ...(isAtBudget || SCRIPTED_FAILURE.test(failure) ? [] : [failure])];
+  const isIncomplete =
+    failure.includes('Completed calls:') &&
+    [...ledger.actors.values()].some((actor) => mayBeIncomplete(ledger, actor));
+  return [
+    ...ledger.problems,
+    ...(isAtBudget || isIncomplete || SCRIPTED_FAILURE.test(failure) ? [] : [failure]),
+  ];
 }
 
 function checkBookings({ ledger, failure }: Outcome): string[] {
@@ -118,7 +148,11 @@ function checkReports({ ledger }: Outcome): string[] {
     ledger.listGiven(caller).flatMap((given) => {
       const delegate = ledger.actors.get(findReceipt(ledger, caller, given) ?? '');
       if (delegate === undefined || given.text === undefined) return [];
-      const problems = checkReport(ledger, delegate, given.text.match(/\[[a-z]+[ ,][^\]]*\]/g) ?? []);
+      const reports = given.text.match(/\[[a-z]+[ ,][^\]]*\]/g) ?? [];
+      const problems = [
+        ...checkReport(ledger, delegate, reports),
+        ...checkNoWrite(ledger, delegate, reports),
+      ];
       return problems.map((problem) => `${caller} ${problem}: ${given.text}`);
     }),
   );
@@ -143,6 +177,19 @@ function checkReport(ledger: Ledger, delegate: Played, reports: readonly string[
       problems.push(`was told of ${told} calls of ${tool}, and not of ${done.length}`);
   }
   return problems;
+}
+
+/** All models of the cast have write tools. */
+function checkNoWrite(ledger: Ledger, delegate: Played, reports: readonly string[]): string[] {
+  const isTold = reports.some(
+    (one) => one.startsWith(`[${delegate.agent} `) && one.includes('began no write in this call'),
+  );
+  const { bookings, mails } = listWrites(ledger, delegate);
+  if (bookings.length + mails.length > 0)
+    return isTold ? [`was told that ${delegate.receipt} began no write`] : [];
+  // Cadre cannot see whether code writes.
+  const isKnown = listSubtree(ledger, delegate).every(({ agent }) => findMember(agent).kind === 'model');
+  return isKnown && !isTold ? [`was not told that ${delegate.receipt} began no write`] : [];
 }
 
 function isUnfinished(ledger: Ledger, { ended, receipt }: Played): boolean {

@@ -1,7 +1,10 @@
 /** The situations that give the rules something to judge. Each is read from the records, and not from the scripts alone. */
-import { findMember } from './cast';
+import { findRefusals, hasFailed, isBlocked } from './call-rules';
+import { MAX_STEPS, findMember } from './cast';
+import { isUnreachable, listCounts } from './counts';
 import type { Ledger, Played } from './ledger';
 import { type Outcome, findConfirmedMail, findReceipt, findRelied, isRepeat, listPath } from './outcome';
+import { nameCallee } from './team';
 
 type Situation = (outcome: Outcome) => boolean;
 
@@ -23,6 +26,18 @@ function hasDelegated(actor: Played, ledger: Ledger): boolean {
 
 function isCalledByModel({ parent, call }: Played): boolean {
   return parent !== undefined && findMember(parent.agent).kind === 'model' && call.kind === 'call';
+}
+
+function anyRuled(holds: (actor: Played, ledger: Ledger) => boolean): Situation {
+  return anyActor((actor, ledger) => listCounts(ledger, actor).length > 0 && holds(actor, ledger));
+}
+
+function hasBlockedCall({ receipt }: Played, ledger: Ledger): boolean {
+  return ledger.listGiven(receipt).some(isBlocked);
+}
+
+function hasCorrected({ turns, receipt }: Played, ledger: Ledger): boolean {
+  return turns.some(({ isSentBack }) => isSentBack) && findRelied(ledger).has(receipt);
 }
 
 export const SITUATIONS: Readonly<Record<string, Situation>> = {
@@ -59,7 +74,10 @@ export const SITUATIONS: Readonly<Record<string, Situation>> = {
   }),
   'approved repeat': ({ ledger }) =>
     ledger.mails.some((mail) => ledger.mails.some((earlier) => isRepeat(ledger, earlier, mail))),
-  'refused repeat': ({ ledger }) => ledger.answers.some(({ answer }) => answer === 'no'),
+  'refused repeat': ({ ledger }) =>
+    ledger.answers.some(
+      ({ answer, call }) => answer === 'no' && !(call && findMember(call.actor.agent).approvals),
+    ),
   'replacement whose output does not fit': anyActor(
     ({ replaces, script }) => replaces.length > 0 && script.ending === 'misfits',
   ),
@@ -84,4 +102,43 @@ export const SITUATIONS: Readonly<Record<string, Situation>> = {
   }),
   'concurrent values': ({ saved }) => saved.register.length > 1,
   'budget reached': ({ failure }) => failure?.startsWith('BudgetReached') === true,
+  'corrected early answer': ifCompleted(anyRuled(hasCorrected)),
+  'corrected answer of an agent with `check`': ifCompleted(
+    anyRuled((actor, ledger) => actor.agent === 'auditor' && hasCorrected(actor, ledger)),
+  ),
+  'corrected answer under an inherited rule': ifCompleted(
+    anyRuled((actor, ledger) => !findMember(actor.agent).calls && hasCorrected(actor, ledger)),
+  ),
+  'failure after early answers': anyRuled(
+    (actor, ledger) => actor.ended === 'answered' && hasFailed(ledger, actor),
+  ),
+  'unmet `min` at the step limit': anyRuled(
+    ({ turns }) => turns.length >= MAX_STEPS - 1 && turns.at(-1)?.isComplete === false,
+  ),
+  'unreachable `min`': anyRuled((actor, ledger) => listCounts(ledger, actor).some(isUnreachable)),
+  'parallel calls beyond `max`': anyRuled((actor, ledger) =>
+    listCounts(ledger, actor).some(({ name, max }) =>
+      actor.turns.some(({ moves }) => moves.filter((move) => nameCallee(move) === name).length > max),
+    ),
+  ),
+  'blocked call of a replacement': anyRuled(
+    (actor, ledger) => actor.replaces.length > 0 && hasBlockedCall(actor, ledger),
+  ),
+  'blocked call after a handoff back': anyRuled(
+    (actor, ledger) => actor.parent?.parent?.agent === actor.agent && hasBlockedCall(actor, ledger),
+  ),
+  'early handoff': anyRuled(({ turns }) =>
+    turns.some(
+      ({ moves, isComplete }) => isComplete === false && moves.some(({ kind }) => kind === 'handoff'),
+    ),
+  ),
+  'refused required tool': ({ ledger }) => findRefusals(ledger).some(({ move }) => move.kind !== 'call'),
+  'refused required delegate': ({ ledger }) => findRefusals(ledger).some(({ move }) => move.kind === 'call'),
+  'cut-off required delegate': anyActor(
+    ({ ended, parent, call }) =>
+      ended === 'cut off' && call.agent === 'clerk' && parent?.call.agent === 'planner',
+  ),
+  'delegate without a write': anyActor(({ receipt }, ledger) =>
+    ledger.listGiven(receipt).some(({ text }) => text?.includes('began no write')),
+  ),
 };

@@ -25,7 +25,12 @@ export interface Script {
  */
 export type Ending = 'answers' | 'stumbles' | 'fails' | 'outage' | 'misfits' | 'loops' | 'silent';
 
-export type Move = Write | Call | Vote | { readonly kind: 'note' | 'misspell'; readonly id: string };
+/** `answer` claims success. The later rounds run only if that answer is sent back. */
+export type Move =
+  | Write
+  | Call
+  | Vote
+  | { readonly kind: 'note' | 'misspell' | 'answer'; readonly id: string };
 
 /** A booking has a compensation, and a mail has none. */
 export interface Write {
@@ -33,6 +38,8 @@ export interface Write {
   readonly id: string;
   /** The write happens, and then its tool throws. */
   readonly losesReply?: true;
+  /** The person's answer, if the call asks. Default: random. */
+  readonly verdict?: 'yes' | 'no';
 }
 
 export interface Call {
@@ -43,6 +50,7 @@ export interface Call {
   readonly scripts: Readonly<Record<string, Script>>;
   /** Only for callers that are code. */
   readonly isCaught?: true;
+  readonly verdict?: Write['verdict'];
 }
 
 export interface Vote {
@@ -58,6 +66,11 @@ export const JUST_ANSWERS: Script = { rounds: [], ending: 'answers' };
 
 export function isCall(move: Move): move is Call {
   return move.kind === 'call' || move.kind === 'handoff';
+}
+
+/** Returns the name of the tool or the agent that a move calls. */
+export function nameCallee(move: Move): string {
+  return isCall(move) ? move.agent : move.kind;
 }
 
 /** Returns the moves of a script and of all scripts below it. */

@@ -5,8 +5,9 @@ import { assertNever } from '../../src/core/values/json';
 import type { ScriptedReply, ScriptedRequest, ScriptedToolCall } from '../../src/testing/scripted-model';
 import { digest } from '../../src/util/digest';
 import { VOTERS, findMember } from './cast';
-import { type Actor, Ledger, type Played, type Report } from './ledger';
-import { type Move, type Team, type Vote, isCall, listMoves } from './team';
+import { isComplete, listCounts } from './counts';
+import { type Actor, type AskedCall, Ledger, type Played, type Report } from './ledger';
+import { type Move, type Team, type Vote, isCall, listMoves, nameCallee } from './team';
 
 export class World {
   readonly ledger: Ledger;
@@ -80,12 +81,27 @@ export class World {
 
   private play(actor: Played, request: ScriptedRequest): ScriptedReply {
     this.recordResults(actor, request);
-    const { rounds, ending } = actor.script;
-    const round = rounds[request.turn - 1];
+    const { turn, messages } = request;
     const hasTools = request.tools.length > 0 && request.body['tool_choice'] !== 'none';
-    if (round !== undefined && hasTools) return { kind: 'answer', toolCalls: round.map(toToolCall) };
+    const moves = (hasTools && actor.script.rounds[turn - 1]) || [];
+    delete actor.ended;
+    const reply = this.reply(actor, moves, turn, hasTools);
+    actor.turns[turn - 1] = {
+      hasTools,
+      isSentBack: messages.at(-1)?.text.startsWith('Your last answer was not used') === true,
+      isComplete: isComplete(this.ledger, actor, !hasTools),
+      moves,
+      isAnswer: actor.ended === 'answered' || actor.ended === 'cut off',
+    };
+    return reply;
+  }
+
+  private reply(actor: Played, moves: readonly Move[], turn: number, hasTools: boolean): ScriptedReply {
+    const isEarly = moves[0]?.kind === 'answer';
+    if (moves.length > 0 && !isEarly) return { kind: 'answer', toolCalls: moves.map(toToolCall) };
+    const ending = isEarly ? 'answers' : actor.script.ending;
     if (ending === 'loops' && hasTools)
-      return { kind: 'answer', toolCalls: [{ name: 'look', input: { id: `page${request.turn}` } }] };
+      return { kind: 'answer', toolCalls: [{ name: 'look', input: { id: `page${turn}` } }] };
     if (ending === 'stumbles' && !this.stumbled.has(actor)) {
       this.stumbled.add(actor);
       return { kind: 'error', status: 503 };
@@ -110,6 +126,21 @@ export class World {
     }
   }
 
+  /** A tool asks in the step of its agent, and a delegate in its own step. */
+  private findAskedCall(step: string, input: unknown): AskedCall | undefined {
+    const { id } = (input ?? {}) as { id?: string };
+    const findMove = ({ turns }: Played) => turns.at(-1)?.moves.find((move) => move.id === id);
+    const actor = [...this.ledger.actors.values()].findLast(
+      (one) => `${step}.`.startsWith(`${one.step}.`) && findMove(one),
+    );
+    const move = actor && findMove(actor);
+    if (actor === undefined || move === undefined) return undefined;
+    const isRequired = listCounts(this.ledger, actor).some(
+      ({ name, min, done }) => name === nameCallee(move) && done.atMost < min,
+    );
+    return { actor, move, turn: actor.turns.length, isRequired };
+  }
+
   /** The answer depends only on the seed and the question, so that a smaller team gets the same one. */
   private async answerPerson({ task, step, question, idempotencyKey }: QuestionEvent): Promise<void> {
     if (this.questions.has(idempotencyKey)) return;
@@ -121,8 +152,10 @@ export class World {
       (a, b) => a + b,
     );
     const choices = ['yes', ...(options.length > 0 ? options : ['yes', 'no'])];
-    const answer = choices[draw % choices.length] as string;
-    this.ledger.answers.push({ step, text, about, answer, after: this.ledger.mails.length });
+    const call = this.findAskedCall(step, input);
+    const verdict = call && 'verdict' in call.move ? call.move.verdict : undefined;
+    const answer = verdict ?? (choices[draw % choices.length] as string);
+    this.ledger.answers.push({ step, text, about, answer, after: this.ledger.mails.length, call });
     await this.client
       .task(task)
       .answer(step, answer, { hash })
