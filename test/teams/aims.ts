@@ -50,7 +50,7 @@ export const RULED_AIMS: readonly Call[] = [
     standin: { rounds: [[answer], [book, room, card]], ending: 'answers' },
   }),
   call('circle', { sales: { rounds: [[book, toSupport], [toSupport]], ending: 'answers' } }),
-  call('refusal', { payer: { rounds: [[{ ...mail, verdict: 'no' }, book]], ending: 'answers' } }),
+  call('refusal', { payer: { rounds: [[{ ...mail, verdict: 'no' }, card]], ending: 'answers' } }),
   call('veto', {
     buyer: play('answers', { ...call('order', { north: play('answers', book) }), verdict: 'no' }, mail),
   }),

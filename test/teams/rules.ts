@@ -32,7 +32,7 @@ export const RULES: Readonly<Record<string, Rule>> = {
   'a caller gets a value that fits the schema of the called agent, or a failure': checkOutputs,
   'a calling model learns if its delegate did not finish, or began no write': checkReports,
   'the work on which a completed task relies satisfies `min` and `check`': checkMinimum,
-  'a call is blocked exactly if it exceeds `max`, and then asks nobody': checkMaximum,
+  'a call is blocked exactly if it exceeds `max`, and then asks no person': checkMaximum,
   'only an early answer goes back, with the tools, and at most twice in a row': checkEarlyAnswers,
   'a handoff starts exactly if the earlier calls satisfy `min`': checkHandoffs,
   'the refusal of a required call ends its step': checkRefusals,
@@ -187,8 +187,10 @@ function checkNoWrite(ledger: Ledger, delegate: Played, reports: readonly string
   const { bookings, mails } = listWrites(ledger, delegate);
   if (bookings.length + mails.length > 0)
     return isTold ? [`was told that ${delegate.receipt} began no write`] : [];
-  // Cadre cannot see whether code writes.
-  const isKnown = listSubtree(ledger, delegate).every(({ agent }) => findMember(agent).kind === 'model');
+  // The task has no counts of code, or of a replaced agent.
+  const isKnown = listSubtree(ledger, delegate).every(
+    ({ agent, replaces }) => findMember(agent).kind === 'model' && replaces.length === 0,
+  );
   return isKnown && !isTold ? [`was not told that ${delegate.receipt} began no write`] : [];
 }
 

@@ -152,7 +152,7 @@ export class Delegation {
     this.run.admit(tool, slot, () => (record ? undefined : delegation?.findReusable(agent, input)));
     const limit = slot && delegation?.limitAt(slot.place);
     if (slot && limit !== undefined) {
-      this.run.noteIncomplete({ name: tool, reason: LIMIT_REASONS[limit], mayHaveEffect: false });
+      this.run.noteIncomplete({ name: tool, slot, reason: LIMIT_REASONS[limit], mayHaveEffect: false });
       throw this.refuse(agent, slot, limit);
     }
     if (options.approval && slot && record === undefined)
@@ -187,6 +187,7 @@ export class Delegation {
       if (type === 'ApprovalRefused') this.run.noteRefusal(tool);
       this.run.noteIncomplete({
         name: tool,
+        slot,
         reason: error.message,
         mayHaveEffect: !record?.noEffect,
         isRefused: record?.refused === true,
@@ -202,6 +203,7 @@ export class Delegation {
     if (record?.cutOff)
       this.run.noteIncomplete({
         name: tool,
+        slot,
         reason: 'The delegate was cut off',
         mayHaveEffect: !record.noEffect,
         isCutOff: true,

@@ -64,8 +64,19 @@ export function findNoWrites(
   if (transcript.hasUncountedCalls || transcript.listDroppedCalls().length > 0) return undefined;
   const steps = [...Object.keys(delegation?.tools ?? {}), ...(toolSteps?.keys() ?? [])];
   const begun = (transcript.state.calls ?? []).filter(({ done, failed }) => done ?? failed);
-  // A provider may have run an undeclared tool.
-  if (begun.some(({ name }) => name === undefined || (mayWrite(name) && !steps.includes(name))))
-    return undefined;
+  for (const { name, done } of begun) {
+    if (name !== undefined && mayWrite(name) && !steps.includes(name)) return undefined;
+    // An undeclared tool is only misspelled, unless a provider has run it.
+    if (name === undefined && (done !== undefined || mayHaveProviderCalls(transcript))) return undefined;
+  }
   return [...Object.keys(settings.tools ?? {}), ...steps].some(mayWrite) ? 'idle' : 'readOnly';
+}
+
+function mayHaveProviderCalls({ view, messages }: StepTranscript): boolean {
+  if (view.summary !== undefined) return true;
+  return messages.some(
+    ({ content }) =>
+      typeof content !== 'string' &&
+      content.some((part) => part.type === 'tool-call' && part.providerExecuted),
+  );
 }

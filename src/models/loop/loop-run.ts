@@ -53,7 +53,7 @@ import { type Prepared, StepHistory, type StepOptions } from './step-history';
 import { ToolSearch } from './tool-search';
 import type { Conversing, StepTranscript } from './transcript';
 import { countCalls } from './count-calls';
-import { checkProviderRules } from '../rules/call-rules';
+import { checkProviderRules } from '../rules/provider-rules';
 
 /** AI SDK 6 copies all messages of a run after each step. So Cadre's own loop starts again after this many. */
 const STEPS_PER_RUN = 25;

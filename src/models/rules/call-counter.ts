@@ -19,6 +19,7 @@ import { type CallRules, formatRange } from './call-rules';
 /** A call that has ended, and does not count towards `min`. */
 export interface IncompleteCall {
   readonly name: string;
+  readonly slot: ToolSlot | undefined;
   readonly reason: string;
   readonly mayHaveEffect: boolean;
   /** True if a person has refused the call, or has not approved it in time. */
@@ -133,15 +134,12 @@ export class CallCounter {
 
   /** Notes the end of an admitted call. Sets {@link failure} if its `min` is now out of reach. */
   noteIncomplete(call: IncompleteCall): void {
-    const { names, incomplete } = this.answer;
+    const { admitted, incomplete } = this.answer;
     incomplete.push(call);
-    const { name } = call;
-    const { max = Infinity } = this.rules.get(name) ?? {};
-    const asked = names.filter((one) => one === name).length;
-    const room = Math.max(max - this.tallyOf(name).started, this.countAdmitted(name));
-    // Other calls of the same answer may still meet the rule.
-    const others = Math.max(0, Math.min(asked, room) - countNamed(incomplete, name));
-    if (others < this.countMissing(name)) this.failIfRefused(name, incomplete);
+    const { name, slot = {} } = call;
+    // The first calls of an answer are the required ones. If one of those fails later, `finishAnswer` judges this one again.
+    const alike = [...admitted.keys()].filter((one) => admitted.get(one) === name);
+    if (alike.indexOf(slot) < this.countMissing(name)) this.failIfRefused(name, incomplete);
     if (!this.isReachable(name)) this.failOutOfReach(name, call.reason);
   }
 

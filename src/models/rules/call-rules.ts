@@ -1,10 +1,8 @@
 /** Checks the option `calls` of a model agent, and words it for the model. */
-import type { ToolSet } from 'ai';
 import { invalid } from '../../activities/agent-fields';
 import { refuseUnknown } from '../../activities/policy-fields';
 import { oneLine } from '../../core/text/one-line';
-import { isRecord, valueAt } from '../../core/values/json';
-import { providerToolNames } from '../tools/provider-tools';
+import { isRecord } from '../../core/values/json';
 
 /** `max` is Infinity if the rule has none. */
 export interface CallRange {
@@ -48,25 +46,6 @@ export function checkRuleNames(agent: string, names: Iterable<string>, known: re
   if (unknown === undefined) return;
   const listed = oneLine([...new Set(known)].join(', '), NAMES_LENGTH) || 'it has none';
   throw invalid(agent, 'calls', `an object with names of its tools and delegates (${listed})`, unknown);
-}
-
-/** Throws ConfigInvalid if a tool that the provider runs has a `max`, or is a whole MCP server. */
-export function checkProviderRules(agent: string, rules: CallRules, tools: ToolSet | undefined): void {
-  for (const name of providerToolNames(tools)) {
-    const range = rules.get(name);
-    if (range === undefined) continue;
-    if (String(valueAt(tools, [name, 'id'])).endsWith('.mcp'))
-      throw invalid(
-        agent,
-        `calls.${name}`,
-        'left out, because Cadre cannot count the calls of a hosted MCP server. Use `mcp` of the agent',
-        range,
-      );
-    if (range.max === Infinity) continue;
-    const expected =
-      '{ min } without a maximum, because the provider runs this tool and Cadre cannot stop a call';
-    throw invalid(agent, `calls.${name}`, expected, range);
-  }
 }
 
 /** Returns the rules of a replacement with these `names`. An earlier agent's rule wins, but a lower `max` that fits into it stays. */

@@ -5,7 +5,8 @@ import { listDelegateTools } from '../delegation/delegates';
 import { modelToolName } from '../mcp/mcp-tools';
 import { MEMORY_TOOLS } from '../memory/user-memory';
 import { WORKSPACE_TOOLS } from '../workspace/options';
-import { checkProviderRules, checkRuleNames } from './call-rules';
+import { checkRuleNames } from './call-rules';
+import { checkProviderRules } from './provider-rules';
 
 /** Throws ConfigInvalid. */
 export function checkDeclaredRules<Input, Output>({

@@ -188,6 +188,7 @@ function countOutcome(tools: ToolRun, { call, slot }: PlannedCall, ran: Ran): Ra
   const hasRun = error !== undefined && !isDenied && !step?.noEffect;
   tools.noteIncomplete({
     name,
+    slot,
     reason,
     mayHaveEffect: hasRun && rights.effect !== 'read',
     isRefused: isDenied && parseRefusalByRule(reason, name) === undefined,

@@ -5,7 +5,7 @@
 import { REPORT_LINES } from '../../core/delegation/report-line';
 
 const ADDED_SENTENCES: readonly RegExp[] = [
-  // How a delegate ended, and whether it began a write
+  // The ending of a delegate, and whether it began a write
   REPORT_LINES,
   // The writes of a provider's tools in an answer that goes back
   / These tools have already run, so do not repeat their calls: [^\n]*/g,

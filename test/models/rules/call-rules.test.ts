@@ -75,7 +75,7 @@ describe('the definition', () => {
     expect(() => lead({ tracker: { min: 1 } }, { tools })).toThrow('hosted MCP server');
   });
 
-  test('is told to the model, and a cassette compares it', async () => {
+  test('reaches the model, and a cassette compares it', async () => {
     await play(lead({ mail: 1, search: { max: 9 }, seat: { min: 1, max: 2 } }), { lead: ['mail seat'] });
     expect(normalizeText(model.requests()[0]?.system ?? '')).toContain(
       'mail exactly 1, search at most 9, seat 1 to 2.',

@@ -1,4 +1,5 @@
 // The option `calls` with approvals, chats and rows, on a real server.
+import { randomUUID } from 'node:crypto';
 import { defineTeam } from '../../../src/activities/team/define-team';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 import { EARLY, type Move, begun, hotel, makeAgent, makeTask, standing, useMoves, visa } from './travel';
@@ -71,6 +72,7 @@ test('a call beyond max asks no person', async () => {
 test.each([
   ['payer', 'pay tip'],
   ['host', 'hotel'],
+  ['tipper', 'pay pay:Oslo'],
 ])('a refused required call ends %s without another question or agent', async (name, move) => {
   const end = await play(name, ['seat', move, move], ['no']);
   expect(end).toMatchObject({ questions: 1, step: { failure: { type: 'RequiredCallRefused' } } });
@@ -78,7 +80,7 @@ test.each([
 });
 
 test('a refusal ends nothing if the rule can do without that call', async () => {
-  const { step } = await play('tipper', ['pay pay:Oslo', 'tip', 'tip:Oslo'], ['no', 'yes', 'no']);
+  const { step } = await play('tipper', ['pay pay:Oslo', 'tip', 'tip:Oslo'], ['yes', 'no', 'no']);
   expect([step?.kind, standing()]).toEqual(['completed', ['pay', 'tip']]);
 });
 
@@ -132,6 +134,7 @@ test.each([
   ['two-steps', ['mail', 'visa', 'seat', 'hotel']],
   ['two-steps', ['seat', 'hotel', 'mail', 'visa']],
 ])('the retry of a row of %s after %j ends with one of each', async (task, first) => {
+  const id = `rows-${randomUUID()}`;
   const kinds: string[] = [];
   for (const moves of [
     { whole: [...first], last: [] },
@@ -139,7 +142,7 @@ test.each([
   ]) {
     model.script(moves);
     const batch = await cadre.client.batch({
-      id: [task, ...first].join('-'),
+      id,
       task,
       rows: [{}],
       retryFailed: kinds.length > 0,
