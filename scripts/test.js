@@ -3,7 +3,7 @@
  * standard output is `N passed, N failed`, with `, N skipped` if tests were skipped.
  *
  * Without arguments for Jest, it runs a whole suite: the main one, `--system`, `--shipped` or `--long`. With them, they
- * select the tests, and `--long` adds all rounds and the long tests.
+ * select the tests, and `--long` adds all rounds and the long tests. `--trip` makes `npm run test:real` run the README's team.
  */
 const { endWithParent } = require('./end-with-parent');
 const { exitOnFailure, prepare, say } = require('./prepare');
@@ -42,6 +42,7 @@ async function main(args) {
   await prepare();
   const { suite, jestArgs } = options;
   if (suite === 'long' || suite === 'shipped') process.env.CADRE_TEST_LONG = '1';
+  if (options.runsTrip) process.env.CADRE_TEST_TRIP = '1';
   if (jestArgs.some((arg) => /^--(help|version|listTests|showConfig|clearCache)$/.test(arg)))
     return answerWithJest(jestArgs, selectFiles(options));
   const isWhole = jestArgs.length === 0;

@@ -1,5 +1,7 @@
 /** One week. Node's timers cannot wait for 25 days. */
 const MAX_MINUTES = 10_080;
+/** The pattern that `npm run test:real` passes. */
+const REAL_TESTS = 'test/real/';
 
 /** Separates the options of `scripts/test.js` from the arguments for Jest. Throws if they do not fit together. */
 function parseOptions(args) {
@@ -10,6 +12,7 @@ function parseOptions(args) {
   const limit = take('--minutes', 2);
   const keepsPasses = take('--keep-passes') !== undefined;
   const restarts = take('--restart') !== undefined;
+  const runsTrip = take('--trip') !== undefined;
   const minutes = limit && Number(limit[1]);
   if (limit !== undefined && !(minutes > 0 && minutes <= MAX_MINUTES))
     throw new Error(
@@ -21,7 +24,10 @@ function parseOptions(args) {
     throw new Error(
       `--minutes, --keep-passes and --restart apply only to a whole suite, without other arguments. Remove ${rest.join(' ')}.`,
     );
-  return { suite, minutes, keepsPasses, restarts, jestArgs: rest };
+  if (runsTrip && !rest.includes(REAL_TESTS))
+    throw new Error('--trip needs a real model. Run npm run test:real -- --trip.');
+  const jestArgs = rest.map((arg) => (runsTrip && arg === REAL_TESTS ? `${REAL_TESTS}trip` : arg));
+  return { suite, minutes, keepsPasses, restarts, runsTrip, jestArgs };
 }
 
 module.exports = { parseOptions };

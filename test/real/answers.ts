@@ -17,6 +17,16 @@ interface Usage {
   readonly cache_creation_input_tokens?: number;
 }
 
+interface Choice {
+  readonly delta?: {
+    readonly content?: string | null;
+    readonly tool_calls?: readonly {
+      readonly function: { readonly name: string; readonly arguments: string };
+    }[];
+  };
+  readonly finish_reason?: string | null;
+}
+
 /** A whole answer, or one event of a stream. */
 export interface AnswerEvent {
   readonly type?: string;
@@ -24,7 +34,7 @@ export interface AnswerEvent {
   readonly response?: { readonly usage?: Usage | null };
   readonly message?: { readonly usage?: Usage };
   readonly delta?: string | { readonly text?: string };
-  readonly choices?: readonly { readonly delta?: { readonly content?: string | null } }[];
+  readonly choices?: readonly Choice[];
 }
 
 /** Parses a JSON body or a server-sent event. Returns an empty event for other text, such as `[DONE]`. */

@@ -1,4 +1,4 @@
-/** Installs Ollama, llama.cpp and a small model into Cadre's cache folder. Later runs reuse them. */
+/** Installs Ollama, llama.cpp and small models into Cadre's cache folder. Later runs reuse them. */
 import { existsSync, mkdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { cacheFolder } from '../../src/storage/folders';
@@ -9,7 +9,10 @@ const PACKAGES = {
   'llama.cpp': 'llama.cpp=9222=cpu*',
   hub: 'huggingface_hub=1.32.0',
 } as const;
-const MODEL = 'HuggingFaceTB/SmolLM2-135M-Instruct';
+const MODELS = {
+  model: 'HuggingFaceTB/SmolLM2-135M-Instruct',
+  'trip-model': 'HuggingFaceTB/SmolLM2-1.7B-Instruct',
+} as const;
 const MODEL_FILES = [
   'config.json',
   'generation_config.json',
@@ -54,9 +57,9 @@ export async function installProgram(name: keyof typeof PACKAGES, program: strin
 }
 
 /** Returns the folder with the model's weights and tokenizer. */
-export function downloadModel(): Promise<string> {
-  const args = ['download', MODEL, ...MODEL_FILES];
-  return installOnce('model', MODEL, async (folder) =>
+export function downloadModel(name: keyof typeof MODELS): Promise<string> {
+  const args = ['download', MODELS[name], ...MODEL_FILES];
+  return installOnce(name, MODELS[name], async (folder) =>
     run(await installProgram('hub', 'hf'), [...args, '--local-dir', folder]),
   );
 }

@@ -1,5 +1,5 @@
-/** Starts Ollama and llama.cpp's server on loopback, with the same model file and one thread each. */
-import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+/** Starts Ollama and llama.cpp's server on loopback, with one thread each. */
+import { mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pickPort } from '../../src/workers/ports';
 import { run } from '../support/stack/install';
@@ -21,6 +21,16 @@ export interface LocalServer {
 
 export async function startOllama(): Promise<LocalServer> {
   return serveWithOllama(await importModel());
+}
+
+/** Starts Ollama with a larger model, which can choose tools. `alias` is its name on the server. */
+export async function startTripModel(alias: string): Promise<LocalServer> {
+  const modelfile = `FROM ${await quantizeTripModel()}\n${readFileSync(join(__dirname, 'trip.Modelfile'), 'utf8')}`;
+  return serveWithOllama(
+    await installOnce('trip-imported', `${alias}\n${modelfile}`, (home) =>
+      createModel(home, modelfile, [alias]),
+    ),
+  );
 }
 
 export async function startLlamaCpp(): Promise<LocalServer> {
@@ -66,19 +76,49 @@ async function waitForServer(server: ServerProcess, port: number): Promise<Local
 
 /** Converts the model to GGUF with Ollama. Returns Ollama's home folder. */
 async function importModel(): Promise<string> {
-  const modelfile = `FROM ${await downloadModel()}\n${readFileSync(join(__dirname, 'Modelfile'), 'utf8')}`;
-  return installOnce('imported', `${QUANTIZATION}\n${modelfile}`, async (home) => {
-    mkdirSync(home);
-    writeFileSync(join(home, 'Modelfile'), modelfile);
-    const { url, stop } = await serveWithOllama(home);
-    const program = await installProgram('ollama', 'ollama');
-    const env = { HOME: home, OLLAMA_HOST: new URL(url).host };
-    try {
-      await run(program, ['create', MODEL, '--quantize', QUANTIZATION], { cwd: home, env });
-    } finally {
-      await stop();
-    }
-  });
+  const modelfile = `FROM ${await downloadModel('model')}\n${readFileSync(join(__dirname, 'Modelfile'), 'utf8')}`;
+  return installOnce('imported', `${QUANTIZATION}\n${modelfile}`, (home) =>
+    createModel(home, modelfile, [MODEL, '--quantize', QUANTIZATION]),
+  );
+}
+
+/** Returns the path of the larger model's GGUF file, with 4-bit weights. Ollama cannot write this format. */
+async function quantizeTripModel(): Promise<string> {
+  const modelfile = `FROM ${await downloadModel('trip-model')}\n`;
+  const [file, embeddings, weights, threads] = ['model.gguf', 'q8_0', 'Q4_0', '1'];
+  const installed = await installOnce(
+    'trip-weights',
+    `${embeddings} ${weights}\n${modelfile}`,
+    async (folder) => {
+      const program = await installProgram('llama.cpp', 'llama-quantize');
+      const home = join(folder, 'f16');
+      await createModel(home, modelfile, [MODEL]);
+      await run(program, [
+        '--token-embedding-type',
+        embeddings,
+        findWeights(home),
+        join(folder, file),
+        weights,
+        threads,
+      ]);
+      rmSync(home, { recursive: true });
+    },
+  );
+  return join(installed, file);
+}
+
+/** Runs `ollama create` with `args` in a new home folder. */
+async function createModel(home: string, modelfile: string, args: readonly string[]): Promise<void> {
+  mkdirSync(home, { recursive: true });
+  writeFileSync(join(home, 'Modelfile'), modelfile);
+  const { url, stop } = await serveWithOllama(home);
+  const program = await installProgram('ollama', 'ollama');
+  const env = { HOME: home, OLLAMA_HOST: new URL(url).host };
+  try {
+    await run(program, ['create', ...args], { cwd: home, env });
+  } finally {
+    await stop();
+  }
 }
 
 /** Returns the path of the GGUF file that Ollama's import has written. */

@@ -41,13 +41,14 @@ export class ModelProxy {
     private readonly rewrite: (request: ModelRequest) => object,
   ) {}
 
-  /** `rewrite` returns the request that the server gets. */
+  /** `rewrite` returns the request that the server gets. `port` is a free one by default. */
   static async start(
     upstream: string,
     rewrite = (request: ModelRequest): object => request,
+    port = 0,
   ): Promise<ModelProxy> {
     const proxy = new ModelProxy(new URL(upstream), rewrite);
-    await once(proxy.server.listen(0, '127.0.0.1'), 'listening');
+    await once(proxy.server.listen(port, '127.0.0.1'), 'listening');
     return proxy;
   }
 
