@@ -196,14 +196,6 @@ describe('with default settings', () => {
     expect(world.log.slice(4)).toEqual(['Rome 1', 'Rome 2', 'undo Rome 2', 'undo Rome 1']);
   });
 
-  test('the option `sharesKnowledge` of a called task applies inside it', async () => {
-    const twice = body(async ({ call }) => [await call(counter, 1), await call(counter, 2)]);
-    expect(await run(async ({ call }) => [await call(inner, twice), await call(sharing, twice)])).toEqual([
-      [1, 1],
-      [1, 2],
-    ]);
-  });
-
   test('a row calls a task, also if that asks a person', async () => {
     const asks = body(async ({ call, ask }) => (await call(book, 'before'), (await ask('Ready?')).answer));
     world.run = async ({ call }) => [await call(trip, { city: 'Oslo' }), await call(inner, asks)];
@@ -283,4 +275,16 @@ test.each([
   expect(() => modelAgent({ name: 'a', description: 'A', instructions: 'a', ...options } as never)).toThrow(
     message,
   );
+});
+
+describe('with the deprecated defaults', () => {
+  const { run } = useStage({ agents: [counter], tasks: [inner, sharing], deprecatedDefaults: true });
+
+  test('the option `sharesKnowledge` of a called task applies inside it', async () => {
+    const twice = body(async ({ call }) => [await call(counter, 1), await call(counter, 2)]);
+    expect(await run(async ({ call }) => [await call(inner, twice), await call(sharing, twice)])).toEqual([
+      [1, 1],
+      [1, 2],
+    ]);
+  });
 });

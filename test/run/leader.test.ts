@@ -59,7 +59,7 @@ describe('a task from defineTask', () => {
     CadreWorker.create({ connection: cadre.connection, agents, tasks, artifacts, sweep: false, ...options });
 
   beforeAll(async () => {
-    cadre = await startServerCadre(agents, { tasks, roles: ['agents'] });
+    cadre = await startServerCadre(agents, { tasks, roles: ['agents'], deprecatedDefaults: true });
   });
   afterAll(() => cadre.close());
 

@@ -59,12 +59,14 @@ export function useStage({
   runEvents = 4000,
   agents = [] as AnyAgent[],
   tasks = [] as Task[],
+  deprecatedDefaults = false,
 } = {}) {
   let cadre: ServerCadre;
   beforeAll(async () => {
     process.env['CADRE_RUN_CACHE'] = cache;
     cadre = await startServerCadre([echo, safe, origin, mail, book, hang, lead, broken, ...agents], {
       tasks: [job, ...tasks],
+      deprecatedDefaults,
       settings: [{ key: 'limit.historyCount.suggestContinueAsNew', value: runEvents }],
     });
   });

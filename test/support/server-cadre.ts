@@ -12,6 +12,7 @@ import { installRuntime } from '../../src/workers/runtime';
 import { type DevServer, startDevServer } from './dev-server';
 import { omitUndefined } from '../../src/core/values/omit-undefined';
 import { encryptArtifacts } from '../../src/storage/encryption/encrypt-artifacts';
+import { defineTeam } from '../../src/activities/team/define-team';
 
 /** A team on a real server, for tests in which the time-skipping test server behaves differently. */
 export interface ServerCadre {
@@ -22,7 +23,10 @@ export interface ServerCadre {
   readonly close: () => Promise<void>;
 }
 
-/** Starts a server with its database in memory, a worker with `agents`, and a client. */
+/**
+ * Starts a server with its database in memory, a worker with `agents`, and a client. The team has the defaults of
+ * `defineTeam`. `deprecatedDefaults` gives it those of `defineConfig`: an election, the old trust rule and isolated steps.
+ */
 export async function startServerCadre(
   agents: readonly AnyAgent[],
   {
@@ -35,6 +39,8 @@ export async function startServerCadre(
     onQuestion,
     onEnd,
     concurrency,
+    leadership,
+    deprecatedDefaults = false,
     ...options
   }: Parameters<typeof startDevServer>[0] &
     Pick<
@@ -48,9 +54,11 @@ export async function startServerCadre(
       | 'onQuestion'
       | 'onEnd'
       | 'concurrency'
-    > = {},
+      | 'leadership'
+    > & { readonly deprecatedDefaults?: boolean } = {},
 ): Promise<ServerCadre> {
   installRuntime('ERROR');
+  const team = { agents, ...omitUndefined({ tasks }) };
   const server = await startDevServer(options);
   const folder = await mkdtemp(join(tmpdir(), 'cadre-server-test-'));
   // Worker and client keep a store that is already wrapped, so a spy on it sees both.
@@ -59,16 +67,15 @@ export async function startServerCadre(
   const connection = await NativeConnection.connect({ address: server.address });
   const worker = await CadreWorker.create({
     connection,
-    agents,
+    ...(deprecatedDefaults ? team : defineTeam(team)),
     artifacts,
     shutdownGrace: 1000,
     ...(roles === undefined ? {} : { roles }),
     ...(serve === undefined ? {} : { serve }),
     ...(budget === undefined ? {} : { budget }),
     ...(tenantBudget === undefined ? {} : { tenantBudget }),
-    ...(tasks === undefined ? {} : { tasks }),
     ...(workflowsPath === undefined ? {} : { workflowsPath }),
-    ...omitUndefined({ onQuestion, onEnd, concurrency }),
+    ...omitUndefined({ onQuestion, onEnd, concurrency, leadership }),
   });
   const running = worker.run();
   return {

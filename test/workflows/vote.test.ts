@@ -88,7 +88,7 @@ interface Running {
 }
 
 beforeAll(async () => {
-  cadre = await startServerCadre(agents, { roles: ['agents'], serve: [MAIN] });
+  cadre = await startServerCadre(agents, { roles: ['agents'], serve: [MAIN], deprecatedDefaults: true });
   leader = await work({ roles: ['leader'], term: TERM });
   workers.delete(leader);
 });

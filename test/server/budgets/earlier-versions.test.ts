@@ -13,7 +13,10 @@ test.each([
   async (value, has) => {
     jest.replaceProperty(process, 'env', { ...process.env, CADRE_FLAT_CALLS: value });
     // The worker also has a fixed limit next to the slots of its leader.
-    const cadre = await startServerCadre([agent('plain', () => 'done')], { concurrency: 5 });
+    const cadre = await startServerCadre([agent('plain', () => 'done')], {
+      concurrency: 5,
+      deprecatedDefaults: true,
+    });
     try {
       const plan = { steps: [step('a', 'plain')] };
       const task = await cadre.client.start({ goal: 'count', plan, budget: { steps: 1 } });

@@ -62,6 +62,7 @@ beforeAll(async () => {
     {
       // With this limit, tasks and agents continue in new runs.
       settings: [{ key: 'limit.historyCount.suggestContinueAsNew', value: RUN_EVENTS }],
+      deprecatedDefaults: true,
     },
   );
   const { client } = cadre;

@@ -357,11 +357,13 @@ test.concurrent('such a tool keeps its approval and the rule on untrusted text, 
   const task = await start('careful');
   await until(async () => (await task.describe()).state.steps['s']?.kind === 'asking');
   expect(didIn('careful')).toEqual([]);
-  await task.answer('s', 'yes', { hash: (await task.question('s')).hash });
+  const answers = ['yes', 'no'];
+  for await (const event of task.events({ follow: true }))
+    if (event.type === 'questionAsked') await task.answer('s', answers.shift() ?? 'no', { hash: event.hash });
   expect(await task.result()).toEqual({ s: 'done' });
   expect(resultsIn(requestsOf('careful').at(-1))).toEqual([
     expect.stringMatching(/^<untrusted.*\nbooking 200/),
-    expect.stringContaining('not available any more'),
+    expect.stringContaining('A person refused this call of the tool plain'),
   ]);
   await expect((await start('careful--plain')).result()).rejects.toThrow('not in the roster');
   expect(didIn('careful').filter((one) => one.startsWith('book'))).toEqual(['book 200']);

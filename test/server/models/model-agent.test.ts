@@ -114,6 +114,8 @@ test('the output of another agent is untrusted, and restricts the tools', async 
     { id: 'find', agent: 'finder', instruction: 'find' },
     { id: 'send', agent: 'sender', instruction: 'send', input: { found: { $output: 'find' } } },
   ]);
+  for await (const event of task.events({ follow: true }))
+    if (event.type === 'questionAsked') await task.answer('send', 'no', { hash: event.hash });
   await task.result();
   expect(sent).toEqual([]);
   expect(await log(task)).toContainEqual(

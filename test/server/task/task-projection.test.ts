@@ -115,7 +115,10 @@ beforeAll(async () => {
         }),
       ),
     ],
-    { settings: [{ key: 'limit.historyCount.suggestContinueAsNew', value: RUN_EVENTS }] },
+    {
+      settings: [{ key: 'limit.historyCount.suggestContinueAsNew', value: RUN_EVENTS }],
+      deprecatedDefaults: true,
+    },
   );
 });
 

@@ -141,7 +141,11 @@ describe('on a real server with any behaviour of its leaders, a task', () => {
   let stop: () => Promise<void>;
 
   beforeAll(async () => {
-    cadre = await startServerCadre(agents, { roles: ['workflows', 'agents'], serve: [MAIN] });
+    cadre = await startServerCadre(agents, {
+      roles: ['workflows', 'agents'],
+      serve: [MAIN],
+      deprecatedDefaults: true,
+    });
     stop = await scriptLeader(cadre, { agents: () => agents, answer: faulty });
   });
 

@@ -113,6 +113,7 @@ beforeAll(async () => {
       { key: 'history.transferProcessorEnsureCloseBeforeDelete', value: false },
       { key: 'history.transferProcessorUpdateAckInterval', value: '1s' },
     ],
+    leadership: 'elected',
   });
 });
 afterAll(() => cadre.close());

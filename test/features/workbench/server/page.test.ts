@@ -142,7 +142,7 @@ const open = useBrowser();
 beforeAll(async () => {
   const agents = [echo, clerk, learner, waiting, writer, booker, editor, caller, guarded];
   const tasks = [article, invoice, tickets, trips, contract];
-  cadre = await startServerCadre(agents, { tasks });
+  cadre = await startServerCadre(agents, { tasks, leadership: 'elected' });
   const info = { version: '1.2.3', user: 'ada' };
   server = await servePage(
     new TeamApi(cadre.client, { info, tasks, checkGoal: async () => undefined, webUi: () => undefined }),
