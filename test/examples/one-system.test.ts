@@ -1,21 +1,17 @@
-// Tests the checks of the demo with a run in which one value at a time is changed. `npm test` reads a
-// recorded run. `npm run test:long` runs the demo on a real server with three worker processes and kills the
-// leader.
+// Runs `npm run demo` on a real server with three worker processes, and kills the leader. Then tests the demo's checks
+// with copies of that run in which one value at a time is changed.
 import { spawnSync } from 'node:child_process';
-import { copyFileSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { INVARIANTS } from '../../examples/one-system/invariants';
 import type { LoggedTaskEvent } from '../../src/core/event-log/projection';
 import { Cli, type Ended, ROOT, sane } from '../support/cli';
 import { type DevServer, startDevServer } from '../support/dev-server';
-import { LONG } from '../support/long';
 import { TemporaryFolder } from '../support/temporary-folder';
 
 const EXAMPLE = join(ROOT, 'examples', 'one-system');
 const folder = new TemporaryFolder();
 const evidenceFile = join(folder.path, 'evidence.json');
-/** Written by `npm run demo -- --evidence FILE`. Only the name of the machine is replaced. */
-const RECORDED = join(ROOT, 'test', 'examples', 'one-system.evidence.jsonl');
 
 /** Parts of the evidence that the tests change. */
 interface Evidence {
@@ -33,11 +29,6 @@ let server: DevServer | undefined;
 let ended: Ended;
 
 beforeAll(async () => {
-  if (!LONG) {
-    copyFileSync(RECORDED, evidenceFile);
-    ended = await new Cli(folder, {}).spawn(process.execPath, [join(EXAMPLE, 'tell.js'), evidenceFile]).ended;
-    return;
-  }
   server = await startDevServer();
   ended = await Cli.at(server, folder).spawn(process.execPath, [
     join(EXAMPLE, 'demo.js'),

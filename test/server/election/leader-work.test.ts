@@ -45,7 +45,11 @@ let cadre: ServerCadre;
 let stop: () => Promise<void>;
 
 beforeAll(async () => {
-  cadre = await startServerCadre(agents, { roles: ['workflows', 'agents'], serve: [MAIN] });
+  cadre = await startServerCadre(agents, {
+    roles: ['workflows', 'agents'],
+    serve: [MAIN],
+    deprecatedDefaults: true,
+  });
   stop = await scriptLeader(cadre, {
     agents: () => [...agents, ...leaders],
     pollers: (queue) => (queue.endsWith('nowhere') ? 0 : 1),

@@ -116,10 +116,6 @@ test.concurrent('a cancelled scope gives the same state in the workflow and in t
   expect([end, (await stateOf(handle)).phase.kind]).toEqual([end, (await toldOf(handle)).phase.kind]);
 });
 
-test.concurrent('steps that never started use no space in the state', async () => {
-  expect(await endOf(await start('cancelledAtOnce'))).toEqual({ status: 'COMPLETED', result: 'did b' });
-});
-
 test.concurrent('a compensation that was given up and waits for a person is skipped when the saga completes', async () => {
   const handle = await start('stubborn', {});
   await until(async () => (await stateOf(handle)).phase.kind === 'needsAttention');
@@ -505,6 +501,10 @@ test.concurrent('a step can be repeated after its lock was held', async () => {
 });
 
 // These tests run one after the other, because they keep the worker busy.
+test('steps that never started use no space in the state', async () => {
+  expect(await endOf(await start('cancelledAtOnce'))).toEqual({ status: 'COMPLETED', result: 'did b' });
+});
+
 test('large inputs of compensations are sent', async () => {
   expect(await endOf(await start('largeUndoing'))).toMatchObject({ message: 'after all steps' });
 });
