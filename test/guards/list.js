@@ -586,4 +586,75 @@ const EFFECTS = [
   },
 ];
 
-module.exports = { GUARDS: [...MONEY, ...ACCESS, ...ENCRYPTION, ...ERASURE, ...EFFECTS] };
+const PATTERNS = [
+  {
+    title: 'election: no leader works without its lease',
+    file: 'src/activities/election/leader-activity.ts',
+    text: 'if (lead === undefined || !lead.held())',
+    replacement: 'if (lead === undefined)',
+    test: {
+      file: 'test/activities/election/leadership.test.ts',
+      title: 'that %s hands the work back, and asks no agent',
+    },
+  },
+  {
+    title: 'saga: a failed step that nothing awaits fails its workflow',
+    file: 'src/workflows/saga/saga-api.ts',
+    text: 'if (lost !== undefined) throw lost.error;',
+    replacement: '',
+    test: {
+      file: 'test/server/saga/own-sagas/own-sagas.test.ts',
+      title: 'a failed step that was not awaited at the end of the code fails the workflow',
+    },
+  },
+  {
+    title: 'saga: a step that began before its breaker opened is undone',
+    file: 'src/core/event-log/fold/steps.ts',
+    text: 'const next = began ? withAttempt(state, step, put) : state;',
+    replacement: 'const next = state;',
+    test: {
+      file: 'test/server/breaker/breaker.test.ts',
+      title:
+        'a step that waits after an attempt is undone with an unknown outcome when the saga is cancelled',
+    },
+  },
+  {
+    title: 'quorum: one fallback stands in for one voter',
+    file: 'src/workflows/task/vote-run.ts',
+    text: 'return this.standsInFor.get(fallback) === listed;',
+    replacement: 'return true;',
+    test: {
+      file: 'test/run/votes.test.ts',
+      title: 'one fallback does not complete a required quorum for two voters',
+    },
+  },
+  {
+    title: 'quorum: no leader decides a vote that misses a required one',
+    file: 'src/activities/election/arbitrate.ts',
+    text: 'if (rule?.requireQuorum !== true) return;',
+    replacement: 'if (rule?.requireQuorum !== false) return;',
+    test: { file: 'test/run/votes.test.ts', title: 'a vote fails if it misses a required quorum' },
+  },
+  {
+    title: 'election: a decision of an earlier term is discarded',
+    file: 'src/core/election/leader-requests.ts',
+    text: 'outcome.term < state.term',
+    replacement: 'outcome.term < 0',
+    test: {
+      file: 'test/server/election/leader-work.test.ts',
+      title: 'from a lower term than the task has seen is discarded and repeated',
+    },
+  },
+  {
+    title: 'breaker: an open one stops the call',
+    file: 'src/activities/breaker/guard.ts',
+    text: "if (admission.kind === 'refused') throw refusalError(key, admission, attempt);",
+    replacement: "if (admission.kind === 'refused') return work();",
+    test: {
+      file: 'test/server/breaker/breaker.test.ts',
+      title: 'with `fail`, the step fails as BreakerOpen, and nothing is undone for it',
+    },
+  },
+];
+
+module.exports = { GUARDS: [...MONEY, ...ACCESS, ...ENCRYPTION, ...ERASURE, ...EFFECTS, ...PATTERNS] };

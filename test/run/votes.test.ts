@@ -1,7 +1,7 @@
 // Votes with absent voters, in a team with the default settings of `defineTeam`.
 import { ApplicationFailure } from '@temporalio/common';
 import { z } from 'zod';
-import { defineAgent, defineTask, defineTeam } from '../../src';
+import { defineAgent, defineTask } from '../../src';
 import type { VoteCallOptions } from '../../src/activities/delegation/call';
 import { type ServerCadre, startServerCadre } from '../support/server-cadre';
 
@@ -25,23 +25,33 @@ const release = defineTask({
   input: z.object({ seats: z.string(), options: z.custom<VoteCallOptions>() }),
   run: ({ seats, options }, { call }) => call(voters, seats, options),
 });
-let doubterCalls = 0;
-/** Its first call opens its breaker. Its fallback is another voter. */
-const doubter = defineAgent({
-  name: 'doubter',
+/** Its first call opens its breaker, and its fallback is the first voter. */
+function makeDoubter(name: string, cooldown = 1000) {
+  let calls = 0;
+  return defineAgent({
+    name,
+    description: 'Votes',
+    input: z.string(),
+    output: z.string(),
+    policy: {
+      breaker: { minimumCalls: 1, cooldown },
+      onOpen: { fallback: 'voter-0' },
+      retry: { initialInterval: 10 },
+    },
+    act() {
+      calls += 1;
+      if (calls === 1) throw Object.assign(new Error('It is down'), { status: 503 });
+      return 'wait';
+    },
+  });
+}
+const doubter = makeDoubter('doubter');
+const twins = ['left', 'right'].map((name) => makeDoubter(name, 8000));
+const both = defineTask({
+  name: 'both',
   description: 'Votes',
   input: z.string(),
-  output: z.string(),
-  policy: {
-    breaker: { minimumCalls: 1, cooldown: '1 second' },
-    onOpen: { fallback: 'voter-0' },
-    retry: { initialInterval: 10 },
-  },
-  act() {
-    doubterCalls += 1;
-    if (doubterCalls === 1) throw Object.assign(new Error('It is down'), { status: 503 });
-    return 'wait';
-  },
+  run: (seats, { call }) => call(twins, seats, { quorum: 'unanimous', requireQuorum: true }),
 });
 const pair = defineTask({
   name: 'pair',
@@ -54,8 +64,7 @@ const pair = defineTask({
 const warn = jest.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
 let cadre: ServerCadre;
 beforeAll(async () => {
-  const team = defineTeam({ agents: [...voters, doubter], tasks: [release, pair] });
-  cadre = await startServerCadre(team.agents, { tasks: team.tasks });
+  cadre = await startServerCadre([...voters, doubter, ...twins], { tasks: [release, pair, both] });
 });
 afterAll(() => cadre.close());
 
@@ -85,6 +94,11 @@ test('a vote fails if it misses a required quorum', async () => {
 test('a voter does not complete a required quorum as the fallback of another voter', async () => {
   const task = await cadre.client.start<typeof pair>('pair', 's');
   await expect(task.result()).rejects.toMatchObject(undecided('1 for "wait", 1 for "ship"'));
+});
+
+test('one fallback does not complete a required quorum for two voters', async () => {
+  const task = await cadre.client.start<typeof both>('both', 's');
+  await expect(task.result()).rejects.toMatchObject(undecided('needs 2 equal ballots of 2'));
 });
 
 test('a quorum that is not required leaves the decision to the most ballots, and warns once', async () => {
