@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { fitJson } from '../../src/activities/telemetry/fit-json';
-import { cases } from '../support/long';
+import { cases } from '../support/size';
 
 test('any value becomes valid JSON within the limit, and stays unchanged if it fits', () => {
   const values = fc.array(fc.oneof(fc.jsonValue(), fc.string({ unit: 'binary', size: 'xlarge' })));

@@ -13,7 +13,7 @@ import type { ActRequest } from '../../src/core/task/activity-payloads';
 import type { ArtifactStore } from '../../src/storage/artifact-store';
 import { type ActionObjects, VersionedLedger } from '../../src/storage/versioned-ledger';
 import { agent } from '../support/agents';
-import { cases } from '../support/long';
+import { cases } from '../support/size';
 
 const ENVELOPE: Envelope = { root: 'task/run', step: 'a', kind: 'act', term: 1, version: 1 };
 const REQUEST = { goal: 'a goal', instruction: '', outputs: {}, inlineMaximum: 1000 };

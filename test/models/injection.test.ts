@@ -16,7 +16,7 @@ import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { MemoryLedger } from '../../src/storage/memory-ledger';
 import { callAgent } from '../../src/testing/call-agent';
 import { TemporaryFolder } from '../support/temporary-folder';
-import { cases } from '../support/long';
+import { cases } from '../support/size';
 import { Random } from '../support/random';
 import { callScripted, modelOfFile } from './scripted';
 import { untrusted } from '../../src/util/untrusted';

@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { Worker } from '@temporalio/worker';
 import { PREBUILT_BUNDLE } from '../../src/workers/build-id';
 import { agent } from '../support/agents';
-import { rounds } from '../support/long';
+import { rounds } from '../support/size';
 import { broken, echo, useStage } from './stage';
 
 const quick = agent(

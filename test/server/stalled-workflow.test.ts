@@ -1,7 +1,7 @@
 // A real server, and a worker process whose workflow code stands still for 6 s, as it does during a freeze.
 import { Cli } from '../support/cli';
 import { type DevServer, startDevServer } from '../support/dev-server';
-import { rounds } from '../support/long';
+import { rounds } from '../support/size';
 import { TemporaryFolder } from '../support/temporary-folder';
 
 // A signal from outside would hit workflow code only by chance. The stall happens once, in a promise callback.

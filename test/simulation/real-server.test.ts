@@ -2,7 +2,7 @@ import type { TaskHandle } from '../../src/assembly/task-handle';
 import { failureInfo } from '../../src/core/errors/failure-info';
 import { isParked } from '../../src/core/task/human-input';
 import { type TaskState, isOpen, stepState } from '../../src/core/event-log/state';
-import { rounds } from '../support/long';
+import { rounds } from '../support/size';
 import { type ServerCadre, startServerCadre } from '../support/server-cadre';
 import { FaultPoints } from '../../src/testing/fault-points';
 import { runSimulation } from './run-simulation';

@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
-import { rounds } from '../support/long';
+import { rounds } from '../support/size';
 import type { Report } from './simulate';
 
 /** The memory of a process grows with each schedule, so a process runs only this many scenarios. */

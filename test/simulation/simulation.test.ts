@@ -1,4 +1,4 @@
-import { rounds } from '../support/long';
+import { rounds } from '../support/size';
 import { runSchedules, runSimulation } from './run-simulation';
 import { BLOCK_SCENARIOS } from './scenario';
 

@@ -12,7 +12,7 @@ import { until } from '../support/cli';
 import { readDatabaseText } from '../support/database-text';
 import { NEW_KEY, OLD_KEY } from '../support/encryption';
 import { ledgerLaws } from '../support/ledger-laws';
-import { rounds } from '../support/long';
+import { rounds } from '../support/size';
 import { HAS_POSTGRES, PostgresServer } from '../support/postgres-server';
 import { TemporaryFolder } from '../support/temporary-folder';
 import type { Environment } from '../../src/storage/folders';

@@ -7,16 +7,6 @@ export const LONG = process.env['CADRE_TEST_LONG'] === '1';
 /** True if `npm run test:long` runs as a whole, and so leaves out the tests that CI runs. */
 export const SKIPS_CI_TESTS = process.env['CADRE_TEST_SKIP_CI'] === '1';
 
-/** The number of rounds, cases or kills: `long` in `npm run test:long`, `short` in `npm test`. */
-export function rounds(short: number, long: number): number {
-  return LONG ? long : short;
-}
-
-/** Parameters for `fc.assert`. `npm test` repeats the cases of one seed; `npm run test:long` draws new ones. */
-export function cases(short: number, long: number): { readonly numRuns: number; readonly seed?: number } {
-  return LONG ? { numRuns: long } : { numRuns: short, seed: 20_261_218 };
-}
-
 /** If a file does nothing else differently in the long suite, its long tests run alone. */
 function selectLong(define: jest.It): jest.It {
   if (!LONG) return define.skip;

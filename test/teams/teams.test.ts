@@ -6,7 +6,8 @@
  * - `CADRE_TEST_SHRINK` and `CADRE_TEST_PATIENCE` limit the shrinking and each task, in ms.
  */
 import { mapConcurrently } from '../../src/util/map-concurrently';
-import { LONG, rounds } from '../support/long';
+import { LONG } from '../support/long';
+import { rounds } from '../support/size';
 import { readSeeds, splitSeeds } from '../support/seeds';
 import { drawTeam } from './draw';
 import type { Outcome } from './outcome';

@@ -3,7 +3,7 @@ import { type BreakerState, newBreaker } from '../../../src/core/breaker/breaker
 import type { BreakerReport } from '../../../src/core/breaker/report';
 import type { BreakerSettings } from '../../../src/core/breaker/settings';
 import { assertNever } from '../../../src/core/values/json';
-import { rounds } from '../../support/long';
+import { rounds } from '../../support/size';
 import { Random } from '../../support/random';
 import {
   ATTEMPTS,

@@ -5,7 +5,7 @@ import { type AccountState, exchange, newAccount } from '../../../src/core/budge
 import { readExchange } from '../../../src/core/budget/start';
 import type { Envelope } from '../../../src/core/attempt/envelope';
 import type { Amount } from '../../../src/core/budget/usage';
-import { cases } from '../../support/long';
+import { cases } from '../../support/size';
 
 const NOON = Date.UTC(2026, 0, 31, 12);
 const LIMIT = 10_000;

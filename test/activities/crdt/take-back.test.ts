@@ -18,7 +18,7 @@ import { pruneUndoneWrites } from '../../../src/storage/knowledge/undone-writes'
 import { UserStore } from '../../../src/storage/knowledge/user-store';
 import { idFolder } from '../../../src/storage/owner-folder';
 import { MemoryArtifacts } from '../../../src/testing/memory-artifacts';
-import { rounds } from '../../support/long';
+import { rounds } from '../../support/size';
 import { TemporaryFolder } from '../../support/temporary-folder';
 import { operationOf } from '../../core/crdt/operations';
 import { NotingReplicas } from './replicas';

@@ -11,7 +11,7 @@ import { FileLedger } from '../../../src/storage/file-ledger';
 import { MemoryLedger } from '../../../src/storage/memory-ledger';
 import { CliProcess, ROOT } from '../../support/cli';
 import { TemporaryFolder } from '../../support/temporary-folder';
-import { cases } from '../../support/long';
+import { cases } from '../../support/size';
 
 const ACTION = 'task/run/pay/act';
 const folder = new TemporaryFolder();

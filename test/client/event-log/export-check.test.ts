@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { type ExportCheck, checkExport } from '../../../src/client/event-log/export-check';
 import { isCadreError } from '../../../src/core/errors/failures';
 import { exportText, recorded } from '../../support/exported-history';
-import { cases } from '../../support/long';
+import { cases } from '../../support/size';
 import { TemporaryFolder } from '../../support/temporary-folder';
 
 const folder = new TemporaryFolder();

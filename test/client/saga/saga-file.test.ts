@@ -8,7 +8,7 @@ import { loadSagaFile, problemText, readSagaFile, sagaOrThrow } from '../../../s
 import { type SagaFileProblem, parseSaga } from '../../../src/client/saga/saga-text';
 import { POLICY_FIELDS } from '../../../src/core/attempt/policy';
 import { STEP_KINDS } from '../../../src/core/saga/compensation-stack';
-import { cases, rounds } from '../../support/long';
+import { cases, rounds } from '../../support/size';
 import { TemporaryFolder } from '../../support/temporary-folder';
 
 const ROOT = join(__dirname, '..', '..', '..');

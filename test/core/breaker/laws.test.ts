@@ -12,7 +12,7 @@ import {
 } from '../../../src/core/breaker/breaker';
 import type { BreakerSettings } from '../../../src/core/breaker/settings';
 import { currentWindow } from '../../../src/core/breaker/window';
-import { cases, rounds } from '../../support/long';
+import { cases, rounds } from '../../support/size';
 
 const T = 1_700_000_000_000;
 

@@ -20,7 +20,7 @@ import {
   viewOf,
 } from '../../../src/core/breaker/breaker';
 import type { BreakerSettings } from '../../../src/core/breaker/settings';
-import { cases, rounds } from '../../support/long';
+import { cases, rounds } from '../../support/size';
 
 const T = 1_700_000_000_000;
 const COOLDOWNS = [1000, 2000, 4000, 5000];

@@ -13,7 +13,7 @@ import {
   reportedError,
 } from '../../../src/core/breaker/report';
 import { BREAKER_DEFAULTS, type BreakerSettings } from '../../../src/core/breaker/settings';
-import { cases } from '../../support/long';
+import { cases } from '../../support/size';
 
 const T = 1_700_000_000_000;
 const settings: BreakerSettings = {

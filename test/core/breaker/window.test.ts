@@ -10,7 +10,7 @@ import {
   currentWindow,
   plus,
 } from '../../../src/core/breaker/window';
-import { cases } from '../../support/long';
+import { cases } from '../../support/size';
 
 const NOW = 1_700_000_000_000;
 const sumsOf = ({ calls, failures, slow }: Tally): Tally => ({ calls, failures, slow });

@@ -14,7 +14,7 @@ import {
   wouldFitAlone,
 } from '../../../src/core/budget/account';
 import { accountStart, readExchange } from '../../../src/core/budget/start';
-import { cases } from '../../support/long';
+import { cases } from '../../support/size';
 
 const T = Date.UTC(2026, 0, 31, 12);
 const HOUR = 60 * 60 * 1000;

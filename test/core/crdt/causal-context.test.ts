@@ -14,7 +14,7 @@ import {
   without,
 } from '../../../src/core/crdt/causal-context';
 import { decodeContext, encodeContext } from '../../../src/core/crdt/knowledge-json';
-import { cases } from '../../support/long';
+import { cases } from '../../support/size';
 
 const REPLICAS = ['a', '__proto__', '', '7'];
 const MOST = 12;

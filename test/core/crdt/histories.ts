@@ -7,7 +7,7 @@ import { join, noKnowledge } from '../../../src/core/crdt/knowledge';
 import { encodeContext, encodeKnowledge } from '../../../src/core/crdt/knowledge-json';
 import { type Operation, ReplicaState } from '../../../src/core/crdt/replica';
 import type { CrdtName } from '../../../src/core/crdt/types';
-import { cases } from '../../support/long';
+import { cases } from '../../support/size';
 import { operationOf } from './operations';
 
 /** 2023-11-14, in ms. */

@@ -4,7 +4,7 @@ import { type Knowledge, join, mayJoin } from '../../../src/core/crdt/knowledge'
 import { decodeKnowledge, encodeKnowledge } from '../../../src/core/crdt/knowledge-json';
 import { ReplicaState, checkOperation } from '../../../src/core/crdt/replica';
 import { CRDT_NAMES, type CrdtName } from '../../../src/core/crdt/types';
-import { rounds } from '../../support/long';
+import { rounds } from '../../support/size';
 import {
   type History,
   type Plan,

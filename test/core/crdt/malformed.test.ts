@@ -5,7 +5,7 @@ import { decodeContext, decodeKnowledge, encodeKnowledge } from '../../../src/co
 import { ReplicaState, checkOperation } from '../../../src/core/crdt/replica';
 import { CRDT_NAMES } from '../../../src/core/crdt/types';
 import { Replica } from '../../../src/knowledge';
-import { cases, rounds } from '../../support/long';
+import { cases, rounds } from '../../support/size';
 import { T } from './histories';
 
 type Row = readonly [title: string, field: RegExp, make: () => unknown];

@@ -4,7 +4,7 @@ import { nextCounter } from '../../../src/core/crdt/causal-context';
 import type { Knowledge } from '../../../src/core/crdt/knowledge';
 import type { Operation, ReplicaState } from '../../../src/core/crdt/replica';
 import { CRDT_NAMES, type CrdtName } from '../../../src/core/crdt/types';
-import { rounds } from '../../support/long';
+import { rounds } from '../../support/size';
 import { type Plan, failureIn, play, same, somePlans } from './histories';
 import { type Happening, Model, type Seen } from './model';
 

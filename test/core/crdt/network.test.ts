@@ -4,7 +4,7 @@ import { type ReplicaState } from '../../../src/core/crdt/replica';
 import type { Knowledge } from '../../../src/core/crdt/knowledge';
 import { CRDT_NAMES } from '../../../src/core/crdt/types';
 import { places } from '../../../src/core/crdt/knowledge-json';
-import { rounds } from '../../support/long';
+import { rounds } from '../../support/size';
 import { Random } from '../../support/random';
 import { joined, same, textOf } from './histories';
 import { SimulatedNetwork, planNetwork } from './network';

@@ -10,7 +10,7 @@ import {
   trackKeys,
 } from '../../../src/core/crdt/reversal';
 import { CRDT_NAMES, type CrdtName } from '../../../src/core/crdt/types';
-import { rounds } from '../../support/long';
+import { rounds } from '../../support/size';
 import { operationOf } from './operations';
 
 const RUNS = { numRuns: rounds(100, 3000) };

@@ -6,7 +6,7 @@ import { sagaOptionProblems } from '../../../src/core/saga/compensation-stack';
 import { parseSagaInput, sagaPlan, sagaProblems } from '../../../src/core/saga/saga-input';
 import { startEvents } from '../../../src/core/event-log/start-events';
 import { parseTaskInput } from '../../../src/core/task/input';
-import { cases } from '../../support/long';
+import { cases } from '../../support/size';
 
 const a = { id: 'a', agent: 'worker' };
 const b = { id: 'b', agent: 'worker' };

@@ -6,7 +6,7 @@ import type { UnwindingOptions } from '../../../src/core/saga/compensation-stack
 import type { SagaInput } from '../../../src/core/saga/saga-input';
 import { needsResume } from '../../../src/core/saga/saga-resume';
 import { isUndoable, pivotPassed, stepState } from '../../../src/core/event-log/state';
-import { cases } from '../../support/long';
+import { cases } from '../../support/size';
 import {
   type Choices,
   type Hazards,

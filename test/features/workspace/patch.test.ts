@@ -11,7 +11,7 @@ import { storeFolder } from '../../../src/storage/folder/store-folder';
 import { FolderVersion } from '../../../src/storage/folder/version';
 import { MemoryArtifacts } from '../../../src/testing/memory-artifacts';
 import { changesOf } from '../../support/folders';
-import { rounds } from '../../support/long';
+import { rounds } from '../../support/size';
 import { Random } from '../../support/random';
 import { TemporaryFolder } from '../../support/temporary-folder';
 import { prepare, snapshot } from './trees';

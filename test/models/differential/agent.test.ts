@@ -9,7 +9,8 @@ import { modelAgent } from '../../../src/models/model-agent';
 import { storesOf } from '../../../src/testing/call-agent';
 import { callTask } from '../../../src/testing/call-task';
 import { crashTest } from '../../../src/testing/crash-test/crash-test';
-import { LONG, cases } from '../../support/long';
+import { LONG } from '../../support/long';
+import { cases } from '../../support/size';
 import { listDifferences, toComparable } from './intended';
 import { ALL_FEATURES, type Scenario, makeAgent, makePrompt, scenarios } from './scenario';
 

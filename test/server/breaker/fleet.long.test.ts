@@ -3,7 +3,8 @@ import type { TaskHandle } from '../../../src/assembly/task-handle';
 import { BreakerFleet, type BreakerTeam, type GuardedPolicy } from '../../support/breaker-fleet';
 import { until } from '../../support/cli';
 import { type AgentCall, type Behaviour, mostAtOnce } from '../../support/http-agent';
-import { LONG, rounds } from '../../support/long';
+import { LONG } from '../../support/long';
+import { rounds } from '../../support/size';
 
 const WORKERS = rounds(2, 4);
 const CONCURRENCY = rounds(3, 10);

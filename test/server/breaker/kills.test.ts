@@ -13,7 +13,8 @@ import { PREBUILT_BUNDLE } from '../../../src/workers/build-id';
 import { installRuntime } from '../../../src/workers/runtime';
 import { BreakerFleet, type BreakerTeam } from '../../support/breaker-fleet';
 import { type CliProcess, until } from '../../support/cli';
-import { LONG, longTest, rounds } from '../../support/long';
+import { LONG, longTest } from '../../support/long';
+import { rounds } from '../../support/size';
 import { createTimeSkippingEnvironment } from '../../support/time-skipping';
 
 const PATIENCE = 60_000;

@@ -8,7 +8,7 @@ import type { TaskEventType } from '../../../src/core/event-log/event';
 import type { LoggedTaskEvent } from '../../../src/core/event-log/projection';
 import type { TaskState } from '../../../src/core/event-log/state';
 import { agent } from '../../support/agents';
-import { rounds } from '../../support/long';
+import { rounds } from '../../support/size';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 
 class Provider {

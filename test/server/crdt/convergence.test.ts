@@ -6,7 +6,8 @@ import type { Member } from '../../../src/core/crdt/replicas/members';
 import { AgentReplicas, gossipRate, rememberOf, runsOf } from '../../support/agent-replicas';
 import { rebuildProblems } from '../../support/agent-rebuild';
 import { until } from '../../support/cli';
-import { LONG, rounds } from '../../support/long';
+import { LONG } from '../../support/long';
+import { rounds } from '../../support/size';
 import { OperationLedger, keyOf } from '../../support/operation-ledger';
 import { Random } from '../../support/random';
 

@@ -10,7 +10,7 @@ import { callTask } from '../../../src/testing';
 import { modelOfFile } from '../../models/scripted';
 import { agent } from '../../support/agents';
 import { Gates } from '../../support/gates';
-import { cases } from '../../support/long';
+import { cases } from '../../support/size';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 
 type Knowledge = AgentContext['knowledge'];

@@ -15,7 +15,7 @@ import { type Operation, ReplicaState } from '../../../src/core/crdt/replica';
 import { Replica } from '../../../src/knowledge/replica';
 import { AgentReplicas, rememberOf } from '../../support/agent-replicas';
 import { until } from '../../support/cli';
-import { rounds } from '../../support/long';
+import { rounds } from '../../support/size';
 
 const DAY = 24 * 60 * 60 * 1000;
 const AGENTS = ['ada', 'ben', 'dov'];

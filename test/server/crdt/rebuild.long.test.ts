@@ -15,7 +15,7 @@ import { Replica } from '../../../src/knowledge/replica';
 import { AgentReplicas, rememberOf, runsOf } from '../../support/agent-replicas';
 import { type Boundary, boundariesOf, rebuildProblems, stateAt } from '../../support/agent-rebuild';
 import { until } from '../../support/cli';
-import { rounds } from '../../support/long';
+import { rounds } from '../../support/size';
 import { OperationLedger } from '../../support/operation-ledger';
 
 const AGENTS = ['ada', 'ben', 'cyd'];

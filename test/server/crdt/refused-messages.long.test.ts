@@ -1,7 +1,7 @@
 // Sends messages faster than one agent can handle them, to a real server that allows few signals per run.
 import { AgentReplicas } from '../../support/agent-replicas';
 import { until } from '../../support/cli';
-import { rounds } from '../../support/long';
+import { rounds } from '../../support/size';
 import { flood, knownTo, messages, sendInOrder } from './flood';
 
 /** Number of signals per run that the server accepts. Its default is 10,000. */

@@ -2,7 +2,8 @@
 import { embeddedAgents } from '../../../src/features/research/worker/agents';
 import { agent, step } from '../../support/agents';
 import { until } from '../../support/cli';
-import { longTest, rounds } from '../../support/long';
+import { longTest } from '../../support/long';
+import { rounds } from '../../support/size';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 import { TemporaryFolder } from '../../support/temporary-folder';
 

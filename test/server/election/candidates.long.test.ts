@@ -24,7 +24,7 @@ import {
   stands,
   termsOf,
 } from '../../support/election-log';
-import { rounds } from '../../support/long';
+import { rounds } from '../../support/size';
 import { logOf } from '../../support/team-processes';
 
 let candidates: Candidates;

@@ -10,7 +10,8 @@ import { step } from '../../support/agents';
 import { type CliProcess, until } from '../../support/cli';
 import { expectOneHolderATerm, stands } from '../../support/election-log';
 import { FencedStore } from '../../support/fenced-store';
-import { LONG, longTest, rounds } from '../../support/long';
+import { LONG, longTest } from '../../support/long';
+import { rounds } from '../../support/size';
 import { TcpProxy } from '../../support/tcp-proxy';
 import { type Act, TeamProcesses, logOf } from '../../support/team-processes';
 

@@ -13,7 +13,7 @@ import { agentId } from '../../../src/core/naming/names';
 import type { TaskState } from '../../../src/core/event-log/state';
 import { agent, step } from '../../support/agents';
 import { until } from '../../support/cli';
-import { rounds } from '../../support/long';
+import { rounds } from '../../support/size';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 import { TemporaryFolder } from '../../support/temporary-folder';
 

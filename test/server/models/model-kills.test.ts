@@ -10,7 +10,8 @@ import { step } from '../../support/agents';
 import { ROOT, json, jsonLines, until } from '../../support/cli';
 import { CliStage } from '../../support/cli-stage';
 import { type Death, carriedOut, dyingAtRecords, repeatedCalls } from '../../support/dying-workers';
-import { longTest, rounds } from '../../support/long';
+import { longTest } from '../../support/long';
+import { rounds } from '../../support/size';
 import { logOf } from '../../support/team-processes';
 
 /** Number of calls in the conversation of `taker`. A worker is killed at each. */

@@ -14,7 +14,7 @@ import { taskRoot } from '../../../src/core/event-log/start-events';
 import { installRuntime } from '../../../src/workers/runtime';
 import { Cli, ROOT, until } from '../../support/cli';
 import { type DevServer, startDevServer } from '../../support/dev-server';
-import { rounds } from '../../support/long';
+import { rounds } from '../../support/size';
 import { TemporaryFolder } from '../../support/temporary-folder';
 import { type Holding, endSignal, type holding } from '../../workflows/locking-saga';
 

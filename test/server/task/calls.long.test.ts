@@ -10,7 +10,7 @@ import { step } from '../../support/agents';
 import { ROOT } from '../../support/cli';
 import { CliStage } from '../../support/cli-stage';
 import { repeatedCalls } from '../../support/dying-workers';
-import { rounds } from '../../support/long';
+import { rounds } from '../../support/size';
 import { logOf } from '../../support/team-processes';
 
 /** Number of calls. A worker is killed at each. */

@@ -4,7 +4,8 @@ import type { TaskState } from '../../../src/core/event-log/state';
 import { foldTask } from '../../../src/core/event-log/fold';
 import type { LoggedTaskEvent } from '../../../src/core/event-log/projection';
 import { agent, step } from '../../support/agents';
-import { longTest, rounds } from '../../support/long';
+import { longTest } from '../../support/long';
+import { rounds } from '../../support/size';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 
 const STEPS = rounds(400, 1000);

@@ -13,7 +13,7 @@ import { type StepState, type TaskState, isUnwinding, pivotPassed } from '../../
 import { TaskProjection } from '../../../src/core/event-log/projection';
 import { QUORUMS } from '../../../src/core/task/vote';
 import { agent, step } from '../../support/agents';
-import { cases } from '../../support/long';
+import { cases } from '../../support/size';
 import { Random } from '../../support/random';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 

@@ -5,7 +5,7 @@ import { mergeVersions } from '../../../src/storage/folder/merge';
 import { FolderVersion } from '../../../src/storage/folder/version';
 import { MemoryArtifacts } from '../../../src/testing/memory-artifacts';
 import { type Tree, changesOf, readTree } from '../../support/folders';
-import { cases } from '../../support/long';
+import { cases } from '../../support/size';
 import { mergeLines } from '../../../src/storage/folder/merge-lines';
 
 function countingStore() {

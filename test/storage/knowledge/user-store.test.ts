@@ -3,7 +3,7 @@ import { setImmediate } from 'node:timers/promises';
 import type { Operation } from '../../../src/core/crdt/replica';
 import { UserStore, type UserWrite } from '../../../src/storage/knowledge/user-store';
 import { MemoryArtifacts } from '../../../src/testing/memory-artifacts';
-import { rounds } from '../../support/long';
+import { rounds } from '../../support/size';
 import { Random } from '../../support/random';
 import { encryptArtifacts } from '../../../src/storage/encryption/encrypt-artifacts';
 import { NEW_KEY, OLD_KEY, keyringOf } from '../../support/encryption';

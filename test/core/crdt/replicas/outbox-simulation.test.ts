@@ -9,7 +9,8 @@ import { MESSAGE_VERSION } from '../../../../src/core/crdt/replicas/replica-mess
 import { membersIn } from '../../../../src/core/crdt/replicas/replica-state';
 import { FANOUT, ROUND, roundsToAll } from '../../../../src/core/crdt/replicas/gossip';
 import type { Member } from '../../../../src/core/crdt/replicas/members';
-import { LONG, rounds } from '../../../support/long';
+import { LONG } from '../../../support/long';
+import { rounds } from '../../../support/size';
 import { Random } from '../../../support/random';
 import { FAIR, SimulatedCadre, type Weather } from './simulated-cadre';
 

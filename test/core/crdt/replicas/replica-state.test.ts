@@ -27,7 +27,7 @@ import { dotsAt } from '../../../../src/core/crdt/handles';
 import { encodeContext, encodeKnowledge } from '../../../../src/core/crdt/knowledge-json';
 import { type Operation, ReplicaState } from '../../../../src/core/crdt/replica';
 import { assertNever, jsonBytes } from '../../../../src/core/values/json';
-import { cases } from '../../../support/long';
+import { cases } from '../../../support/size';
 
 /** 2023-11-14, in ms. */
 const T = 1_700_000_000_000;

@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import type { RowResult } from '../../../../src/features/batch/client';
 import { ROOT, jsonLines, until } from '../../../support/cli';
 import { CliStage } from '../../../support/cli-stage';
-import { LONG, rounds } from '../../../support/long';
+import { LONG } from '../../../support/long';
+import { rounds } from '../../../support/size';
 
 const ROWS = rounds(600, 20_000);
 const KILLS = rounds(3, 50);

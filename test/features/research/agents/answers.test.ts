@@ -6,7 +6,7 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { removeTemporaryFolders, temporaryFolder } from '../documents/temporary-folder';
 import { answer } from './answer';
 import { standsInSource } from './stands-in-source';
-import { cases } from '../../../support/long';
+import { cases } from '../../../support/size';
 
 // Tests the agents with folders that are less tidy than the handbook, without threads or a server.
 

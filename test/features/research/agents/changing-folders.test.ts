@@ -13,7 +13,8 @@ import {
 import { type Survey, survey } from '../../../../src/features/research/worker/worker-threads/survey';
 import { removeTemporaryFolders, temporaryFolder } from '../documents/temporary-folder';
 import { answer } from './answer';
-import { LONG, rounds } from '../../../support/long';
+import { LONG } from '../../../support/long';
+import { rounds } from '../../../support/size';
 
 // Tests folders that change while the agents run. The index must not affect the results. No threads or server
 // are needed.

@@ -9,7 +9,7 @@ import { byCodeUnit } from '../../../../src/core/values/by-code-unit';
 import { citableSentences, passagesOf } from '../../../../src/features/research/worker/documents/passages';
 import { readMarkdown } from '../../../../src/features/research/worker/documents/markdown';
 import { removeTemporaryFolders, temporaryFolder } from './temporary-folder';
-import { cases } from '../../../support/long';
+import { cases } from '../../../support/size';
 
 afterAll(removeTemporaryFolders);
 

@@ -3,7 +3,7 @@ import { type Block, lineAt } from '../../../../src/features/research/worker/doc
 import { readHtml } from '../../../../src/features/research/worker/documents/html';
 import { readMarkdown } from '../../../../src/features/research/worker/documents/markdown';
 import { readPlainText } from '../../../../src/features/research/worker/documents/plain-text';
-import { cases } from '../../../support/long';
+import { cases } from '../../../support/size';
 
 const shapes = (blocks: readonly Block[]) => blocks.map(({ kind, text }) => `${kind}: ${text}`);
 const firstLines = (blocks: readonly Block[]) => blocks.map((block) => block.starts[0]?.line);

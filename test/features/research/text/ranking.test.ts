@@ -9,7 +9,7 @@ import {
 import { biasedTextRank } from '../../../../src/features/research/worker/text/text-rank';
 import { similarity, vector } from '../../../../src/features/research/worker/text/vectors';
 import { contentTerms } from '../../../../src/features/research/worker/text/words';
-import { cases } from '../../../support/long';
+import { cases } from '../../../support/size';
 
 const vectorOf = (text: string) => vector(contentTerms(text), () => 1);
 

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { sentences } from '../../../../src/features/research/worker/text/sentences';
-import { cases } from '../../../support/long';
+import { cases } from '../../../support/size';
 
 const texts = (text: string): string[] => sentences(text).map((sentence) => sentence.text);
 

@@ -1,6 +1,6 @@
 import { contentTerms, termsOfWord, words } from '../../../../src/features/research/worker/text/words';
 import { stem } from '../../../../src/features/research/worker/text/stem';
-import { rounds } from '../../../support/long';
+import { rounds } from '../../../support/size';
 
 describe('stem', () => {
   it.each([

@@ -9,7 +9,7 @@ import { defineTeam, modelAgent } from '../../../../src';
 import { chatHandler } from '../../../../src/entries/http';
 import { imitateHostedMcp } from '../../../models/tools/hosted-mcp';
 import { until } from '../../../support/cli';
-import { rounds } from '../../../support/long';
+import { rounds } from '../../../support/size';
 import { loadSdk } from '../../../support/sdk-versions';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
 import { BrowserChat } from './browser-chat';

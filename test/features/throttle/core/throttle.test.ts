@@ -7,7 +7,7 @@ import {
   answerReport,
   checkReport,
 } from '../../../../src/features/throttle/core/throttle';
-import { cases } from '../../../support/long';
+import { cases } from '../../../support/size';
 
 /** Returns a function that sends a report to a new throttle. */
 function open(limits: Pick<Claim, 'atOnce' | 'perSecond'>) {

@@ -8,7 +8,7 @@
  * - `CADRE_TEST_SHRINK` and `CADRE_TEST_PATIENCE` limit the shrinking and each wait, in ms.
  */
 import { omitUndefined } from '../../../../../src/core/values/omit-undefined';
-import { rounds } from '../../../../support/long';
+import { rounds } from '../../../../support/size';
 import { readSeeds, splitSeeds } from '../../../../support/seeds';
 import { Neighbour } from './neighbour';
 import { type Plan, runLives, shrink } from './run-lives';
