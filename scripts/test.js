@@ -3,10 +3,12 @@
  * standard output is `N passed, N failed`, with `, N skipped` if tests were skipped.
  *
  * Without arguments for Jest, it runs a whole suite: the main one, `--system`, `--shipped` or `--long`. With them, they
- * select the tests, and `--long` adds all rounds and the long tests. `--trip` makes `npm run test:real` run the README's team.
+ * select the tests, and `--long` adds the long files. `--soak` gives each test its large size.
+ * `--trip` makes `npm run test:real` run the README's team.
  */
 const { endWithParent } = require('./end-with-parent');
 const { exitOnFailure, prepare, say } = require('./prepare');
+const { recordTimes } = require('./test-runner/long-times');
 const { parseOptions } = require('./test-runner/options');
 const { runSuite } = require('./test-runner/run-suite');
 const { answerWithJest, runTests } = require('./test-runner/run-tests');
@@ -22,7 +24,7 @@ const LEFT_OUT = {
   main: [
     'most tests that start a server or a process (npm run test:system)',
     'the installed package and its function (npm run test:shipped)',
-    'long tests, with many kills and random rounds (npm run test:long)',
+    'the long tests (npm run test:long)',
     ...LEFT_OUT_OF_LONG,
   ],
   system: [],
@@ -42,15 +44,16 @@ async function main(args) {
   await prepare();
   const { suite, jestArgs } = options;
   if (suite === 'long' || suite === 'shipped') process.env.CADRE_TEST_LONG = '1';
+  if (options.soaks) process.env.CADRE_TEST_SOAK = '1';
   if (options.runsTrip) process.env.CADRE_TEST_TRIP = '1';
   if (jestArgs.some((arg) => /^--(help|version|listTests|showConfig|clearCache)$/.test(arg)))
     return answerWithJest(jestArgs, selectFiles(options));
   const isWhole = jestArgs.length === 0;
-  if (isWhole && suite === 'long') process.env.CADRE_TEST_SKIP_CI = '1';
   const nodeFlags = NODE_FLAGS[suite];
   const { code, results } = isWhole
     ? await runSuite(suite, { ...options, nodeFlags })
     : await runTests({ jestArgs, files: selectFiles(options), nodeFlags });
+  if (isWhole && suite === 'long' && !options.soaks) recordTimes(results);
   if (isWhole) for (const line of LEFT_OUT[suite]) say(`Left out: ${line}`);
   const [passed, failed, skipped] = ['passed', 'failed', 'skipped'].map((count) =>
     results.reduce((sum, result) => sum + result[count], 0),

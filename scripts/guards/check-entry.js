@@ -6,7 +6,7 @@ const { listSuite } = require('../test-runner/suites');
 
 const ROOT = path.join(__dirname, '..', '..');
 /** Names that keep a test out of CI, if its call or a surrounding `describe` has them. */
-const NOT_IN_CI = ['skip', 'todo', 'failing', 'longTest', 'dependentLongTest', 'longConcurrent', 'LONG'];
+const NOT_IN_CI = ['skip', 'todo', 'failing', 'SOAK'];
 
 let filesInCi;
 
@@ -42,7 +42,7 @@ function findTests(node, title, outer) {
   if (typeof node !== 'object' || node === null) return [];
   const own = listNames(node.type === 'IfStatement' ? node.test : node.callee);
   const names = [...outer, ...own];
-  const isTest = own.some((name) => /^(it|test|\w+Test|longConcurrent)$/.test(name));
+  const isTest = own.some((name) => /^(it|test|\w+Test)$/.test(name));
   if (isTest && node.arguments?.[0]?.expression.value === title) return [names];
   return Object.values(node).flatMap((child) => findTests(child, title, names));
 }

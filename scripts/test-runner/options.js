@@ -12,6 +12,7 @@ function parseOptions(args) {
   const limit = take('--minutes', 2);
   const keepsPasses = take('--keep-passes') !== undefined;
   const restarts = take('--restart') !== undefined;
+  const soaks = take('--soak') !== undefined;
   const runsTrip = take('--trip') !== undefined;
   const minutes = limit && Number(limit[1]);
   if (limit !== undefined && !(minutes > 0 && minutes <= MAX_MINUTES))
@@ -27,7 +28,7 @@ function parseOptions(args) {
   if (runsTrip && !rest.includes(REAL_TESTS))
     throw new Error('--trip needs a real model. Run npm run test:real -- --trip.');
   const jestArgs = rest.map((arg) => (runsTrip && arg === REAL_TESTS ? `${REAL_TESTS}trip` : arg));
-  return { suite, minutes, keepsPasses, restarts, runsTrip, jestArgs };
+  return { suite, minutes, keepsPasses, restarts, soaks, runsTrip, jestArgs };
 }
 
 module.exports = { parseOptions };

@@ -1,4 +1,4 @@
-/** Assigns each test file to the suites that run it. Paths are relative to the checkout. */
+/** Assigns each test file to the suite that runs it. Paths are relative to the checkout. */
 const { existsSync, readFileSync, readdirSync } = require('node:fs');
 const path = require('node:path');
 
@@ -11,8 +11,8 @@ const COMMANDS = {
   shipped: 'npm run test:shipped',
   long: 'npm run test:long',
 };
-/** Files that have their own commands: `test:shipped`, `test:real`, `test:simulation` and `test:stack`. */
-const NOT_LONG = /^test\/(shipped\/|real\/|simulation\/simulation\.|stack\/)/;
+/** Files that have their own commands: `test:shipped`, `test:real` and `test:stack`. */
+const NOT_LONG = /^test\/(shipped\/|real\/|stack\/)/;
 /** Files that `npm test` runs although they start a server or a process. */
 const MAIN = /^test\/(smoke\/|replay\/|simulation\/short\.)/;
 /** The ways in which tests start a server, a browser or a process. */
@@ -23,8 +23,6 @@ const STARTS_PROGRAM = [
   /Cli(Stage)?\.(at|start)\(|new \w*Cli\(/,
   /node:child_process|support\/programs'/,
 ];
-/** The exports of `test/support/long.ts` that make the long suite run a whole file. */
-const NEEDS_WHOLE_FILE = /\b(LONG|rounds|cases|dependentLongTest)\b/;
 
 /** Returns the files of a suite: `main`, `system`, `shipped` or `long`. */
 function listSuite(suite) {
@@ -33,8 +31,7 @@ function listSuite(suite) {
     .filter((file) => file.endsWith('.test.ts') && !file.includes('/node_modules/'))
     .sort();
   if (suite === 'shipped') return files.filter((file) => file.startsWith('test/shipped/'));
-  if (suite === 'long')
-    return files.filter((file) => !NOT_LONG.test(file) && findLongPart(file) !== 'nothing');
+  if (suite === 'long') return files.filter((file) => !NOT_LONG.test(file) && isLongFile(file));
   return files.filter((file) => !isLongFile(file) && needsSystem(file) === (suite === 'system'));
 }
 
@@ -42,18 +39,6 @@ function needsSystem(file) {
   if (MAIN.test(file)) return false;
   const own = listSources(file).filter((source) => !source.startsWith('test/support/'));
   return own.some((source) => STARTS_PROGRAM.some((pattern) => pattern.test(read(source))));
-}
-
-/** Returns the part of a file that CI has not run: `everything`, only its `long tests`, or `nothing`. */
-function findLongPart(file) {
-  if (isLongFile(file)) return 'everything';
-  if (MAIN.test(file)) return 'nothing';
-  const names = listSources(file)
-    .flatMap(listImports)
-    .filter(({ source }) => source === 'test/support/long.ts')
-    .map((one) => one.names);
-  if (names.length === 0) return 'nothing';
-  return NEEDS_WHOLE_FILE.test(names.join()) ? 'everything' : 'long tests';
 }
 
 function isLongFile(file) {
@@ -64,16 +49,16 @@ function isLongFile(file) {
 function listSources(file) {
   const sources = new Set([file]);
   // The loop also visits the files that it adds.
-  for (const one of sources) for (const { source } of listImports(one)) sources.add(source);
+  for (const one of sources) for (const source of listImports(one)) sources.add(source);
   return [...sources];
 }
 
 function listImports(file) {
-  return [...read(file).matchAll(/^(?:import|export) (?!type )([^;']*) from '(\.[^']*)';/gm)].flatMap(
-    ([, names, specifier]) => {
+  return [...read(file).matchAll(/^(?:import|export) (?!type )[^;']* from '(\.[^']*)';/gm)].flatMap(
+    ([, specifier]) => {
       const stem = path.posix.join(path.posix.dirname(file), specifier);
       const source = [`${stem}.ts`, `${stem}/index.ts`].find((one) => existsSync(path.join(ROOT, one)));
-      return source?.startsWith('test/') ? [{ source, names }] : [];
+      return source?.startsWith('test/') ? [source] : [];
     },
   );
 }
@@ -85,4 +70,4 @@ function read(file) {
   return texts.get(file);
 }
 
-module.exports = { COMMANDS, findLongPart, listSuite };
+module.exports = { COMMANDS, listSuite };

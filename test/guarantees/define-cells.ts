@@ -1,4 +1,4 @@
-import { LONG, SKIPS_CI_TESTS } from '../support/long';
+import { SOAK } from '../support/size';
 import { PATHS, PATH_IDS, type PathId } from './paths';
 import type { Path } from './paths/path';
 import { GUARANTEES } from './rows';
@@ -9,28 +9,41 @@ import { HAS_CONTROLLER, type Stage } from './stage/stage';
 /** In ms. It includes the wait for other cells. The stage ends a cell that hangs much earlier. */
 const TIME_LIMIT = 8 * PATIENCE;
 
-function testOf(guarantee: Guarantee, path: PathId, isLongOnly: boolean): jest.It {
-  const { host, inCi }: Path = PATHS[path];
+export type SelectCell = (guarantee: Guarantee, path: PathId) => boolean;
+
+/** The long tests complete these columns. `postgres-cells.ts` completes that of threads. */
+const WHOLE_COLUMNS: readonly PathId[] = ['delegation', 'code', 'row', 'lambda', 'call'];
+
+export const isInCi: SelectCell = (guarantee, path) => {
+  const { inCi }: Path = PATHS[path];
   const isProofForThreads = path === 'thread' && guarantee.except?.run !== undefined;
-  const isInCi = inCi === 'all' || isProofForThreads || inCi.map(guaranteeNamed).includes(guarantee);
-  const isSelected = isInCi && !isLongOnly ? !SKIPS_CI_TESTS : LONG;
-  if (!isSelected || (host === 'lambda' && !HAS_CONTROLLER)) return test.concurrent.skip;
+  return inCi === 'all' || isProofForThreads || inCi.map(guaranteeNamed).includes(guarantee);
+};
+
+/** With `--soak`, the long tests have every cell that CI lacks. */
+export const isInLongTests: SelectCell = (guarantee, path) => {
+  if (isInCi(guarantee, path)) return false;
+  return SOAK || WHOLE_COLUMNS.includes(path) || guarantee.except?.run !== undefined;
+};
+
+function testOf(guarantee: Guarantee, path: PathId): jest.It {
+  if (PATHS[path].host === 'lambda' && !HAS_CONTROLLER) return test.concurrent.skip;
   return guarantee.broken?.[path] === undefined ? test.concurrent : test.concurrent.failing;
 }
 
-/** Defines a test for each of the rows on each of the paths. `isLongOnly`: CI runs no cell on this stage. */
-export function defineCells(
-  stage: () => Stage,
-  rows: readonly Guarantee[],
-  paths: readonly PathId[] = PATH_IDS,
-  { isLongOnly = false } = {},
-): void {
+/** Defines a test for each selected cell of the rows. */
+export function defineCells(stage: () => Stage, rows: readonly Guarantee[], isSelected: SelectCell): void {
   for (const guarantee of rows) {
-    for (const path of paths.filter((id) => guarantee.except?.[id] === undefined)) {
+    const paths = PATH_IDS.filter((id) => guarantee.except?.[id] === undefined && isSelected(guarantee, id));
+    for (const path of paths) {
       const title = `${guarantee.name}, ${PATHS[path].title}: ${guarantee.claim}`;
-      testOf(guarantee, path, isLongOnly)(title, () => stage().check(guarantee, path), TIME_LIMIT);
+      testOf(guarantee, path)(title, () => stage().check(guarantee, path), TIME_LIMIT);
     }
   }
+}
+
+export function selectColumns(...paths: readonly PathId[]): SelectCell {
+  return (_guarantee, path) => paths.includes(path);
 }
 
 export function guaranteeNamed(name: string): Guarantee {

@@ -1,6 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from '../support/cli';
+import { isInCi, isInLongTests } from './define-cells';
 import { PATHS, PATH_IDS, type PathId } from './paths';
 import { GUARANTEES } from './rows';
 import type { Guarantee } from './rows/guarantee';
@@ -32,4 +33,12 @@ test('the README shows the table that the tests run (CADRE_TEST_UPDATE=1 rewrite
   if (process.env['CADRE_TEST_UPDATE'] === '1')
     writeFileSync(PAGE, readFileSync(PAGE, 'utf8').replace(TABLE, formatTable));
   expect(TABLE.exec(readFileSync(PAGE, 'utf8'))?.[0]).toBe(formatTable());
+});
+
+test('a release runs each guarantee on at least one path', () => {
+  const isRun = (row: Guarantee): boolean =>
+    PATH_IDS.some(
+      (path) => row.except?.[path] === undefined && (isInCi(row, path) || isInLongTests(row, path)),
+    );
+  expect(GUARANTEES.filter((row) => !isRun(row))).toEqual([]);
 });

@@ -1,6 +1,6 @@
 import { HAS_POSTGRES } from '../support/postgres-server';
 import { startDatabase } from '../support/shared-stores';
-import { defineCells } from './define-cells';
+import { defineCells, selectColumns } from './define-cells';
 import type { Guarantee } from './rows/guarantee';
 import { startSharedBackend } from './stage/stalls';
 import { useStage } from './stage/use-stage';
@@ -13,7 +13,7 @@ export function definePostgresCells(rows: readonly Guarantee[]): void {
 
     describe.each([...new Set(rows.map(kindOf))])('%s:', (kind) => {
       const ofKind = rows.filter((row) => kindOf(row) === kind);
-      defineCells(stage, ofKind, ['run', 'thread'], { isLongOnly: true });
+      defineCells(stage, ofKind, selectColumns('run', 'thread'));
     });
   });
 }

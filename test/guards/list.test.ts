@@ -19,10 +19,6 @@ describe('an entry is refused', () => {
     replacement: 'done: 1',
     test: { file, title: 'each guard has its own title' },
   };
-  const long = {
-    file: 'test/features/deletion/server/erase.test.ts',
-    title: 'a terminated turn is undone before its thread goes',
-  };
 
   test.each([
     ['if its file is gone', { file: 'src/gone.ts' }, 'got src/gone.ts'],
@@ -31,8 +27,11 @@ describe('an entry is refused', () => {
     ['if it changes nothing', { replacement: valid.text }, 'differs from `text`'],
     ['if its test is gone', { test: { file, title: 'gone' } }, 'found 0'],
     ['if it names a group of tests', { test: { file, title: 'an entry is refused' } }, 'found 0'],
-    ['if its test is a long one', { test: long }, 'it has `longTest`'],
-    ['if CI does not run its file', { test: { ...long, file: 'test/a.long.test.ts' } }, 'to run in npm test'],
+    [
+      'if CI does not run its file',
+      { test: { ...valid.test, file: 'test/a.long.test.ts' } },
+      'to run in npm test',
+    ],
   ])('%s', (_title, change, problem) => {
     expect(findProblem({ ...valid, ...change })).toContain(problem);
   });

@@ -5,7 +5,6 @@ import type { TaskHandle } from '../../src/assembly/task-handle';
 import type { CadreError } from '../../src/core/errors/failures';
 import { agent } from '../support/agents';
 import { until } from '../support/cli';
-import { longTest } from '../support/long';
 import { book, broken, echo, hang, lead, mail, stepIs, useStage, world } from './stage';
 
 const refuse = () => Promise.reject(ApplicationFailure.nonRetryable('no', 'Refused'));
@@ -79,7 +78,7 @@ describe('a pivot', () => {
     expect(world.log).toEqual(['room', 'undo room']);
   });
 
-  longTest('a time limit during it takes effect if it fails', async () => {
+  test('a time limit during it takes effect if it fails', async () => {
     world.lead = async (_input, { call, task }) => {
       await until(async () => (await client().task(task).describe()).state.cancellation !== undefined);
       return call(echo, 1).then(refuse);
@@ -89,7 +88,7 @@ describe('a pivot', () => {
     expect(await end(task)).toMatchObject({ type: 'TimeLimitReached' });
   });
 
-  longTest.each([
+  test.each([
     ['fails', refuse, { type: 'TimeLimitReached' }],
     ['completes', () => 'paid', ['paid']],
   ])(
@@ -188,7 +187,7 @@ test('a failed vote can be caught', async () => {
   expect(await run(({ call }) => call([broken, first], 1).catch(typeOf))).toBe('StepFailed');
 });
 
-longTest('a vote and an approval can lose a race', async () => {
+test('a vote and an approval can lose a race', async () => {
   const result = await run(({ call }) =>
     Promise.race([call([hang, broken], 1), call(book, 'room', { approval: true }), call(echo, 'won')]),
   );

@@ -2,14 +2,14 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, existsSync, readFileSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { findLongPart, listSuite } from '../../scripts/test-runner/suites';
+import { listSuite } from '../../scripts/test-runner/suites';
 import { ROOT } from '../support/cli';
 import { TemporaryFolder } from '../support/temporary-folder';
 
 const checkout = TemporaryFolder.ofEachTest();
 
 beforeEach(() => {
-  for (const name of ['scripts', 'jest.config.js', 'test/support/jest', 'test/support/long.ts', '.gitignore'])
+  for (const name of ['scripts', 'jest.config.js', 'test/support/jest', 'test/support/size.ts', '.gitignore'])
     cpSync(join(ROOT, name), join(checkout.path, name), { recursive: true });
   symlinkSync(join(ROOT, 'node_modules'), join(checkout.path, 'node_modules'));
   for (const file of ['package.json', 'tsconfig.json']) checkout.write(file, '{}');
@@ -51,8 +51,8 @@ function temporaryFolder(): string {
 }
 
 /** Returns the source of a test that logs its name, and then runs `body`. */
-function logging(name: string, body = '', define = 'test'): string {
-  return `${define}('${name}', async () => { require('fs').appendFileSync('ran.log', '${name}\\n'); ${body} });\n`;
+function logging(name: string, body = ''): string {
+  return `test('${name}', async () => { require('fs').appendFileSync('ran.log', '${name}\\n'); ${body} });\n`;
 }
 
 /** Git ignores the file `NAME.log`, so a test can change its result without an edit. */
@@ -86,22 +86,32 @@ test('the files of one Jest worker share packages, but no globals, variables, mo
   expect(run('--runInBand')).toMatchObject({ status: 0, ran: ['1', '2', 'one', 'two'] });
 });
 
-test('the long suite runs only what the other suites have not', () => {
-  const imports = (names: string): string => `import { ${names} } from './support/long';\n`;
-  checkout.write('test/plain.test.ts', logging('plain'));
+test('each file runs in one suite, and `--soak` changes only its size', () => {
+  const sized = `require('fs').appendFileSync('ran.log', require('./support/size').rounds(1, 9) + '\\n');`;
+  checkout.write('test/plain.test.ts', logging('plain', sized));
   checkout.write('test/system.test.ts', logging('system', `require('node:child_process');`));
-  checkout.write('test/slow.long.test.ts', logging('slow'));
+  checkout.write('test/slow.long.test.ts', logging('slow', sized));
   checkout.write('test/shipped/app.long.test.ts', logging('shipped'));
-  checkout.write(
-    'test/mixed.test.ts',
-    imports('longTest') + logging('short') + logging('long', '', 'longTest'),
-  );
-  checkout.write('test/random.test.ts', imports('rounds') + logging('rounds', 'rounds(1, 9);'));
-  expect(run().ran).toEqual(['plain', 'rounds', 'short']);
+  expect(run('--soak').ran).toEqual(['9', 'plain']);
   expect(run('--system').ran).toEqual(['system']);
   expect(run('--shipped').ran).toEqual(['shipped']);
-  expect(run('--long').ran).toEqual(['long', 'rounds', 'slow']);
-  expect(run('--long', 'test/mixed').ran).toEqual(['long', 'short']);
+  expect(run('--long').ran).toEqual(['1', 'slow']);
+});
+
+test('the long suite runs cheap files first, and records their times', () => {
+  const [a, b, c] = ['a', 'b', 'c'].map((name) => {
+    checkout.write(`test/${name}.long.test.ts`, logging(name));
+    return `test/${name}.long.test.ts`;
+  }) as [string, string, string];
+  const file = checkout.write(
+    'test/long-times.json',
+    JSON.stringify({ [a]: 900, [c]: 1, 'test/gone.ts': 5 }),
+  );
+  expect(run('--long', '--listTests').stdout.match(/test\/\w\.long.*/g)).toEqual([c, b, a]);
+  run('--long');
+  const times = JSON.parse(readFileSync(file, 'utf8')) as Record<string, number>;
+  expect(Object.keys(times)).toEqual([a, b, c]);
+  expect(times[a]).not.toBe(900);
 });
 
 test('a suite continues after a failure, says what it has not run again, and runs everything once it has passed', () => {
@@ -171,7 +181,7 @@ test.each([
   expect(run(...args)).toMatchObject({ status: 1, stderr: expect.stringContaining(message) });
 });
 
-test('each test file of this repository is in a suite, and each long part too', () => {
+test('each test file of this repository is in one suite', () => {
   const [main, system, long] = ['main', 'system', 'long'].map(listSuite) as [string[], string[], string[]];
   const others = readdirSync(join(ROOT, 'test'), { recursive: true, encoding: 'utf8' })
     .map((name) => `test/${name}`)
@@ -184,5 +194,5 @@ test('each test file of this repository is in a suite, and each long part too', 
   // The folder does not decide: only the second file starts a program.
   expect(main).toContain('test/released/cassettes/texts.test.ts');
   expect(system).toContain('test/features/workbench/server/hostile.test.ts');
-  expect(findLongPart('test/guarantees/cells.test.ts')).toBe('everything');
+  expect(long.filter((file) => [...main, ...system].includes(file))).toEqual([]);
 });

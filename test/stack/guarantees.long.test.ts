@@ -1,10 +1,11 @@
 // Runs the cells of test/guarantees on the real stack, with a key, metrics and traces. `-t 'batch row|search'`
 // selects a column and the search. CADRE_TEST_PLAIN=1 is the control run, without those three.
-import { defineCells } from '../guarantees/define-cells';
+import { defineCells, isInCi } from '../guarantees/define-cells';
 import { CRASH_ROWS, PLAIN_ROWS } from '../guarantees/rows';
 import { Stage } from '../guarantees/stage/stage';
 import { CAN_INSTALL, INSTALL_TIMEOUT } from '../support/stack/install';
 import { PLACES, RealStack } from '../support/stack/real-stack';
+import { SOAK } from '../support/size';
 
 const plain = process.env['CADRE_TEST_PLAIN'] === '1';
 /** Texts of the scenarios. Shorter ones would also occur in random data. */
@@ -27,7 +28,11 @@ const SECRETS = {
   afterAll(() => stage?.close());
 
   describe('cell', () => {
-    defineCells(() => stage, [...PLAIN_ROWS, ...CRASH_ROWS]);
+    defineCells(
+      () => stage,
+      [...PLAIN_ROWS, ...CRASH_ROWS],
+      (row, path) => SOAK || isInCi(row, path),
+    );
   });
 
   describe('the search afterwards', () => {

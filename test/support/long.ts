@@ -1,5 +1,5 @@
 import { join, relative } from 'node:path';
-import { findLongPart } from '../../scripts/test-runner/suites';
+
 
 /** True in `npm run test:long` and the other long suites, which run every random round and every kill; false in `npm test`. */
 export const LONG = process.env['CADRE_TEST_LONG'] === '1';
@@ -10,8 +10,7 @@ export const SKIPS_CI_TESTS = process.env['CADRE_TEST_SKIP_CI'] === '1';
 /** If a file does nothing else differently in the long suite, its long tests run alone. */
 function selectLong(define: jest.It): jest.It {
   if (!LONG) return define.skip;
-  const file = relative(join(__dirname, '..', '..'), expect.getState().testPath ?? '');
-  return SKIPS_CI_TESTS && findLongPart(file) === 'long tests' ? define.only : define;
+  return define;
 }
 
 /** A test that `npm test` skips and `npm run test:long` runs. It must not depend on the tests before it. */

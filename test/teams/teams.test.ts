@@ -6,8 +6,7 @@
  * - `CADRE_TEST_SHRINK` and `CADRE_TEST_PATIENCE` limit the shrinking and each task, in ms.
  */
 import { mapConcurrently } from '../../src/util/map-concurrently';
-import { LONG } from '../support/long';
-import { rounds } from '../support/size';
+import { SOAK, rounds } from '../support/size';
 import { readSeeds, splitSeeds } from '../support/seeds';
 import { drawTeam } from './draw';
 import type { Outcome } from './outcome';
@@ -24,7 +23,7 @@ const { CADRE_TEST_SEEDS, CADRE_TEST_TEAM, CADRE_TEST_STORE, CADRE_TEST_SHRINK =
 const batches: Team[][] = CADRE_TEST_TEAM
   ? [[JSON.parse(CADRE_TEST_TEAM) as Team]]
   : splitSeeds(readSeeds(rounds(20, 200)), TEAMS_PER_TEST).map((seeds) =>
-      seeds.map((seed) => drawTeam(seed, LONG)),
+      seeds.map((seed) => drawTeam(seed, SOAK)),
     );
 const outcomes: Outcome[] = [];
 

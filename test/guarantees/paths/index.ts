@@ -4,7 +4,7 @@ import { mappedRow } from './mapped';
 import type { Path } from './path';
 import { calledTask, delegation, namedTask, queuedTask, sagaFile, turn } from './tasks';
 
-/** The rows that CI runs on most paths whose whole column is left to `npm run test:long`. */
+/** The rows that CI runs on most paths. */
 const BASICS = ['Result', 'Undo', 'Cancel', 'Question', 'Budget of calls', 'Undo after a crash'];
 
 /** The rows that CI runs on a path that adds little to another one. */

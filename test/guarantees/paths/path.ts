@@ -12,7 +12,7 @@ import type { TaskScope } from '../../../src/core/task/task-scope';
 export interface Path {
   readonly title: string;
   readonly host: HostKind;
-  /** Names of the rows that CI runs on this path. On threads, it also runs each row that `run` lacks. `npm run test:long` runs the others. */
+  /** Names of the rows that CI runs on this path. On threads, it also runs each row that `run` lacks. */
   readonly inCi: 'all' | readonly string[];
   /** Prepares the path for one cell. */
   readonly open: (context: PathContext) => Start;

@@ -1,12 +1,12 @@
 /** Inputs of the stored data. The tests use some of them again. */
 import type { UIMessage } from 'ai';
 
-/** The stored data exists once per entry, in `NAME.tar.gz`. Only `npm run test:long` opens the `long` ones. */
+/** The stored data exists once per entry, in `NAME.tar.gz`. */
 export const STORES = {
-  stored: { postgres: false, encrypted: false, long: false },
-  'stored-encrypted': { postgres: false, encrypted: true, long: true },
-  'stored-postgres': { postgres: true, encrypted: false, long: true },
-  'stored-encrypted-postgres': { postgres: true, encrypted: true, long: false },
+  stored: { postgres: false, encrypted: false },
+  'stored-encrypted': { postgres: false, encrypted: true },
+  'stored-postgres': { postgres: true, encrypted: false },
+  'stored-encrypted-postgres': { postgres: true, encrypted: true },
 } as const;
 
 export type StoreName = keyof typeof STORES;

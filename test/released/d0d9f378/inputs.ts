@@ -1,9 +1,9 @@
 /** Inputs of the stored data. The tests use some of them again. */
 
-/** The stored data exists once per entry, in `NAME.tar.gz`. Only `npm run test:long` opens the `long` ones. */
+/** The stored data exists once per entry, in `NAME.tar.gz`. */
 export const STORES = {
-  stored: { postgres: false, encrypted: false, long: false },
-  'stored-encrypted-postgres': { postgres: true, encrypted: true, long: true },
+  stored: { postgres: false, encrypted: false },
+  'stored-encrypted-postgres': { postgres: true, encrypted: true },
 } as const;
 
 export type StoreName = keyof typeof STORES;

@@ -1,0 +1,3 @@
+import { defineArchiveTests } from './archive-tests';
+
+describe.each(['stored-encrypted'] as const)('%s', defineArchiveTests);
