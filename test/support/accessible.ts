@@ -1,6 +1,6 @@
 import axe, { type AxeResults } from 'axe-core';
 import type { Page } from 'playwright-core';
-import { LONG } from './long';
+import { SOAK } from './size';
 
 const DESKTOP = { width: 1280, height: 900 };
 const PHONE = { width: 390, height: 844 };
@@ -14,15 +14,15 @@ const LOOKS = [
 let views = 0;
 
 /**
- * Throws if the page violates an accessibility rule, or is wider than its window. `npm run test:long` checks each view light and
- * dark, on a desktop and on a phone. `npm test` checks it in one of these ways, because a check takes a second of CPU time.
+ * Throws if the page violates an accessibility rule, or is wider than its window. `--soak` checks each view light and
+ * dark, on a desktop and on a phone. A usual run checks it in one of these ways, because a check takes a second of CPU time.
  */
 export async function checkAccessible(page: Page): Promise<void> {
   const problems: string[] = [];
   await page.evaluate(axe.source);
   const first = views % LOOKS.length;
   views += 1;
-  for (const [colorScheme, size] of LONG ? LOOKS : LOOKS.slice(first, first + 1)) {
+  for (const [colorScheme, size] of SOAK ? LOOKS : LOOKS.slice(first, first + 1)) {
     await page.emulateMedia({ colorScheme });
     await page.setViewportSize(size);
     const width = await page.evaluate<number>('document.documentElement.scrollWidth');

@@ -4,18 +4,17 @@ import { join } from 'node:path';
 import type { RowResult } from '../../../../src/features/batch/client';
 import { ROOT, jsonLines, until } from '../../../support/cli';
 import { CliStage } from '../../../support/cli-stage';
-import { LONG } from '../../../support/long';
 import { rounds } from '../../../support/size';
 
 const ROWS = rounds(600, 20_000);
 const KILLS = rounds(3, 50);
-const SERVER_KILLS = rounds(0, 5);
+const SERVER_KILLS = rounds(1, 5);
 const AT_ONCE = 50;
 
 let cli: CliStage;
 
 beforeAll(async () => {
-  cli = await CliStage.start({ onDisk: LONG });
+  cli = await CliStage.start({ onDisk: true });
   cli.folder.write('cadre.config.js', source(cli.folder.path));
   cli.folder.write('runs.jsonl', '');
   cli.folder.write('effects.jsonl', '');

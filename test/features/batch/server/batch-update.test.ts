@@ -17,7 +17,6 @@ import { batchId, batchRoot } from '../../../../src/features/batch/core/batch';
 import { taskQueue } from '../../../../src/core/naming/names';
 import { agent } from '../../../support/agents';
 import { until } from '../../../support/cli';
-import { longTest } from '../../../support/long';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
 import { ONE_CALL } from '../../../support/usage';
 
@@ -274,34 +273,26 @@ describe('two teams on one server and store', () => {
   });
 });
 
-longTest(
-  'limits and updates span ranges',
-  async () => {
-    const world = new World();
-    const rows = Array.from({ length: 1010 }, (_, n) => `a${n + 10}`);
-    const ran = async (options: Partial<BatchOptions>) =>
-      (await world.run(rows.join(' '), { atOnce: 100, ...options }))[1].split(' ').length;
-    expect([await ran({ limit: 500 }), await ran({ limit: 3 })]).toEqual([500, 3]);
-    rows.reverse();
-    rows.push('b1');
-    expect(await ran(update)).toBe(508);
-    expect(await world.run(rows.join(' '))).toEqual([rows.join(' '), '']);
-  },
-  120_000,
-);
+test('limits and updates span ranges', async () => {
+  const world = new World();
+  const rows = Array.from({ length: 1010 }, (_, n) => `a${n + 10}`);
+  const ran = async (options: Partial<BatchOptions>) =>
+    (await world.run(rows.join(' '), { atOnce: 100, ...options }))[1].split(' ').length;
+  expect([await ran({ limit: 500 }), await ran({ limit: 3 })]).toEqual([500, 3]);
+  rows.reverse();
+  rows.push('b1');
+  expect(await ran(update)).toBe(508);
+  expect(await world.run(rows.join(' '))).toEqual([rows.join(' '), '']);
+}, 120_000);
 
-longTest(
-  'a batch can be updated after the server has deleted it',
-  async () => {
-    const world = new World();
-    await world.run('a1');
-    const { workflowService, options } = cadre.client.temporal;
-    await workflowService.deleteWorkflowExecution({
-      namespace: options.namespace,
-      workflowExecution: { workflowId: world.id },
-    });
-    await until(async () => (await cadre.client.openBatch(world.id)) === undefined, 100_000);
-    expect(await world.run('b1 a1', update)).toEqual(['b1 a1', 'b1']);
-  },
-  120_000,
-);
+test('a batch can be updated after the server has deleted it', async () => {
+  const world = new World();
+  await world.run('a1');
+  const { workflowService, options } = cadre.client.temporal;
+  await workflowService.deleteWorkflowExecution({
+    namespace: options.namespace,
+    workflowExecution: { workflowId: world.id },
+  });
+  await until(async () => (await cadre.client.openBatch(world.id)) === undefined, 100_000);
+  expect(await world.run('b1 a1', update)).toEqual(['b1 a1', 'b1']);
+}, 120_000);

@@ -1,5 +1,5 @@
 // Budgets of batches, with real processes. A file lists the calls that were paid.
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { BatchHandle, BatchOptions } from '../../../../src/features/batch/client';
 import type { CadreClient } from '../../../../src/assembly/cadre-client';
@@ -12,6 +12,7 @@ jest.setTimeout(300_000);
 let cli: CliStage;
 let client: CadreClient;
 let workers: CliProcess[] = [];
+let teams = 0;
 
 /** A call reserves 100 tokens and uses 10. A gated call ends when the file `open` exists. */
 const source = (folder: string): string => `
@@ -39,17 +40,26 @@ const tasks = [
 module.exports = defineConfig({ embedded: false, leadership: 'server', agents: [paid], tasks });
 `;
 
-beforeEach(async () => {
+beforeAll(async () => {
   cli = await CliStage.start();
   cli.folder.write('cadre.config.js', source(cli.folder.path));
-  client = await cli.client();
+});
+afterAll(() => cli.close());
+
+// Each test has its own team, and so its own accounts.
+beforeEach(async () => {
+  for (const file of ['paid', 'open']) rmSync(join(cli.folder.path, file), { force: true });
+  client = await cli.client(`team-${++teams}`);
   workers = [];
 });
 
-afterEach(() => cli.close());
+afterEach(async () => {
+  for (const worker of workers) worker.kill('SIGKILL');
+  await Promise.all(workers.map(({ ended }) => ended));
+});
 
 function startWorker(): void {
-  workers.push(cli.start(['worker', '--grace', '0']));
+  workers.push(cli.start(['worker', '--grace', '0', '--cadre', client.cadre]));
 }
 
 function paid(): number {
@@ -69,7 +79,7 @@ function batchOf(
   gatedFrom = Infinity,
 ): () => Promise<BatchHandle> {
   const rows = Array.from({ length }, (_, n) => ({ n, gated: n >= gatedFrom }));
-  return () => client.batch({ id: 'rows', task: 'once', rows, atOnce: 10, ...options });
+  return () => client.batch({ id: `rows-${teams}`, task: 'once', rows, atOnce: 10, ...options });
 }
 
 async function completed(batch: BatchHandle): Promise<number> {
@@ -127,7 +137,7 @@ test.each([false, true])(
 test('the calls of a row that continues as a task count once', async () => {
   startWorker();
   const batch = await batchOf(50, { task: 'twice', budget: { tokens: 1e6 } })();
-  const row = client.task('rows.row-6');
+  const row = client.task(`${batch.id}.row-6`);
   let hash: string | undefined;
   await until(async () => (hash = (await row.question('paid-2').catch(() => undefined))?.hash) !== undefined);
   await row.answer('paid-2', 'yes', { hash: hash as string });

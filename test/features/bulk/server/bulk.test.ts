@@ -17,7 +17,7 @@ import { mapConcurrently } from '../../../../src/util/map-concurrently';
 import { installRuntime } from '../../../../src/workers/runtime';
 import { until } from '../../../support/cli';
 import { CliStage } from '../../../support/cli-stage';
-import { longTest } from '../../../support/long';
+import { rounds } from '../../../support/size';
 
 const WAIT = 60_000;
 /** Entries such as `act a1`, `charge a1` and `undo a1`. */
@@ -286,7 +286,7 @@ test('cadre cancel cancels the listed tasks, except those that wait for a decisi
   expect((await client.cancel({ tenant: 'e' }, { token })).counts).toMatchObject({ unneeded: 1, changed: 1 });
 });
 
-longTest('a thread continues after its turn and its job are cancelled', async () => {
+test('a thread continues after its turn and its job are cancelled', async () => {
   broken.add('act f1');
   const thread = client.thread('ada', { agent: 'support', tenant: 'f' });
   await (await thread.send('do ship f1')).result();
@@ -330,7 +330,7 @@ test('a deletion removes the id from the stored list, and prune removes the list
   });
 });
 
-longTest.each([
+test.each([
   ['retry', 'Expected a selection to retry'],
   ['retry a1', 'cadre saga resolve a1 STEP retry'],
   ['retry --tenant a --yes', '--token'],
@@ -343,7 +343,7 @@ longTest.each([
   expect([code, stdout]).toEqual([2, expect.stringContaining(message)]);
 });
 
-longTest('the rows of a batch are retried as tasks, and stop with their batch', async () => {
+test('the rows of a batch are retried as tasks, and stop with their batch', async () => {
   for (const order of ['j1', 'j2']) broken.add(`act ${order}`);
   const batch = await client.batch({
     task: 'ship',
@@ -360,17 +360,13 @@ longTest('the rows of a batch are retried as tasks, and stop with their batch', 
   await until(async () => (await batch.status()).status === 'cancelled', WAIT);
 });
 
-longTest(
-  'one confirmation retries 1,000 tasks',
-  async () => {
-    const orders = Array.from({ length: 1000 }, (_, index) => `many${index}`);
-    const tasks = await mapConcurrently(orders, 10, (order) => start('ship', 'many', order, 'act'));
-    await mapConcurrently(orders, 1, (order) => untilWaiting(order, 'Error'));
-    const { token } = await preview('Retry', 'many', 1000);
-    broken.clear();
-    expect((await client.retry({ tenant: 'many' }, { token })).counts.requested).toBe(1000);
-    await mapConcurrently(tasks, 10, (task) => task.result());
-    expect(effects.filter((one) => one.startsWith('charge many'))).toHaveLength(1000);
-  },
-  1_200_000,
-);
+test('one confirmation retries many tasks', async () => {
+  const orders = Array.from({ length: rounds(25, 1000) }, (_, index) => `many${index}`);
+  const tasks = await mapConcurrently(orders, 10, (order) => start('ship', 'many', order, 'act'));
+  await mapConcurrently(orders, 1, (order) => untilWaiting(order, 'Error'));
+  const { token } = await preview('Retry', 'many', orders.length);
+  broken.clear();
+  expect((await client.retry({ tenant: 'many' }, { token })).counts.requested).toBe(orders.length);
+  await mapConcurrently(tasks, 10, (task) => task.result());
+  expect(effects.filter((one) => one.startsWith('charge many'))).toHaveLength(orders.length);
+}, 1_200_000);

@@ -15,7 +15,6 @@ import { installRuntime } from '../../../../src/workers/runtime';
 import { modelOfFile } from '../../../models/scripted';
 import { until } from '../../../support/cli';
 import { startDevServer } from '../../../support/dev-server';
-import { longTest } from '../../../support/long';
 import { Store } from './store';
 
 const model = modelOfFile();
@@ -458,14 +457,14 @@ test("an erasure spares a thread that another owner has won, and reads no other 
   expect(await erase('lee')).toMatchObject({ threads: [], failed: [] });
 });
 
-longTest('a terminated turn is undone before its thread goes', async () => {
+test('a terminated turn is undone before its thread goes', async () => {
   const turn = await leaveAtApproval(chat('tom'), 'book refund TOM');
   await client.temporal.workflow.getHandle(turn).terminate();
   await erase('tom');
   expect([lines.at(-1), await find('TOM')]).toEqual(['cancelled TOM', []]);
 });
 
-longTest('a message that no worker has taken goes without a worker', async () => {
+test('a message that no worker has taken goes without a worker', async () => {
   const alone = new CadreClient(client.temporal, { cadre: 'idle', artifacts: store });
   const turn = await chat('ida', 'one', {}, alone).submit({ text: 'IDA', onDelay: () => undefined });
   await alone.erase({ owner: 'ida', ledger });

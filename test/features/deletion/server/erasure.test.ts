@@ -16,11 +16,11 @@ import { modelOfFile } from '../../../models/scripted';
 import { until } from '../../../support/cli';
 import { startDevServer } from '../../../support/dev-server';
 import { storedText, withBase64 } from '../../../support/encryption';
-import { longTest } from '../../../support/long';
 import { HAS_POSTGRES } from '../../../support/postgres-server';
 import { HAS_REAL_S3, RealS3 } from '../../../support/real-s3';
 import { startDatabase } from '../../../support/shared-stores';
 import { bucketContents, redisContents } from '../../../support/stack/store-contents';
+import { SOAK } from '../../../support/size';
 import { TemporaryFolder } from '../../../support/temporary-folder';
 
 const model = modelOfFile();
@@ -253,8 +253,8 @@ describe.each(STORES.filter(({ runs }) => runs))('with $name', ({ name: store })
     expect(await erase('batch', 'batch', ['row', 'upload', 'large'])).toEqual([]);
   });
 
-  // The rules on shared files are the same for each store, so CI checks them only in a folder.
-  const it = store === 'a folder' ? test : longTest;
+  // The rules on shared files are the same for each store, so only `--soak` checks them in all.
+  const it = SOAK || store === 'a folder' ? test : test.skip;
 
   it("a file stays until the last task that has it is deleted, and a program's own file stays", async () => {
     const { client } = team;

@@ -7,7 +7,6 @@ import { BatchIndex } from '../../../../src/features/batch/client/batch-index';
 import { FileArtifactStore } from '../../../../src/storage/artifact-store';
 import { FileLedger } from '../../../../src/storage/file-ledger';
 import { Cli, ROOT, until } from '../../../support/cli';
-import { longTest } from '../../../support/long';
 import { TemporaryFolder } from '../../../support/temporary-folder';
 import { deletionScenarios, refused } from './scenarios';
 import { type Stage, startStage } from './stage';
@@ -77,13 +76,11 @@ test.each(['30', 'soon', '-1d', '1767621600', '"1767621600"', '2999-01-01', '6M'
   },
 );
 
-longTest(
-  "a thread whose deletion was killed is in its owner's list, and the next deletion finishes",
-  async () => {
-    const turn = await stage.client.thread('killed', { agent: 'caller', owner: 'ada' }).send('secret');
-    await turn.result();
-    await stage.settled(turn.id);
-    const program = `
+test("a thread whose deletion was killed is in its owner's list, and the next deletion finishes", async () => {
+  const turn = await stage.client.thread('killed', { agent: 'caller', owner: 'ada' }).send('secret');
+  await turn.result();
+  await stage.settled(turn.id);
+  const program = `
     const { CadreClient, FileArtifactStore } = require(${JSON.stringify(join(ROOT, 'dist', 'client'))});
     CadreClient.connect({ address: '${stage.server.address}' }).then((client) => {
       const store = FileArtifactStore.prototype;
@@ -93,18 +90,17 @@ longTest(
       };
       return client.delete('killed');
     });`;
-    const env = { CADRE_DATA: join(folder.path, 'data'), HOME: folder.path };
-    const deleting = spawn(process.execPath, ['--eval', program], { env, stdio: 'inherit' });
-    expect(await once(deleting, 'exit')).toEqual([null, 'SIGKILL']);
+  const env = { CADRE_DATA: join(folder.path, 'data'), HOME: folder.path };
+  const deleting = spawn(process.execPath, ['--eval', program], { env, stdio: 'inherit' });
+  expect(await once(deleting, 'exit')).toEqual([null, 'SIGKILL']);
 
-    const cli = Cli.at(stage.server, folder);
-    expect((await cli.run(['list', '--owner', 'ada'])).stdout).toMatch(/^ *killed /m);
-    expect(await cli.json(['delete', 'killed'])).toMatchObject({ kind: 'thread' });
-    expect([await stage.records(), await stage.client.threads({ owner: 'ada' })]).toEqual([[], []]);
-  },
-);
+  const cli = Cli.at(stage.server, folder);
+  expect((await cli.run(['list', '--owner', 'ada'])).stdout).toMatch(/^ *killed /m);
+  expect(await cli.json(['delete', 'killed'])).toMatchObject({ kind: 'thread' });
+  expect([await stage.records(), await stage.client.threads({ owner: 'ada' })]).toEqual([[], []]);
+});
 
-longTest('a terminated saga is kept until it has been resumed, and then goes with its resume', async () => {
+test('a terminated saga is kept until it has been resumed, and then goes with its resume', async () => {
   const steps = [
     { id: 'book', agent: 'booker' },
     { id: 'wait', agent: 'booker', approval: {} },
@@ -121,7 +117,7 @@ longTest('a terminated saga is kept until it has been resumed, and then goes wit
   expect([await stage.exists('cut'), await stage.exists('cut.resume')]).toEqual([false, false]);
 });
 
-longTest('the records of a batch stay until the last team that has it deletes it', async () => {
+test('the records of a batch stay until the last team that has it deletes it', async () => {
   for await (const _ of await stage.client.batch({ id: 'shared', task: 'look', rows: [{ text: 'a' }] }));
   await stage.settled('shared');
   const other = new CadreClient(stage.client.temporal, { artifacts, cadre: 'other' });
@@ -134,7 +130,7 @@ longTest('the records of a batch stay until the last team that has it deletes it
   expect(await stage.records()).toEqual([]);
 });
 
-longTest('a store without the optional methods keeps its records, and the report names them', async () => {
+test('a store without the optional methods keeps its records, and the report names them', async () => {
   await stage.start('plain', 'text');
   await stage.settled('plain');
   const plain = {

@@ -3,7 +3,6 @@ import { CadreClient } from '../../../../src/assembly/cadre-client';
 import { type Run, describeRun, listRuns } from '../../../../src/client/workflow-runs';
 import { MemoryLedger } from '../../../../src/storage/memory-ledger';
 import { until } from '../../../support/cli';
-import { longTest } from '../../../support/long';
 import { type Stage, startStage } from './stage';
 import { Store } from './store';
 
@@ -117,7 +116,7 @@ test("a thread stays in its owner's list until its data is gone, and its id is f
   await client.delete('chat', { ledger });
 });
 
-longTest('a thread goes with repeats by its id', async () => {
+test('a thread goes with repeats by its id', async () => {
   const thread = stage.client.thread('named', { agent: 'caller', owner: 'ada', budget: { steps: 9 } });
   await (await thread.send('first')).result();
   const turn = await thread.send('large');
@@ -127,7 +126,7 @@ longTest('a thread goes with repeats by its id', async () => {
   await expectErased(() => client.delete('named', { ledger }));
 });
 
-longTest("a task goes with its undone child and that child's map", async () => {
+test("a task goes with its undone child and that child's map", async () => {
   await (await stage.start('parent', 'secret', { tenant: 'broken' }, 'mapper')).result();
   const child = stage.client.task('child-of-parent');
   await child.result();
@@ -137,7 +136,7 @@ longTest("a task goes with its undone child and that child's map", async () => {
   expect(await describeRun(stage.temporal, 'parent')).toBeUndefined();
 });
 
-longTest.each([false, true])(
+test.each([false, true])(
   'a batch goes with the task of a row (last record first: %s)',
   async (isReversed) => {
     const id = `rows-${isReversed}`;
@@ -152,7 +151,7 @@ longTest.each([false, true])(
   },
 );
 
-longTest('an expired task goes with repeats of prune', async () => {
+test('an expired task goes with repeats of prune', async () => {
   await (await stage.start('old', 'large')).result();
   await stage.settled('old');
   const { namespace } = stage.server;

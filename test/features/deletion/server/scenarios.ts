@@ -3,7 +3,6 @@ import { CadreClient } from '../../../../src/assembly/cadre-client';
 import { type Run, describeRun, listRuns } from '../../../../src/client/workflow-runs';
 import type { EffectLedger } from '../../../../src/storage/effect-ledger';
 import { until } from '../../../support/cli';
-import { longTest } from '../../../support/long';
 import type { Stage } from './stage';
 import type { DeletingStore } from '../../../../src/storage/owner-folder';
 
@@ -86,40 +85,37 @@ export function deletionScenarios(
     expect(await stage.exists('rows')).toBe(false);
   });
 
-  longTest(
-    'a thread goes with its turns, and a message during the deletion starts a new conversation',
-    async () => {
-      const { stage, artifacts } = current();
-      const thread = stage.client.thread('Ann "1"', { agent: 'caller', budget: { steps: 9 } });
-      const turn = await thread.send('first');
-      await turn.result();
-      await stage.settled(turn.id);
-      await expect(remove(turn.id)).rejects.toMatchObject(refused(/is a turn/));
-      const send = () => thread.send('second', { id: 'second' });
-      let sent: ReturnType<typeof thread.send> | undefined;
-      const original = artifacts.removeRecords.bind(artifacts);
-      const sending = jest.spyOn(artifacts, 'removeRecords').mockImplementation((folder) => {
-        if (folder.startsWith('threads/')) sent ??= send().catch(send);
-        return original(folder);
-      });
-      expect(await remove(thread.id)).toMatchObject({
-        kind: 'thread',
-        histories: 3,
-        kept: [{ what: 'tombstones' }],
-      });
-      sending.mockRestore();
-      const second = await (sent as NonNullable<typeof sent>);
-      await second.result();
-      await stage.settled(second.id);
-      expect(JSON.stringify(await thread.messages())).not.toContain('first');
-      expect(await thread.messages()).toHaveLength(2);
-      expect(await stage.exists(turn.id)).toBe(false);
-      await remove(thread.id);
-      expect(await stage.records()).toEqual([]);
-    },
-  );
+  test('a thread goes with its turns, and a message during the deletion starts a new conversation', async () => {
+    const { stage, artifacts } = current();
+    const thread = stage.client.thread('Ann "1"', { agent: 'caller', budget: { steps: 9 } });
+    const turn = await thread.send('first');
+    await turn.result();
+    await stage.settled(turn.id);
+    await expect(remove(turn.id)).rejects.toMatchObject(refused(/is a turn/));
+    const send = () => thread.send('second', { id: 'second' });
+    let sent: ReturnType<typeof thread.send> | undefined;
+    const original = artifacts.removeRecords.bind(artifacts);
+    const sending = jest.spyOn(artifacts, 'removeRecords').mockImplementation((folder) => {
+      if (folder.startsWith('threads/')) sent ??= send().catch(send);
+      return original(folder);
+    });
+    expect(await remove(thread.id)).toMatchObject({
+      kind: 'thread',
+      histories: 3,
+      kept: [{ what: 'tombstones' }],
+    });
+    sending.mockRestore();
+    const second = await (sent as NonNullable<typeof sent>);
+    await second.result();
+    await stage.settled(second.id);
+    expect(JSON.stringify(await thread.messages())).not.toContain('first');
+    expect(await thread.messages()).toHaveLength(2);
+    expect(await stage.exists(turn.id)).toBe(false);
+    await remove(thread.id);
+    expect(await stage.records()).toEqual([]);
+  });
 
-  longTest('a batch goes with the task of a row, and with calls in the flat folders', async () => {
+  test('a batch goes with the task of a row, and with calls in the flat folders', async () => {
     const { stage } = current();
     process.env['CADRE_FLAT_CALLS'] = '1';
     const batch = await stage.client.batch({
@@ -140,7 +136,7 @@ export function deletionScenarios(
     expect([await stage.records(), await stage.exists('asks.row-2')]).toEqual([[], false]);
   });
 
-  longTest('tasks that start during deletions, also with the same id, keep their records', async () => {
+  test('tasks that start during deletions, also with the same id, keep their records', async () => {
     const { stage } = current();
     await (await stage.start('same', 'old')).result();
     await stage.settled('same');

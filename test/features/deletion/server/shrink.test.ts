@@ -28,7 +28,6 @@ import { installRuntime } from '../../../../src/workers/runtime';
 import { modelOfFile } from '../../../models/scripted';
 import { until } from '../../../support/cli';
 import { type DevServer, startDevServer } from '../../../support/dev-server';
-import { LONG, longTest } from '../../../support/long';
 import { HAS_POSTGRES } from '../../../support/postgres-server';
 import { startDatabase } from '../../../support/shared-stores';
 import { BrowserChat } from '../../thread/http/browser-chat';
@@ -79,7 +78,7 @@ async function openDatabase(): Promise<OpenStore> {
 }
 
 const stores: [string, () => Promise<OpenStore>][] = [['a folder', openFolder]];
-if (LONG && HAS_POSTGRES) stores.push(['PostgreSQL', openDatabase]);
+if (HAS_POSTGRES) stores.push(['PostgreSQL', openDatabase]);
 
 describe.each(stores)('in %s', (_name, openStore) => {
   const ledger: EffectLedger = new MemoryLedger();
@@ -272,7 +271,7 @@ describe.each(stores)('in %s', (_name, openStore) => {
     expect(await thread().messages()).toHaveLength(2);
   });
 
-  longTest('a job is shrunk once its notice and usage are stored, and keeps its cost', async () => {
+  test('a job is shrunk once its notice and usage are stored, and keeps its cost', async () => {
     await say('research:market');
     await until(async () => (await thread().messages()).some(({ notice }) => notice));
     const job = (await thread().jobs())[0]?.id ?? '';
@@ -289,7 +288,7 @@ describe.each(stores)('in %s', (_name, openStore) => {
     expect(await open()).toEqual(before);
   });
 
-  longTest('a retry on a page reports that the expired turn was not undone', async () => {
+  test('a retry on a page reports that the expired turn was not undone', async () => {
     const authorize = () => ({ thread: id, agent: 'desk', undo: true });
     const chat = new BrowserChat(chatHandler({ client: () => client, authorize }), { id });
     await chat.sendMessage({ text: 'book:hall' });
@@ -301,7 +300,7 @@ describe.each(stores)('in %s', (_name, openStore) => {
     expect(warn).toHaveBeenCalledWith(expect.any(String), { code: 'CADRE_UNDO_EXPIRED' });
   });
 
-  longTest('the ended turns of an earlier release are shrunk, and its open turns stay', async () => {
+  test('the ended turns of an earlier release are shrunk, and its open turns stay', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'cadre-shrink-'));
     try {
       execFileSync('tar', ['xzf', join(__dirname, '../../../released/b730a9a5/stored.tar.gz'), '-C', folder]);
@@ -327,7 +326,7 @@ describe.each(stores)('in %s', (_name, openStore) => {
     }
   });
 
-  longTest('an interrupted deletion of a thread is finished', async () => {
+  test('an interrupted deletion of a thread is finished', async () => {
     await say('Hello');
     const hold = threadWorkflowId('cadre', key());
     await takeHold(client.temporal, 'cadre', hold, {});

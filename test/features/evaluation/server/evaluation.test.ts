@@ -12,7 +12,6 @@ import { wholeTeam } from '../../../../src/activities/delegation/whole-team';
 import { listEarlierHashes } from '../../../../src/workers/earlier-hashes';
 import { agent } from '../../../support/agents';
 import { until } from '../../../support/cli';
-import { longTest } from '../../../support/long';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
 import { ONE_CALL } from '../../../support/usage';
 
@@ -192,7 +191,7 @@ test('an evaluation that an earlier release began continues, and pays for no row
   expect(paid).toEqual(['old', 'new']);
 });
 
-longTest('an evaluation continues after its caller has stopped waiting', async () => {
+test('an evaluation continues after its caller has stopped waiting', async () => {
   const stop = new AbortController();
   const scorer = (): Promise<number> => new Promise(() => stop.abort(new Error('interrupted')));
   await expect(evaluate('p q', { scorer, signal: stop.signal })).rejects.toThrow('interrupted');
@@ -200,7 +199,7 @@ longTest('an evaluation continues after its caller has stopped waiting', async (
   expect(paid).toHaveLength(2);
 });
 
-longTest('a judge can ask a person', async () => {
+test('a judge can ask a person', async () => {
   const id = 'asks';
   const result = evaluate('r', { id, scorer: { judge: 'asker' } });
   await until(async () => (await cadre.client.inbox()).length > 0);
@@ -210,6 +209,6 @@ longTest('a judge can ask a person', async () => {
   expect(await result).toMatchObject({ score: 1, passed: true });
 });
 
-longTest('the latency includes the first step', async () => {
+test('the latency includes the first step', async () => {
   expect((await evaluate('slow')).latency?.median).toBeGreaterThan(900);
 });

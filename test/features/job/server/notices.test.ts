@@ -13,7 +13,6 @@ import { pollUntil } from '../../../../src/util/waiting';
 import { PREBUILT_BUNDLE } from '../../../../src/workers/build-id';
 import { modelOfFile } from '../../../models/scripted';
 import { until } from '../../../support/cli';
-import { longTest } from '../../../support/long';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
 import { BrowserChat } from '../../thread/http/browser-chat';
 
@@ -119,14 +118,6 @@ test('a result is one answer with a notice, and the job replays under another id
   await Worker.runReplayHistory({ workflowBundle }, await workflow(job).fetchHistory(), 'other');
 });
 
-longTest('a failure shows even if the turn of its notice fails', async () => {
-  await startJob();
-  onNotice = { kind: 'error', status: 400, message: 'Refused' };
-  ends.set(id, 'failure');
-  const failure = { message: expect.stringContaining('No such company') };
-  expect(await settle()).toMatchObject([{ failure: {}, notice: { status: 'failed', failure } }]);
-});
-
 test('a reached budget has a notice, and so has the resume with a larger one', async () => {
   ends.set(id, 'result');
   await (
@@ -142,11 +133,6 @@ test('a reached budget has a notice, and so has the resume with a larger one', a
   await (await cadre.client.task(notices[0]?.notice?.job ?? '').resume()).result();
   await settle();
   expect(await outline()).toEqual(['research', 'Done.', 'failed', 'hi', 'Hello.', 'completed']);
-});
-
-longTest('a cancellation has a notice', async () => {
-  await cadre.client.task(await startJob()).cancel();
-  expect(await settle()).toMatchObject([{ notice: { status: 'cancelled' } }]);
 });
 
 test('a termination has a notice, although no client reads the jobs after it', async () => {
@@ -199,7 +185,7 @@ test('a notice survives edits once, for the user and for the model', async () =>
   expect(lastPrompt().match(/42 companies/g)).toHaveLength(1);
 });
 
-longTest('an edit with undo takes back the job and its notice', async () => {
+test('an edit with undo takes back the job and its notice', async () => {
   await startJob();
   ends.set(id, 'result');
   await settle();

@@ -10,7 +10,6 @@ import { jobOfTask } from '../../../../src/core/thread/job';
 import type { ScriptedReply, ScriptedRequest } from '../../../../src/testing/scripted-model';
 import { pollFor } from '../../../../src/util/waiting';
 import { modelOfFile } from '../../../models/scripted';
-import { longTest } from '../../../support/long';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
 import { idFolder } from '../../../../src/storage/owner-folder';
 
@@ -254,13 +253,6 @@ test("a job counts in the thread's cost, and in a budget that is given later", a
   const list = new JobList(cadre.client.artifacts, jobOfTask(job.id)?.key ?? '');
   expect(await list.usage(job.id).read()).toHaveProperty('writer');
   await expect(say('Hello', { budget: { calls: 4 } })).rejects.toMatchObject({ type: 'BudgetReached' });
-});
-
-longTest("a job fails on the thread's budget", async () => {
-  await say('do pay:bill', { budget: { steps: 2 } });
-  const job = await onlyJob('waiting');
-  await job.answer('pay', 'yes', await job.question('pay'));
-  await expect(job.result()).rejects.toMatchObject({ type: 'BudgetReached' });
 });
 
 async function noticeAnswered() {

@@ -8,7 +8,6 @@ import { book, broken, echo, hang, lead, mail, origin, stepIs, useStage, world }
 import { type PageServer, servePage } from '../../../../src/features/workbench/server/serve-page';
 import { TeamApi } from '../../../../src/features/workbench/server/team-api';
 import { browserTest, useBrowser } from '../../../support/browser';
-import { longTest } from '../../../support/long';
 import {
   booking,
   each,
@@ -85,20 +84,6 @@ test('equal items in another step or task have their own effects', async () => {
   expect(world.log).toEqual(['a', 'a', 'a']);
 });
 
-longTest('a task that fails later undoes its rows, between its other steps', async () => {
-  const task = await start(async ({ map, call }) => {
-    await call(book, 'first');
-    await map(planned, ['a', 'b']);
-    return call(broken, 'last');
-  });
-  expect(messageOf(await end(task))).toContain('sold out');
-  expect([world.log[0], world.log[3], world.log[6]]).toEqual(['first', 'undo last', 'undo first']);
-  expect([world.log.slice(1, 3).sort(), world.log.slice(4, 6).sort()]).toEqual([
-    ['a', 'b'],
-    ['undo a', 'undo b'],
-  ]);
-});
-
 test('a cancellation stops the rows, and undoes the completed, the running and the waiting ones', async () => {
   eachRow.run = async (item, { call, ask }) => {
     await call(book, item);
@@ -122,30 +107,26 @@ test('a row waits for a person, and the task continues after the answer', async 
   expect(await end(task)).toEqual([[{ row: 1, kind: 'completed', output: 'yes' }]]);
 });
 
-longTest(
-  'the task waits for failed compensations of its rows, and a person skips each once',
-  async () => {
-    eachRow.run = async (item, { call }) => {
-      await call(stubborn, item);
-      if (item === 'half') await Promise.all([call(mail, item), call(hang, item)]);
-    };
-    const task = await start(({ map }) => map(each, ['done', 'half'], { atOnce: 1 }));
-    await until(() => world.log.includes('half'));
-    await task.cancel();
-    for (const ending of ['.row-2', '.row-1.resume']) {
-      const find = async () => (await client().inbox()).find((item) => item.task.endsWith(ending));
-      await until(find);
-      await client()
-        .task((await find())?.task ?? '')
-        .resolve('stubborn', 'skip');
-    }
-    expect(await end(task)).toMatchObject({ type: 'Cancelled' });
-    expect((await task.describe()).state.compensations).toMatchObject([
-      { step: 'map', kind: 'skipped', failure: { message: '2 compensations of its rows failed' } },
-    ]);
-  },
-  240_000,
-);
+test('the task waits for failed compensations of its rows, and a person skips each once', async () => {
+  eachRow.run = async (item, { call }) => {
+    await call(stubborn, item);
+    if (item === 'half') await Promise.all([call(mail, item), call(hang, item)]);
+  };
+  const task = await start(({ map }) => map(each, ['done', 'half'], { atOnce: 1 }));
+  await until(() => world.log.includes('half'));
+  await task.cancel();
+  for (const ending of ['.row-2', '.row-1.resume']) {
+    const find = async () => (await client().inbox()).find((item) => item.task.endsWith(ending));
+    await until(find);
+    await client()
+      .task((await find())?.task ?? '')
+      .resolve('stubborn', 'skip');
+  }
+  expect(await end(task)).toMatchObject({ type: 'Cancelled' });
+  expect((await task.describe()).state.compensations).toMatchObject([
+    { step: 'map', kind: 'skipped', failure: { message: '2 compensations of its rows failed' } },
+  ]);
+}, 240_000);
 
 test('the undo of a completed task undoes its rows, and only the task may ask for it', async () => {
   eachRow.run = (item, { call }) => call(echo, item);
@@ -180,7 +161,7 @@ test('an undo fails if the records of the rows are gone', async () => {
   await undoing.resolve('map', 'skip');
 });
 
-longTest('rows that use up a budget of steps are undone', async () => {
+test('rows that use up a budget of steps are undone', async () => {
   const task = await start(({ map }) => map(booking, ['a', 'b'], { atOnce: 1 }), { budget: { steps: 1 } });
   expect([await end(task), world.log]).toMatchObject([{ type: 'BudgetReached' }, ['a', 'undo a']]);
 });
@@ -322,7 +303,7 @@ test('a row whose plan is too large for an undo fails before its effect', async 
   expect(world.log).toEqual(['a']);
 });
 
-longTest('rows that continue after their batch was terminated are undone', async () => {
+test('rows that continue after their batch was terminated are undone', async () => {
   let release = (): void => undefined;
   const released = new Promise<void>((resolve) => (release = resolve));
   world.lead = async (item) => (world.log.push('started'), await released, item);
@@ -388,7 +369,7 @@ describe('the page of the batch of a map', () => {
   });
 });
 
-longTest('a fork runs a map again, although the compensation of one row was skipped', async () => {
+test('a fork runs a map again, although the compensation of one row was skipped', async () => {
   eachRow.run = (item, { call }) => call(item === 'a' ? stubborn : book, item);
   const task = await start(async ({ map, call }) => (await map(each, ['a', 'b']), call(broken, 'c')));
   const find = async () => (await client().inbox()).find((item) => item.task.endsWith('.row-1.resume'));
@@ -407,7 +388,7 @@ test('a task that is not in the configuration is refused', async () => {
   expect(messageOf(await run(({ map }) => map(unlisted, ['a'])))).toContain('list it in `tasks`');
 });
 
-longTest('a map whose batch or workflow is ended from outside fails, and its rows are undone', async () => {
+test('a map whose batch or workflow is ended from outside fails, and its rows are undone', async () => {
   for (const stop of ['cancel', 'terminate'] as const) {
     world.log = [];
     eachRow.run = async (item, { call, receive }) => (await call(book, item), receive('never'));

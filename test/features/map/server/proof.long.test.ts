@@ -3,10 +3,11 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type CliProcess, ROOT, until } from '../../../support/cli';
 import { CliStage } from '../../../support/cli-stage';
+import { rounds } from '../../../support/size';
 import { modelOfFile } from '../../../models/scripted';
 import { setTimeout as delay } from 'node:timers/promises';
 
-const ROWS = Number(process.env['CADRE_TEST_ROWS'] ?? 5000);
+const ROWS = Number(process.env['CADRE_TEST_ROWS'] ?? rounds(250, 5000));
 const PATIENCE = 3_600_000;
 
 const model = modelOfFile();
@@ -63,6 +64,7 @@ test(
     const task = await client.start('all', ROWS, { budget: { calls: ROWS } });
     while (lines().length < 1.2 * ROWS) await delay(200);
     worker.kill('SIGKILL');
+    expect(lines().length).toBeLessThan(2 * ROWS);
     await startWorker();
     await expect(task.result()).rejects.toThrow(`Failed after ${ROWS} rows`);
 

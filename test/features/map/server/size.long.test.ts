@@ -1,9 +1,12 @@
-// `map` at its limit of items, across continue-as-new, and with `prune`.
+// `map` with many items, across continue-as-new, and with `prune`.
 import { setTimeout as delay } from 'node:timers/promises';
 import { readRows } from '../../../../src';
 import type { MappedRows } from '../../../../src/core/delegation/mapped-rows';
 import { broken, echo, useStage, world } from '../../../run/stage';
 import { booking, each, eachRow, numbered, team } from '../team';
+import { rounds } from '../../../support/size';
+
+const ITEMS = rounds(5000, 100_000);
 
 const { start, end, client } = useStage({ ...team, runEvents: 40 });
 
@@ -33,15 +36,15 @@ test('maps in several runs of a task are undone, and prune deletes their batches
   while ((await list()).length > 0) await delay(100);
 }, 300_000);
 
-test('100,000 items run as one step with a small history', async () => {
+test(`${ITEMS} items run as one step with a small history`, async () => {
   eachRow.run = (item, { call }) => call(echo, item);
-  const task = await start(({ map }) => map(each, numbered(100_000)));
+  const task = await start(({ map }) => map(each, numbered(ITEMS)));
   const { rows, ...counts } = (await end(task)) as { rows: MappedRows };
-  expect(counts).toEqual({ completed: 100_000, failed: 0 });
+  expect(counts).toEqual({ completed: ITEMS, failed: 0 });
   const outputs = [];
   for await (const page of readRows(client().artifacts, rows))
     outputs.push(...page.map((row) => row.kind === 'completed' && row.output));
-  expect(outputs).toEqual(numbered(100_000));
+  expect(outputs).toEqual(numbered(ITEMS));
   const { historySize } = await client().temporal.workflow.getHandle(task.id).describe();
   expect(historySize).toBeLessThan(20_000);
 }, 1_800_000);

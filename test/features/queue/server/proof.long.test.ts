@@ -1,4 +1,4 @@
-// Tasks of ten keys on two worker processes with default settings. One worker is killed. A file of effects decides.
+// Tasks of several keys on two worker processes with default settings. One worker is killed. A file of effects decides.
 import { readFileSync } from 'node:fs';
 import { loadavg } from 'node:os';
 import { join } from 'node:path';
@@ -9,9 +9,11 @@ import { type QueueEntry, queueId } from '../../../../src/core/task/queue';
 import { mapConcurrently } from '../../../../src/util/map-concurrently';
 import { ROOT, jsonLines, until } from '../../../support/cli';
 import { CliStage } from '../../../support/cli-stage';
+import { rounds } from '../../../support/size';
 
-const TASKS = Number(process.env['CADRE_TEST_QUEUED_TASKS'] ?? 1000);
-const KEYS = Array.from({ length: 10 }, (_, n) => `customer-${n}`);
+const TASKS = Number(process.env['CADRE_TEST_QUEUED_TASKS'] ?? rounds(140, 1000));
+/** Each key has enough tasks for its queue to continue as new. */
+const KEYS = Array.from({ length: rounds(2, 10) }, (_, n) => `customer-${n}`);
 const PATIENCE = 1_500_000;
 
 interface Effect {
@@ -79,7 +81,7 @@ async function readJoins(
 const withoutRepeats = (list: string[]): string[] => list.filter((one, at) => one !== list[at - 1]);
 
 test(
-  `${TASKS} tasks of ten keys run in order, although a worker is killed`,
+  `${TASKS} tasks of ${KEYS.length} keys run in order, although a worker is killed`,
   async () => {
     const file = stage.folder.write('effects.jsonl', '');
     stage.folder.write('cadre.config.js', source(file));
@@ -127,6 +129,7 @@ test(
       const actual = effects.filter((one) => one.key === key).map(({ task, what }) => `${task} ${what}`);
       expect(withoutRepeats(actual)).toEqual(expected);
     }
+    expect(runs).toBeGreaterThan(KEYS.length);
     const load = (loadavg()[1] ?? 0).toFixed(1);
     process.stderr.write(`${TASKS} tasks in ${seconds} s, ${runs} runs of queues, load ${load}\n`);
   },

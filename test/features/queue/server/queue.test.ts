@@ -12,7 +12,6 @@ import { joinQueueActivity } from '../../../../src/features/queue/worker/join-qu
 import { agent } from '../../../support/agents';
 import { until } from '../../../support/cli';
 import { Gates } from '../../../support/gates';
-import { longTest } from '../../../support/long';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
 import { logOf } from '../../../support/team-processes';
 
@@ -152,19 +151,6 @@ test('other keys and other tenants do not wait', async () => {
   expect(await end(await join('c', {}, { tenant: 'acme' }))).toBe('c');
   await a.cancel();
   await end(a);
-});
-
-longTest('the next task starts after the undoing of a failed one', async () => {
-  slowUndos = ['a'];
-  const a = await hold('a', { fails: true });
-  const b = await join('b');
-  await a.send('go', null);
-  await until(() => log.includes('undoing a'));
-  await waitsFor(await join('c'), b);
-  gates.open('undo a');
-  await queueOf().result();
-  expect(log).toEqual(['a', 'undoing a', 'undone a', 'b', 'c']);
-  expect(await end(a)).toMatchObject({ type: 'StepFailed' });
 });
 
 test('a waiting task leaves when it is cancelled or out of time, and a resume joins again', async () => {
@@ -327,7 +313,7 @@ test('the check of a waiting task removes a holder whose history is gone, but no
   expect(log).toEqual(['a', 'b', 'c']);
 });
 
-longTest('a holder that is terminated again while it undoes still blocks', async () => {
+test('a holder that is terminated again while it undoes still blocks', async () => {
   const a = await hold('a');
   const b = await join('b');
   await workflowOf(a).terminate();

@@ -17,7 +17,6 @@ import { MemoryArtifacts } from '../../../../src/testing/memory-artifacts';
 import type { ScriptedReply, ScriptedRequest } from '../../../../src/testing/scripted-model';
 import { modelOfFile } from '../../../models/scripted';
 import { until } from '../../../support/cli';
-import { longTest } from '../../../support/long';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
 import { TemporaryFolder } from '../../../support/temporary-folder';
 import { rehearseAll } from '../rehearse-all';
@@ -619,7 +618,7 @@ test('a resumed task lists its earlier calls once', async () => {
   expect(new Set(calls.map(({ key }) => key)).size).toBe(takeBodies().length);
 });
 
-longTest('the calls of a long step read each record once', async () => {
+test('the calls of a long step read each record once', async () => {
   const id = await record('clerk', `use:${'look,'.repeat(30)}`);
   const recall = jest.spyOn(cadre.client.artifacts, 'recall');
   const sent = takeBodies();

@@ -7,7 +7,6 @@ import type { GivenOptions } from '../../../../src/features/rehearsal/worker/che
 import { rehearse } from '../../../../src/features/rehearsal/worker/rehearse';
 import { ScriptedModel } from '../../../../src/testing';
 import { until } from '../../../support/cli';
-import { longTest } from '../../../support/long';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
 
 let isRecording = true;
@@ -132,14 +131,14 @@ test('a judge gets each text within the budget, and excuses no number, boolean o
   expect(judged.map((prompt) => prompt.includes('DELETE FROM'))).toEqual([false, true, false]);
 });
 
-longTest('a text counts without an excuse, and the report names the options', async () => {
+test('a text counts without an excuse, and the report names the options', async () => {
   expect(await runGate('Careful', { agent: 'desk' })).toMatchObject({
     changed: 1,
     warnings: [expect.stringContaining('The wording of refund.note counts')],
   });
 });
 
-longTest('a baseline excuses neither SQL that it has kept nor a decision', async () => {
+test('a baseline excuses neither SQL that it has kept nor a decision', async () => {
   const { writes, texts } = await runGate('Generous', { baseline: true });
   expect([...writes.groups, ...texts.groups].map(({ field }) => field)).toEqual([
     'refund.how',

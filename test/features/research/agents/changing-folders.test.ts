@@ -13,8 +13,7 @@ import {
 import { type Survey, survey } from '../../../../src/features/research/worker/worker-threads/survey';
 import { removeTemporaryFolders, temporaryFolder } from '../documents/temporary-folder';
 import { answer } from './answer';
-import { LONG } from '../../../support/long';
-import { rounds } from '../../../support/size';
+import { SOAK, rounds } from '../../../support/size';
 
 // Tests folders that change while the agents run. The index must not affect the results. No threads or server
 // are needed.
@@ -173,7 +172,7 @@ describe('a report on a large folder', () => {
     const index = temporaryFolder();
     const { report, cited } = await answer(QUESTION, docs, 1);
     expect(cited.length).toBeGreaterThan(3);
-    for (const shards of LONG ? [2, 3, 8] : [3])
+    for (const shards of SOAK ? [2, 3, 8] : [3])
       expect((await answer(QUESTION, docs, shards)).report).toBe(report);
     expect((await answer(QUESTION, docs, 3, index)).report).toBe(report);
     expect((await answer(QUESTION, docs, 5, index)).report).toBe(report);

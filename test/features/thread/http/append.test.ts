@@ -5,7 +5,6 @@ import { defineTeam, modelAgent } from '../../../../src';
 import { type ChatHandler, chatHandler } from '../../../../src/entries/http';
 import { modelOfFile } from '../../../models/scripted';
 import { until } from '../../../support/cli';
-import { longTest } from '../../../support/long';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
 import { BrowserChat } from './browser-chat';
 
@@ -276,7 +275,7 @@ test.each([{ messages: said('u1', 'a1', 'u2') }, { messages: said('u2'), earlier
   },
 );
 
-longTest('the next turn summarises 2,000 imported messages', async () => {
+test('the next turn summarises 2,000 imported messages', async () => {
   const names = Array.from({ length: 2000 }, (_, index) => `${'ua'[index % 2]}${index}${' word'.repeat(60)}`);
   await thread().append(said(...names));
   await (await thread().send('Next')).result();

@@ -13,9 +13,9 @@ import { chatHandler } from '../../../../src/entries/http';
 import type { ScriptedAnswer, ScriptedReply } from '../../../../src/testing/scripted-model';
 import { modelOfFile } from '../../../models/scripted';
 import { until } from '../../../support/cli';
-import { LONG } from '../../../support/long';
 import { ModelGate } from '../../../support/model-gate';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
+import { SOAK } from '../../../support/size';
 import { BrowserChat } from './browser-chat';
 
 const model = modelOfFile();
@@ -124,7 +124,7 @@ function open({ events = Infinity, failures = [] as number[] } = {}) {
   return { chat, transport, sizes, errors, located, ends };
 }
 
-test.each(LONG ? [3, 4, 5] : [3])(
+test.each(SOAK ? [3, 4, 5] : [3])(
   'an answer arrives whole if the host ends each response after %i events',
   async (events) => {
     replies(

@@ -15,7 +15,6 @@ import { installRuntime } from '../../../../src/workers/runtime';
 import { until } from '../../../support/cli';
 import { type Requests, countRequests } from '../../../support/count-requests';
 import { startDevServer } from '../../../support/dev-server';
-import { longTest } from '../../../support/long';
 import { HAS_POSTGRES, PostgresServer } from '../../../support/postgres-server';
 import { storeChat } from './stored-chat';
 
@@ -150,7 +149,7 @@ async function resume(id: string, history: readonly { id: string; role: string }
     expect(warm.rows).toBeLessThan(cold.rows);
   });
 
-  longTest('a page takes at most 20 statements for a user with 1,000 chats', async () => {
+  test('a page takes at most 20 statements for a user with 1,000 chats', async () => {
     await times(1000, (index) => storeChat(client, `max/${index}`, { turns: 1, at: 10 + index }));
     const list = () => count(() => client.threads({ owner: 'max', limit: 100 }));
     const [cold, warm] = [await list(), await list()];

@@ -10,7 +10,6 @@ import { beginEarlierTurn } from '../../../../src/features/thread/worker/earlier
 import { chatHandler } from '../../../../src/entries/http';
 import { TurnRecords } from '../../../../src/storage/thread/thread-store';
 import { until } from '../../../support/cli';
-import { longTest } from '../../../support/long';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
 
 const effects: string[] = [];
@@ -258,12 +257,4 @@ test('a turn that the memo of `cadreThread` lacks gets a result that earlier wor
   expect(await begin()).toBe('waits');
   process.env['CADRE_FLAT_CALLS'] = '1';
   expect(await begin().finally(() => delete process.env['CADRE_FLAT_CALLS'])).toMatchObject({ goal: 'one' });
-});
-
-longTest('without a worker, `send` throws NoWorker and the messages stay', async () => {
-  const { temporal, artifacts } = cadre.client;
-  const thread = new CadreClient(temporal, { cadre: 'idle', artifacts }).thread('one', { agent: 'echo' });
-  const sent = await Promise.allSettled([thread.send('hi'), thread.send('hi')]);
-  expect(sent).toMatchObject([{ reason: { type: 'NoWorker' } }, { reason: { type: 'NoWorker' } }]);
-  expect(await read(thread)).toEqual(['hi', 'hi']);
 });

@@ -21,8 +21,8 @@ import { pollUntil } from '../../../../src/util/waiting';
 import { installRuntime } from '../../../../src/workers/runtime';
 import { ROOT, until } from '../../../support/cli';
 import { startDevServer } from '../../../support/dev-server';
-import { LONG } from '../../../support/long';
 import { HAS_POSTGRES, PostgresServer, runSql } from '../../../support/postgres-server';
+import { SOAK } from '../../../support/size';
 import { TemporaryFolder } from '../../../support/temporary-folder';
 import { BrowserChat } from '../http/browser-chat';
 
@@ -122,7 +122,7 @@ const SCRIPT: readonly ((chat: Chat) => Promise<unknown>)[] = [
 const POINTS = [0, 1, 2, 3, 4, 5];
 const CASES = POINTS.flatMap((backup) =>
   POINTS.slice(backup + 1).flatMap((restore) =>
-    (LONG ? [true, false] : [(backup + restore) % 2 === 1]).map((resends) => ({
+    (SOAK ? [true, false] : [(backup + restore) % 2 === 1]).map((resends) => ({
       backup,
       restore,
       resends,
@@ -130,7 +130,7 @@ const CASES = POINTS.flatMap((backup) =>
       saved: [] as string[],
     })),
   ),
-).filter(({ backup, restore }) => LONG || (restore >= 4 && backup !== 2) || backup + restore === 3);
+).filter(({ backup, restore }) => SOAK || (restore >= 4 && backup !== 2) || backup + restore === 3);
 const NAMES = ['approved', 'large', 'edited', 'page', 'jobs', 'erased', 'straddling', 'late'] as const;
 const chats = Object.fromEntries(NAMES.map((name) => [name, new Chat(name)])) as Record<
   (typeof NAMES)[number],

@@ -5,9 +5,9 @@ import { modelAgent } from '../../../../src';
 import type { Thread } from '../../../../src/features/thread/client/thread';
 import type { Script, ScriptedReply, ScriptedRequest } from '../../../../src/testing/scripted-model';
 import { modelOfFile } from '../../../models/scripted';
-import { LONG } from '../../../support/long';
 import { loadSdk } from '../../../support/sdk-versions';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
+import { SOAK } from '../../../support/size';
 
 const model = modelOfFile();
 const desk = modelAgent({
@@ -86,7 +86,7 @@ const REFUSED_SUMMARY: FailedSummary = [
   1,
 ];
 
-test.each(LONG ? [EMPTY_SUMMARY, FILTERED_SUMMARY] : [EMPTY_SUMMARY])(
+test.each(SOAK ? [EMPTY_SUMMARY, FILTERED_SUMMARY] : [EMPTY_SUMMARY])(
   'a chat that fits continues if its summary is %s, and pays for it only after a pause',
   async (id, reply, calls) => {
     model.becomes(script(reply));
@@ -101,7 +101,7 @@ test.each(LONG ? [EMPTY_SUMMARY, FILTERED_SUMMARY] : [EMPTY_SUMMARY])(
   },
 );
 
-test.each([...(LONG ? [EMPTY_SUMMARY] : []), FILTERED_SUMMARY, REFUSED_SUMMARY])(
+test.each([...(SOAK ? [EMPTY_SUMMARY] : []), FILTERED_SUMMARY, REFUSED_SUMMARY])(
   'a chat that no longer fits continues with its newest turns if its summary is %s, and stops paying for it',
   async (id, reply, calls) => {
     model.becomes(script(reply));

@@ -14,8 +14,8 @@ import { FileArtifactStore } from '../../../../src/storage/artifact-store';
 import type { ScriptedReply, ScriptedRequest } from '../../../../src/testing/scripted-model';
 import { modelOfFile } from '../../../models/scripted';
 import { until } from '../../../support/cli';
-import { longTest } from '../../../support/long';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
+import { rounds } from '../../../support/size';
 import { TemporaryFolder } from '../../../support/temporary-folder';
 
 const model = modelOfFile();
@@ -324,7 +324,7 @@ test('a full context is summarised once, and write tools still ask after untrust
   expect(await texts(thread)).toHaveLength(8);
 });
 
-longTest('message ids, answers and the budget outlive the workflows', async () => {
+test('message ids, answers and the budget outlive the workflows', async () => {
   const thread = open('support', { budget: { calls: 2 } });
   const first = await thread.send('one', { id: 'm1' });
   await first.result();
@@ -465,7 +465,7 @@ test('a sender with another store learns why its turn has not run', async () => 
   await expect(turn.parts().next()).rejects.toThrow('same artifact store');
 });
 
-longTest('a turn counts once if the worker fails after each write for the thread', async () => {
+test('a turn counts once if the worker fails after each write for the thread', async () => {
   const thread = open('support');
   const { artifacts } = cadre.client;
   const record = artifacts.record.bind(artifacts);
@@ -509,17 +509,18 @@ test('invalid messages are refused before anything starts', async () => {
   expect(await thread.messages()).toEqual([]);
 });
 
-longTest('long turns are summarised before the provider refuses them, and the newest one stays', async () => {
+test('long turns are summarised before the provider refuses them, and the newest one stays', async () => {
   const thread = open('support');
   for (let n = 1; n <= 6; n += 1) await say(thread, `${n} ${'x'.repeat(60_000)}`);
   expect(model.calls.map(({ request }) => request.messages.length)).toEqual([1, 3, 5, 7, 9, 1, 3]);
   expect(lastPrompt()[0]).toMatch(/^user: Summary of the conversation so far:\nthe gist\s*5 x/);
 });
 
-longTest('two senders lose and repeat no message while the workflow ends and starts', async () => {
+test('two senders lose and repeat no message while the workflow ends and starts', async () => {
   const thread = open('echo');
+  const count = rounds(5, 15);
   const sender = async (name: string): Promise<void> => {
-    for (let n = 0; n < 15; n += 1) {
+    for (let n = 0; n < count; n += 1) {
       const [turn] = await Promise.all([1, 2].map(() => thread.send(`${name}${n}`, { id: `${name}${n}` })));
       // The handle of the task resolves earlier, so the next message meets the end of the workflow.
       await turn?.describe();
@@ -529,23 +530,20 @@ longTest('two senders lose and repeat no message while the workflow ends and sta
   await sender('a');
   await Promise.all([sender('b'), sender('c')]);
   await say(thread, 'end');
-  expect(new Set(effects).size).toBe(46);
+  expect(new Set(effects).size).toBe(3 * count + 1);
   expect(await texts(thread)).toEqual(effects.flatMap((text) => [text, `${text}!`]));
 });
 
-longTest(
-  'a full queue refuses messages, and keeps its order when the workflow continues as new',
-  async () => {
-    const thread = open('echo');
-    const turns = [await thread.send('wait')];
-    for (let n = 1; n < 100; n += 1) turns.push(await thread.send(String(n)));
-    await expect(thread.send('more')).rejects.toMatchObject({ type: 'MessageRefused' });
-    await Promise.all(turns.slice(5).map((turn) => turn.cancel()));
-    const last = await thread.send('last');
-    const { events } = await cadre.client.temporal.workflow.getHandle(starterOf(thread)).fetchHistory();
-    expect(events?.[0]?.workflowExecutionStartedEventAttributes?.continuedExecutionRunId).toBeTruthy();
-    await approve(turns[0] as TaskHandle<string>);
-    await last.result();
-    expect(effects).toEqual(['wait', '1', '2', '3', '4', 'last']);
-  },
-);
+test('a full queue refuses messages, and keeps its order when the workflow continues as new', async () => {
+  const thread = open('echo');
+  const turns = [await thread.send('wait')];
+  for (let n = 1; n < 100; n += 1) turns.push(await thread.send(String(n)));
+  await expect(thread.send('more')).rejects.toMatchObject({ type: 'MessageRefused' });
+  await Promise.all(turns.slice(5).map((turn) => turn.cancel()));
+  const last = await thread.send('last');
+  const { events } = await cadre.client.temporal.workflow.getHandle(starterOf(thread)).fetchHistory();
+  expect(events?.[0]?.workflowExecutionStartedEventAttributes?.continuedExecutionRunId).toBeTruthy();
+  await approve(turns[0] as TaskHandle<string>);
+  await last.result();
+  expect(effects).toEqual(['wait', '1', '2', '3', '4', 'last']);
+});

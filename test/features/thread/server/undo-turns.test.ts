@@ -6,8 +6,8 @@ import { chatHandler } from '../../../../src/entries/http';
 import type { ScriptedReply, ScriptedRequest } from '../../../../src/testing/scripted-model';
 import { modelOfFile } from '../../../models/scripted';
 import { until } from '../../../support/cli';
-import { longTest } from '../../../support/long';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
+import { rounds } from '../../../support/size';
 import { BrowserChat } from '../http/browser-chat';
 
 const model = modelOfFile();
@@ -260,7 +260,7 @@ test('a turn that has only changed files can be undone, after the later turns th
   expect(await (await say('list_files:all')).result()).not.toContain('a.txt');
 });
 
-longTest('a selection undoes several turns that have only changed files', async () => {
+test('a selection undoes several turns that have only changed files', async () => {
   await say('write_file:kept.txt');
   const selection = { since: Date.now() };
   for (const name of ['a', 'b']) await say(`write_file:${name}.txt`);
@@ -279,8 +279,8 @@ test.each(['last', 1, null])('`undo: %j` is refused', async (undo) => {
   );
 });
 
-longTest('an edit in a chat undoes 20 turns, including one that an earlier edit has replaced', async () => {
-  const names = Array.from({ length: 20 }, (_, index) => `room${index}`);
+test('an edit in a chat undoes many turns, including one that an earlier edit has replaced', async () => {
+  const names = Array.from({ length: rounds(5, 20) }, (_, index) => `room${index}`);
   await say('book:room0', { id: 'edited' });
   await say('book:room1', { id: 'edited', replaces: 'edited' });
   for (const name of names.slice(2)) await say(`book:${name}`);

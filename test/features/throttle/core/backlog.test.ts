@@ -9,7 +9,7 @@ import {
   removeSleepers,
   wakeSleepers,
 } from '../../../../src/features/throttle/core/throttle';
-import { LONG, longTest } from '../../../support/long';
+import { SOAK } from '../../../support/size';
 
 const MINUTE = 60_000;
 /** Time from a signal or a timer to the claim of the step. */
@@ -138,7 +138,7 @@ const BACKLOGS: (Scenario & { ideal: number })[] = [
   { steps: 1500, limits: { atOnce: 3 }, duration: () => 15_000, ideal: 125 },
 ];
 
-test.each(BACKLOGS.filter(({ steps }) => LONG || steps < 1000))(
+test.each(BACKLOGS.filter(({ steps }) => SOAK || steps < 1000))(
   '$steps steps behind $limits wait cheaply, and use the permits',
   (scenario) => {
     const { cost, minutes, started } = simulate(scenario);
@@ -254,11 +254,11 @@ describe('tenants', () => {
     expect(started.slice(0, 100).filter((step) => step < 50).length).toBeGreaterThan(10);
   });
 
-  longTest('a tenant does not wait for more steps than the backlog holds', () => {
+  test('a tenant does not wait for more steps than the backlog holds', () => {
     expect(countPassing({ ...slow, ...withSmallTenant(1200) })).toBeLessThanOrEqual(15);
   });
 
-  longTest('many tenants wait as cheaply as one', () => {
+  test('many tenants wait as cheaply as one', () => {
     for (const tenants of [2, 30, 200])
       for (const calls of [fast, slow])
         expect(countPassing({ ...calls, steps: 200, tenant: (step) => `${step % tenants}` })).toBeLessThan(

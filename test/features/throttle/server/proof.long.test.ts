@@ -5,6 +5,7 @@ import { type CliProcess, ROOT, until } from '../../../support/cli';
 import { CliStage } from '../../../support/cli-stage';
 import { type AgentCall, mostAtOnce } from '../../../support/http-agent';
 import { HttpAgentProcess } from '../../../support/http-agent-process';
+import { rounds } from '../../../support/size';
 
 const PATIENCE = 600_000;
 
@@ -107,12 +108,13 @@ test(
   'short calls keep the limits',
   async () => {
     await crm.becomes({ kind: 'ok', latency: 20 });
-    await runTasks(100);
+    const count = rounds(20, 100);
+    await runTasks(count);
     expect(keepLimits('tasks', await crm.readCalls())).toBe(true);
-    await runRows(100);
+    await runRows(count);
     const calls = await crm.readCalls();
-    expect(keepLimits('rows', calls.slice(100))).toBe(true);
-    expect(calls).toHaveLength(200);
+    expect(keepLimits('rows', calls.slice(count))).toBe(true);
+    expect(calls).toHaveLength(2 * count);
     expect(keepLimits('both', calls)).toBe(true);
   },
   PATIENCE,
@@ -122,16 +124,17 @@ test(
   'tasks and rows keep the limits through a kill and a freeze',
   async () => {
     await crm.becomes({ kind: 'ok', latency: 200 });
-    const done = Promise.all([runTasks(60), runRows(60)]);
-    await untilCalls(({ length }) => length >= 15);
+    const count = rounds(24, 60);
+    const done = Promise.all([runTasks(count), runRows(count)]);
+    await untilCalls(({ length }) => length >= count / 4);
     const killed = await interrupt('SIGKILL', workers);
-    await untilCalls(({ length }) => length >= 35);
+    await untilCalls(({ length }) => length >= 0.6 * count);
     const frozen = await interrupt(
       'SIGSTOP',
       workers.filter((one) => one !== killed),
     );
     const frozenAt = Date.now();
-    await untilCalls(({ length }) => length >= 90);
+    await untilCalls(({ length }) => length >= 1.5 * count);
     frozen.kill('SIGCONT');
     await done;
     const calls = await crm.readCalls();

@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { defineAgent, defineTask } from '../../../../src';
 import { WAKE_STEP_SIGNAL } from '../../../../src/core/naming/names';
+import { until } from '../../../support/cli';
 import { Gates } from '../../../support/gates';
 import { startServerCadre } from '../../../support/server-cadre';
 
@@ -21,7 +22,7 @@ const task = defineTask({
   run: (length, { call }) => Promise.all(Array.from({ length }, (_, n) => call(crm, n))),
 });
 
-test('sleeping steps are woken in later runs of their task', async () => {
+test.concurrent('sleeping steps are woken in later runs of their task', async () => {
   const settings = [{ key: 'limit.historyCount.suggestContinueAsNew', value: 60 }];
   const cadre = await startServerCadre([crm], { tasks: [task], settings });
   try {
@@ -41,7 +42,7 @@ test('sleeping steps are woken in later runs of their task', async () => {
   }
 });
 
-test('a signal to one task does not wake the step of another task on that worker', async () => {
+test.concurrent('a signal to one task does not wake the step of another task on that worker', async () => {
   const held = new Gates();
   const slow = defineAgent({
     ...fields,
@@ -72,6 +73,40 @@ test('a signal to one task does not wake the step of another task on that worker
     await second.workflow.query('state');
     const { events } = await second.workflow.fetchHistory();
     expect(events?.filter((event) => event.timerCanceledEventAttributes)).toEqual([]);
+  } finally {
+    held.openAll();
+    await cadre.close();
+  }
+});
+
+test.concurrent('a sleeping step is woken when a permit is free, also behind a cancelled one', async () => {
+  const held = new Gates();
+  const seen: number[] = [];
+  const slow = defineAgent({
+    ...fields,
+    name: 'slow',
+    output: z.number(),
+    throttle: { atOnce: 1 },
+    act: async (n) => (seen.push(n), await held.pass('slow'), n),
+  });
+  const single = defineTask({ ...fields, name: 'single', run: (n, { call }) => call(slow, n) });
+  const cadre = await startServerCadre([slow], { tasks: [single] });
+  const startSleeper = async (n: number) => {
+    const handle = await cadre.client.start('single', n);
+    for await (const event of handle.events({ follow: true }))
+      if (event.type === 'stepRefused' && event.retryAfter >= 15 * 60_000) break;
+    return handle;
+  };
+  try {
+    const holder = await cadre.client.start('single', 0);
+    await until(() => seen.includes(0));
+    const cancelled = await startSleeper(1);
+    const others = [await startSleeper(2), await startSleeper(3)];
+    await cancelled.cancel();
+    await cancelled.result().catch(() => undefined);
+    held.open('slow');
+    await Promise.all([holder, ...others].map((one) => one.result()));
+    expect(seen.toSorted()).toEqual([0, 2, 3]);
   } finally {
     held.openAll();
     await cadre.close();

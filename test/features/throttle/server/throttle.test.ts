@@ -1,5 +1,4 @@
 // Throttles on a real server. Each test has its own tenant, and so its own throttle.
-import { ApplicationFailure } from '@temporalio/common';
 import { tool } from 'ai';
 import { z } from 'zod';
 import { type AnyAgent, defineAgent } from '../../../../src/activities/define-agent';
@@ -14,7 +13,6 @@ import { modelOfFile } from '../../../models/scripted';
 import { browserTest, useBrowser } from '../../../support/browser';
 import { Cli, until } from '../../../support/cli';
 import { Gates } from '../../../support/gates';
-import { longTest } from '../../../support/long';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
 import { TemporaryFolder } from '../../../support/temporary-folder';
 
@@ -63,13 +61,11 @@ const writer = modelAgent({
 const task = defineTask({
   name: 'use',
   description: 'Calls an agent',
-  input: z.object({ name: z.string(), agent: z.string().default('crm'), fails: z.boolean().default(false) }),
-  async run({ name, agent, fails }, { call, receive }) {
+  input: z.object({ name: z.string(), agent: z.string().default('crm') }),
+  async run({ name, agent }, { call }) {
     const team: AnyAgent[] = [crm, caller, writer];
     const output: unknown = await call(team.find((one) => one.name === agent) as AnyAgent, name);
-    if (!fails) return output;
-    await receive('fail');
-    throw ApplicationFailure.nonRetryable('broken');
+    return output;
   },
 });
 
@@ -148,18 +144,6 @@ function untilReported(key: string, text: string): Promise<void> {
   }, PATIENCE);
 }
 
-longTest('a compensation waits for a permit', async () => {
-  const failing = await start('c', 'booked', { fails: true });
-  await untilEvent(failing, { type: 'stepCompleted' });
-  const release = await hold('c');
-  await failing.send('fail', null);
-  await untilReported('crm/c', '"undoes":true');
-  expect(seen).not.toContain('undo booked');
-  await release();
-  await expect(failing.result()).rejects.toThrow('broken');
-  expect(seen).toContain('undo booked');
-});
-
 test('rows share the throttle with tasks, and report how often they were refused', async () => {
   const release = await hold('d');
   const batch = await cadre.client.batch({ task: 'use', tenant: 'd', rows: [{ name: 'row' }] });
@@ -208,23 +192,6 @@ test('a model agent waits, and the steps of its tools have its throttle', async 
   await release();
   expect(await writing.result()).toBe('Hi');
   expect(writer.agents).toMatchObject([{ throttle }]);
-});
-
-longTest('a sleeping step is woken when a permit is free, also behind a cancelled one', async () => {
-  const release = await hold('sleep');
-  const startSleeper = async (name: string): Promise<TaskHandle<unknown>> => {
-    const handle = await start('sleep', name);
-    for await (const event of handle.events({ follow: true }))
-      if (event.type === 'stepRefused' && event.retryAfter >= 15 * 60_000) break;
-    return handle;
-  };
-  const cancelled = await startSleeper('sleeper 1');
-  const others = [await startSleeper('sleeper 2'), await startSleeper('sleeper 3')];
-  await cancelled.cancel();
-  await cancelled.result().catch(() => undefined);
-  await release();
-  await Promise.all(others.map((one) => one.result()));
-  expect(seen.filter((name) => name.startsWith('sleeper')).sort()).toEqual(['sleeper 2', 'sleeper 3']);
 });
 
 describe('a waiting step', () => {

@@ -15,7 +15,6 @@ import { until } from '../../../support/cli';
 import { CliStage } from '../../../support/cli-stage';
 import { startStageWorker } from '../../../support/stage-worker';
 import { Gates } from '../../../support/gates';
-import { longTest } from '../../../support/long';
 
 const gates = new Gates();
 const reversed: number[] = [];
@@ -239,7 +238,7 @@ test('the rows of a terminated job are undone with its turn', async () => {
   expect([reversed, describeRows(shown)]).toEqual([[20], ['Cy pay {"dollars":20} undone']]);
 }, 120_000);
 
-longTest('a batch has rows for its completed rows, and for what its failed rows have left', async () => {
+test('a batch has rows for its completed rows, and for what its failed rows have left', async () => {
   const rows = [{ dollars: 7 }, { dollars: -1 }];
   for await (const _ of await client.batch({ id: 'rows', task: 'row', tenant: 'rows', rows }));
   const shown = await preview({ tenant: 'rows' }, 1);

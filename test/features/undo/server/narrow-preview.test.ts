@@ -11,7 +11,7 @@ import { installRuntime } from '../../../../src/workers/runtime';
 import { until } from '../../../support/cli';
 import { CliStage } from '../../../support/cli-stage';
 import { startStageWorker } from '../../../support/stage-worker';
-import { LONG } from '../../../support/long';
+import { SOAK } from '../../../support/size';
 
 const undone: number[] = [];
 const refused = new Set<number>();
@@ -92,7 +92,7 @@ test('exactly the runs with all their rows are kept, and later work is never add
   await preview(selection, 4);
 
   // The last row is the refund of the task that still ran.
-  const subsets = LONG ? [...Array(2 ** 5).keys()] : [0, 0b111, 0b11000, 0b11110, 0b11011, 0b01111, 0b11111];
+  const subsets = SOAK ? [...Array(2 ** 5).keys()] : [0, 0b111, 0b11000, 0b11110, 0b11011, 0b01111, 0b11111];
   for (const subset of subsets) {
     const kept = first.effects.filter((_, index) => index === 5 || subset & (1 << index));
     const isWhole = (id: string): boolean =>

@@ -10,7 +10,6 @@ import { installRuntime } from '../../../../src/workers/runtime';
 import { until } from '../../../support/cli';
 import { CliStage } from '../../../support/cli-stage';
 import { startStageWorker } from '../../../support/stage-worker';
-import { longTest } from '../../../support/long';
 
 const undone: string[] = [];
 const broken = new Set<string>();
@@ -91,7 +90,7 @@ async function preview(selection: { tenant: string }, runs: number, warnings = 0
   return client.previewUndo(selection);
 }
 
-longTest('single undos from the oldest to the newest restore the value from before them', async () => {
+test('single undos from the oldest to the newest restore the value from before them', async () => {
   for (const id of ['good', 'bad1', 'bad2']) await complete('plain', 'single', id, { key: 'price' });
   await until(async () => (await client.task('bad1').previewUndo()).warnings?.[0]?.run === 'bad2');
   for (const id of ['bad1', 'bad2']) await (await client.task(id).undo()).result();

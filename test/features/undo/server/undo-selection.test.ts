@@ -18,7 +18,6 @@ import { installRuntime } from '../../../../src/workers/runtime';
 import { until } from '../../../support/cli';
 import { CliStage } from '../../../support/cli-stage';
 import { Gates } from '../../../support/gates';
-import { longTest } from '../../../support/long';
 
 const gates = new Gates();
 const undone: string[] = [];
@@ -253,7 +252,7 @@ test('a cancellation stops only further starts, and a repetition continues', asy
   expect(undone).toEqual(['slow1', 'c1']);
 });
 
-longTest('a deleted task leaves no id, fails the undo, and holds the older tasks of its key', async () => {
+test('a deleted task leaves no id, fails the undo, and holds the older tasks of its key', async () => {
   await complete('queued', 'gone', 'e1', 'd1', 'd2');
   const { token } = await preview({ tenant: 'gone' }, 3);
   await client.delete('d2');
@@ -293,7 +292,7 @@ test('a batch whose rows were retried after the preview needs a new one', async 
   expect(await (await startUndo({ tenant: 'rows' }, 1)).result()).toMatchObject({ undone: 2 });
 });
 
-longTest('a map is undone through its caller, which waits if a row does', async () => {
+test('a map is undone through its caller, which waits if a row does', async () => {
   await complete('mapper', 'maps', 'm1');
   const selection = { tenant: 'maps', task: 'plain' };
   await until(async () => (await preview(selection, 1)).runs[0]?.called?.length === 1);
@@ -304,7 +303,7 @@ longTest('a map is undone through its caller, which waits if a row does', async 
   expect([(await undo.result()).runs[0]?.id, undone]).toEqual(['m1', ['m1']]);
 });
 
-longTest('a repetition retries the waiting rows of a map', async () => {
+test('a repetition retries the waiting rows of a map', async () => {
   await complete('mapper', 'repeats', 'm2');
   const selection = { tenant: 'repeats', task: 'mapper' };
   broken.add('m2');
@@ -336,7 +335,7 @@ test('turns are undone in order, and the preview names the later ones that stay'
   expect(undone).toEqual(['t2', 't1']);
 });
 
-longTest('a job is undone through its turn, which is left alone while the job runs', async () => {
+test('a job is undone through its turn, which is left alone while the job runs', async () => {
   const turn = await client.thread('bob', { agent: 'support', tenant: 'jobs' }).send('do plain open');
   await turn.result();
   const selection = { tenant: 'jobs', agent: 'refund' };
@@ -350,23 +349,20 @@ longTest('a job is undone through its turn, which is left alone while the job ru
   expect(undone).toEqual(['open']);
 });
 
-longTest(
-  'a turn has the place of its job in the order of a key, and later turns still go first',
-  async () => {
-    const thread = client.thread('kim', { agent: 'support', tenant: 'late' });
-    for (const text of ['do caller k2', 'do refund later']) await (await thread.send(text)).result();
-    await complete('queued', 'late', 'k1');
-    const job = client.task(
-      (await preview({ tenant: 'late', task: 'caller' }, 0, 1)).left[0]?.called?.[0] ?? '',
-    );
-    await job.send('go');
-    await job.result();
-    await (await startUndo({ tenant: 'late', agent: 'refund' }, 3)).result();
-    expect(undone).toEqual(['later', 'k2', 'k1']);
-  },
-);
+test('a turn has the place of its job in the order of a key, and later turns still go first', async () => {
+  const thread = client.thread('kim', { agent: 'support', tenant: 'late' });
+  for (const text of ['do caller k2', 'do refund later']) await (await thread.send(text)).result();
+  await complete('queued', 'late', 'k1');
+  const job = client.task(
+    (await preview({ tenant: 'late', task: 'caller' }, 0, 1)).left[0]?.called?.[0] ?? '',
+  );
+  await job.send('go');
+  await job.result();
+  await (await startUndo({ tenant: 'late', agent: 'refund' }, 3)).result();
+  expect(undone).toEqual(['later', 'k2', 'k1']);
+});
 
-longTest('an undo behind a task that waits for a message frees its slot', async () => {
+test('an undo behind a task that waits for a message frees its slot', async () => {
   await complete('queued', 'behind', 'g1', 'h1');
   const open = await client.start('holder', { order: 'h2' }, { id: 'h2', tenant: 'behind' });
   await until(async () => (await open.describe()).state.stack?.length === 1);
@@ -378,7 +374,7 @@ longTest('an undo behind a task that waits for a message frees its slot', async 
   expect(undone).toEqual(['g1', 'h1']);
 });
 
-longTest('a fork is undone before its original, and their shared step once', async () => {
+test('a fork is undone before its original, and their shared step once', async () => {
   const original = await client.start('holder', { order: 'f1' }, { id: 'f1', tenant: 'forks' });
   await original.send('go');
   await original.result();
@@ -392,7 +388,7 @@ longTest('a fork is undone before its original, and their shared step once', asy
   expect(undone).toEqual(['f1 again', 'f1 again', 'f1']);
 });
 
-longTest('a replaced turn is undone after its replacement, and the report omits idle turns', async () => {
+test('a replaced turn is undone after its replacement, and the report omits idle turns', async () => {
   const thread = client.thread('eve', { agent: 'support', tenant: 'edits' });
   await (await thread.send('Hello')).result();
   await (await thread.send('do refund x1', { id: 'first' })).result();

@@ -25,7 +25,6 @@ import { makeReplayCheck } from '../../../../src/workers/replay-check';
 import { installRuntime } from '../../../../src/workers/runtime';
 import { until } from '../../../support/cli';
 import { CliStage } from '../../../support/cli-stage';
-import { longTest } from '../../../support/long';
 
 const LIMIT = 120_000;
 const encryptionKeys = `first:${randomBytes(32).toString('base64')}`;
@@ -215,52 +214,44 @@ test('a waiting undo moves only to a version that has its compensation, accepts 
   expect(undone).toEqual(['{"order":"A"} on good']);
 }, 400_000);
 
-longTest(
-  'the undo of a turn moves together with the waiting undo of its job',
-  async () => {
-    const client = await connect('cadre');
-    const token = await withWorker('cadre', 'broken', async () => {
-      await makeCurrent(client, 'broken');
-      await (await client.thread('ada', { agent: 'front' }).send('Start')).result();
-      await until(async () => (await client.previewUndo(selection)).runs[0]?.kind === 'turn', LIMIT);
-      const shown = (await client.previewUndo(selection)).token;
-      expect(await undoUntilWaiting(client, shown)).toContain('a bug');
-      return shown;
-    });
-    await withWorker('cadre', 'good', async () => {
-      await makeCurrent(client, 'good');
-      const undo = await client.undo(selection, { token });
-      await until(async () => (await undo.report()).status === 'undone', 60_000);
-    });
-    expect(undone).toEqual(['{"order":"A"} on good']);
-  },
-  400_000,
-);
+test('the undo of a turn moves together with the waiting undo of its job', async () => {
+  const client = await connect('cadre');
+  const token = await withWorker('cadre', 'broken', async () => {
+    await makeCurrent(client, 'broken');
+    await (await client.thread('ada', { agent: 'front' }).send('Start')).result();
+    await until(async () => (await client.previewUndo(selection)).runs[0]?.kind === 'turn', LIMIT);
+    const shown = (await client.previewUndo(selection)).token;
+    expect(await undoUntilWaiting(client, shown)).toContain('a bug');
+    return shown;
+  });
+  await withWorker('cadre', 'good', async () => {
+    await makeCurrent(client, 'good');
+    const undo = await client.undo(selection, { token });
+    await until(async () => (await undo.report()).status === 'undone', 60_000);
+  });
+  expect(undone).toEqual(['{"order":"A"} on good']);
+}, 400_000);
 
-longTest(
-  'an undo whose version has stopped between two attempts names it, and moves on a repetition',
-  async () => {
-    const client = await connect('cadre');
-    const token = await withWorker('cadre', 'flaky', async () => {
-      await makeCurrent(client, 'flaky');
-      const shown = await payVoucher(client, 'strands');
-      await client.undo(selection, { token: shown });
-      const describeUndo = () => client.temporal.workflow.getHandle('strands.resume').describe();
-      const readAttempt = async () => (await describeUndo()).raw.pendingActivities?.[0]?.attempt ?? 0;
-      await until(async () => (await readAttempt().catch(() => 0)) > 1, LIMIT);
-      return shown;
-    });
-    await withWorker('cadre', 'good', async () => {
-      await makeCurrent(client, 'good');
-      const report = await findSelectionUndo(client, `undo-${token}`);
-      expect(report?.runs[0]?.message).toContain('No worker runs the version flaky');
-      const undo = await client.undo(selection, { token });
-      await until(async () => (await undo.report()).status === 'undone', LIMIT);
-    });
-    expect(undone).toEqual(['{"order":"A"} on good']);
-  },
-  400_000,
-);
+test('an undo whose version has stopped between two attempts names it, and moves on a repetition', async () => {
+  const client = await connect('cadre');
+  const token = await withWorker('cadre', 'flaky', async () => {
+    await makeCurrent(client, 'flaky');
+    const shown = await payVoucher(client, 'strands');
+    await client.undo(selection, { token: shown });
+    const describeUndo = () => client.temporal.workflow.getHandle('strands.resume').describe();
+    const readAttempt = async () => (await describeUndo()).raw.pendingActivities?.[0]?.attempt ?? 0;
+    await until(async () => (await readAttempt().catch(() => 0)) > 1, LIMIT);
+    return shown;
+  });
+  await withWorker('cadre', 'good', async () => {
+    await makeCurrent(client, 'good');
+    const report = await findSelectionUndo(client, `undo-${token}`);
+    expect(report?.runs[0]?.message).toContain('No worker runs the version flaky');
+    const undo = await client.undo(selection, { token });
+    await until(async () => (await undo.report()).status === 'undone', LIMIT);
+  });
+  expect(undone).toEqual(['{"order":"A"} on good']);
+}, 400_000);
 
 test('the check of the compensations says why it has no answer', async () => {
   const client = await connect('old');

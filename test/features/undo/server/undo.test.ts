@@ -18,7 +18,6 @@ import { browserTest, useBrowser } from '../../../support/browser';
 import { until } from '../../../support/cli';
 import { CliStage } from '../../../support/cli-stage';
 import { Gates } from '../../../support/gates';
-import { longTest } from '../../../support/long';
 
 const gates = new Gates();
 const undone: string[] = [];
@@ -200,7 +199,7 @@ test('a batch is undone from its stored events, with a row that became a task', 
   await expect(client.batch(given)).rejects.toMatchObject({ type: 'TaskExists' });
 });
 
-longTest('a task whose history has expired is refused, and a new one with its id is not undone', async () => {
+test('a task whose history has expired is refused, and a new one with its id is not undone', async () => {
   await complete('old');
   await (await client.task('old').undo()).result();
   const request = { namespace: cli.server.namespace, workflowExecution: { workflowId: 'old' } };

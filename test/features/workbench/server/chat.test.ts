@@ -15,7 +15,6 @@ import { checkAccessible } from '../../../support/accessible';
 import { agent } from '../../../support/agents';
 import { browserTest, useBrowser } from '../../../support/browser';
 import { Gates } from '../../../support/gates';
-import { longTest } from '../../../support/long';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
 
 const TOKEN = 'the-token-of-the-tests';
@@ -223,7 +222,7 @@ function press(page: Page, name: string): Promise<void> {
     await page.getByRole('heading', { name: 'call refund lamp' }).waitFor();
   });
 
-  longTest('a chat keeps its tenant, and shows a dropped image', async () => {
+  test('a chat keeps its tenant, and shows a dropped image', async () => {
     const page = await visit('/chat');
     await page.getByLabel('Tenant').fill('acme');
     await page.evaluate(`(async () => {
@@ -244,7 +243,7 @@ function press(page: Page, name: string): Promise<void> {
     await (await visit('/?tenant=acme')).getByText('See this').waitFor();
   });
 
-  longTest('the failed undo of a replaced turn is decided in the chat', async () => {
+  test('the failed undo of a replaced turn is decided in the chat', async () => {
     const page = await visit('/chat');
     await say(page, 'call bookVan sofa');
     await page.getByRole('checkbox').check();
@@ -264,7 +263,7 @@ function press(page: Page, name: string): Promise<void> {
     }
   });
 
-  longTest('an answer continues after a reload and a restart of the server', async () => {
+  test('an answer continues after a reload and a restart of the server', async () => {
     const page = await visit('/chat', /ERR_/);
     await say(page, 'call find desk');
     await page.getByText('Calling find').waitFor();
@@ -278,7 +277,7 @@ function press(page: Page, name: string): Promise<void> {
     expect(await page.getByText('One moment.').count()).toBe(1);
   });
 
-  longTest('an edit undoes its turn on request, and Stop ends a turn', async () => {
+  test('an edit undoes its turn on request, and Stop ends a turn', async () => {
     const page = await visit('/chat');
     await say(page, 'call refund sofa');
     await press(page, 'Approve');
@@ -298,7 +297,7 @@ function press(page: Page, name: string): Promise<void> {
     expect(await page.locator('.chat > li').count()).toBe(4);
   });
 
-  longTest("the developer answers a tool's question and a browser tool", async () => {
+  test("the developer answers a tool's question and a browser tool", async () => {
     const page = await visit('/chat');
     await say(page, 'call paint wall');
     await press(page, 'blue');
@@ -310,35 +309,32 @@ function press(page: Page, name: string): Promise<void> {
     expect(await page.locator('.chat > li').last().innerText()).toMatch(/Result:[^]*Oslo/);
   });
 
-  longTest(
-    'an earlier chat has its files and context, and a refused message stays in the field',
-    async () => {
-      const page = await visit('/chat', /413/);
-      const attach = async (name: string, buffer: Buffer): Promise<void> => {
-        await page.locator('[type=file]').setInputFiles({ name, mimeType: 'text/plain', buffer });
-        await page.getByLabel(`Remove ${name}`).waitFor();
-      };
-      await page.getByLabel('Context').fill('{"user":"cleo"}');
-      await attach('large.txt', Buffer.alloc(8_000_000, 'a'));
-      await say(page, 'Read this');
-      await page.getByText('The message failed.').waitFor();
-      await press(page, 'Remove large.txt');
-      await attach('note.txt', Buffer.from('a note'));
-      await press(page, 'Send');
-      await page.getByText('Echo:').waitFor();
-      await press(page, 'New chat');
-      await page.getByLabel('Context').fill('');
-      await page.getByRole('link', { name: 'Read this' }).click();
-      await press(page, 'Answer again');
-      await page.getByText('Echo:').waitFor();
-      await page.reload();
-      const [download] = await Promise.all([page.waitForEvent('download'), press(page, '↓ note.txt')]);
-      expect(readFileSync(await download.path(), 'utf8')).toBe('a note');
-      expect(await page.getByLabel('Context').inputValue()).toContain('cleo');
-    },
-  );
+  test('an earlier chat has its files and context, and a refused message stays in the field', async () => {
+    const page = await visit('/chat', /413/);
+    const attach = async (name: string, buffer: Buffer): Promise<void> => {
+      await page.locator('[type=file]').setInputFiles({ name, mimeType: 'text/plain', buffer });
+      await page.getByLabel(`Remove ${name}`).waitFor();
+    };
+    await page.getByLabel('Context').fill('{"user":"cleo"}');
+    await attach('large.txt', Buffer.alloc(8_000_000, 'a'));
+    await say(page, 'Read this');
+    await page.getByText('The message failed.').waitFor();
+    await press(page, 'Remove large.txt');
+    await attach('note.txt', Buffer.from('a note'));
+    await press(page, 'Send');
+    await page.getByText('Echo:').waitFor();
+    await press(page, 'New chat');
+    await page.getByLabel('Context').fill('');
+    await page.getByRole('link', { name: 'Read this' }).click();
+    await press(page, 'Answer again');
+    await page.getByText('Echo:').waitFor();
+    await page.reload();
+    const [download] = await Promise.all([page.waitForEvent('download'), press(page, '↓ note.txt')]);
+    expect(readFileSync(await download.path(), 'utf8')).toBe('a note');
+    expect(await page.getByLabel('Context').inputValue()).toContain('cleo');
+  });
 
-  longTest('a failed turn shows its error, and an agent that cannot chat says why', async () => {
+  test('a failed turn shows its error, and an agent that cannot chat says why', async () => {
     const page = await visit('/chat/broken');
     await say(page, 'Hello');
     await page.getByText('the database is gone').waitFor();
@@ -361,7 +357,7 @@ function press(page: Page, name: string): Promise<void> {
     await page.getByText('A function returns them').waitFor();
   });
 
-  longTest("a user's thread shows its question, and takes the answer", async () => {
+  test("a user's thread shows its question, and takes the answer", async () => {
     const turn = await cadre.client.thread('bob/monday', { agent: 'support' }).send('call refund rug');
     const { threads } = await api.threads({ id: 'bob/monday', limit: 1 });
     const page = await visit(`/threads/${threads[0]?.key}`);

@@ -8,7 +8,7 @@ import { buildTimeline } from '../../../../src/core/timeline/build-timeline';
 import type { PageApi } from '../../../../src/features/workbench/api';
 import { type PageServer, servePage } from '../../../../src/features/workbench/server/serve-page';
 import { browserTest, useBrowser } from '../../../support/browser';
-import { LONG } from '../../../support/long';
+import { SOAK } from '../../../support/size';
 
 /** A server that no page may contact. Texts name it as `HOST`. */
 let foreign: Server;
@@ -302,9 +302,9 @@ const HARMLESS = { elements: [], handlers: [], links: [], overflow: [] };
 const WIDTHS = [390, 1280];
 const widthOf = (name: string): number => (names.indexOf(name) % 2 === 0 ? 390 : 1280);
 
-/** `npm test` checks one width per text. */
+/** Checks one width per text, or all widths with `--soak`. */
 async function expectHarmless(page: Page, name: string): Promise<void> {
-  for (const width of LONG ? WIDTHS : [widthOf(name)]) {
+  for (const width of SOAK ? WIDTHS : [widthOf(name)]) {
     await page.setViewportSize({ width, height: 900 });
     expect({ name, width, ...(await page.evaluate<object>(INSPECT)) }).toEqual({ name, width, ...HARMLESS });
   }

@@ -15,7 +15,7 @@ import { TeamCost } from '../../../../src/features/workbench/server/team-cost';
 import { mapConcurrently } from '../../../../src/util/map-concurrently';
 import { until } from '../../../support/cli';
 import { type DevServer, startDevServer } from '../../../support/dev-server';
-import { longTest } from '../../../support/long';
+import { rounds } from '../../../support/size';
 
 let server: DevServer;
 let client: Client;
@@ -189,18 +189,14 @@ test('more running or newly ended tasks than a refresh lists are reported as mis
   expect((await load(cost)).map(({ tasks }) => tasks)).toEqual([2, 4, 6]);
 });
 
-longTest(
-  'a refresh makes the same requests with 200 and with 2,000 tasks',
-  async () => {
-    const cost = new TeamCost(client, 'sizes', { lag: 0 });
-    let added = 0;
-    for (const size of [200, 2000]) {
-      const ids = Array.from({ length: size - added }, (_, index) => `size-${added + index}`);
-      await mapConcurrently(ids, 16, (id) => addEnded('sizes', id));
-      await untilEnded('sizes', (added = size));
-      expect((await cost.read('model')).tasks).toBe(size);
-      expect(await requestsOf(() => cost.read('model'))).toEqual(FLAT);
-    }
-  },
-  600_000,
-);
+test('a refresh makes the same requests with ten times as many tasks', async () => {
+  const cost = new TeamCost(client, 'sizes', { lag: 0 });
+  let added = 0;
+  for (const size of [rounds(20, 200), rounds(200, 2000)]) {
+    const ids = Array.from({ length: size - added }, (_, index) => `size-${added + index}`);
+    await mapConcurrently(ids, 16, (id) => addEnded('sizes', id));
+    await untilEnded('sizes', (added = size));
+    expect((await cost.read('model')).tasks).toBe(size);
+    expect(await requestsOf(() => cost.read('model'))).toEqual(FLAT);
+  }
+}, 600_000);

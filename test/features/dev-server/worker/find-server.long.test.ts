@@ -17,7 +17,6 @@ import {
   startEmbeddedServer,
 } from '../../../../src/features/dev-server/worker';
 import { TemporaryFolder } from '../../../support/temporary-folder';
-import { longTest } from '../../../support/long';
 
 const DAY_SECONDS = 24 * 60 * 60;
 
@@ -117,7 +116,7 @@ describe('an embedded server', () => {
     expect(answer.status).toBe(200);
   });
 
-  longTest('has the same history after a restart', async () => {
+  test('has the same history after a restart', async () => {
     const first = await find();
     const { workflow } = await client(first.address);
     await workflow.start('task', { taskQueue: 'none', workflowId: 'yesterday' });
@@ -127,7 +126,7 @@ describe('an embedded server', () => {
     expect(found.status.name).toBe('RUNNING');
   });
 
-  longTest('keeps its history when it is killed', async () => {
+  test('keeps its history when it is killed', async () => {
     const first = await find();
     const { workflow } = await client(first.address);
     await workflow.start('task', { taskQueue: 'none', workflowId: 'killed' });
@@ -151,7 +150,7 @@ describe('an embedded server', () => {
     expect(await find()).toMatchObject({ origin: 'running', address: first.address });
   });
 
-  longTest('starts once for two processes at the same time', async () => {
+  test('starts once for two processes at the same time', async () => {
     const found = await Promise.all([find(), find()]);
     expect(found.map(({ origin }) => origin).toSorted()).toEqual(['running', 'started']);
     expect(found[0].address).toBe(found[1].address);

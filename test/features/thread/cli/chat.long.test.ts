@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { ScriptedModel } from '../../../../src/testing/scripted-model';
 import { ROOT, jsonLines } from '../../../support/cli';
 import { CliStage } from '../../../support/cli-stage';
-import { longTest } from '../../../support/long';
 
 let cli: CliStage;
 let model: ScriptedModel;
@@ -123,7 +122,7 @@ test('an unknown agent is refused with the names of the others', async () => {
   expect(code).not.toBe(0);
 });
 
-longTest('`--undo` takes `all` or no value, also before the agent', async () => {
+test('`--undo` takes `all` or no value, also before the agent', async () => {
   await chat('Hello\nThanks\n', '--thread edited');
   const flags = '--thread edited --replaces last';
   expect((await chat('Hi\n', `${flags} --undo all`)).code).toBe(0);

@@ -2,7 +2,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CliStage } from '../../../support/cli-stage';
-import { longTest } from '../../../support/long';
 
 let cli: CliStage;
 
@@ -68,27 +67,19 @@ test('a corrected file continues its paused batch, and the first line says so', 
   expect(read('out.csv')).toMatch(/c,3,.*c3[^]*a,1,.*a1[^]*b,2,.*b2/);
 });
 
-longTest(
-  'a changed file names its earlier batch, and --update needs one',
-  async () => {
-    expect(await batch('again.csv', 'k,1', '--update')).toMatchObject({ code: 2 });
-    const { batch: id } = JSON.parse((await batch('again.csv', 'k,1', '--json')).stdout) as { batch: string };
-    await batch('again.csv', 'k,1 l,1', '--update');
-    expect((await batch('copy.csv', 'k,1 l,1')).stdout).toContain(`${id}: 2 rows, already done; same agents`);
-    const changed = await batch('again.csv', 'k,2', '--json');
-    expect(JSON.parse(changed.stdout)).toMatchObject({ start: { kind: 'new', earlier: id } });
-    expect(changed.stderr).toContain(`--update --id ${id}`);
-  },
-  120_000,
-);
+test('a changed file names its earlier batch, and --update needs one', async () => {
+  expect(await batch('again.csv', 'k,1', '--update')).toMatchObject({ code: 2 });
+  const { batch: id } = JSON.parse((await batch('again.csv', 'k,1', '--json')).stdout) as { batch: string };
+  await batch('again.csv', 'k,1 l,1', '--update');
+  expect((await batch('copy.csv', 'k,1 l,1')).stdout).toContain(`${id}: 2 rows, already done; same agents`);
+  const changed = await batch('again.csv', 'k,2', '--json');
+  expect(JSON.parse(changed.stdout)).toMatchObject({ start: { kind: 'new', earlier: id } });
+  expect(changed.stderr).toContain(`--update --id ${id}`);
+}, 120_000);
 
-longTest(
-  'an update after a crash runs no row with its old input',
-  async () => {
-    expect(await batch('crash.csv', 'p,1 q,666 r,1', '--at-once', '1')).toMatchObject({ signal: 'SIGKILL' });
-    expect(await batch('crash.csv', 'p,1 q,2 r,2', '--rerun-changed')).toMatchObject({ code: 0 });
-    expect(read('greeted')).toBe('r');
-    expect(read('crash.csv.results.jsonl')).toMatch(/p1[^]*q2[^]*r2/);
-  },
-  120_000,
-);
+test('an update after a crash runs no row with its old input', async () => {
+  expect(await batch('crash.csv', 'p,1 q,666 r,1', '--at-once', '1')).toMatchObject({ signal: 'SIGKILL' });
+  expect(await batch('crash.csv', 'p,1 q,2 r,2', '--rerun-changed')).toMatchObject({ code: 0 });
+  expect(read('greeted')).toBe('r');
+  expect(read('crash.csv.results.jsonl')).toMatch(/p1[^]*q2[^]*r2/);
+}, 120_000);

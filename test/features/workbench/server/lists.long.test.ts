@@ -17,7 +17,6 @@ import { agent, step } from '../../../support/agents';
 import { browserTest, useBrowser } from '../../../support/browser';
 import { until } from '../../../support/cli';
 import { Gates } from '../../../support/gates';
-import { LONG, longTest } from '../../../support/long';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
 
 const gates = new Gates();
@@ -102,7 +101,7 @@ test('the list has agents that no memo names, and the next poll reads no task ag
   describes.mockRestore();
 });
 
-longTest('the list has the error of a batch, and the owner of a turn that has not named it', async () => {
+test('the list has the error of a batch, and the owner of a turn that has not named it', async () => {
   const { client } = cadre;
   await client.batch({
     task: 'complaint',
@@ -255,7 +254,7 @@ describe('in a browser', () => {
     await checkAccessible(page);
   });
 
-  (LONG ? describe : describe.skip)('with many workflows,', () => {
+  describe('with many workflows,', () => {
     browserTest('a search continues, and says how far it has come', async () => {
       await listCopies('late', 1100);
       const page = await openAt('/?search=copy-1050-');

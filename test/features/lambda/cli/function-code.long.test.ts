@@ -5,7 +5,6 @@ import { isProjectFile } from '../../../../src/features/dev-server/cli/imported-
 import { writeCode } from '../../../../src/features/lambda/cli/write-code';
 import { LOCAL_FUNCTIONS } from '../../../../src/core/naming/names';
 import { ROOT } from '../../../support/cli';
-import { longTest } from '../../../support/long';
 import { TemporaryFolder } from '../../../support/temporary-folder';
 
 const folder = TemporaryFolder.ofEachTest();
@@ -20,24 +19,20 @@ const clerk = defineAgent({ name: 'clerk', description, input: z.unknown(), outp
 export default defineConfig({ cadre: 'shop', agents: [clerk], embedded: false });
 `;
 
-longTest(
-  'a TypeScript configuration is stored as it was, with the files that it imports',
-  async () => {
-    const config = folder.write('project/cadre.config.ts', CONFIG);
-    folder.write('project/name.ts', `export enum Name { first = 'anna' }`);
-    const [first = '', same = '', second = ''] = ['first', 'same', 'second'].map((name) =>
-      join(folder.path, name),
-    );
-    const code = await writeCode({ config }, first);
-    expect(code).toMatchObject({ cadre: 'shop', project: join(folder.path, 'project') });
-    expect(await writeCode({ config }, same)).toEqual(code);
-    folder.write('project/name.ts', `export enum Name { first = 'berta' }`);
-    expect((await writeCode({ config, cadre: 'other' }, second)).cadre).toBe('other');
-    const [before, after] = [first, second].map(descriptionIn);
-    expect([before, after]).toEqual(['anna', 'berta'].map((name) => `${code.project} ${name}`));
-  },
-  300_000,
-);
+test('a TypeScript configuration is stored as it was, with the files that it imports', async () => {
+  const config = folder.write('project/cadre.config.ts', CONFIG);
+  folder.write('project/name.ts', `export enum Name { first = 'anna' }`);
+  const [first = '', same = '', second = ''] = ['first', 'same', 'second'].map((name) =>
+    join(folder.path, name),
+  );
+  const code = await writeCode({ config }, first);
+  expect(code).toMatchObject({ cadre: 'shop', project: join(folder.path, 'project') });
+  expect(await writeCode({ config }, same)).toEqual(code);
+  folder.write('project/name.ts', `export enum Name { first = 'berta' }`);
+  expect((await writeCode({ config, cadre: 'other' }, second)).cadre).toBe('other');
+  const [before, after] = [first, second].map(descriptionIn);
+  expect([before, after]).toEqual(['anna', 'berta'].map((name) => `${code.project} ${name}`));
+}, 300_000);
 
 function descriptionIn(kept: string): string {
   const env = { ...process.env, PRINT: '1', [LOCAL_FUNCTIONS]: '1' };

@@ -7,7 +7,6 @@ import { fetchServerBinary, pickPort } from '../../../../src/features/dev-server
 import { CLI, Cli, type CliProcess, answers, sane, until } from '../../../support/cli';
 import { isAlive } from '../../../support/programs';
 import { TemporaryFolder } from '../../../support/temporary-folder';
-import { longTest } from '../../../support/long';
 
 let binary: string;
 let folder: TemporaryFolder;
@@ -61,7 +60,7 @@ async function stop(server: CliProcess): Promise<void> {
   expect([ended.code, ended.signal]).toEqual([0, null]);
 }
 
-longTest('the server uses its port even if TEMPORAL_ADDRESS has the same address', async () => {
+test('the server uses its port even if TEMPORAL_ADDRESS has the same address', async () => {
   const server = await start(['--port', String(port)], `127.0.0.1:${port}`);
   expect(server.stdout).toMatch(new RegExp(`^✓ Temporal \\S+ at 127\\.0\\.0\\.1:${port}, `));
   expect(server.stdout).not.toContain('TEMPORAL_ADDRESS');
@@ -83,21 +82,18 @@ test('without a port, the server starts at TEMPORAL_ADDRESS', async () => {
   await stop(server);
 });
 
-longTest(
-  '--port has priority over TEMPORAL_ADDRESS, and the output names the address for other commands',
-  async () => {
-    const elsewhere = 'temporal.example.com:7233';
-    const server = await start(['--port', String(port)], elsewhere);
-    expect(server.stdout).toContain(
-      `Other commands here use ${elsewhere}. Set TEMPORAL_ADDRESS=127.0.0.1:${port} to use this server.`,
-    );
-    const second = await cli.run(['server', '--port', String(uiPort + 1)]);
-    sane(second);
-    expect(second.code).toBe(3);
-    expect(second.stdout).toContain(`The server of this data folder already runs at 127.0.0.1:${port}`);
-    await stop(server);
-  },
-);
+test('--port has priority over TEMPORAL_ADDRESS, and the output names the address for other commands', async () => {
+  const elsewhere = 'temporal.example.com:7233';
+  const server = await start(['--port', String(port)], elsewhere);
+  expect(server.stdout).toContain(
+    `Other commands here use ${elsewhere}. Set TEMPORAL_ADDRESS=127.0.0.1:${port} to use this server.`,
+  );
+  const second = await cli.run(['server', '--port', String(uiPort + 1)]);
+  sane(second);
+  expect(second.code).toBe(3);
+  expect(second.stdout).toContain(`The server of this data folder already runs at 127.0.0.1:${port}`);
+  await stop(server);
+});
 
 test('the command exits with 1 when its Temporal server ends by itself, and shows a hint', async () => {
   const server = await start(['--port', String(port)]);

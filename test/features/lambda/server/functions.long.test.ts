@@ -13,7 +13,6 @@ import { installRuntime } from '../../../../src/workers/runtime';
 import { agent, step } from '../../../support/agents';
 import { until } from '../../../support/cli';
 import { FunctionCadre } from '../../../support/function-cadre';
-import { longTest } from '../../../support/long';
 
 const SOURCE = `
 const agents = [
@@ -83,67 +82,55 @@ test('a task starts, waits for a person and completes without a running worker',
   expect(emulator.invocations.map(({ outcome }) => outcome)).toEqual(['succeeded', 'succeeded', 'succeeded']);
 });
 
-longTest(
-  'a step longer than the function continues in the next invocation from its checkpoint',
-  async () => {
-    cadre = await FunctionCadre.start({ source: SOURCE, timeout: 12, options: '{ grace: 500 }' });
-    const task = await cadre.client.start({
-      goal: 'to count',
-      plan: { steps: [step('count', 'counter', { input: 31 })] },
-    });
-    expect(await task.result()).toEqual({ count: 'counted' });
-    expect(cadre.notes).toEqual(Array.from({ length: 31 }, (_, index) => `counted ${index + 1}`));
-    // An invocation works for at most 10 s, so three cannot count to 31.
-    expect(cadre.emulator.invocations.length).toBeGreaterThan(3);
-    expect(cadre.emulator.invocations.filter(({ outcome }) => outcome === 'timedOut')).toEqual([]);
-  },
-  120_000,
-);
+test('a step longer than the function continues in the next invocation from its checkpoint', async () => {
+  cadre = await FunctionCadre.start({ source: SOURCE, timeout: 12, options: '{ grace: 500 }' });
+  const task = await cadre.client.start({
+    goal: 'to count',
+    plan: { steps: [step('count', 'counter', { input: 31 })] },
+  });
+  expect(await task.result()).toEqual({ count: 'counted' });
+  expect(cadre.notes).toEqual(Array.from({ length: 31 }, (_, index) => `counted ${index + 1}`));
+  // An invocation works for at most 10 s, so three cannot count to 31.
+  expect(cadre.emulator.invocations.length).toBeGreaterThan(3);
+  expect(cadre.emulator.invocations.filter(({ outcome }) => outcome === 'timedOut')).toEqual([]);
+}, 120_000);
 
-longTest(
-  'a step that is too long and records no progress fails instead of starting again for ever',
-  async () => {
-    cadre = await FunctionCadre.start({ source: SOURCE, timeout: 12, options: '{ grace: 500 }' });
-    // An attempt does not count if it had less time than a whole invocation.
-    await cadre.emulator.settled();
-    const task = await cadre.client.start({ goal: 'to sleep', plan: { steps: [step('sleep', 'sleeper')] } });
-    await expect(task.result()).rejects.toThrow(
-      /until its function reached the time limit, and recorded no progress/,
-    );
-    expect(cadre.notes).toEqual(['sleeps', 'sleeps']);
-  },
-  120_000,
-);
+test('a step that is too long and records no progress fails instead of starting again for ever', async () => {
+  cadre = await FunctionCadre.start({ source: SOURCE, timeout: 12, options: '{ grace: 500 }' });
+  // An attempt does not count if it had less time than a whole invocation.
+  await cadre.emulator.settled();
+  const task = await cadre.client.start({ goal: 'to sleep', plan: { steps: [step('sleep', 'sleeper')] } });
+  await expect(task.result()).rejects.toThrow(
+    /until its function reached the time limit, and recorded no progress/,
+  );
+  expect(cadre.notes).toEqual(['sleeps', 'sleeps']);
+}, 120_000);
 
-longTest(
-  'functions that are killed while they work have every effect once',
-  async () => {
-    cadre = await FunctionCadre.start({ source: SOURCE });
-    const { emulator, client } = cadre;
-    const tasks = await Promise.all(
-      [1, 2, 3].map((one) =>
-        client.start({ goal: `to act ${one}`, plan: { steps: [step('act', 'effects', { input: 30 })] } }),
-      ),
-    );
-    const results = Promise.all(tasks.map((task) => task.result()));
-    for (let kills = 0; kills < 5; kills += 1) {
-      // Wait for progress. If an invocation and both its retries die before they poll, Temporal invokes the
-      // next one only after minutes.
-      const { length } = cadre.notes;
-      await until(() => cadre.notes.length > length || length >= 90, 60_000);
-      await delay(Math.random() * 400);
-      const running = emulator.invocations.filter((one) => one.ended === undefined);
-      for (const { id } of running) await emulator.kill(id).catch(() => undefined);
-    }
-    expect(await results).toEqual([{ act: 'done' }, { act: 'done' }, { act: 'done' }]);
-    expect(cadre.notes).toHaveLength(90);
-    expect(new Set(cadre.notes).size).toBe(90);
-    expect(emulator.invocations.some(({ outcome }) => outcome === 'killed')).toBe(true);
-  },
-  180_000,
-);
+test('functions that are killed while they work have every effect once', async () => {
+  cadre = await FunctionCadre.start({ source: SOURCE });
+  const { emulator, client } = cadre;
+  const tasks = await Promise.all(
+    [1, 2, 3].map((one) =>
+      client.start({ goal: `to act ${one}`, plan: { steps: [step('act', 'effects', { input: 30 })] } }),
+    ),
+  );
+  const results = Promise.all(tasks.map((task) => task.result()));
+  for (let kills = 0; kills < 5; kills += 1) {
+    // Wait for progress. If an invocation and both its retries die before they poll, Temporal invokes the
+    // next one only after minutes.
+    const { length } = cadre.notes;
+    await until(() => cadre.notes.length > length || length >= 90, 60_000);
+    await delay(Math.random() * 400);
+    const running = emulator.invocations.filter((one) => one.ended === undefined);
+    for (const { id } of running) await emulator.kill(id).catch(() => undefined);
+  }
+  expect(await results).toEqual([{ act: 'done' }, { act: 'done' }, { act: 'done' }]);
+  expect(cadre.notes).toHaveLength(90);
+  expect(new Set(cadre.notes).size).toBe(90);
+  expect(emulator.invocations.some(({ outcome }) => outcome === 'killed')).toBe(true);
+}, 180_000);
 
-longTest('only the agents of a pool run in functions, next to a permanent worker', async () => {
+test('only the agents of a pool run in functions, next to a permanent worker', async () => {
   cadre = await FunctionCadre.start({ source: SOURCE, options: "{ roles: ['agents'], serve: ['gpu'] }" });
   const { server, client, emulator, folder } = cadre;
   await emulator.settled();
@@ -168,7 +155,7 @@ longTest('only the agents of a pool run in functions, next to a permanent worker
   expect(emulator.invocations).toHaveLength(2);
 });
 
-longTest('the scheduled function undoes the steps of a terminated task', async () => {
+test('the scheduled function undoes the steps of a terminated task', async () => {
   cadre = await FunctionCadre.start({ source: SOURCE });
   const { client } = cadre;
   const steps = [step('book', 'booker'), step('buy', 'clerk', { needs: ['book'] })];
@@ -180,30 +167,22 @@ longTest('the scheduled function undoes the steps of a terminated task', async (
   await until(() => cadre.notes.includes('unbooked'), 30_000);
 });
 
-longTest(
-  'nothing runs while a step waits for a breaker, a retry or an approval',
-  async () => {
-    cadre = await FunctionCadre.start({ source: SOURCE });
-    const { client, emulator, folder } = cadre;
-    await emulator.settled();
-    const steps = [
-      step('call', 'caller'),
-      step('retry', 'late'),
-      { ...step('pay', 'sleeper'), approval: {} },
-    ];
-    const task = await client.start({ goal: 'to wait', plan: { steps } });
-    await until(() => cadre.notes.includes('called') && cadre.notes.includes('tried'));
-    await emulator.settled();
-    const before = emulator.invocations.length;
-    appendFileSync(join(folder.path, 'notes'), 'up\n');
-    await delay(10_000);
-    expect(emulator.invocations).toHaveLength(before);
-    // The breaker and the retry are due after a wait of 20 s.
-    await until(async () => {
-      const { state } = await task.describe();
-      return ['call', 'retry'].every((id) => stepState(state, id).kind === 'completed');
-    }, 60_000);
-    await task.cancel();
-  },
-  120_000,
-);
+test('nothing runs while a step waits for a breaker, a retry or an approval', async () => {
+  cadre = await FunctionCadre.start({ source: SOURCE });
+  const { client, emulator, folder } = cadre;
+  await emulator.settled();
+  const steps = [step('call', 'caller'), step('retry', 'late'), { ...step('pay', 'sleeper'), approval: {} }];
+  const task = await client.start({ goal: 'to wait', plan: { steps } });
+  await until(() => cadre.notes.includes('called') && cadre.notes.includes('tried'));
+  await emulator.settled();
+  const before = emulator.invocations.length;
+  appendFileSync(join(folder.path, 'notes'), 'up\n');
+  await delay(10_000);
+  expect(emulator.invocations).toHaveLength(before);
+  // The breaker and the retry are due after a wait of 20 s.
+  await until(async () => {
+    const { state } = await task.describe();
+    return ['call', 'retry'].every((id) => stepState(state, id).kind === 'completed');
+  }, 60_000);
+  await task.cancel();
+}, 120_000);

@@ -14,7 +14,6 @@ import { step } from '../../../support/agents';
 import { type CliProcess, ROOT, answers, jsonLines, sane, until } from '../../../support/cli';
 import { OLD_KEY } from '../../../support/encryption';
 import { HostedCli } from '../../../support/hosted-cli';
-import { longTest } from '../../../support/long';
 import { TemporaryFolder } from '../../../support/temporary-folder';
 
 let folder: TemporaryFolder;
@@ -128,7 +127,7 @@ async function answer(task: TaskHandle): Promise<unknown> {
   return task.result();
 }
 
-longTest.each([
+test.each([
   ['without keys', undefined],
   ['with keys', OLD_KEY],
 ])(
@@ -149,54 +148,46 @@ longTest.each([
   180_000,
 );
 
-longTest(
-  'tasks stay on the code with which they started, even after a restart',
-  async () => {
-    writeTeam('anna');
-    const first = await start('1');
-    const old = await asking(await client(), 'old');
-    writeTeam('berta');
-    await deployed(first, '2');
-    const newer = await asking(await client(), 'newer');
-    for (const stopClient of stops.splice(0)) await stopClient();
-    await stop(first);
+test('tasks stay on the code with which they started, even after a restart', async () => {
+  writeTeam('anna');
+  const first = await start('1');
+  const old = await asking(await client(), 'old');
+  writeTeam('berta');
+  await deployed(first, '2');
+  const newer = await asking(await client(), 'newer');
+  for (const stopClient of stops.splice(0)) await stopClient();
+  await stop(first);
 
-    writeTeam('carla');
-    const second = await start('3');
-    const again = await client();
-    expect(await answer(again.task(old.id))).toEqual({ sell: 'anna: yes' });
-    expect(await answer(again.task(newer.id))).toEqual({ sell: 'berta: yes' });
-    expect(await answer(await asking(again, 'newest'))).toEqual({ sell: 'carla: yes' });
-    await stop(second);
+  writeTeam('carla');
+  const second = await start('3');
+  const again = await client();
+  expect(await answer(again.task(old.id))).toEqual({ sell: 'anna: yes' });
+  expect(await answer(again.task(newer.id))).toEqual({ sell: 'berta: yes' });
+  expect(await answer(await asking(again, 'newest'))).toEqual({ sell: 'carla: yes' });
+  await stop(second);
 
-    // Unchanged code gets no new version.
-    const third = await start('3');
-    expect(lines(third).map(({ buildId }) => buildId)).toContain('3');
-    await stop(third);
-  },
-  480_000,
-);
+  // Unchanged code gets no new version.
+  const third = await start('3');
+  expect(lines(third).map(({ buildId }) => buildId)).toContain('3');
+  await stop(third);
+}, 480_000);
 
-longTest(
-  "the project's own workflows run in functions, and an error in a file pauses the deployment until it is fixed",
-  async () => {
-    folder.write('workflows.ts', `export async function greet(name: string) { return 'hello ' + name; }`);
-    writeTeam('anna', `workflows: './workflows'`);
-    const dev = await start('1');
-    const { temporal } = await client();
-    const greet = (workflowId: string): Promise<unknown> =>
-      temporal.workflow.execute('greet', { taskQueue: 'shop', workflowId, args: ['you'] });
-    expect(await greet('one')).toBe('hello you');
-    folder.write('agents.ts', 'export enum Name {{');
-    await dev.says(/agents\.ts:1.*\n(.*\n)*Waiting for a change/);
-    folder.write('agents.ts', `export enum Name { clerk = 'berta' }`);
-    folder.write('workflows.ts', `export async function greet(name: string) { return 'bye ' + name; }`);
-    await deployed(dev, '2');
-    expect(await greet('two')).toBe('bye you');
-    await stop(dev);
-  },
-  300_000,
-);
+test("the project's own workflows run in functions, and an error in a file pauses the deployment until it is fixed", async () => {
+  folder.write('workflows.ts', `export async function greet(name: string) { return 'hello ' + name; }`);
+  writeTeam('anna', `workflows: './workflows'`);
+  const dev = await start('1');
+  const { temporal } = await client();
+  const greet = (workflowId: string): Promise<unknown> =>
+    temporal.workflow.execute('greet', { taskQueue: 'shop', workflowId, args: ['you'] });
+  expect(await greet('one')).toBe('hello you');
+  folder.write('agents.ts', 'export enum Name {{');
+  await dev.says(/agents\.ts:1.*\n(.*\n)*Waiting for a change/);
+  folder.write('agents.ts', `export enum Name { clerk = 'berta' }`);
+  folder.write('workflows.ts', `export async function greet(name: string) { return 'bye ' + name; }`);
+  await deployed(dev, '2');
+  expect(await greet('two')).toBe('bye you');
+  await stop(dev);
+}, 300_000);
 
 /** Returns the message with which the command rejects a server. */
 async function refusal(more: Readonly<Record<string, string>> = {}): Promise<string> {
