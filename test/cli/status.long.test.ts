@@ -10,7 +10,6 @@ import { type CliProcess, type Ended, ROOT, json, jsonLines, sane, until } from 
 import { CliStage } from '../support/cli-stage';
 import { TcpProxy } from '../support/tcp-proxy';
 import { pickPort } from '../../src/features/dev-server/worker';
-import { dependentLongTest } from '../support/long';
 
 let cli: CliStage;
 let client: CadreClient;
@@ -175,7 +174,7 @@ describe('of a busy team', () => {
     ]);
   });
 
-  dependentLongTest('tasks that wait for a leader are counted', async () => {
+  test('tasks that wait for a leader are counted', async () => {
     await cli.worker('--role', 'workflows', '--role', 'agents');
     await client.start({ goal: 'later', plan: { steps: [step('later', 'far')] } }, { id: 'later' });
     // The server counts waiting work some seconds late. This request is cheaper than a whole status.
@@ -193,7 +192,7 @@ describe('of a busy team', () => {
     expect(stdout).toMatch(/^! leader {4}no leader and no candidates/m);
   });
 
-  dependentLongTest('a watch prints each change once', async () => {
+  test('a watch prints each change once', async () => {
     await cli.worker();
     cli.folder.write('up', '');
     await client.task('gated').result();
@@ -218,26 +217,23 @@ describe('of a busy team', () => {
   });
 });
 
-dependentLongTest(
-  'a watch reports what it cannot read, and does not repeat lines when it can again',
-  async () => {
-    const proxy = await TcpProxy.listen(cli.server.address);
-    try {
-      const watched = cli.follow(['status', '--watch', '--address', proxy.address]);
-      await watched.says(/→ npx --no-install cadre answer payment/);
-      proxy.set('blackhole');
-      await watched.says(/person +could not be read: no answer within 3 s/);
-      const before = watched.stdout.length;
-      proxy.set('pass');
-      await watched.says(/person +2 to decide/);
-      watched.kill('SIGINT');
-      const { stdout } = await watched.ended;
-      expect(stdout.slice(before)).not.toMatch(/cadre answer payment|no longer waits for a person/);
-    } finally {
-      await proxy.close();
-    }
-  },
-);
+test('a watch reports what it cannot read, and does not repeat lines when it can again', async () => {
+  const proxy = await TcpProxy.listen(cli.server.address);
+  try {
+    const watched = cli.follow(['status', '--watch', '--address', proxy.address]);
+    await watched.says(/→ npx --no-install cadre answer payment/);
+    proxy.set('blackhole');
+    await watched.says(/person +could not be read: no answer within 3 s/);
+    const before = watched.stdout.length;
+    proxy.set('pass');
+    await watched.says(/person +2 to decide/);
+    watched.kill('SIGINT');
+    const { stdout } = await watched.ended;
+    expect(stdout.slice(before)).not.toMatch(/cadre answer payment|no longer waits for a person/);
+  } finally {
+    await proxy.close();
+  }
+});
 
 test('if nothing can be read, each line gives the reason, and the exit code is 1', async () => {
   const { code, stdout } = await status('--namespace', 'nowhere');
@@ -247,7 +243,7 @@ test('if nothing can be read, each line gives the reason, and the exit code is 1
   }
 });
 
-dependentLongTest('without a server, the exit code is 3', async () => {
+test('without a server, the exit code is 3', async () => {
   const ended = await cli.run(['status', '--address', `127.0.0.1:${await pickPort([])}`]);
   sane(ended);
   expect(ended.code).toBe(3);

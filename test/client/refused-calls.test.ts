@@ -8,7 +8,6 @@ import { google, temporal } from '@temporalio/proto';
 import { connect } from '../../src/client/connection/connection';
 import { GRPC_STATUS, hasStatus } from '../../src/client/connection/grpc-status';
 import { explainTransportError, orLostServer } from '../../src/client/connection/lost-server';
-import { longTest } from '../support/long';
 
 const UNAVAILABLE = 14;
 const EMPTY_MESSAGE = Buffer.alloc(5);
@@ -116,7 +115,7 @@ test('closing a client ends a call that is being retried', async () => {
   expect(hasStatus(await call, GRPC_STATUS.cancelled)).toBe(true);
 });
 
-longTest('a call that a busy server rejects is retried for longer than one that fails', async () => {
+test('a call that a busy server rejects is retried for longer than one that fails', async () => {
   const client = await open();
   statuses = Array.from({ length: 14 }, () => GRPC_STATUS.resourceExhausted);
   await client.workflowService.describeNamespace({ namespace: 'default' });

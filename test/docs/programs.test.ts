@@ -1,4 +1,3 @@
-import { longTest } from '../support/long';
 import { PAGES } from './pages';
 import { hasPrograms, matchesOutput, runPrograms } from './programs';
 
@@ -8,12 +7,6 @@ test('the programs of Getting started print what the page shows', async () => {
   expect(hasPrograms(FIRST)).toBe(true);
   expect(await runPrograms(FIRST)).toEqual([]);
 }, 600_000);
-
-longTest.each(PAGES.filter((page) => page !== FIRST && hasPrograms(page)))(
-  'the programs of %s print what the page shows',
-  async (page) => expect(await runPrograms(page)).toEqual([]),
-  600_000,
-);
 
 test('every guide has a program that is run', () => {
   expect(PAGES.filter((page) => page.startsWith('docs/guides/') && !hasPrograms(page))).toEqual([]);

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from '../support/cli';
+import { codeBlocks } from './code-blocks';
 
 const PATTERNS = ['leader election', 'sagas', 'circuit breakers', 'crdts', 'event sourcing'];
 
@@ -20,4 +21,9 @@ test('the README has the figures of the benchmark of teams', () => {
   const measured = read('docs/performance.md');
   expect(rows.length).toBeGreaterThan(0);
   expect(rows.filter((row) => !measured.includes(row))).toEqual([]);
+});
+
+test('the README shows the file that the demo runs', () => {
+  const shown = codeBlocks('README.md').find(({ language }) => language === 'ts');
+  expect(shown?.code).toBe(read('examples/trip/cadre.config.ts'));
 });

@@ -5,7 +5,6 @@ import { parse } from 'yaml';
 import { parsePostgresAddress } from '../../src/storage/postgres/address';
 import { Database } from '../../src/storage/postgres/database';
 import { PostgresArtifactStore } from '../../src/storage/postgres/postgres-artifact-store';
-import { longTest } from '../support/long';
 import { HAS_POSTGRES, PostgresServer, runSql } from '../support/postgres-server';
 import { run } from '../support/stack/install';
 
@@ -87,7 +86,7 @@ test("workers do not get the other roles' passwords from .env", () => {
   }, 600_000);
   afterEach(() => server.close());
 
-  longTest('keeps the app and Temporal apart on a new volume', async () => {
+  test('keeps the app and Temporal apart on a new volume', async () => {
     await createRoles();
     const reference = await open('web').put(Buffer.from('new'));
     expect(Buffer.from(await open('worker').get(reference)).toString()).toBe('new');

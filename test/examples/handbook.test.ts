@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { analyse } from '../../src/features/research/worker/worker-threads/analyse';
 import { answer as answerNow } from '../features/research/agents/answer';
 import { standsInSource } from '../features/research/agents/stands-in-source';
-import { LONG } from '../support/long';
+import { SOAK } from '../support/size';
 
 // Asks questions that the built-in agents must be able to answer, without threads or a server.
 
@@ -64,7 +64,7 @@ describe.each(golden)('the handbook on "$question"', ({ question, cites, differs
 
   it('gives the same report for any number of shards', async () => {
     const whole = await answer(question, HANDBOOK, 1);
-    for (const shards of LONG ? [2, 4, 8, 12] : [4, 12])
+    for (const shards of SOAK ? [2, 4, 8, 12] : [4, 12])
       expect((await answer(question, HANDBOOK, shards)).report).toBe(whole.report);
   });
 

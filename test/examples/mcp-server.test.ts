@@ -5,7 +5,6 @@ import { Client, type ElicitResult } from '@modelcontextprotocol/client';
 import { StdioClientTransport } from '@modelcontextprotocol/client/stdio';
 import { CliProcess, ROOT, until } from '../support/cli';
 import { CliStage } from '../support/cli-stage';
-import { longTest } from '../support/long';
 
 const EXAMPLE = join(ROOT, 'examples', 'mcp-server');
 const LAMPS = { item: 'lamp', count: 2 };
@@ -128,7 +127,7 @@ test('a client cancels a task', async () => {
   await until(async () => (await call('get_task', { id })).status === 'cancelled');
 });
 
-longTest('client.js orders two lamps', async () => {
+test('client.js orders two lamps', async () => {
   const program = new CliProcess(
     spawn(process.execPath, [join(EXAMPLE, 'client.js')], { env: environment() }),
   );
@@ -137,22 +136,18 @@ longTest('client.js orders two lamps', async () => {
   expect(await program.ended).toMatchObject({ code: 0, stdout: expect.stringContaining('{ delivered: 2 }') });
 });
 
-longTest(
-  'a task survives kills of the MCP server and the worker, before and after its answer',
-  async () => {
-    const { id } = await poll(await call('restock', LAMPS));
-    await crash();
-    expect(await call('get_task', { id })).toMatchObject({ status: 'input_required', question: QUESTION });
-    await startWorker();
-    user.mockReturnValueOnce(accept('yes'));
-    const answered = await call('answer_task', { id });
-    await crash();
-    await startWorker();
-    expect(await poll(answered)).toEqual({ id, status: 'completed', result: { delivered: 2 } });
-    expect(user.mock.calls).toEqual([[QUESTION]]);
-  },
-  240_000,
-);
+test('a task survives kills of the MCP server and the worker, before and after its answer', async () => {
+  const { id } = await poll(await call('restock', LAMPS));
+  await crash();
+  expect(await call('get_task', { id })).toMatchObject({ status: 'input_required', question: QUESTION });
+  await startWorker();
+  user.mockReturnValueOnce(accept('yes'));
+  const answered = await call('answer_task', { id });
+  await crash();
+  await startWorker();
+  expect(await poll(answered)).toEqual({ id, status: 'completed', result: { delivered: 2 } });
+  expect(user.mock.calls).toEqual([[QUESTION]]);
+}, 240_000);
 
 describe('with another team', () => {
   beforeAll(async () => {

@@ -7,6 +7,7 @@ import handoff, { seats } from '../../examples/patterns/handoff';
 import parallel from '../../examples/patterns/parallel';
 import routing from '../../examples/patterns/routing';
 import schedule, { lesson } from '../../examples/patterns/schedule';
+import sharedKnowledge from '../../examples/patterns/shared-knowledge';
 import supervisor, { bookings } from '../../examples/patterns/supervisor';
 import webhook from '../../examples/patterns/webhook';
 import type { TaskEvent } from '../../src/core/event-log/event';
@@ -152,4 +153,9 @@ test('webhook: the letter waits for the signature', async () => {
 test('schedule: the task accepts its scheduled input, and passes on the date', async () => {
   expect(await run(schedule, lesson.schedule?.settings.input as object, ['Hei'])).toBe('Hei');
   expect(prompts()[0]).toMatch(/"language":"Norwegian","date":"20\d\d-/);
+});
+
+test('a later step sees what earlier ones have learned, and parallel steps do not', async () => {
+  const result = await callTask('visit', { url: 'example.com' }, { config: sharedKnowledge, full: true });
+  expect(result).toBe('together: new, new; later: known');
 });

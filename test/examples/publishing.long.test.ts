@@ -1,13 +1,12 @@
 // Runs the example like a user, with real processes and a real server, and checks the effects outside
 // Temporal.
-import { readFileSync, symlinkSync } from 'node:fs';
+import { readFileSync, readdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { startService } from '../../examples/publishing/service';
 import { lookAt, publishByHand } from '../../examples/publishing/world';
 import { Cli, type CliProcess, type Ended, ROOT, until } from '../support/cli';
 import { type DevServer, startDevServer } from '../support/dev-server';
 import { TemporaryFolder } from '../support/temporary-folder';
-import { longTest } from '../support/long';
 
 const EXAMPLE = join(ROOT, 'examples', 'publishing');
 const CONFIG = join(EXAMPLE, 'cadre.config.ts');
@@ -67,14 +66,14 @@ test('all effects are undone if the service refuses', async () => {
   expect(await look()).toEqual(before);
 });
 
-longTest('all effects are undone if the service publishes without a confirmation', async () => {
+test('all effects are undone if the service publishes without a confirmation', async () => {
   service.setTrouble('mute');
   expect(await run('mute')).toMatchObject({ code: 1 });
   expect(await look()).toEqual(before);
   expect(await publishedUnder('mute')).toEqual({ editions: 0, withdrawn: 1 });
 });
 
-longTest('all effects are undone if the saga is cancelled while it publishes', async () => {
+test('all effects are undone if the saga is cancelled while it publishes', async () => {
   service.setTrouble('mute');
   const running = run('cancelled');
   await until(async () => (await publishedUnder('cancelled')).editions === 1);
@@ -83,7 +82,7 @@ longTest('all effects are undone if the saga is cancelled while it publishes', a
   expect(await look()).toEqual(before);
 });
 
-longTest('the article is published once if a worker is killed while it publishes', async () => {
+test('the article is published once if a worker is killed while it publishes', async () => {
   service.setTrouble('mute');
   const running = run('killed');
   await until(async () => (await publishedUnder('killed')).editions === 1);
@@ -109,6 +108,21 @@ test('the published article is that of the desk, and the previous edition is kep
   expect(text).toBe(readFileSync(join(desk, 'articles', 'database-failover.md'), 'utf8'));
   expect(text).toMatch(/`[a-z0-9-]+\.md#L\d+`/);
 });
+
+test('the demo shows that everything was undone, then publishes, and leaves nothing behind', async () => {
+  const home = new TemporaryFolder();
+  const temporary = new TemporaryFolder();
+  const demo = Cli.at(server, home).spawn(process.execPath, [join(EXAMPLE, 'demo.js')], {
+    TMPDIR: temporary.path,
+  });
+  const { code, stdout, stderr } = await demo.ended;
+  expect(stderr).toBe('');
+  expect(stdout).toContain('✓ the hashes are the same as before');
+  expect(stdout).toContain('✓ the article is online');
+  expect(code).toBe(0);
+  expect(readdirSync(temporary.path).filter((name) => name.startsWith('cadre-'))).toEqual([]);
+  for (const one of [home, temporary]) one.remove();
+}, 180_000);
 
 /** Returns the service's data about one saga. */
 async function publishedUnder(id: string): Promise<{ editions: number; withdrawn: number }> {

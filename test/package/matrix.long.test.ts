@@ -1,10 +1,11 @@
 // Installs the package with each package manager and with the lowest and the newest Temporal SDK. Needs the npm registry.
-import { cpSync, readFileSync, writeFileSync } from 'node:fs';
-import { delimiter, dirname, join } from 'node:path';
+import { cpSync, existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { delimiter, dirname, join, posix } from 'node:path';
 import { ROOT } from '../support/cli';
 import { type DevServer, startDevServer } from '../support/dev-server';
 import { InstalledProject, packRepository } from '../support/installed-project';
 import { findNode24 } from '../support/node-24';
+import { SOAK } from '../support/size';
 
 const SDK = ['worker', 'workflow', 'activity', 'client', 'common', 'proto', 'testing'];
 const MINUTES = 60_000;
@@ -53,14 +54,23 @@ async function main([, , codePath]) {
 main(process.argv).then(() => process.exit(0), (error) => { console.error(error); process.exit(1); });
 `;
 
+const { devDependencies } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as {
+  devDependencies: Record<string, string>;
+};
+/** Versions of the SDK that the repository uses. npm's cache has them. */
+const LOCKED_SDK = Object.entries(devDependencies).filter(
+  ([name]) => name.startsWith('@temporalio/') && name !== '@temporalio/envconfig',
+);
+
 let server: DevServer;
 let packing: InstalledProject;
 let tarball: string;
+let files: readonly string[];
 
 beforeAll(async () => {
   server = await startDevServer();
   packing = new InstalledProject();
-  ({ tarball } = await packRepository(packing));
+  ({ tarball, files } = await packRepository(packing));
 });
 
 afterAll(async () => {
@@ -98,40 +108,53 @@ async function runOwnAgent(project: InstalledProject): Promise<void> {
   expect(JSON.parse(output)).toMatchObject({ status: 'completed', outputs: { a: 42 } });
 }
 
-describe.each([
-  ['npm', 'commonjs', undefined],
+type Setup = [manager: string, type: string, sdk: string | undefined];
+
+/** These cover each manager, both types of project, and the lowest and the newest SDK. */
+const SETUPS: Setup[] = [
   ['npm', 'module', '1.24.0'],
-  ['npm 12', 'module', undefined],
   ['pnpm', 'module', undefined],
-  ['pnpm', 'commonjs', '1.24.0'],
   ['yarn', 'commonjs', '1'],
+];
+const SOAK_SETUPS: Setup[] = [
+  ['npm', 'commonjs', undefined],
+  ['npm 12', 'module', undefined],
+  ['pnpm', 'commonjs', '1.24.0'],
   ['yarn', 'module', '1.24.0'],
-])('%s, a project of type %s, Temporal SDK %s', (manager, type, sdk) => {
-  test(
-    'runs the main job and an own agent, and replays all recorded histories',
-    async () => {
-      const project = newProject(manager, { type });
-      await install(project, manager, sdk);
-      expect(JSON.parse(await project.cadre('run', '--json'))).toMatchObject({ status: 'completed' });
-      await runOwnAgent(project);
-      // With pnpm, a project can import only its own dependencies.
-      if (sdk === undefined) await install(project, manager, '1');
-      const { workflows } = JSON.parse(await project.cadre('build', '--json')) as { workflows: string };
+];
 
-      // In a project of type module, these files would be ES modules.
-      const { path } = project.folder;
-      cpSync(join(ROOT, 'test', 'replay', 'histories'), join(path, 'histories'), { recursive: true });
-      const own = readFileSync(join(ROOT, 'test', 'replay', 'own-saga.ts'), 'utf8');
-      const typeless = own.replace(/^import type .*$/gm, '').replace(/Resume<TaskState>/g, 'any');
-      writeFileSync(join(path, 'own-saga.ts'), typeless.replaceAll('../../src/workflows', 'cadre/workflow'));
-      project.folder.write('replay.cjs', REPLAY);
-      expect(Number(await project.run(process.execPath, 'replay.cjs', workflows))).toBeGreaterThan(35);
-    },
-    10 * MINUTES,
-  );
-});
+describe.each(SOAK ? [...SETUPS, ...SOAK_SETUPS] : SETUPS)(
+  '%s, a project of type %s, Temporal SDK %s',
+  (manager, type, sdk) => {
+    test(
+      'runs the main job and an own agent, and replays all recorded histories',
+      async () => {
+        const project = newProject(manager, { type });
+        await install(project, manager, sdk);
+        expect(JSON.parse(await project.cadre('run', '--json'))).toMatchObject({ status: 'completed' });
+        await runOwnAgent(project);
+        // With pnpm, a project can import only its own dependencies.
+        if (sdk === undefined) await install(project, manager, '1');
+        const { workflows } = JSON.parse(await project.cadre('build', '--json')) as { workflows: string };
 
-test.each(['npm', 'npm 12'])(
+        // In a project of type module, these files would be ES modules.
+        const { path } = project.folder;
+        cpSync(join(ROOT, 'test', 'replay', 'histories'), join(path, 'histories'), { recursive: true });
+        const own = readFileSync(join(ROOT, 'test', 'replay', 'own-saga.ts'), 'utf8');
+        const typeless = own.replace(/^import type .*$/gm, '').replace(/Resume<TaskState>/g, 'any');
+        writeFileSync(
+          join(path, 'own-saga.ts'),
+          typeless.replaceAll('../../src/workflows', 'cadre/workflow'),
+        );
+        project.folder.write('replay.cjs', REPLAY);
+        expect(Number(await project.run(process.execPath, 'replay.cjs', workflows))).toBeGreaterThan(35);
+      },
+      10 * MINUTES,
+    );
+  },
+);
+
+test.each(SOAK ? ['npm', 'npm 12'] : ['npm 12'])(
   '%s builds a git URL while it is installed',
   async (manager) => {
     const project = newProject(manager);
@@ -142,29 +165,101 @@ test.each(['npm', 'npm 12'])(
   10 * MINUTES,
 );
 
-test(
-  'a connection of another copy of the SDK is refused with both places',
-  async () => {
-    const project = newProject('npm');
-    await install(project, 'npm', '1.24.0');
-    await project.install(
-      'npm',
-      'install',
-      '--prefix',
-      'other',
-      '--ignore-scripts',
-      '@temporalio/worker@1.24.0',
+describe('with the SDK of the repository', () => {
+  let project: InstalledProject;
+
+  beforeAll(async () => {
+    project = new InstalledProject(
+      { dependencies: Object.fromEntries(LOCKED_SDK) },
+      { TEMPORAL_ADDRESS: server.address },
+    );
+    project.lockAsRepository();
+    await project.install('npm', 'install', '--ignore-scripts', '--no-audit', '--no-fund', tarball, 'zod@4');
+  }, 600_000);
+
+  afterAll(() => project.remove());
+
+  test('the installed command runs the example question', async () => {
+    const output = await project.cadre('run', '--json', '--id', 'installed');
+    expect(JSON.parse(output)).toMatchObject({ task: 'installed', status: 'completed' });
+    expect(existsSync(join(project.folder.path, 'reports', 'installed.md'))).toBe(true);
+  });
+
+  test('`cadre build` names the prebuilt bundle if it fits the SDK', async () => {
+    const { sdk, workflows } = JSON.parse(await project.cadre('build', '--json')) as Record<string, string>;
+    expect(sdk).toBe(devDependencies['@temporalio/worker']);
+    expect(workflows).toMatch(/node_modules.cadre.dist.workflow-bundle\.js$/);
+  });
+
+  test('ES modules and CommonJS can use the same agents, also in tests', async () => {
+    project.folder.write(
+      'agents.cjs',
+      `const { defineAgent } = require('cadre');
+    const { z } = require('zod');
+    exports.double = defineAgent({
+      name: 'double', description: 'Doubles', input: z.number(), output: z.number(), act: (n) => 2 * n,
+    });`,
     );
     project.folder.write(
-      'two.cjs',
-      `const { NativeConnection } = require('./other/node_modules/@temporalio/worker');
+      'agents.test.mjs',
+      `import assert from 'node:assert';
+    import { test } from 'node:test';
+    import { callAgent } from 'cadre/testing';
+    import agents from './agents.cjs';
+    test('doubles', async () => assert.equal((await callAgent(agents.double, 21)).output, 42));`,
+    );
+    await expect(project.run(process.execPath, '--test', 'agents.test.mjs')).resolves.toMatch(/pass 1\b/);
+  });
+
+  test('a missing package of the SDK is one line with the command that installs it', async () => {
+    const client = join(project.folder.path, 'node_modules', '@temporalio', 'client');
+    renameSync(client, `${client}-gone`);
+    try {
+      const failed = project.cadre('list');
+      const version = devDependencies['@temporalio/client'];
+      const expected = `ended with 1:\n✗ Expected version ${version} of all packages of the Temporal SDK, found client missing. Run: npm install @temporalio/client@${version} protobufjs@8\n`;
+      await expect(failed).rejects.toThrow(expected);
+    } finally {
+      renameSync(`${client}-gone`, client);
+    }
+  });
+
+  test(
+    'a connection of another copy of the SDK is refused with both places',
+    async () => {
+      await project.install(
+        'npm',
+        'install',
+        '--prefix',
+        'other',
+        '--ignore-scripts',
+        `@temporalio/worker@${devDependencies['@temporalio/worker']}`,
+      );
+      project.folder.write(
+        'two.cjs',
+        `const { NativeConnection } = require('./other/node_modules/@temporalio/worker');
       const { CadreWorker, openArtifacts } = require('cadre/worker');
       NativeConnection.connect({ address: process.env.TEMPORAL_ADDRESS })
         .then((connection) => CadreWorker.create({ connection, agents: [], artifacts: openArtifacts() }))
         .catch((error) => { console.log(error.type, error.message); process.exit(0); });`,
+      );
+      const output = await project.run(process.execPath, 'two.cjs');
+      expect(output).toMatch(/^SdkMismatch .*other.node_modules.*Keep one copy/);
+    },
+    10 * MINUTES,
+  );
+});
+
+test('the packed documents link only to packed files', () => {
+  const packed = new Set(files);
+  const isThere = (path: string) => packed.has(path) || files.some((file) => file.startsWith(`${path}/`));
+  const broken = files
+    .filter((file) => file.endsWith('.md'))
+    .flatMap((file) =>
+      [...readFileSync(join(ROOT, file), 'utf8').matchAll(/\]\((?![a-z]+:|#)([^)#\s]+)/g)]
+        .map(([, link = '']) => posix.join(posix.dirname(file), link).replace(/\/$/, ''))
+        .filter((target) => !isThere(target))
+        .map((target) => `${file}: ${target}`),
     );
-    const output = await project.run(process.execPath, 'two.cjs');
-    expect(output).toMatch(/^SdkMismatch .*other.node_modules.*Keep one copy/);
-  },
-  10 * MINUTES,
-);
+  expect(broken).toEqual([]);
+});

@@ -8,7 +8,6 @@ import { crashTest } from '../../src/testing';
 import { modelOfFile } from '../models/scripted';
 import { agent } from '../support/agents';
 import { playing } from '../support/folders';
-import { LONG, longTest } from '../support/long';
 import { book, broken, echo, hang, lead, mail, origin, safe, stepIs, useStage, world } from './stage';
 import { startServerCadre } from '../support/server-cadre';
 
@@ -58,7 +57,7 @@ const team = { agents: [counter, planner], tasks: [inner, sharing, trip, keyed, 
 const messageOf = (error: unknown): string => (error as Error).message;
 
 describe.each([
-  ...(LONG ? [['cached functions', { cache: '' }] as const] : []),
+  ['cached functions', { cache: '' }] as const,
   ['replays and short runs', { cache: '0', runEvents: 40 }] as const,
 ])('with %s', (_name, options) => {
   const { start, end, run, client } = useStage({ ...options, ...team });
@@ -207,18 +206,6 @@ describe('with default settings', () => {
     for await (const result of batch) expect(result).toMatchObject({ output: ['Oslo 2 done', 'yes'] });
     expect(world.log).toEqual(['Oslo 1', 'Oslo 2', 'before']);
   });
-
-  longTest(
-    '300 called tasks run in parallel, and share the limit of calls',
-    async () => {
-      const one = body(({ call }) => call(echo, 'x'.repeat(5000)));
-      const many = (length: number) =>
-        start(async ({ call }) => (await Promise.all(Array.from({ length }, () => call(inner, one)))).length);
-      expect(await end(await many(300))).toBe(300);
-      expect(messageOf(await end(await many(501)))).toContain('at most 1000 calls');
-    },
-    600_000,
-  );
 });
 
 test('after any crash, failure or cancellation, all or none of the bookings remain', async () => {
@@ -250,7 +237,7 @@ test('crashTest lets a timer in a called task win its race', async () => {
   expect([...results]).toEqual(expect.arrayContaining(['agent', 'timer']));
 });
 
-longTest('a task that sleeps inside a Saga completes although its history is long', async () => {
+test('a task that sleeps inside a Saga completes although its history is long', async () => {
   const cadre = await startServerCadre([lead, echo], {
     tasks: [inner],
     workflowsPath: join(__dirname, 'saga-workflows.ts'),

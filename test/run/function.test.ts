@@ -3,10 +3,9 @@ import { z } from 'zod';
 import type { CadreError } from '../../src/core/errors/failures';
 import { book, broken, echo, hang, lead, mail, origin, safe, stepIs, useStage, world } from './stage';
 import { until } from '../support/cli';
-import { LONG } from '../support/long';
 
 describe.each([
-  ...(LONG ? [['with the cache', {}] as const] : []),
+  ['with the cache', {}] as const,
   ['without the cache, in short runs', { cache: '0', runEvents: 25 }] as const,
 ])('a task with `run`, %s', (_title, options) => {
   const { start, end, run, client } = useStage(options);

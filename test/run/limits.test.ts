@@ -1,6 +1,5 @@
 // Tasks with `run` at the limit of 1,000 calls.
 import { CALLS_MAXIMUM } from '../../src/core/delegation/call-limits';
-import { longTest } from '../support/long';
 import { book, broken, echo, useStage, world } from './stage';
 
 const stage = useStage();
@@ -25,22 +24,3 @@ test('a task and its fork get the time to replay a long history', async () => {
     expect(Number(raw.executionConfig?.defaultWorkflowTaskTimeout?.seconds)).toBe(10);
   }
 });
-
-longTest(
-  '1,000 calls of 10 KiB continue as new, and their values stay out of the history',
-  async () => {
-    const text = (index: number): string => `${index}`.padEnd(10 * 1024);
-    const task = await stage.start(async ({ call }) => {
-      let unchanged = 0;
-      for (const index of numbers(CALLS_MAXIMUM))
-        if ((await call(echo, text(index))) === text(index)) unchanged += 1;
-      return unchanged;
-    });
-    expect(await stage.end(task)).toBe(CALLS_MAXIMUM);
-    const lastRun = await stage.client().temporal.workflow.getHandle(task.id).describe();
-    expect(lastRun.runId).not.toBe(lastRun.raw.workflowExecutionInfo?.firstRunId);
-    // A call has seven events, so one inline value per call would add 1.4 KiB per event.
-    expect((lastRun.historySize ?? Infinity) / lastRun.historyLength).toBeLessThan(1024);
-  },
-  900_000,
-);

@@ -8,8 +8,7 @@ import type { RunContext } from '../../src/activities/run/run-context';
 import { callTask } from '../../src/testing/call-task';
 import { agent } from '../support/agents';
 import { until } from '../support/cli';
-import { longTest } from '../support/long';
-import { book, broken, echo, hang, lead, mail, stepIs, useStage, world } from './stage';
+import { book, broken, hang, lead, mail, stepIs, useStage, world } from './stage';
 
 jest.setTimeout(120_000);
 
@@ -71,7 +70,7 @@ describe('in one run', () => {
     expect(JSON.stringify(rows)).toContain('TimedOut');
   });
 
-  longTest("`scheduleToClose` does not include the wait for a delegate's approval", async () => {
+  test("`scheduleToClose` does not include the wait for a delegate's approval", async () => {
     world.lead = (_input, { call }) => call(mail, 'hi', { approval: true });
     const task = await start(async (context) => {
       const [result] = await Promise.all([limited(6000)(context), context.sleep(8000)]);
@@ -102,17 +101,6 @@ describe('in one run', () => {
     await answer(task, 'mail');
     await answer(task, 'remind');
     expect([await end(task), world.log]).toEqual(['pay done', ['remind', 'pay']]);
-  });
-
-  longTest.each([
-    ['approvals', 320, ({ call }: RunContext, index: number) => call(mail, index, { approval: true })],
-    ['questions', 110, ({ ask }: RunContext, index: number) => ask(`Is ${index} right?`)],
-  ])('a step runs next to many open %s', async (_title, length, wait) => {
-    const result = await run((context) => {
-      const waits = Array.from({ length }, (_, index): Promise<unknown> => wait(context, index));
-      return Promise.race([...waits, context.call(echo, 'ran')]);
-    });
-    expect(result).toBe('ran');
   });
 });
 

@@ -7,7 +7,6 @@ import { CadreClient } from '../../src/assembly/cadre-client';
 import type { Schedule } from '../../src/core/time/schedule';
 import { agent } from '../support/agents';
 import { Cli, ROOT, until } from '../support/cli';
-import { longTest } from '../support/long';
 import { type ServerCadre, startServerCadre } from '../support/server-cadre';
 import { TemporaryFolder } from '../support/temporary-folder';
 import { longEnough } from '../workflows/task-workflows';
@@ -107,26 +106,22 @@ test('tasks of all kinds start with their budget, are listed, and do not overlap
   expect(await client.task(fork.id).result()).toBe('text');
 });
 
-longTest(
-  'the CLI applies and pauses, and a worker warns of a schedule that is not applied',
-  async () => {
-    const cli = Cli.at(cadre.server, folder);
-    expect(await cli.json(['schedules', 'apply'])).toMatchObject({ error: { type: 'ConfigInvalid' } });
-    writeFileSync(
-      join(folder.path, 'cadre.config.cjs'),
-      `const { defineTask } = require(${JSON.stringify(join(ROOT, 'dist'))});
+test('the CLI applies and pauses, and a worker warns of a schedule that is not applied', async () => {
+  const cli = Cli.at(cadre.server, folder);
+  expect(await cli.json(['schedules', 'apply'])).toMatchObject({ error: { type: 'ConfigInvalid' } });
+  writeFileSync(
+    join(folder.path, 'cadre.config.cjs'),
+    `const { defineTask } = require(${JSON.stringify(join(ROOT, 'dist'))});
     const input = { '~standard': { validate: (value) => ({ value }) } };
     const schedule = { cron: '0 9 * * MON-FRI', timeZone: 'Europe/Paris', input: {} };
     const digest = defineTask({ name: 'digest', description: 'Writes', input, schedule, run: () => 1 });
     module.exports = { cadre: 'news', tasks: [digest] };`,
-    );
-    const worker = await cli.worker();
-    await worker.says(/"digest" is not applied/).finally(() => worker.child.kill());
-    await worker.ended;
-    expect((await cli.run(['schedules'])).stdout).toMatch('"digest" is not applied');
-    const { stdout } = await cli.run(['schedules', 'apply']);
-    expect(stdout).toMatch(/digest: created.*digest +active/s);
-    expect(await cli.json(['schedules', 'pause', 'digest'])).toMatchObject({ state: 'paused' });
-  },
-  120_000,
-);
+  );
+  const worker = await cli.worker();
+  await worker.says(/"digest" is not applied/).finally(() => worker.child.kill());
+  await worker.ended;
+  expect((await cli.run(['schedules'])).stdout).toMatch('"digest" is not applied');
+  const { stdout } = await cli.run(['schedules', 'apply']);
+  expect(stdout).toMatch(/digest: created.*digest +active/s);
+  expect(await cli.json(['schedules', 'pause', 'digest'])).toMatchObject({ state: 'paused' });
+}, 120_000);

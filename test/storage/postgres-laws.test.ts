@@ -12,7 +12,6 @@ import { until } from '../support/cli';
 import { readDatabaseText } from '../support/database-text';
 import { NEW_KEY, OLD_KEY } from '../support/encryption';
 import { ledgerLaws } from '../support/ledger-laws';
-import { rounds } from '../support/size';
 import { HAS_POSTGRES, PostgresServer } from '../support/postgres-server';
 import { TemporaryFolder } from '../support/temporary-folder';
 import type { Environment } from '../../src/storage/folders';
@@ -165,7 +164,7 @@ async function appendLine(store: StreamStore, line: string): Promise<void> {
     ['during a rotation of keys,', `${OLD_KEY},${NEW_KEY}`, `${NEW_KEY},${OLD_KEY}`],
   ];
 
-  describe.each(KEYS.slice(0, rounds(1, KEYS.length)))('%s', (_name, firstKeys, secondKeys) => {
+  describe.each(KEYS)('%s', (_name, firstKeys, secondKeys) => {
     /** Returns two clients of a new store. Their addresses differ, so they share no connection. */
     function openTwice<Store>(open: (environment: Environment) => Store): [Store, Store] {
       stores += 1;

@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { loadConfig } from '../../src/assembly/config';
 import { ROOT } from '../support/cli';
 import { TemporaryFolder } from '../support/temporary-folder';
-import { longTest } from '../support/long';
 
 const CADRE = JSON.stringify(join(ROOT, 'dist', 'index.js'));
 const SCHEMA = "{ '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } }";
@@ -71,7 +70,7 @@ test('a file that exports nothing is rejected', () => {
   expect(() => loadConfig(undefined, folder.path)).toThrow(/exports nothing/);
 });
 
-longTest('a .js file in the folder is loaded, with its agents before the built-in ones', () => {
+test('a .js file in the folder is loaded, with its agents before the built-in ones', () => {
   const file = folder.write(
     'cadre.config.js',
     `module.exports = { cadre: 'ours', agents: [${agentSource('own')}] };`,
@@ -82,7 +81,7 @@ longTest('a .js file in the folder is loaded, with its agents before the built-i
 
 const UPGRADED = ['planner', 'research', 'analysis', 'writer'];
 
-longTest('CADRE_MODEL adds a model to the built-in agents, which also work without it', () => {
+test('CADRE_MODEL adds a model to the built-in agents, which also work without it', () => {
   const { agents, embedded } = load(undefined, { CADRE_MODEL: 'ollama/llama3.2' });
   expect(embedded).toBe(true);
   expect(agents.map(({ name }) => name)).toEqual([
@@ -92,14 +91,14 @@ longTest('CADRE_MODEL adds a model to the built-in agents, which also work witho
   expect(agents[0]?.description).not.toBe(load().agents[0]?.description);
 });
 
-longTest('CADRE_OFFLINE=1 turns the model off, whatever the value of CADRE_MODEL', () => {
+test('CADRE_OFFLINE=1 turns the model off, whatever the value of CADRE_MODEL', () => {
   for (const CADRE_MODEL of ['ollama/llama3.2', 'no model']) {
     const { agents } = load(undefined, { CADRE_MODEL, CADRE_OFFLINE: '1' });
     expect(agents.map(({ name }) => name)).toEqual(EMBEDDED);
   }
 });
 
-longTest('an API key alone changes nothing', () => {
+test('an API key alone changes nothing', () => {
   expect(load(undefined, { OPENAI_API_KEY: 'a-key' })).toEqual(load());
 });
 
@@ -128,7 +127,7 @@ test('with CADRE_MODEL, a model plans for several agents without a planner', () 
   expect(own('a').map(({ name }) => name)).toEqual(['a', 'person']);
 });
 
-longTest('an agent with the name of a built-in one replaces it', () => {
+test('an agent with the name of a built-in one replaces it', () => {
   folder.write('cadre.config.js', `module.exports = { agents: [${agentSource('writer')}] };`);
   expect(names().sort()).toEqual([...EMBEDDED].sort());
   expect(load().agents[0]).toMatchObject({ name: 'writer', description: 'd' });

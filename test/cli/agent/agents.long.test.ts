@@ -9,7 +9,6 @@ import { step } from '../../support/agents';
 import { type CliProcess, type Ended, jsonLines, sane, until } from '../../support/cli';
 import { memorySource } from '../../support/cli-memory';
 import { CliStage } from '../../support/cli-stage';
-import { dependentLongTest } from '../../support/long';
 
 let cli: CliStage;
 let client: CadreClient;
@@ -264,7 +263,7 @@ describe('after some tasks', () => {
   });
 });
 
-dependentLongTest('reading works without a worker, and an agent leaves when one runs', async () => {
+test('reading works without a worker, and an agent leaves when one runs', async () => {
   await client.start(
     { goal: 'last', plan: { steps: [step('b', 'judge', { input: { verdict: 'free' } })] } },
     { id: 'last' },

@@ -4,7 +4,6 @@ import { pickPort } from '../../../src/features/dev-server/worker';
 import { step } from '../../support/agents';
 import { ROOT, json, sane, until } from '../../support/cli';
 import { CliStage } from '../../support/cli-stage';
-import { longTest } from '../../support/long';
 
 let cli: CliStage;
 
@@ -126,7 +125,7 @@ test('a task that reaches its budget shows how to continue, and continues with a
   expect(again.stdout).toContain('this task is completed');
 });
 
-longTest('a task that was undone at its budget shows how to run it again with a higher one', async () => {
+test('a task that was undone at its budget shows how to run it again with a higher one', async () => {
   cli.folder.write(
     'undoing.config.js',
     `const { defineAgent, defineConfig } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});

@@ -3,7 +3,6 @@ import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type CliProcess, ROOT, json, sane, until } from '../../support/cli';
 import { CliStage } from '../../support/cli-stage';
-import { longTest } from '../../support/long';
 
 let cli: CliStage;
 
@@ -122,33 +121,25 @@ test('a repair gets a worker that resumes no terminated task, and that stops whe
   );
 }, 180_000);
 
-longTest(
-  'cancel starts a worker only with --worker',
-  async () => {
-    const server = await cli.worker('--cadre', 'desk');
-    const task = await pay('desk', 'asked', { approval: {} });
-    await until(async () => (await task.describe()).state.phase.kind === 'awaitingApproval');
-    await kill(server);
-    const args = ['cancel', task.id, '--cadre', 'desk'];
-    expect((await cli.start(args).ended).stdout).toContain('No worker runs');
-    expect((await cli.start([...args, '--worker']).ended).stdout).toContain('worker ready');
-    await expect(task.result()).rejects.toMatchObject({ type: 'Cancelled' });
-  },
-  180_000,
-);
+test('cancel starts a worker only with --worker', async () => {
+  const server = await cli.worker('--cadre', 'desk');
+  const task = await pay('desk', 'asked', { approval: {} });
+  await until(async () => (await task.describe()).state.phase.kind === 'awaitingApproval');
+  await kill(server);
+  const args = ['cancel', task.id, '--cadre', 'desk'];
+  expect((await cli.start(args).ended).stdout).toContain('No worker runs');
+  expect((await cli.start([...args, '--worker']).ended).stdout).toContain('worker ready');
+  await expect(task.result()).rejects.toMatchObject({ type: 'Cancelled' });
+}, 180_000);
 
-longTest(
-  'resume, fork and saga resume leave waiting work alone',
-  async () => {
-    await kill(await payWrongly('bank'));
-    await pay('bank', 'new');
-    await untilListed('bank-new');
-    for (const args of [['resume'], ['fork'], ['saga', 'resume']]) {
-      const command = cli.start([...args, 'bank-wrong', '--cadre', 'bank'], LAPTOP);
-      await command.says(/The team has unrelated work: bank-new/);
-      await kill(command);
-    }
-    expect(effects('bank')).toEqual(['pay bank-wrong on server']);
-  },
-  180_000,
-);
+test('resume, fork and saga resume leave waiting work alone', async () => {
+  await kill(await payWrongly('bank'));
+  await pay('bank', 'new');
+  await untilListed('bank-new');
+  for (const args of [['resume'], ['fork'], ['saga', 'resume']]) {
+    const command = cli.start([...args, 'bank-wrong', '--cadre', 'bank'], LAPTOP);
+    await command.says(/The team has unrelated work: bank-new/);
+    await kill(command);
+  }
+  expect(effects('bank')).toEqual(['pay bank-wrong on server']);
+}, 180_000);

@@ -1,9 +1,8 @@
 // Runs `cadre answer` against a real server.
 import { join } from 'node:path';
 import { inputHash } from '../../../src/core/task/approval';
-import { type CliProcess, ROOT, json, sane, until } from '../../support/cli';
+import { type CliProcess, ROOT, json, sane } from '../../support/cli';
 import { CliStage } from '../../support/cli-stage';
-import { longTest } from '../../support/long';
 
 let cli: CliStage;
 
@@ -145,43 +144,3 @@ test('an input in the artifact store is shown as the agent gets it', async () =>
   expect(input.all).toHaveLength(50_000);
   expect((await run.ended).code).toBe(0);
 });
-
-longTest(
-  'an answer to a task that cannot replay fails with the reason',
-  async () => {
-    const config = SOURCE.replace(
-      'embedded: false',
-      "embedded: false, cadre: 'changed', workflows: './flows.js'",
-    );
-    const flags = ['--config', cli.folder.write('changed.js', config)];
-    const deploy = async (first: string): Promise<CliProcess> => {
-      cli.folder.write(
-        'flows.js',
-        `const { Saga } = require(${JSON.stringify(join(ROOT, 'dist', 'workflows'))});
-      exports.flow = async () => { ${first}; return new Saga().step('pay', { agent: 'pay', input: 1, approval: { answerWithin: 3600000 } }); };`,
-      );
-      const worker = cli.start(['worker', ...flags]);
-      await until(() => worker.stdout.includes('worker ready'), 90_000);
-      return worker;
-    };
-    const old = await deploy('await new Promise((done) => setTimeout(done, 1))');
-    const client = await cli.client('changed');
-    await client.temporal.workflow.start('flow', { workflowId: 'changed', taskQueue: 'changed' });
-    await until(() =>
-      client
-        .task('changed')
-        .question('pay')
-        .then(Boolean, () => false),
-    );
-    old.kill('SIGINT');
-    await old.ended;
-    await deploy('');
-    for (const outcome of ['may still take effect', 'nothing was sent']) {
-      const message: unknown = expect.stringMatching(`${outcome}.*Nondeterminism`);
-      expect(await cli.json(['answer', 'changed', 'pay', 'yes', ...flags])).toMatchObject({
-        error: { type: 'WorkflowStuck', message },
-      });
-    }
-  },
-  240_000,
-);

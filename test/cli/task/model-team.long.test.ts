@@ -5,7 +5,6 @@ import { ScriptedModel } from '../../../src/testing/scripted-model';
 import { type Ended, sane } from '../../support/cli';
 import { CliStage } from '../../support/cli-stage';
 import { teamScript } from '../../support/team-model';
-import { longTest } from '../../support/long';
 
 const WITHOUT = 'Embedded agents (no model); set CADRE_MODEL=provider/model to use one';
 
@@ -57,28 +56,25 @@ describe('cadre run', () => {
     expect(shown.stdout).toMatch(/6 calls, [\d,]+ tokens/);
   });
 
-  longTest(
-    'reports an API key that the provider rejects, and writes the report without the model',
-    async () => {
-      const ended = await cli.run(['run', ...argumentsOf('refused')], asking(OTHER_KEY));
-      sane(ended);
-      expect([ended.code, ended.stderr]).toEqual([0, '']);
-      expect(firstLine(ended.stdout)).toBe('Model compatible/scripted');
-      expect(ended.stdout).toMatch(/embedded-planner instead of planner: compatible\/scripted answered 401/);
-      expect(ended.stdout).toMatch(/writer +failed: compatible\/scripted answered 401: Incorrect API key/);
-      expect(report('refused')).toContain('Every sentence is quoted from the line it cites.');
-      expect(report('refused')).not.toContain('Written by');
-      expect(report('refused')).toContain('- The built-in agent wrote this instead of compatible/scripted.');
-      expect(ended.stdout).toMatch(/goes to embedded-research, which uses no model: /);
-      expect(ended.stdout).toMatch(
-        /^! Without the model: the plan, .*, analysis, writer\. compatible\/scripted answered 401: Incorrect API key provided\n {2}→ `cadre doctor`.*\n✓ done in/m,
-      );
-      // The provider rejected the request, so nothing was paid.
-      expect(model.calls).toEqual([]);
-      const shown = await cli.run(['show', 'refused', '--cadre', 'refused']);
-      expect(shown.stdout).not.toMatch(/\d calls?,/);
-    },
-  );
+  test('reports an API key that the provider rejects, and writes the report without the model', async () => {
+    const ended = await cli.run(['run', ...argumentsOf('refused')], asking(OTHER_KEY));
+    sane(ended);
+    expect([ended.code, ended.stderr]).toEqual([0, '']);
+    expect(firstLine(ended.stdout)).toBe('Model compatible/scripted');
+    expect(ended.stdout).toMatch(/embedded-planner instead of planner: compatible\/scripted answered 401/);
+    expect(ended.stdout).toMatch(/writer +failed: compatible\/scripted answered 401: Incorrect API key/);
+    expect(report('refused')).toContain('Every sentence is quoted from the line it cites.');
+    expect(report('refused')).not.toContain('Written by');
+    expect(report('refused')).toContain('- The built-in agent wrote this instead of compatible/scripted.');
+    expect(ended.stdout).toMatch(/goes to embedded-research, which uses no model: /);
+    expect(ended.stdout).toMatch(
+      /^! Without the model: the plan, .*, analysis, writer\. compatible\/scripted answered 401: Incorrect API key provided\n {2}→ `cadre doctor`.*\n✓ done in/m,
+    );
+    // The provider rejected the request, so nothing was paid.
+    expect(model.calls).toEqual([]);
+    const shown = await cli.run(['show', 'refused', '--cadre', 'refused']);
+    expect(shown.stdout).not.toMatch(/\d calls?,/);
+  });
 
   test('rejects an unknown model, and lists the known ones', async () => {
     const ended = await cli.run(['run', '--cadre', 'unknown'], { CADRE_MODEL: 'nobody/knows' });
@@ -111,7 +107,7 @@ describe('cadre worker', () => {
     await worker.ended;
   });
 
-  longTest('does not start with an invalid file of prices, and names the file and the field', async () => {
+  test('does not start with an invalid file of prices, and names the file and the field', async () => {
     const file = cli.folder.write(
       'prices.json',
       '{ "models": { "own/model": { "input": "1", "output": 2 } } }',
@@ -126,7 +122,7 @@ describe('cadre worker', () => {
     }
   });
 
-  longTest('of a team without the built-in agents prints nothing about a model', async () => {
+  test('of a team without the built-in agents prints nothing about a model', async () => {
     const config = cli.folder.write('own.config.js', 'module.exports = { embedded: false, agents: [] };');
     const worker = cli.start(['worker', '--config', config, '--cadre', 'own']);
     await worker.says(/worker ready/);

@@ -4,7 +4,6 @@ import { ScriptedModel } from '../../../src/testing/scripted-model';
 import { step } from '../../support/agents';
 import { ROOT, jsonLines, sane } from '../../support/cli';
 import { CliStage } from '../../support/cli-stage';
-import { longTest } from '../../support/long';
 
 let cli: CliStage;
 let model: ScriptedModel;
@@ -72,7 +71,7 @@ test('with --json, each piece is a separate value', async () => {
   expect(streamed.map(({ text }) => text).join('')).toMatch(/^The lamp has not come\.\nIt is lost/);
 });
 
-longTest('without --follow, no text is written', async () => {
+test('without --follow, no text is written', async () => {
   const ended = await run();
   expect(ended.code).toBe(0);
   expect(ended.stdout).not.toContain('│');

@@ -7,7 +7,6 @@ import { orLostServer } from '../../../src/client/connection/lost-server';
 import { isOverLimit, withFallback } from '../../../src/client/connection/server-limits';
 import { until } from '../../support/cli';
 import { Gates } from '../../support/gates';
-import { longTest } from '../../support/long';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 
 /** The limit also applies to the polls of the worker, which are counted separately. */
@@ -109,7 +108,7 @@ test('a message is accepted on a connection that repeats refused reads for longe
   await connection.close();
 });
 
-longTest('a result arrives on the connection of a worker', async () => {
+test('a result arrives on the connection of a worker', async () => {
   const { free } = await takePlaces();
   const temporal = new Client({ connection: cadre.connection });
   const task = await new CadreClient(temporal, { artifacts: cadre.client.artifacts }).start('twice', 'c');

@@ -9,8 +9,7 @@ import { modelAgent } from '../../../src/models/model-agent';
 import { storesOf } from '../../../src/testing/call-agent';
 import { callTask } from '../../../src/testing/call-task';
 import { crashTest } from '../../../src/testing/crash-test/crash-test';
-import { LONG } from '../../support/long';
-import { cases } from '../../support/size';
+import { SOAK, cases } from '../../support/size';
 import { listDifferences, toComparable } from './intended';
 import { ALL_FEATURES, type Scenario, makeAgent, makePrompt, scenarios } from './scenario';
 
@@ -137,7 +136,7 @@ describe.each([6, 7] as const)('AI SDK %i', (version) => {
   );
 
   test('a crash at any write changes no request, and loses no tool run and no event', async () => {
-    const scenario: Scenario = LONG
+    const scenario: Scenario = SOAK
       ? { ...EVERYTHING, answers: [['invalid']] }
       : { features: ['context', 'messages', 'asksModel', 'repair'], answers: [['invalid']] };
     const { result, requests, ...events } = await runOnSdk(version, scenario);

@@ -15,7 +15,7 @@ import { modelAgent } from '../../../src/models/model-agent';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { addressOf } from '../../../src/testing/loopback';
 import { pollUntil } from '../../../src/util/waiting';
-import { longTest } from '../../support/long';
+import { rounds } from '../../support/size';
 import { TemporaryFolder } from '../../support/temporary-folder';
 import { callScripted, modelOfFile } from '../scripted';
 import { serve } from './oauth-server';
@@ -222,27 +222,24 @@ test('the least recently used idle connection of a user is closed, and its sessi
   expect(opened).toHaveLength(5);
 });
 
-longTest(
-  '1,000 users leave 256 connections open',
-  async () => {
-    const connections = new McpConnections(600_000);
-    const users = Array.from({ length: 1000 }, (_, index) => `user${index}`).values();
-    const work = async (): Promise<void> => {
-      for (const user of users) {
-        const result = await connections.use(
-          'mail',
-          address({ headers }),
-          scopeOf(user),
-          signal,
-          ({ client }) => client.callTool({ name: 'read' }),
-        );
-        expect(JSON.stringify(result)).toContain(`mail of acme_${user} `);
-      }
-    };
-    await Promise.all(Array.from({ length: 10 }, work));
-    await pollUntil(() => sessions.size <= 256, { interval: 10 });
-    expect([opened.length, sessions.size, intruders]).toEqual([1000, 256, []]);
-    await connections.close();
-  },
-  600_000,
-);
+test('more than 256 users leave 256 connections open', async () => {
+  const length = rounds(270, 1000);
+  const connections = new McpConnections(600_000);
+  const users = Array.from({ length }, (_, index) => `user${index}`).values();
+  const work = async (): Promise<void> => {
+    for (const user of users) {
+      const result = await connections.use(
+        'mail',
+        address({ headers }),
+        scopeOf(user),
+        signal,
+        ({ client }) => client.callTool({ name: 'read' }),
+      );
+      expect(JSON.stringify(result)).toContain(`mail of acme_${user} `);
+    }
+  };
+  await Promise.all(Array.from({ length: 10 }, work));
+  await pollUntil(() => sessions.size <= 256, { interval: 10 });
+  expect([opened.length, sessions.size, intruders]).toEqual([length, 256, []]);
+  await connections.close();
+}, 600_000);

@@ -8,7 +8,7 @@ import { LocalTask } from '../../../src/testing/local-task/local-task';
 import { jsonBytes } from '../../../src/core/values/json';
 import { answerEvents, checkAnswer } from '../../../src/core/task/human-input';
 import { stepState } from '../../../src/core/event-log/state';
-import { longTest } from '../../support/long';
+import { rounds } from '../../support/size';
 import { modelOfFile } from '../scripted';
 
 const model = modelOfFile();
@@ -90,10 +90,7 @@ test('the calls of one answer each ask once, also with long notes', async () => 
   expect(await approveAll(20, { perAnswer: 20, note: 'x'.repeat(1000) })).toEqual(listRefunds(20));
 });
 
-longTest(
-  'an agent completes after 1,000 approvals',
-  async () => {
-    expect(await approveAll(1000, { perAnswer: 10, hasUndo: false })).toEqual(listRefunds(1000));
-  },
-  900_000,
-);
+test('an agent completes after many answers with ten approvals each', async () => {
+  const count = rounds(110, 1000);
+  expect(await approveAll(count, { perAnswer: 10, hasUndo: false })).toEqual(listRefunds(count));
+}, 900_000);

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { modelAgent } from '../../../src/models/model-agent';
 import type { ModelObject } from '../../../src/models/providers/model-object';
 import type { Script, ScriptedReply, ScriptedRequest } from '../../../src/testing/scripted-model';
-import { LONG } from '../../support/long';
+import { SOAK } from '../../support/size';
 import { callScripted, modelOfFile } from '../scripted';
 import { DOWN, resultsIn } from './attempts';
 
@@ -81,7 +81,7 @@ function playing(...events: (readonly [Format, number | ScriptedReply])[]): Scri
 describe.each(NAMES)('the tool loop of %s', (name) => {
   const first: Format = FORMATS[name];
   // The long suite has all pairs. The main suite has each format once in each role.
-  const others = NAMES.filter((other, index) => (LONG ? other !== name : NAMES.at(index - 4) === name));
+  const others = NAMES.filter((other, index) => (SOAK ? other !== name : NAMES.at(index - 4) === name));
 
   test.each(others)('continues with %s, and after a summary', async (other) => {
     const second: Format = FORMATS[other];

@@ -9,8 +9,7 @@ import { MESSAGE_VERSION } from '../../../../src/core/crdt/replicas/replica-mess
 import { membersIn } from '../../../../src/core/crdt/replicas/replica-state';
 import { FANOUT, ROUND, roundsToAll } from '../../../../src/core/crdt/replicas/gossip';
 import type { Member } from '../../../../src/core/crdt/replicas/members';
-import { LONG } from '../../../support/long';
-import { rounds } from '../../../support/size';
+import { SOAK, rounds } from '../../../support/size';
 import { Random } from '../../../support/random';
 import { FAIR, SimulatedCadre, type Weather } from './simulated-cadre';
 
@@ -277,7 +276,7 @@ test(
   TIME_LIMIT,
 );
 
-describe.each(LONG ? [2, 5, 12, 25] : [2, 5, 12])('%i agents without faults', (size) => {
+describe.each(SOAK ? [2, 5, 12, 25] : [2, 5, 12])('%i agents without faults', (size) => {
   const cadre = new SimulatedCadre(new Random(size));
   const members = Array.from({ length: size }, (_none, index) => `agent-${index}`);
   for (const member of members) cadre.known.add(member);

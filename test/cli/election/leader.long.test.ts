@@ -5,7 +5,6 @@ import { step } from '../../support/agents';
 import { type Ended, json, jsonLines, sane, until } from '../../support/cli';
 import { CliStage } from '../../support/cli-stage';
 import { CliTeam } from '../../support/cli-team';
-import { dependentLongTest } from '../../support/long';
 
 let cli: CliStage;
 let team: CliTeam;
@@ -107,7 +106,7 @@ test('resign hands over to another leader and names it, and watch shows the chan
   expect((await client.leader()).past[0]).toMatchObject({ term: before.term, how: 'resigned' });
 });
 
-dependentLongTest('a stopped leader steps down, and a killed one loses its heartbeat', async () => {
+test('a stopped leader steps down, and a killed one loses its heartbeat', async () => {
   const first = (await leads()) as number;
   const { term } = await client.leader();
   process.kill(first, 'SIGTERM');
@@ -127,40 +126,37 @@ dependentLongTest('a stopped leader steps down, and a killed one loses its heart
   expect(ended.stdout).toMatch(new RegExp(`${next} .* lost its heartbeat\n`));
 });
 
-dependentLongTest(
-  'a leader that resigns without another candidate leads again, which is reported, also in JSON',
-  async () => {
-    const only = await cli.worker('--role', 'leader');
-    await until(async () => (await leads()) === only.pid);
-    const { term } = await client.leader();
-    const watching = cli.follow(['leader', '--watch', '--json']);
-    await until(() => watching.stdout.includes('\n'));
-    const identity = expect.stringMatching(`^${only.pid}@`) as string;
-    const resign = (...args: string[]): Promise<Ended> => cli.run(['leader', 'resign', ...args]);
-    await until(async () => (await announcedTerm()) === term);
-    const ended = await resign();
-    sane(ended);
-    expect(ended.code).toBe(0);
-    const { term: second } = await client.leader();
-    expect(second).toBeGreaterThan(term);
-    expect(ended.stdout).toMatch(
-      new RegExp(
-        `✓ ${only.pid}@\\S+ leads cadre in term ${second} again, because there was no other candidate\n`,
-      ),
-    );
-    await until(async () => (await announcedTerm()) === second);
-    const resigned = json(await resign('--json'));
-    const { term: third } = await client.leader();
-    expect(third).toBeGreaterThan(second);
-    expect(resigned).toEqual({ resigned: { term: second, identity }, next: { term: third, identity } });
-    await until(() => jsonLines(watching.stdout).some((report) => report['term'] === third));
-    watching.kill('SIGINT');
-    expect((await watching.ended).code).toBe(0);
-    const [first, ...later] = jsonLines(watching.stdout);
-    expect(first).toMatchObject({ term, status: 'running', leader: { identity } });
-    expect(later.map((report) => report['term'])).toContain(second);
-  },
-);
+test('a leader that resigns without another candidate leads again, which is reported, also in JSON', async () => {
+  const only = await cli.worker('--role', 'leader');
+  await until(async () => (await leads()) === only.pid);
+  const { term } = await client.leader();
+  const watching = cli.follow(['leader', '--watch', '--json']);
+  await until(() => watching.stdout.includes('\n'));
+  const identity = expect.stringMatching(`^${only.pid}@`) as string;
+  const resign = (...args: string[]): Promise<Ended> => cli.run(['leader', 'resign', ...args]);
+  await until(async () => (await announcedTerm()) === term);
+  const ended = await resign();
+  sane(ended);
+  expect(ended.code).toBe(0);
+  const { term: second } = await client.leader();
+  expect(second).toBeGreaterThan(term);
+  expect(ended.stdout).toMatch(
+    new RegExp(
+      `✓ ${only.pid}@\\S+ leads cadre in term ${second} again, because there was no other candidate\n`,
+    ),
+  );
+  await until(async () => (await announcedTerm()) === second);
+  const resigned = json(await resign('--json'));
+  const { term: third } = await client.leader();
+  expect(third).toBeGreaterThan(second);
+  expect(resigned).toEqual({ resigned: { term: second, identity }, next: { term: third, identity } });
+  await until(() => jsonLines(watching.stdout).some((report) => report['term'] === third));
+  watching.kill('SIGINT');
+  expect((await watching.ended).code).toBe(0);
+  const [first, ...later] = jsonLines(watching.stdout);
+  expect(first).toMatchObject({ term, status: 'running', leader: { identity } });
+  expect(later.map((report) => report['term'])).toContain(second);
+});
 
 /** Returns the term whose leader the election can ask to resign, or 0. */
 async function announcedTerm(): Promise<number> {

@@ -1,12 +1,10 @@
 // Runs the README's team like a user, with a real server and a killed worker.
 import { execFile } from 'node:child_process';
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { codeBlocks } from '../docs/code-blocks';
 import { ROOT } from '../support/cli';
 import { startDevServer } from '../support/dev-server';
-import { longTest } from '../support/long';
 import { TemporaryFolder } from '../support/temporary-folder';
 
 const TRIP = join(ROOT, 'examples', 'trip');
@@ -16,11 +14,7 @@ const blockOf = (page: string, language: string): string =>
   codeBlocks(page).find((block) => block.language === language)?.code ?? '';
 const withoutNumbers = (text: string): string => text.replaceAll(/ *[\d.,]+/g, '');
 
-test('the README shows the file that the demo runs', () => {
-  expect(blockOf('README.md', 'ts')).toBe(readFileSync(join(TRIP, 'cadre.config.ts'), 'utf8'));
-});
-
-longTest('the demo prints the lines of examples/README.md, and leaves no booking', async () => {
+test('the demo prints the lines of examples/README.md, and leaves no booking', async () => {
   const server = await startDevServer();
   try {
     const env = { ...process.env, TEMPORAL_ADDRESS: server.address, CADRE_DATA: folder.path };

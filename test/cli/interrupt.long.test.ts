@@ -5,7 +5,7 @@ import { step } from '../support/agents';
 import { type CliProcess, TRACE, jsonLines, until } from '../support/cli';
 import { CliStage } from '../support/cli-stage';
 import { CliTeam } from '../support/cli-team';
-import { LONG, longTest } from '../support/long';
+import { SOAK } from '../support/size';
 
 let cli: CliStage;
 let team: CliTeam;
@@ -63,21 +63,18 @@ test('Ctrl-C ends a run with 130, shows how to continue the task, and lets the a
   expect(jsonLines(shown.stdout)).toMatchObject([{ state: { steps: { drain: { kind: 'completed' } } } }]);
 });
 
-longTest(
-  'a run with --json that gets SIGHUP, even twice, lets the agent finish and reports that in JSON',
-  async () => {
-    const run = await startRun('drain-json', 'gate', '--json');
-    run.kill('SIGHUP');
-    await run.says(/Stopping/);
-    run.kill('SIGHUP');
-    team.open('drain-json');
-    const { code, stdout } = await run.ended;
-    expect(code).toBe(130);
-    expect(jsonLines(stdout)).toMatchObject([{ task: 'drain-json', status: 'running' }]);
-  },
-);
+test('a run with --json that gets SIGHUP, even twice, lets the agent finish and reports that in JSON', async () => {
+  const run = await startRun('drain-json', 'gate', '--json');
+  run.kill('SIGHUP');
+  await run.says(/Stopping/);
+  run.kill('SIGHUP');
+  team.open('drain-json');
+  const { code, stdout } = await run.ended;
+  expect(code).toBe(130);
+  expect(jsonLines(stdout)).toMatchObject([{ task: 'drain-json', status: 'running' }]);
+});
 
-longTest('a second Ctrl-C ends a run at once, even if its agents still run', async () => {
+test('a second Ctrl-C ends a run at once, even if its agents still run', async () => {
   const run = await startRun('twice', 'stubborn');
   run.kill('SIGINT');
   await run.says(/Stopping/);
@@ -121,7 +118,7 @@ test('Ctrl-C before a worker is ready ends a run with 130, and the task is not s
 });
 
 // The next tests also send SIGINT to a worker.
-test.each(LONG ? (['SIGTERM', 'SIGINT'] as const) : (['SIGTERM'] as const))(
+test.each(SOAK ? (['SIGTERM', 'SIGINT'] as const) : (['SIGTERM'] as const))(
   '%s ends a worker with 0 when its agents are done',
   async (signal) => {
     const id = `worker-${signal.toLowerCase()}`;
@@ -138,21 +135,18 @@ test.each(LONG ? (['SIGTERM', 'SIGINT'] as const) : (['SIGTERM'] as const))(
   },
 );
 
-longTest(
-  'a worker aborts its agents after the grace period, and another worker continues their steps',
-  async () => {
-    const worker = await cli.worker('--cadre', 'grace', '--grace', '0');
-    const run = await runBeside('grace', 'gate');
-    worker.kill('SIGINT');
-    expect((await worker.ended).code).toBe(0);
-    expect(team.has('aborted', 'grace')).toBe(true);
-    team.open('grace');
-    await cli.worker('--cadre', 'grace');
-    expect((await run.ended).code).toBe(0);
-  },
-);
+test('a worker aborts its agents after the grace period, and another worker continues their steps', async () => {
+  const worker = await cli.worker('--cadre', 'grace', '--grace', '0');
+  const run = await runBeside('grace', 'gate');
+  worker.kill('SIGINT');
+  expect((await worker.ended).code).toBe(0);
+  expect(team.has('aborted', 'grace')).toBe(true);
+  team.open('grace');
+  await cli.worker('--cadre', 'grace');
+  expect((await run.ended).code).toBe(0);
+});
 
-longTest('a second Ctrl-C ends a worker at once with 130', async () => {
+test('a second Ctrl-C ends a worker at once with 130', async () => {
   const worker = await cli.worker('--cadre', 'worker-twice');
   await runBeside('worker-twice', 'stubborn');
   worker.kill('SIGINT');
@@ -161,7 +155,7 @@ longTest('a second Ctrl-C ends a worker at once with 130', async () => {
   expect((await worker.ended).code).toBe(130);
 });
 
-longTest('a run continues after the end of the run whose worker it used', async () => {
+test('a run continues after the end of the run whose worker it used', async () => {
   const cadre = 'together';
   const plan = (id: string): string =>
     team.plan(id, step(`${id}-gate`, 'gate'), step(id, 'echo', { needs: [`${id}-gate`] }));
@@ -177,7 +171,7 @@ longTest('a run continues after the end of the run whose worker it used', async 
   expect((await second.ended).code).toBe(0);
 });
 
-longTest('a closed pipe ends the command without a stack trace', async () => {
+test('a closed pipe ends the command without a stack trace', async () => {
   const plan = team.plan(
     'many',
     ...Array.from({ length: 12 }, (_, index) => step(`m${index}`, 'echo', { input: 'x'.repeat(10_000) })),

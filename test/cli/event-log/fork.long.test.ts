@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { json, sane, until } from '../../support/cli';
 import { CliStage } from '../../support/cli-stage';
 import { CliTeam } from '../../support/cli-team';
-import { longTest } from '../../support/long';
 
 const PLAN = [
   { id: 'first', agent: 'echo', instruction: 'say it', input: 'hello' },
@@ -78,27 +77,24 @@ test.each<[string, string[], number, RegExp]>([
   expect(ended.code).toBe(code);
 });
 
-longTest(
-  'a task of a lost server continues from its export on another server, without repeating completed steps',
-  async () => {
-    const exported = await cli.shell('$CADRE export tried > tried.json');
-    expect(exported.code).toBe(0);
-    const other = await CliStage.start();
-    try {
-      cli.server.kill();
-      const otherTeam = new CliTeam(other.folder);
-      copyFileSync(join(cli.folder.path, 'tried.json'), join(other.folder.path, 'tried.json'));
-      otherTeam.open('second');
-      const ended = await other.run(['fork', 'tried.json', '--at', 'last']);
-      sane(ended);
-      expect(ended.stdout).toMatch(/forks {3}tried, after event \d+\n/);
-      expect(ended.stdout).toMatch(/✓ tried\.fork-1 is completed/);
-      expect(ended.code).toBe(0);
-      expect(began(otherTeam, 'tried.fork-1')).toEqual(['second', 'third']);
-      const state = await other.json(['state', 'tried.fork-1']);
-      expect(JSON.stringify(state)).toMatch(/hello/);
-    } finally {
-      await other.close();
-    }
-  },
-);
+test('a task of a lost server continues from its export on another server, without repeating completed steps', async () => {
+  const exported = await cli.shell('$CADRE export tried > tried.json');
+  expect(exported.code).toBe(0);
+  const other = await CliStage.start();
+  try {
+    cli.server.kill();
+    const otherTeam = new CliTeam(other.folder);
+    copyFileSync(join(cli.folder.path, 'tried.json'), join(other.folder.path, 'tried.json'));
+    otherTeam.open('second');
+    const ended = await other.run(['fork', 'tried.json', '--at', 'last']);
+    sane(ended);
+    expect(ended.stdout).toMatch(/forks {3}tried, after event \d+\n/);
+    expect(ended.stdout).toMatch(/✓ tried\.fork-1 is completed/);
+    expect(ended.code).toBe(0);
+    expect(began(otherTeam, 'tried.fork-1')).toEqual(['second', 'third']);
+    const state = await other.json(['state', 'tried.fork-1']);
+    expect(JSON.stringify(state)).toMatch(/hello/);
+  } finally {
+    await other.close();
+  }
+});

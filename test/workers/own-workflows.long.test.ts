@@ -6,7 +6,6 @@ import { ownActivities } from '../../src/workers/own-activities';
 import { buildOwnWorkflowBundle, ownWorkflowBundle } from '../../src/workers/own-bundle';
 import { bundleOwnWorkflows } from '../../src/workers/own-workflows';
 import { TemporaryFolder } from '../support/temporary-folder';
-import { longTest } from '../support/long';
 
 test('a workflow with a name of Cadre is rejected before the worker starts', async () => {
   const path = join(__dirname, 'own', 'taken.ts');
@@ -28,7 +27,7 @@ test.each(['default', 'plan', 'writer'])('an activity named %s is rejected', (na
   );
 });
 
-longTest('the bundle that `cadre build` made is used until one of its files changes', async () => {
+test('the bundle that `cadre build` made is used until one of its files changes', async () => {
   const folder = new TemporaryFolder();
   const path = folder.write('workflows.js', 'exports.greet = async () => "first text";');
   const file = await buildOwnWorkflowBundle(path);

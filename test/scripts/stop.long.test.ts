@@ -3,7 +3,6 @@ import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT, fileAppears, until } from '../support/cli';
-import { LONG } from '../support/long';
 import { isAlive } from '../support/programs';
 import { TemporaryFolder } from '../support/temporary-folder';
 
@@ -28,9 +27,7 @@ function endlessTest(name: string): void {
 }
 
 test.each([
-  ...(LONG
-    ? ([['npm test, by a closed terminal', 'scripts/test.js', 'SIGHUP', ['one', 'two']]] as const)
-    : []),
+  ['npm test, by a closed terminal', 'scripts/test.js', 'SIGHUP', ['one', 'two']],
   ['Jest with one file, by Ctrl-C', 'node_modules/jest/bin/jest.js', 'SIGINT', ['one']],
 ] as const)('%s, leaves no process behind', async (_title, script, signal, names) => {
   const config = folder.write(

@@ -7,7 +7,6 @@ import { step } from '../../support/agents';
 import { waitForAnswers } from '../../support/breaker-answers';
 import { type CliProcess, type Ended, ROOT, json, jsonLines, sane, until } from '../../support/cli';
 import { CliStage } from '../../support/cli-stage';
-import { dependentLongTest } from '../../support/long';
 
 const COOLDOWN = 5000;
 
@@ -116,7 +115,7 @@ describe('before any call has failed', () => {
     expect(unknown.stdout).toMatch(/Known breakers: none\n/);
   });
 
-  dependentLongTest('without a worker, a command exits with 1 and gives the reason', async () => {
+  test('without a worker, a command exits with 1 and gives the reason', async () => {
     const tripping = run('breaker', 'model', 'trip', '--cadre', 'idle');
     let list: Ended | undefined;
     // Wait until the server lists the breaker.
@@ -255,7 +254,7 @@ describe('while the agents fail', () => {
 });
 
 describe('while the agents work', () => {
-  dependentLongTest('trip blocks calls for a cooldown, and a probe closes the breaker', async () => {
+  test('trip blocks calls for a cooldown, and a probe closes the breaker', async () => {
     const ended = await run('breaker', 'model', 'trip', '--note', 'a drill');
     sane(ended);
     expect(ended.code).toBe(0);
@@ -307,7 +306,7 @@ describe('while the agents work', () => {
 });
 
 describe('a watch', () => {
-  dependentLongTest('reports every change once, in order', async () => {
+  test('reports every change once, in order', async () => {
     await watching.says(/it's spare {2}open: by hand; next probe at/);
     const lines = watching.stdout.split('\n').filter((line) => TOLD.test(line));
     const words = lines.map((line) => TOLD.exec(line)?.[1]);
@@ -340,7 +339,7 @@ describe('a watch', () => {
     await client.operateBreaker('model', 'release');
   });
 
-  dependentLongTest('continues after a restart of the server, until Ctrl-C', async () => {
+  test('continues after a restart of the server, until Ctrl-C', async () => {
     cli.server.kill();
     await watching.says(/the server does not answer; trying again/);
     await cli.startServerAgain();

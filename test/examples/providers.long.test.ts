@@ -11,7 +11,6 @@ import type { Script, ScriptedModel } from '../../src/testing/scripted-model';
 import { startModel } from '../models/scripted';
 import { ROOT } from '../support/cli';
 import { CliStage } from '../support/cli-stage';
-import { longTest } from '../support/long';
 import { teamScript } from '../support/team-model';
 
 const tripFile = (name: string): string => readFileSync(join(ROOT, 'examples', 'trip', name), 'utf8');
@@ -79,9 +78,7 @@ describe.each([
     expect(modelFacts(name)?.efforts).toBeDefined();
   });
 
-  const tripTest = name === README_MODEL ? test : longTest;
-
-  async function expectTrip(): Promise<void> {
+  test("runs the README's team", async () => {
     model.becomes(tripScript);
     const config = cli.folder.write(
       `${provider}.config.ts`,
@@ -95,11 +92,9 @@ describe.each([
     expect(ended).toMatchObject({ code: 0, stdout: expect.stringContaining('The trip has 3 bookings.') });
     expect(booked).toEqual(BOOKINGS);
     expect(modelsCalled()).toEqual(Array(4).fill(name));
-  }
+  });
 
-  tripTest("runs the README's team", expectTrip);
-
-  longTest('runs the research team of npm start', async () => {
+  test('runs the research team of npm start', async () => {
     model.becomes(teamScript());
     const out = join(cli.folder.path, 'out');
     const args = [

@@ -1,9 +1,8 @@
-// Random commands with a crash at each fault point. Long runs add two delegates. CADRE_TEST_SEED repeats a case.
+// Random commands of an agent and two delegates, with a crash at each fault point. CADRE_TEST_SEED repeats a case.
 import { z } from 'zod';
 import { defineAgent, defineConfig, defineTask, folder, localFolder } from '../../../src';
 import { callTask, crashTest } from '../../../src/testing';
 import { type Move, bash, playing, readTree, write } from '../../support/folders';
-import { LONG } from '../../support/long';
 import { rounds } from '../../support/size';
 import { Random } from '../../support/random';
 import { TemporaryFolder } from '../../support/temporary-folder';
@@ -38,8 +37,7 @@ test.each(SEEDS)(
     const moves = (name: string, length: number): Move[] =>
       Array.from({ length }, () => randomMove(random, name));
     const both = [{ name: 'one', input: {} }, { name: 'two', input: {} }, bash('ls >> both.log')];
-    const team = LONG ? [...moves('lead', 2), both] : [];
-    const own = [...team, ...moves('lead', 1), bash('ls >> last.log')];
+    const own = [...moves('lead', 2), both, ...moves('lead', 1), bash('ls >> last.log')];
     model.becomes(playing({ lead: own, one: moves('one', 2), two: moves('two', 1) }));
     for (const path of ['a', 'b', 'd/c']) disk.write(path, `${path}\n`);
     const lead = coder('lead', {}, { agents: [coder('one'), coder('two')] });
@@ -69,7 +67,7 @@ test.each(SEEDS)(
         expect(end.result).toEqual(expected);
       },
     });
-    expect(completed).toBeGreaterThan(rounds(20, 50));
+    expect(completed).toBeGreaterThan(50);
     expect(report.waiting).toEqual([]);
   },
   1_200_000,
