@@ -5,7 +5,6 @@ import { commandAgent, defineAgent, defineTask, generate, modelAgent, step } fro
 import { TestCadre, callAgent, compensateAgent } from '../../src/testing';
 import { callScripted, modelOfFile } from '../models/scripted';
 import { agent } from '../support/agents';
-import { longTest } from '../support/long';
 
 const model = modelOfFile();
 const MODEL = { description: 'Answers', instructions: 'Answer.', model: 'openai/gpt-6-luna' };
@@ -77,7 +76,7 @@ describe('a task', () => {
     expect(prompts().filter((prompt) => prompt.startsWith(`Goal: ${goal}`))).toHaveLength(4);
   });
 
-  longTest.each([1, 3])(
+  test.each([1, 3])(
     'of an earlier version has a fork at event %d that keeps the goal from models',
     async (number) => {
       const task = await cadre.client.start({ goal, task: 'order', input });

@@ -12,7 +12,6 @@ import { CadreWorker } from '../../src/assembly/cadre-worker';
 import type { CadreWorkerOptions } from '../../src/workers/worker-options';
 import { agent, step } from '../support/agents';
 import { until } from '../support/cli';
-import { longTest } from '../support/long';
 import { type ServerCadre, startServerCadre } from '../support/server-cadre';
 
 /** Gate that the test opens for waiting agents. */
@@ -193,7 +192,7 @@ async function leave(pool: Running, voters = 1): Promise<{ readonly ended: Promi
   return { ended };
 }
 
-longTest('a ballot that is handed back after the vote leaves the decision unchanged', async () => {
+test('a ballot that is handed back after the vote leaves the decision unchanged', async () => {
   await runWorkflows();
   const pool = await runLeaving();
   const task = await start(vote(['yes', 'yes', 'leaving']));
@@ -206,7 +205,7 @@ longTest('a ballot that is handed back after the vote leaves the decision unchan
   expect((await expectSameState(task)).steps['a']).toMatchObject({ kind: 'completed' });
 });
 
-longTest('a ballot that is handed back after the time limit is not repeated', async () => {
+test('a ballot that is handed back after the time limit is not repeated', async () => {
   await runWorkflows();
   const pool = await runLeaving();
   const task = await start(vote(['echo', 'leaving'], { timeLimit: 1500 }));
@@ -218,7 +217,7 @@ longTest('a ballot that is handed back after the time limit is not repeated', as
   expect((await expectSameState(task)).steps['a']).toMatchObject({ kind: 'completed' });
 });
 
-longTest('a ballot that is handed back as the task is cancelled is not withdrawn', async () => {
+test('a ballot that is handed back as the task is cancelled is not withdrawn', async () => {
   await runWorkflows();
   const pool = await runLeaving();
   const task = await start(vote(['leaving', 'leaving']));
@@ -245,7 +244,7 @@ test('a ballot that is handed back while the vote is open is cast by another wor
   expect(steps['a']).toMatchObject({ kind: 'voting', spoiled: 0, withdrawn: 0 });
 });
 
-longTest.each([
+test.each([
   ['before', { timeLimit: 6000 }, 'quorum'],
   ['after', { timeLimit: 1000 }, 'leader'],
 ] as const)(
@@ -278,7 +277,7 @@ test('a step that needs a vote starts when that is decided, even if a voter stil
   await expectSameState(task);
 });
 
-longTest('a vote that cannot be decided stops the other steps at once', async () => {
+test('a vote that cannot be decided stops the other steps at once', async () => {
   await runWorkflows();
   const task = await start(vote(['deaf', 'deaf'], { timeLimit: 500 }), step('b', 'patient'));
   await until(has(task, 'arbitrationFailed'));

@@ -11,7 +11,6 @@ import { agent } from '../../support/agents';
 import { breakerOrUndefined, waitForAnswers } from '../../support/breaker-answers';
 import { until } from '../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
-import { longConcurrent, longTest } from '../../support/long';
 
 /** Provider of the agents that share a breaker. */
 class Provider {
@@ -194,7 +193,7 @@ test.concurrent('a step waits while its agent is down, and keeps its attempts an
   await until(async () => (await breaker('waits'))?.kind === 'closed');
 });
 
-longConcurrent('a hanging probe does not use up an attempt, either', async () => {
+test.concurrent('a hanging probe does not use up an attempt, either', async () => {
   const hanging = provider('hanging');
   await open('hanging');
   hanging.down = false;
@@ -267,7 +266,7 @@ test.concurrent('with `fail`, the leader gives the step to an agent whose breake
   expect(await task.result()).toEqual({ one: 'from the deputy' });
 });
 
-longConcurrent('fallbacks can have fallbacks, each with its own breaker', async () => {
+test.concurrent('fallbacks can have fallbacks, each with its own breaker', async () => {
   await open('first');
   const task = await start('first');
   provider('second').down = false;
@@ -320,7 +319,7 @@ test.concurrent('a ballot waits, too, and the vote continues without it', async 
   expect(await ofType(task, 'ballotRefused')).toMatchObject([{ agent: 'voter', voter: 3, breaker: 'voter' }]);
 });
 
-longConcurrent('a breaker that was tripped by hand refuses a worker whose calls succeed', async () => {
+test.concurrent('a breaker that was tripped by hand refuses a worker whose calls succeed', async () => {
   expect(await (await start('tripped')).result()).toEqual({ one: 'answered' });
   const tripped = await cadre.client.operateBreaker('tripped', 'isolate', 'maintenance');
   expect(tripped).toMatchObject({ kind: 'isolated', why: 'by hand: maintenance' });
@@ -339,7 +338,7 @@ longConcurrent('a breaker that was tripped by hand refuses a worker whose calls 
 });
 
 // Runs alone, because it keeps the worker busy.
-longTest('waiting steps do not keep others from starting, whatever their number', async () => {
+test('waiting steps do not keep others from starting, whatever their number', async () => {
   await open('crowd');
   // More steps than may be in flight at once.
   const waiting = Array.from({ length: 105 }, (_, index) => ({
@@ -356,13 +355,10 @@ longTest('waiting steps do not keep others from starting, whatever their number'
   expect(new Set(provider('crowd').attempts.map(({ attempt }) => attempt))).toEqual(new Set([1]));
 });
 
-longConcurrent(
-  'a new task starts after a reset by hand, however long the breaker would have stayed open',
-  async () => {
-    await open('patient');
-    provider('patient').down = false;
-    expect(await cadre.client.operateBreaker('patient', 'reset')).toMatchObject({ kind: 'closed' });
-    const task = await startUntil('patient', 'taskCompleted');
-    expect(await task.result()).toEqual({ one: 'answered' });
-  },
-);
+test.concurrent('a new task starts after a reset by hand, however long the breaker would have stayed open', async () => {
+  await open('patient');
+  provider('patient').down = false;
+  expect(await cadre.client.operateBreaker('patient', 'reset')).toMatchObject({ kind: 'closed' });
+  const task = await startUntil('patient', 'taskCompleted');
+  expect(await task.result()).toEqual({ one: 'answered' });
+});

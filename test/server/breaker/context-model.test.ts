@@ -7,7 +7,6 @@ import { step } from '../../../src/activities/tasks/step';
 import { modelOfFile } from '../../models/scripted';
 import { until } from '../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
-import { longTest } from '../../support/long';
 
 const provider = modelOfFile();
 const input = z.object({ model: z.string(), maximumAttempts: z.number() });
@@ -45,7 +44,7 @@ beforeEach(() => {
   provider.calls.length = 0;
 });
 
-longTest('a step waits for an isolated model without using up an attempt or paying for a call', async () => {
+test('a step waits for an isolated model without using up an attempt or paying for a call', async () => {
   const { client } = cadre;
   const model = 'openai/gpt-6-luna';
   provider.becomes(() => 'Hi');

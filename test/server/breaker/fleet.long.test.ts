@@ -3,8 +3,7 @@ import type { TaskHandle } from '../../../src/assembly/task-handle';
 import { BreakerFleet, type BreakerTeam, type GuardedPolicy } from '../../support/breaker-fleet';
 import { until } from '../../support/cli';
 import { type AgentCall, type Behaviour, mostAtOnce } from '../../support/http-agent';
-import { LONG } from '../../support/long';
-import { rounds } from '../../support/size';
+import { SOAK, rounds } from '../../support/size';
 
 const WORKERS = rounds(2, 4);
 const CONCURRENCY = rounds(3, 10);
@@ -86,7 +85,7 @@ interface Outage {
 
 /** Large outages come one after the other, because each uses the whole machine. */
 function outage(agent: Agent, behaviour: Behaviour, count: number): Promise<Outage> {
-  const seen = LONG ? previous.then(() => goAway(agent, behaviour, count)) : goAway(agent, behaviour, count);
+  const seen = SOAK ? previous.then(() => goAway(agent, behaviour, count)) : goAway(agent, behaviour, count);
   previous = seen.catch(() => undefined);
   return seen;
 }

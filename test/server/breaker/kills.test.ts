@@ -13,7 +13,6 @@ import { PREBUILT_BUNDLE } from '../../../src/workers/build-id';
 import { installRuntime } from '../../../src/workers/runtime';
 import { BreakerFleet, type BreakerTeam } from '../../support/breaker-fleet';
 import { type CliProcess, until } from '../../support/cli';
-import { LONG, longTest } from '../../support/long';
 import { rounds } from '../../support/size';
 import { createTimeSkippingEnvironment } from '../../support/time-skipping';
 
@@ -141,7 +140,7 @@ describe('a breaker that continues in a new run under load', () => {
     return { sent, replies };
   }
 
-  longTest.each(LONG ? (['closed', 'isolated'] as const) : (['isolated'] as const))(
+  test.each(['closed', 'isolated'] as const)(
     'loses no report that it answered, and stays %s',
     async (kind) => {
       if (kind === 'isolated') await team.client.operateBreaker(key, 'isolate', 'load');
@@ -162,47 +161,39 @@ describe('a breaker that continues in a new run under load', () => {
     120_000,
   );
 
-  longTest(
-    'never grants more permits than probes',
-    async () => {
-      await team.client.operateBreaker(key, 'release');
-      await team.client.operateBreaker(key, 'trip', 'load');
-      const { replies } = await drive({ wanted: 1 }, rounds(50, 300));
-      expect(replies.flatMap(({ permits }) => permits).length).toBeLessThanOrEqual(PROBES);
-      const { phase, granted } = await stateOf(key);
-      expect(granted).toBe(PROBES);
-      expect(phase).toMatchObject({ kind: 'halfOpen', permits: [{ id: '1' }, { id: '2' }, { id: '3' }] });
-    },
-    120_000,
-  );
+  test('never grants more permits than probes', async () => {
+    await team.client.operateBreaker(key, 'release');
+    await team.client.operateBreaker(key, 'trip', 'load');
+    const { replies } = await drive({ wanted: 1 }, rounds(50, 300));
+    expect(replies.flatMap(({ permits }) => permits).length).toBeLessThanOrEqual(PROBES);
+    const { phase, granted } = await stateOf(key);
+    expect(granted).toBe(PROBES);
+    expect(phase).toMatchObject({ kind: 'halfOpen', permits: [{ id: '1' }, { id: '2' }, { id: '3' }] });
+  }, 120_000);
 });
 
-longTest(
-  'a breaker that was closed and idle for ten minutes ends, and the next report starts it again',
-  async () => {
-    installRuntime('ERROR');
-    const cadre = `quiet-${randomUUID().slice(0, 8)}`;
-    const environment: TestWorkflowEnvironment = await createTimeSkippingEnvironment();
-    const worker = await Worker.create({
-      connection: environment.nativeConnection,
-      taskQueue: breakersQueue(cadre),
-      workflowBundle: { codePath: PREBUILT_BUNDLE },
-    });
-    await worker.runUntil(async () => {
-      const quiet = new TemporalBreakers(environment.client, cadre);
-      const report = { settings: BREAKER_DEFAULTS, calls: [FAILED] };
-      await tell('quiet', report, quiet);
-      const handle = environment.client.workflow.getHandle(breakerId(cadre, 'quiet'));
-      await environment.sleep('9m');
-      expect((await handle.describe()).status.name).toBe('RUNNING');
-      await environment.sleep('2m');
-      await until(async () => (await handle.describe()).status.name === 'COMPLETED');
-      await tell('quiet', report, quiet);
-      const { running, state } = await quiet.read('quiet');
-      expect(running).toBe(true);
-      expect(state.phase.kind === 'closed' && state.phase.window.calls).toBeGreaterThan(0);
-    });
-    await environment.teardown();
-  },
-  120_000,
-);
+test('a breaker that was closed and idle for ten minutes ends, and the next report starts it again', async () => {
+  installRuntime('ERROR');
+  const cadre = `quiet-${randomUUID().slice(0, 8)}`;
+  const environment: TestWorkflowEnvironment = await createTimeSkippingEnvironment();
+  const worker = await Worker.create({
+    connection: environment.nativeConnection,
+    taskQueue: breakersQueue(cadre),
+    workflowBundle: { codePath: PREBUILT_BUNDLE },
+  });
+  await worker.runUntil(async () => {
+    const quiet = new TemporalBreakers(environment.client, cadre);
+    const report = { settings: BREAKER_DEFAULTS, calls: [FAILED] };
+    await tell('quiet', report, quiet);
+    const handle = environment.client.workflow.getHandle(breakerId(cadre, 'quiet'));
+    await environment.sleep('9m');
+    expect((await handle.describe()).status.name).toBe('RUNNING');
+    await environment.sleep('2m');
+    await until(async () => (await handle.describe()).status.name === 'COMPLETED');
+    await tell('quiet', report, quiet);
+    const { running, state } = await quiet.read('quiet');
+    expect(running).toBe(true);
+    expect(state.phase.kind === 'closed' && state.phase.window.calls).toBeGreaterThan(0);
+  });
+  await environment.teardown();
+}, 120_000);

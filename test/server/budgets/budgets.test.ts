@@ -14,7 +14,6 @@ import { CadreWorker } from '../../../src/assembly/cadre-worker';
 import { agent } from '../../support/agents';
 import { until } from '../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
-import { longTest } from '../../support/long';
 
 const MODEL = 'scripted/model';
 /** Tokens that a call reserves. */
@@ -201,24 +200,20 @@ async function settledAccount(task: TaskHandle) {
   return (await accountOf(task)).state;
 }
 
-longTest(
-  'fifty concurrent agents never exceed the budget, not even by a token',
-  async () => {
-    const tokens = 20_030;
-    const steps = Array.from({ length: 50 }, (_, index) => step(`s${index}`, { calls: 20, tokens: 70 }));
-    const task = await start({ tokens }, ...steps);
-    const { type, details } = await failureOf(task);
-    expect(type).toBe('BudgetReached');
-    expect(details).toMatchObject({ limit: 'tokens', allowed: tokens, asked: ASKED });
-    expect(paid.mostAtOnce).toBeLessThanOrEqual(tokens);
-    // The reservation of a step that was cancelled before its call started has been released.
-    const { used } = await settledAccount(task);
-    expect(used).toEqual({ tokens: paid.tokens, microUsd: paid.tokens * 10, calls: paid.calls, steps: 0 });
-    // Calls were rejected only if they would not have fitted.
-    expect(paid.mostAtOnce).toBeGreaterThan(tokens - 50 * ASKED);
-  },
-  120_000,
-);
+test('fifty concurrent agents never exceed the budget, not even by a token', async () => {
+  const tokens = 20_030;
+  const steps = Array.from({ length: 50 }, (_, index) => step(`s${index}`, { calls: 20, tokens: 70 }));
+  const task = await start({ tokens }, ...steps);
+  const { type, details } = await failureOf(task);
+  expect(type).toBe('BudgetReached');
+  expect(details).toMatchObject({ limit: 'tokens', allowed: tokens, asked: ASKED });
+  expect(paid.mostAtOnce).toBeLessThanOrEqual(tokens);
+  // The reservation of a step that was cancelled before its call started has been released.
+  const { used } = await settledAccount(task);
+  expect(used).toEqual({ tokens: paid.tokens, microUsd: paid.tokens * 10, calls: paid.calls, steps: 0 });
+  // Calls were rejected only if they would not have fitted.
+  expect(paid.mostAtOnce).toBeGreaterThan(tokens - 50 * ASKED);
+}, 120_000);
 
 async function refusalsOf(task: TaskHandle): Promise<unknown[]> {
   const refusals = [];
@@ -226,7 +221,7 @@ async function refusalsOf(task: TaskHandle): Promise<unknown[]> {
   return refusals;
 }
 
-longTest('a call that would fit alone waits within its attempt for other calls', async () => {
+test('a call that would fit alone waits within its attempt for other calls', async () => {
   let open = (): void => undefined;
   gates.set('waits', new Promise((resolve) => (open = resolve)));
   const steps = [80, 90].map((asks, index) => step(`s${index}`, { gate: 'waits', asks }, 'patient'));
@@ -351,7 +346,7 @@ test('a task at the maximum depth can start no children', async () => {
   expect(children).toHaveLength(before);
 });
 
-longTest('a reservation for an ended task counts as never settled', async () => {
+test('a reservation for an ended task counts as never settled', async () => {
   const task = await start({ tokens: 100 }, step('one', { calls: 1, tokens: 10 }));
   await task.result();
   const { account } = await accountOf(task);
@@ -385,7 +380,7 @@ test('each step is counted once', async () => {
   expect(await resumed.result()).toEqual({ two: 1 });
 });
 
-longTest('a task that reaches its time budget reports that, and continues with a higher one', async () => {
+test('a task that reaches its time budget reports that, and continues with a higher one', async () => {
   const task = await start({ wallTime: 1500 }, step('one', {}, 'slow'));
   expect(await failureOf(task)).toMatchObject({ type: 'BudgetReached', details: { limit: 'wallTime' } });
   const resumed = await task.resume({ budget: { wallTime: 1000 } });
@@ -431,29 +426,25 @@ test('a task without a budget asks no account', async () => {
   for (const { data } of inputs) expect(Buffer.from(data ?? []).toString()).not.toContain('"budget"');
 });
 
-longTest(
-  'an account keeps its state in a new run',
-  async () => {
-    const account = 'task.00000000000000aa';
-    const budgets = new TemporalBudgets(cadre.client.temporal, cadre.client.cadre, cadre.client.artifacts);
-    const worker = randomUUID();
-    const amount: Spent = { tokens: 1, microUsd: 0, calls: 1, steps: 0 };
-    const tell = (turn: number) =>
-      budgets.exchange(account, {
-        worker,
-        turn,
-        limits: { calls: 249 },
-        revision: 0,
-        operations: [{ do: 'reserve', id: String(turn), amount }],
-      });
-    for (let turn = 1; turn <= 249; turn += 1) expect(await tell(turn)).toEqual({ short: {} });
-    expect((await tell(250)).short).toMatchObject({ 0: { limit: 'calls', reserved: 249 } });
-    const { runId } = await cadre.client.temporal.workflow.getHandle(budgetId('cadre', account)).describe();
-    const [first] = await runsOf(budgetId('cadre', account));
-    expect(first).not.toBe(runId);
-  },
-  120_000,
-);
+test('an account keeps its state in a new run', async () => {
+  const account = 'task.00000000000000aa';
+  const budgets = new TemporalBudgets(cadre.client.temporal, cadre.client.cadre, cadre.client.artifacts);
+  const worker = randomUUID();
+  const amount: Spent = { tokens: 1, microUsd: 0, calls: 1, steps: 0 };
+  const tell = (turn: number) =>
+    budgets.exchange(account, {
+      worker,
+      turn,
+      limits: { calls: 249 },
+      revision: 0,
+      operations: [{ do: 'reserve', id: String(turn), amount }],
+    });
+  for (let turn = 1; turn <= 249; turn += 1) expect(await tell(turn)).toEqual({ short: {} });
+  expect((await tell(250)).short).toMatchObject({ 0: { limit: 'calls', reserved: 249 } });
+  const { runId } = await cadre.client.temporal.workflow.getHandle(budgetId('cadre', account)).describe();
+  const [first] = await runsOf(budgetId('cadre', account));
+  expect(first).not.toBe(runId);
+}, 120_000);
 
 /** Returns the runs of a workflow, oldest first. */
 async function runsOf(id: string): Promise<string[]> {
@@ -481,14 +472,11 @@ async function holdStep(): Promise<TaskHandle> {
   return task;
 }
 
-longTest(
-  'a step that cannot wait in its attempt waits without a worker, uses up no attempt, and runs again',
-  async () => {
-    const task = await held;
-    expect(await task.result()).toEqual({ first: 'said', held: 'said' });
-    expect(await refusalsOf(task)).toMatchObject([
-      { why: 'setAside', retryAfter: 30_000, held: 30_000, attemptsUsed: 0 },
-    ]);
-    expect(atGatesOf(task.id).runs).toBe(4);
-  },
-);
+test('a step that cannot wait in its attempt waits without a worker, uses up no attempt, and runs again', async () => {
+  const task = await held;
+  expect(await task.result()).toEqual({ first: 'said', held: 'said' });
+  expect(await refusalsOf(task)).toMatchObject([
+    { why: 'setAside', retryAfter: 30_000, held: 30_000, attemptsUsed: 0 },
+  ]);
+  expect(atGatesOf(task.id).runs).toBe(4);
+});

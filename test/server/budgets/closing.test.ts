@@ -1,114 +1,30 @@
-// A cancellation closes an account at once. Only the long test waits for the accounts' timers.
-import { randomUUID } from 'node:crypto';
-import type { AgentContext } from '../../../src/activities/agent-context';
-import type { TaskHandle } from '../../../src/assembly/task-handle';
-import { TemporalBudgets } from '../../../src/client/budget/budgets';
-import { unlessNotFound } from '../../../src/client/connection/grpc-status';
-import { type AccountOperation, NOTHING_SPENT } from '../../../src/core/budget/account';
-import { type Budget, type ParentTask, taskAccount } from '../../../src/core/budget/budget';
-import { budgetId } from '../../../src/core/naming/names';
+// A cancellation closes an account at once. Only `closing.long.test.ts` waits for the accounts' timers.
+import { NOTHING_SPENT } from '../../../src/core/budget/account';
+import { taskAccount } from '../../../src/core/budget/budget';
 import { threadKey, threadWorkflowId } from '../../../src/core/thread/turn';
-import { ClosedAccounts } from '../../../src/storage/closed-accounts';
 import { mapConcurrently } from '../../../src/util/map-concurrently';
-import { defineTask, step as taskStep } from '../../../src';
-import { z } from 'zod';
-import { agent, step } from '../../support/agents';
+import { step } from '../../support/agents';
 import { until } from '../../support/cli';
-import { longTest } from '../../support/long';
-import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
+import {
+  ONE_CALL,
+  REACHED,
+  accountOf,
+  budgets,
+  cadre,
+  close,
+  newName,
+  paid,
+  parent,
+  reserve,
+  send,
+  start,
+  stored,
+  useAccounts,
+  workflowOf,
+  workflowsWith,
+} from './closing-stage';
 
-const ONE_CALL = { ...NOTHING_SPENT, calls: 1 };
-const REACHED = { type: 'BudgetReached' };
-let paid = 0;
-let parent: ParentTask;
-
-/** Makes `input` calls, or one. */
-async function pay(input: unknown, context: AgentContext): Promise<string> {
-  ({ parent } = context);
-  const amount = { tokens: 1, microUsd: 0, calls: 1 };
-  for (let number = 0; number < (typeof input === 'number' ? input : 1); number += 1) {
-    await context.calls.run({
-      kind: 'model',
-      name: 'a/model',
-      request: { number },
-      reserves: amount,
-      run: () => Promise.resolve((paid += 1)),
-      usageOf: () => ({
-        ...amount,
-        model: 'a/model',
-        inputTokens: 1,
-        cachedTokens: 0,
-        outputTokens: 0,
-        unseen: 0,
-      }),
-    });
-  }
-  return 'paid';
-}
-
-let cadre: ServerCadre;
-let budgets: TemporalBudgets;
-let stored: ClosedAccounts;
-beforeAll(async () => {
-  const payer = agent('payer', pay);
-  const local = agent('local', (_, { attempt }) => attempt, { policy: { local: true } });
-  const tasks = [
-    defineTask({
-      name: 'pay',
-      description: 'Pays',
-      input: z.number(),
-      plan: (input) => taskStep(payer, input),
-    }),
-  ];
-  cadre = await startServerCadre([payer, local], { tasks });
-  budgets = new TemporalBudgets(cadre.client.temporal, 'cadre', cadre.client.artifacts);
-  stored = new ClosedAccounts(cadre.client.artifacts, cadre.server.namespace, 'cadre');
-});
-afterAll(() => cadre.close());
-beforeEach(() => void (paid = 0));
-afterEach(() => jest.restoreAllMocks());
-
-function start(calls: number, more: { budget?: Budget; parent?: ParentTask }): Promise<TaskHandle> {
-  return cadre.client.start({
-    goal: 'pay',
-    plan: { steps: [step('a', 'payer', { input: calls })] },
-    ...more,
-  });
-}
-
-async function accountOf(task: TaskHandle): Promise<string> {
-  return taskAccount((await task.describe()).state.root);
-}
-
-function workflowOf(account: string, runId?: string) {
-  return cadre.client.temporal.workflow.getHandle(budgetId('cadre', account), runId);
-}
-
-/** Closes an account once its calls are settled. Returns the id of its run. */
-async function close(account: string, reserved = 0): Promise<string> {
-  await until(async () => (await budgets.state(account)).reserved.calls === reserved);
-  const { runId } = await workflowOf(account).describe();
-  await workflowOf(account, runId).cancel();
-  await workflowOf(account, runId).result();
-  return runId;
-}
-
-async function isGone(account: string, runId?: string): Promise<boolean> {
-  return (await workflowOf(account, runId).describe().catch(unlessNotFound)) === undefined;
-}
-
-function newName(): string {
-  return taskAccount(randomUUID());
-}
-
-function send(account: string, operation: AccountOperation, worker: string = randomUUID(), calls = 1) {
-  const message = { worker, turn: 1, limits: { calls }, revision: 0, operations: [operation] };
-  return budgets.exchange(account, message, Date.now() + 30_000);
-}
-
-function reserve(account: string, id: string, calls = 1) {
-  return send(account, { do: 'reserve', id, amount: ONE_CALL }, randomUUID(), calls);
-}
+useAccounts();
 
 test('a closed account is readable, and a resume continues with its usage', async () => {
   const task = await start(5, { budget: { calls: 2 } });
@@ -294,55 +210,3 @@ test('an account does not answer until it has read its stored usage', async () =
   expect((await budgets.state(account)).reserved).toEqual(ONE_CALL);
   expect((await answer).short).toMatchObject({ 0: { reserved: 1 } });
 });
-
-longTest(
-  'an account is readable and reopens without its history, and is deleted with its task',
-  async () => {
-    const task = await start(5, { budget: { calls: 2 } });
-    await expect(task.result()).rejects.toMatchObject(REACHED);
-    const account = await accountOf(task);
-    await cadre.client.temporal.workflowService.deleteWorkflowExecution({
-      namespace: cadre.server.namespace,
-      workflowExecution: { workflowId: budgetId('cadre', account), runId: await close(account) },
-    });
-    await until(() => isGone(account), 120_000);
-    expect(await budgets.read(account)).toMatchObject({ running: false, state: { used: { calls: 2 } } });
-    const runs: string[] = [];
-    for (const calls of [3, 4]) {
-      await expect((await task.resume({ budget: { calls } })).result()).rejects.toMatchObject(REACHED);
-      expect(paid).toBe(calls);
-      runs.push(await close(account));
-    }
-    await cadre.client.delete(task.id);
-    expect(await stored.read(account)).toBeUndefined();
-    for (const runId of runs) expect(await isGone(account, runId)).toBe(true);
-  },
-  300_000,
-);
-
-async function workflowsWith(status: string): Promise<number> {
-  const query = `WorkflowType = "budget" AND ExecutionStatus = "${status}"`;
-  return (await cadre.client.temporal.workflow.count(query)).count;
-}
-
-longTest(
-  '1,000 ended tasks with budgets leave no account open',
-  async () => {
-    // Earlier tests leave accounts that wait longer after a failure.
-    for await (const { workflowId } of cadre.client.temporal.workflow.list({
-      query: 'WorkflowType = "budget" AND ExecutionStatus = "Running"',
-    }))
-      await cadre.client.temporal.workflow.getHandle(workflowId).terminate().catch(unlessNotFound);
-    const accounts = await mapConcurrently(Array.from({ length: 1000 }), 16, async () => {
-      const task = await start(1, { budget: { calls: 2 } });
-      await task.result();
-      return accountOf(task);
-    });
-    await mapConcurrently(accounts, 16, async (account) => {
-      await workflowOf(account).result();
-      expect(await stored.read(account)).toMatchObject({ used: { calls: 1 }, reserved: NOTHING_SPENT });
-    });
-    await until(async () => (await workflowsWith('Running')) === 0);
-  },
-  900_000,
-);

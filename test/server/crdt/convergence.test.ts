@@ -6,17 +6,16 @@ import type { Member } from '../../../src/core/crdt/replicas/members';
 import { AgentReplicas, gossipRate, rememberOf, runsOf } from '../../support/agent-replicas';
 import { rebuildProblems } from '../../support/agent-rebuild';
 import { until } from '../../support/cli';
-import { LONG } from '../../support/long';
-import { rounds } from '../../support/size';
+import { SOAK, rounds } from '../../support/size';
 import { OperationLedger, keyOf } from '../../support/operation-ledger';
 import { Random } from '../../support/random';
 
-const AGENTS = ['ada', 'ben', 'cyd', ...(LONG ? ['dov', 'eve'] : [])];
+const AGENTS = ['ada', 'ben', 'cyd', ...(SOAK ? ['dov', 'eve'] : [])];
 const SEED = Number(process.env['SEED'] ?? 5);
 /** Messages per round, each from another task. */
 const ROUND_MESSAGES = rounds(60, 100);
 /** Rounds in which the workflow process is killed. */
-const KILLS = LONG ? [2, 4] : [2];
+const KILLS = SOAK ? [2, 4] : [2];
 /** Minimum number of rounds. There are more if the replicas have not started enough new runs. */
 const ROUNDS_MINIMUM = rounds(2, 6);
 const CONTINUED_MINIMUM = rounds(1, 5);
@@ -103,7 +102,7 @@ test(`${AGENTS.length} agents lose and duplicate nothing (seed ${SEED})`, async 
     ),
   });
   // Ten rounds of gossip, on an idle machine.
-  if (LONG) expect(milliseconds).toBeLessThan(10_000);
+  if (SOAK) expect(milliseconds).toBeLessThan(10_000);
   for (const name of AGENTS) {
     expect(ledger.problemsOf(await cadre.client.knowledge(name))).toEqual([]);
   }

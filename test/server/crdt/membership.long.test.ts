@@ -3,7 +3,6 @@ import type { Operation } from '../../../src/core/crdt/replica';
 import { AgentReplicas, rememberOf } from '../../support/agent-replicas';
 import { until } from '../../support/cli';
 import { OperationLedger } from '../../support/operation-ledger';
-import { longTest } from '../../support/long';
 
 /** Interval in ms between messages to the same agent. */
 const PACE = 100;
@@ -97,7 +96,7 @@ test('an agent leaves while others exchange updates, shares its latest knowledge
   await expect(cadre.client.agent('cyd')).rejects.toMatchObject({ type: 'AgentNotFound' });
 });
 
-longTest('the last agent but one can leave, too', async () => {
+test('the last agent but one can leave, too', async () => {
   await tell('ben');
   await cadre.client.leaveAgent('ben');
   await until(async () => (await statusOf('ben')) === 'COMPLETED');
@@ -133,30 +132,27 @@ async function decisionsOf(agent: string): Promise<unknown[]> {
   return decisions;
 }
 
-longTest(
-  'an agent that lost its state is started again by a task that reads, and gets all knowledge at once',
-  async () => {
-    await terminate('ben');
-    await tell('ada', { type: 'orSet', name: 'facts', add: 'of the time without ben' });
-    await until(async () => (await lost('ada')).length === 0);
-    const facts = (await cadre.client.knowledge('ada')).crdts.find(({ name }) => name === 'facts');
-    const known = facts?.entries.length ?? 0;
-    const input = { additions: ['of a task'], counted: 3, fails: 1 };
-    const steps = [{ id: 'learn', agent: 'ben', instruction: 'learn', input }];
-    const task = await cadre.client.startSaga({ name: 'learn', steps });
-    expect(await task.result()).toEqual({ learn: { known: known + 1 } });
-    // Operations and decisions of the failed attempt do not count.
-    ledger.acknowledge([
-      { type: 'orSet', name: 'facts', add: 'of a task' },
-      { type: 'gCounter', name: 'sources', by: 3 },
-    ]);
-    await cadre.converged(2);
-    expect(await lost('ada', 'ben')).toEqual([]);
-    expect((await cadre.client.agent('ben')).decided).toBe(1);
-  },
-);
+test('an agent that lost its state is started again by a task that reads, and gets all knowledge at once', async () => {
+  await terminate('ben');
+  await tell('ada', { type: 'orSet', name: 'facts', add: 'of the time without ben' });
+  await until(async () => (await lost('ada')).length === 0);
+  const facts = (await cadre.client.knowledge('ada')).crdts.find(({ name }) => name === 'facts');
+  const known = facts?.entries.length ?? 0;
+  const input = { additions: ['of a task'], counted: 3, fails: 1 };
+  const steps = [{ id: 'learn', agent: 'ben', instruction: 'learn', input }];
+  const task = await cadre.client.startSaga({ name: 'learn', steps });
+  expect(await task.result()).toEqual({ learn: { known: known + 1 } });
+  // Operations and decisions of the failed attempt do not count.
+  ledger.acknowledge([
+    { type: 'orSet', name: 'facts', add: 'of a task' },
+    { type: 'gCounter', name: 'sources', by: 3 },
+  ]);
+  await cadre.converged(2);
+  expect(await lost('ada', 'ben')).toEqual([]);
+  expect((await cadre.client.agent('ben')).decided).toBe(1);
+});
 
-longTest('an agent that no worker knows is removed from the members', async () => {
+test('an agent that no worker knows is removed from the members', async () => {
   await cadre.replicas.ensure(STRANGER);
   await cadre.converged(3);
   await terminate(STRANGER);
@@ -216,23 +212,19 @@ describe('without a worker for agents', () => {
   });
   afterAll(() => others.close());
 
-  longTest(
-    'a member that cannot be started again does not delay the others',
-    async () => {
-      await others.client.temporal.workflow.getHandle(others.idOf('cyd')).terminate();
-      for (let round = 0; round < 3; round += 1) {
-        await others.replicas.remember(
-          'ada',
-          rememberOf(`round ${round}`, [{ type: 'gCounter', name: 'rounds', by: 1 }]),
-        );
-        // This is well within the minute in which the third agent is started again.
-        await others.converged(2, 40_000);
-      }
-      // It stays a member anyway.
-      expect((await others.report('ada')).members).toEqual(['ada', 'ben', 'cyd']);
-      await others.worker(['agents']);
-      await others.converged(3);
-    },
-    120_000,
-  );
+  test('a member that cannot be started again does not delay the others', async () => {
+    await others.client.temporal.workflow.getHandle(others.idOf('cyd')).terminate();
+    for (let round = 0; round < 3; round += 1) {
+      await others.replicas.remember(
+        'ada',
+        rememberOf(`round ${round}`, [{ type: 'gCounter', name: 'rounds', by: 1 }]),
+      );
+      // This is well within the minute in which the third agent is started again.
+      await others.converged(2, 40_000);
+    }
+    // It stays a member anyway.
+    expect((await others.report('ada')).members).toEqual(['ada', 'ben', 'cyd']);
+    await others.worker(['agents']);
+    await others.converged(3);
+  }, 120_000);
 });

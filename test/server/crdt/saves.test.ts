@@ -11,7 +11,6 @@ import { until } from '../../support/cli';
 import { storedText } from '../../support/encryption';
 import { playing } from '../../support/folders';
 import { Gates } from '../../support/gates';
-import { longTest } from '../../support/long';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 
 type Act = (context: AgentContext) => unknown;
@@ -112,26 +111,6 @@ function damage(user: string): () => void {
   return () => writeFileSync(path, content);
 }
 
-longTest('a step sees what an ended task has saved, although gossip has not brought it yet', async () => {
-  await countOf('fresh');
-  for (let round = 1; round <= 3; round += 1) {
-    await run('nobody', [
-      [
-        'writer',
-        ({ knowledge }) => (knowledge.counter('fresh').increment(), knowledge.set('open').add(round)),
-      ],
-    ]);
-    const seen = await read(async ({ knowledge }) => [
-      await knowledge.counter('fresh').value(),
-      await knowledge.set('open').remove(round),
-    ]);
-    expect(seen).toEqual([round, true]);
-  }
-  expect(
-    await (await start('nobody', [['writer', ({ knowledge }) => knowledge.set('open').values()]])).result(),
-  ).toEqual([]);
-});
-
 test('an undo takes back only what the task has introduced, once, for the team and the user', async () => {
   const write =
     (value: string, added: string[]): Act =>
@@ -206,30 +185,6 @@ test('an edit that undoes all turns takes back their facts and tells the model, 
   expect(note).not.toContain('remain');
   await say('walnuts', { replaces: 'm1' });
   expect(await memoryOf('cy')).toEqual({ facts: ['peanuts', 'walnuts'] });
-});
-
-longTest('the steps after a map see the saves of its rows, and a failure takes them back', async () => {
-  const takes =
-    (seat: number): Act =>
-    ({ knowledge }) => {
-      knowledge.set('seats').add(seat);
-      knowledge.per('user').set('facts').add('Has a seat');
-    };
-  const last: Act = async ({ knowledge }) => {
-    const seen = [await knowledge.set('seats').values(), await knowledge.per('user').set('facts').values()];
-    throw ApplicationFailure.nonRetryable(JSON.stringify(seen));
-  };
-  const rows = [1, 2, 3].map((seat) => numbered([[seat === 1 ? 'writer' : 'booker', takes(seat)]]));
-  const task = await cadre.client.start(
-    'mapping',
-    { rows, last: acts.push(last) - 1 },
-    { context: { user: 'dan' } as never },
-  );
-  await expect(task.result()).rejects.toThrow('[[1,2,3],["Has a seat"]]');
-  expect([await read(({ knowledge }) => knowledge.set('seats').values()), await memoryOf('dan')]).toEqual([
-    [],
-    {},
-  ]);
 });
 
 test('a fork runs a map again if its saves were taken back', async () => {
@@ -338,7 +293,7 @@ describe('after a damaged record', () => {
   });
 });
 
-longTest('a save finds its outcome after the replica has continued as new', async () => {
+test('a save finds its outcome after the replica has continued as new', async () => {
   const replicas = new TemporalReplicas(cadre.client.temporal, cadre.client.cadre);
   const message = (id: string) =>
     ({

@@ -1,11 +1,12 @@
-// Sends 20,000 operations to an agent that shares them with two others, on a real server.
+// Sends thousands of operations to an agent that shares them with two others, on a real server.
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Operation } from '../../../src/core/crdt/replica';
 import { until } from '../../support/cli';
+import { rounds } from '../../support/size';
 import { AgentReplicas, gossipRate, rememberOf, runsOf } from '../../support/agent-replicas';
 
 const AGENTS = ['ada', 'ben', 'cyd'];
-const OPERATIONS = 20_000;
+const OPERATIONS = rounds(2000, 20_000);
 /** Number of operations per message. One attempt can do up to 1,000. */
 const BATCH = 10;
 /**
@@ -14,7 +15,7 @@ const BATCH = 10;
  */
 const SENDERS = 4;
 const PAUSE = 20;
-const FACTS = 1500;
+const FACTS = rounds(150, 1500);
 const OWNERS = 200;
 /** Maximum number of entries in a collection. */
 const KEPT = 2000;
@@ -59,6 +60,7 @@ test(`${OPERATIONS} operations are all kept, in short runs`, async () => {
     'gossip a second': facts.map((one) => Number(gossipRate(one).mean.toFixed(1))),
     bytes: (await cadre.report('ada')).bytes,
   });
+  expect(lengths[0]?.length).toBeGreaterThan(1);
   expect(Math.max(...lengths.flat())).toBeLessThanOrEqual(EVENTS_MAXIMUM);
   for (const name of AGENTS) expect(await valuesOf(name)).toEqual(EXPECTED);
   expect((await cadre.client.checkKnowledge()).agree).toBe(true);
@@ -91,7 +93,7 @@ const EXPECTED = {
   balance: TURNS / 2,
   facts: FACTS,
   owners: OWNERS,
-  trail: KEPT,
+  trail: Math.min(TURNS, KEPT),
 };
 
 /** Returns the values of counters, and the sizes of collections. */

@@ -1,80 +1,27 @@
 // Knowledge per user and shared views on a real server. test/guarantees has the crashes.
-import { z } from 'zod';
-import { type AgentContext, ApplicationFailure, defineTask, modelAgent } from '../../../src';
-import { CadreError } from '../../../src/core/errors/failures';
+import { ApplicationFailure } from '../../../src';
 import { digest } from '../../../src/util/digest';
-import { modelOfFile } from '../../models/scripted';
-import { agent } from '../../support/agents';
 import { until } from '../../support/cli';
-import { storedText } from '../../support/encryption';
-import { type Move, playing } from '../../support/folders';
-import { Gates } from '../../support/gates';
-import { longTest } from '../../support/long';
-import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
+import {
+  act,
+  cadre,
+  count,
+  gates,
+  lastRequest,
+  player,
+  remember,
+  savedText,
+  say,
+  send,
+  start,
+  use,
+  useTeam,
+  userOf,
+  valuesOf,
+  waitAt,
+} from './users-stage';
 
-const model = modelOfFile();
-const gates = new Gates();
-const none = { description: 'Works', input: z.object({}) };
-const chat = modelAgent({
-  name: 'chat',
-  description: 'Chats',
-  model: 'openai/gpt-6-luna',
-  instructions: 'chat',
-  memory: { per: 'user' },
-  tools: {
-    browse: { ...none, effect: 'read', run: () => 'a page' },
-    pay: { ...none, run: () => 'paid' },
-    fail: { ...none, effect: 'read', run: () => Promise.reject(ApplicationFailure.nonRetryable('broken')) },
-  },
-});
-
-const acts: ((context: AgentContext) => unknown)[] = [];
-const act = (made: (context: AgentContext) => unknown): number => acts.push(made) - 1;
-const play = (input: unknown, context: AgentContext) => acts[input as number]?.(context);
-const [player, second] = [agent('player', play), agent('second', play)];
-const [plain, sharing] = [false, true].map((sharesKnowledge) =>
-  defineTask({
-    name: sharesKnowledge ? 'sharing' : 'plain',
-    description: 'Runs its steps in order',
-    input: z.object({ steps: z.array(z.number()) }),
-    sharesKnowledge,
-    async run({ steps }, { call }) {
-      let last: unknown;
-      for (const [at, one] of steps.entries()) last = await call(at % 2 === 0 ? player : second, one);
-      return last;
-    },
-  }),
-);
-
-let cadre: ServerCadre;
-beforeAll(async () => {
-  const settings = [
-    { key: 'limit.historyCount.suggestContinueAsNew', value: 150, why: 'short tasks continue as new' },
-  ];
-  cadre = await startServerCadre([chat, player, second], { tasks: [plain, sharing] as never, settings });
-});
-afterAll(() => (gates.openAll(), cadre.close()));
-afterEach(() => jest.restoreAllMocks());
-
-const use = (name: string, input = {}) => ({ name, input });
-const remember = (fact: string) => use('remember', { fact });
-const userOf = (user: string, tenant?: string) => cadre.client.knowledge.per('user', user, { tenant });
-const valuesOf = async (user: string, tenant?: string) =>
-  Object.fromEntries((await userOf(user, tenant).read()).crdts.map(({ name, value }) => [name, value]));
-const savedText = (): string => storedText(`${Reflect.get(cadre.client.artifacts, 'folder')}/knowledge`);
-const lastRequest = () => model.calls.at(-1)?.request;
-const start = (task: string, user: string, steps: number[], options = {}) =>
-  cadre.client.start(task, { steps }, { context: { user } as never, ...options });
-const waitAt = (gate: string) => act(() => (gates.open(`at ${gate}`), gates.pass(gate)));
-const count = act(({ knowledge }) => knowledge.per('user').counter('n').increment());
-
-let threads = 0;
-function send(user: string, moves: Move[], tenant?: string) {
-  model.becomes(playing({ chat: moves }));
-  const options = { agent: 'chat', context: { user } as never, ...(tenant && { tenant }) };
-  return cadre.client.thread(`chat ${(threads += 1)}`, options).send('Hello');
-}
-const say = async (...given: Parameters<typeof send>) => (await send(...given)).result();
+useTeam();
 
 test('a fact reaches only the same user of the same tenant, and forget erases it', async () => {
   const turn = await send('ada', [remember('Likes oolong')], 'acme');
@@ -265,44 +212,3 @@ test('a deletion also refuses a task that has continued as new since', async () 
   const { runId, raw } = await cadre.client.temporal.workflow.getHandle(task.id).describe();
   expect([runId === raw.workflowExecutionInfo?.firstRunId, await valuesOf('oda')]).toEqual([false, {}]);
 });
-
-longTest(
-  'the save waits through an outage that outlasts ten attempts',
-  async () => {
-    const { artifacts } = cadre.client;
-    const record = artifacts.record.bind(artifacts);
-    let failures = 0;
-    jest
-      .spyOn(artifacts, 'record')
-      .mockImplementation((name, content) =>
-        name.startsWith('knowledge/') && (failures += 1) <= 10
-          ? Promise.reject(new CadreError('ArtifactsUnavailable', 'down'))
-          : record(name, content),
-      );
-    await (await start('plain', 'lu', [count])).result();
-    expect(await valuesOf('lu')).toEqual({ n: 1 });
-  },
-  300_000,
-);
-
-longTest(
-  '300 steps in a row see all earlier ones, with requests of the same size',
-  async () => {
-    const next = act(
-      ({ knowledge }) => (knowledge.counter('long').increment(), knowledge.counter('long').value()),
-    );
-    const task = await start(
-      'sharing',
-      'max',
-      Array.from({ length: 300 }, () => next),
-    );
-    expect(await task.result()).toBe(300);
-    const { events } = await cadre.client.temporal.workflow.getHandle(task.id).fetchHistory();
-    const sizes =
-      events?.flatMap(
-        (event) => event.activityTaskScheduledEventAttributes?.input?.payloads?.[1]?.data?.length ?? [],
-      ) ?? [];
-    expect(Math.max(...sizes)).toBeLessThan(1000);
-  },
-  600_000,
-);

@@ -11,7 +11,6 @@ import type { CadreWorkerOptions } from '../../../src/workers/worker-options';
 import { accountQuery } from '../../../src/workflows/messages';
 import { agent, step } from '../../support/agents';
 import { until } from '../../support/cli';
-import { LONG } from '../../support/long';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 
 const agents = [agent('echo', () => 'done', { policy: { breaker: { key: 'provider' } } })];
@@ -107,11 +106,11 @@ test('the page and the list of budgets send no query and no update', async () =>
   for (const call of calls) expect(call).not.toHaveBeenCalled();
 });
 
-// The long variant continues as new.
 test.each(['agent.echo', 'task.0123456789abcdef'])(
   'the history of the account %s gives the state of its workflow',
   async (account) => {
-    const turns = LONG ? 130 : 5;
+    // Enough for the account to continue as new.
+    const turns = 130;
     const { temporal } = cadre.client;
     const budgets = new TemporalBudgets(temporal, 'cadre', cadre.client.artifacts);
     const amount = { ...NOTHING_SPENT, tokens: 10 };

@@ -13,7 +13,6 @@ import { installRuntime } from '../../../src/workers/runtime';
 import { agent } from '../../support/agents';
 import { until } from '../../support/cli';
 import { type DevServer, startDevServer } from '../../support/dev-server';
-import { longTest } from '../../support/long';
 import { selectedIds } from '../../support/selected';
 import { TemporaryFolder } from '../../support/temporary-folder';
 
@@ -157,19 +156,15 @@ test('tasks complete on their version, new ones start on the current one, and a 
   await stopFirst();
 });
 
-longTest(
-  'a turn completes on its version, and the next turn of its thread starts on the current one',
-  async () => {
-    const stops = [await startWorker('three')];
-    await makeCurrent('three');
-    const thread = client.thread('moving', { agent: 'desk' });
-    const [first, second] = [await thread.send('wait'), await thread.send('next')];
-    await until(async () => (await first.describe()).state.phase.kind === 'awaitingAnswer');
-    stops.push(await startWorker('four'));
-    await makeCurrent('four');
-    await first.answer('answer', 'yes', { hash: (await first.question('answer')).hash });
-    expect([await first.result(), await second.result()]).toEqual(['three', 'four']);
-    await Promise.all(stops.map((stop) => stop()));
-  },
-  120_000,
-);
+test('a turn completes on its version, and the next turn of its thread starts on the current one', async () => {
+  const stops = [await startWorker('three')];
+  await makeCurrent('three');
+  const thread = client.thread('moving', { agent: 'desk' });
+  const [first, second] = [await thread.send('wait'), await thread.send('next')];
+  await until(async () => (await first.describe()).state.phase.kind === 'awaitingAnswer');
+  stops.push(await startWorker('four'));
+  await makeCurrent('four');
+  await first.answer('answer', 'yes', { hash: (await first.question('answer')).hash });
+  expect([await first.result(), await second.result()]).toEqual(['three', 'four']);
+  await Promise.all(stops.map((stop) => stop()));
+}, 120_000);

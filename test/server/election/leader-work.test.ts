@@ -10,7 +10,6 @@ import { agent, step } from '../../support/agents';
 import { scriptLeader } from '../../support/scripted-leader';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 import { logOf } from '../../support/team-processes';
-import { longTest } from '../../support/long';
 
 const TERM = 7;
 const never = (signal: AbortSignal) =>
@@ -206,7 +205,7 @@ describe('a step without attempts left', () => {
 describe("the leader's work", () => {
   const planner = agent('planner', () => ({ steps: [step('a', 'echo', { input: 1 })] }));
 
-  longTest('that was handed back, or whose leader was lost, is repeated without counting', async () => {
+  test('that was handed back, or whose leader was lost, is repeated without counting', async () => {
     leaders = [planner];
     const handedBack = async () => {
       throw ApplicationFailure.nonRetryable('stopping', 'HandedBack');

@@ -12,7 +12,7 @@ import { isRecord } from '../../../src/core/values/json';
 import { OPERATE_UPDATE, REPORT_UPDATE, breakerId } from '../../../src/core/naming/names';
 import { breakerQuery } from '../../../src/workflows/messages';
 import { agent } from '../../support/agents';
-import { LONG } from '../../support/long';
+import { SOAK } from '../../support/size';
 import { Random } from '../../support/random';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 
@@ -33,7 +33,7 @@ const SETTINGS: readonly BreakerSettings[] = [
 
 let cadre: ServerCadre;
 let breakers: TemporalBreakers;
-const seed = LONG ? Date.now() % 100_000 : 1;
+const seed = SOAK ? Date.now() % 100_000 : 1;
 const random = new Random(seed);
 const permits: string[] = [];
 /** Answers to queries, by the length of the history. */

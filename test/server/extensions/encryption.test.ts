@@ -9,7 +9,6 @@ import { CadreClient } from '../../../src/assembly/cadre-client';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
 import { until } from '../../support/cli';
 import { Gates } from '../../support/gates';
-import { longTest } from '../../support/long';
 import { all, key, useStage } from './stage';
 import type { ScriptedModel } from '../../../src/testing';
 import { startModel } from '../../models/scripted';
@@ -182,7 +181,7 @@ test('a client whose converter already encrypts, like that of an activity, write
 });
 
 // A worker that stops while it polls can lose an attempt, so these tests depend on timing.
-longTest.each([
+test.each([
   ['a wrong key', WRONG],
   ['no key', {}],
 ])('a worker with %s uses up no attempt and loses no checkpoint', async (_name, keys) => {
@@ -205,16 +204,13 @@ longTest.each([
   expect(seen.at(-1)).toEqual({ attempt: 2, checkpoint: 'half of 2' });
 });
 
-longTest(
-  'a task waits while the only worker has a wrong key, even if that worker began the election',
-  async () => {
-    const client = stage.client(RIGHT);
-    const stop = await stage.worker({ ...WRONG, leadership: 'elected' });
-    await until(async () => (await client.leader.read()).leader !== undefined);
-    const task = await client.start('say', 'late');
-    await until(async () => ((await task.describe()).workflowTaskAttempts ?? 0) >= 2);
-    await stop();
-    await stage.worker({ ...ROTATED, leadership: 'elected' });
-    expect(await stage.client(ROTATED).task(task.id).result()).toBe('late-output');
-  },
-);
+test('a task waits while the only worker has a wrong key, even if that worker began the election', async () => {
+  const client = stage.client(RIGHT);
+  const stop = await stage.worker({ ...WRONG, leadership: 'elected' });
+  await until(async () => (await client.leader.read()).leader !== undefined);
+  const task = await client.start('say', 'late');
+  await until(async () => ((await task.describe()).workflowTaskAttempts ?? 0) >= 2);
+  await stop();
+  await stage.worker({ ...ROTATED, leadership: 'elected' });
+  expect(await stage.client(ROTATED).task(task.id).result()).toBe('late-output');
+});

@@ -1,17 +1,19 @@
-// One agent makes 2,000 tool calls with default settings: through kills, a new prompt, an outage and an approval.
+// One agent makes many tool calls with default settings: through kills, a new prompt, an outage and an approval.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ScriptedModel, type ScriptedReply, type ScriptedRequest } from '../../../src/testing/scripted-model';
 import { step } from '../../support/agents';
 import { ROOT, jsonLines, until } from '../../support/cli';
+import { rounds } from '../../support/size';
 import { CliStage } from '../../support/cli-stage';
 
-const CALLS = 2000;
-const WINDOW_BYTES = 60_000;
+const SCALE = rounds(1, 10);
+const CALLS = 200 * SCALE;
+const WINDOW_BYTES = rounds(30_000, 60_000);
 /** More kills than the step has attempts. The worker dies while the model answers with this call. */
-const KILLS = [150, 400, 650, 900, 1400, 1850];
-const OUTAGE = [1000, 1100] as const;
-const APPROVAL = 1200;
+const KILLS = [15, 40, 65, 90, 140, 185].map((call) => call * SCALE);
+const OUTAGE = [100 * SCALE, 110 * SCALE] as const;
+const APPROVAL = 120 * SCALE;
 const PATIENCE = 900_000;
 
 const team = (folder: string): string => `
@@ -119,7 +121,7 @@ test(
         expect.arrayContaining([`call ${OUTAGE[0]} by second`, `call ${APPROVAL + 1} by first`]),
       );
       expect(new Set(answered).size).toBe(answered.length);
-      expect(answered.length - calls.length).toBeGreaterThan(20);
+      expect(answered.length - calls.length).toBeGreaterThan(2 * SCALE);
       expect(kills).toEqual([]);
       expect((await task.cost()).total).toMatchObject({
         calls: answered.length + KILLS.length,

@@ -10,7 +10,7 @@ import { taskRoot } from '../../../src/core/event-log/start-events';
 import type { SagaInput, SagaStep } from '../../../src/core/saga/saga-input';
 import { agent } from '../../support/agents';
 import { until } from '../../support/cli';
-import { LONG, longConcurrent } from '../../support/long';
+import { SOAK } from '../../support/size';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 
 /**
@@ -22,10 +22,10 @@ const START_TO_CLOSE = 5000;
 const LONG_START_TO_CLOSE = 10_000;
 const LONG_STEP = { policy: { startToClose: LONG_START_TO_CLOSE } };
 const STEPS = ['a', 'b', 'c', 'd', 'e'];
-/** `npm test` uses every third one: both kinds, both sides, the first and the last step. */
+/** A run without `--soak` uses every third one: both kinds, both sides, the first and the last step. */
 const BOUNDARIES = ['act', 'undo']
   .flatMap((kind) => STEPS.flatMap((id) => [`before-${kind}-${id}`, `after-${kind}-${id}`]))
-  .filter((_boundary, index) => LONG || index % 3 === 0);
+  .filter((_boundary, index) => SOAK || index % 3 === 0);
 
 interface Effect {
   readonly task: string;
@@ -228,7 +228,7 @@ test.concurrent('a resume that is terminated while it waits is resumed, and wait
   opened.add(`${id} after-act-b`);
 });
 
-longConcurrent('a resume that is terminated during its compensations is resumed from there', async () => {
+test.concurrent('a resume that is terminated during its compensations is resumed from there', async () => {
   const id = 'resumed-late';
   await begin(id, [
     worker('a'),
@@ -245,7 +245,7 @@ longConcurrent('a resume that is terminated during its compensations is resumed 
   expect(effects(id, 'undo')).toEqual(['c', 'b', 'a']);
 });
 
-longConcurrent('a compensation that waits for a person at the terminate is retried', async () => {
+test.concurrent('a compensation that waits for a person at the terminate is retried', async () => {
   const id = 'parked';
   opened.add(`refuses ${id} b`);
   const task = await begin(id, [worker('a'), worker('b'), { id: 'last', agent: 'broken' }]);
@@ -284,7 +284,7 @@ test.concurrent('a saga that is terminated after its pivot is completed, not und
   expect(effects(id, 'undo')).toEqual([]);
 });
 
-longConcurrent('a pivot that ran at the terminate waits for a person', async () => {
+test.concurrent('a pivot that ran at the terminate waits for a person', async () => {
   const id = 'at-pivot';
   await begin(id, [
     worker('a'),
@@ -298,7 +298,7 @@ longConcurrent('a pivot that ran at the terminate waits for a person', async () 
   expect(await resumed.result()).toEqual({ b: 'did b' });
 });
 
-longConcurrent('a saga that timed out before it was undone is undone', async () => {
+test.concurrent('a saga that timed out before it was undone is undone', async () => {
   const id = 'timed-out';
   // Only this workflow is held, even if it ends before it arrives there.
   arrived.set(`${id} before-undo-a`, id);
@@ -333,7 +333,7 @@ test.concurrent('a compensable step of a local agent does not run locally, and i
   ]);
 });
 
-longConcurrent('a task is resumed as a task', async () => {
+test.concurrent('a task is resumed as a task', async () => {
   const id = 'task';
   const plan = {
     steps: [
@@ -351,7 +351,7 @@ longConcurrent('a task is resumed as a task', async () => {
   expect([type, memo]).toMatchObject(['task', { goal: 'a goal' }]);
 });
 
-longConcurrent('a resume is rejected if another workflow has used the id', async () => {
+test.concurrent('a resume is rejected if another workflow has used the id', async () => {
   const id = 'used-again';
   for (const use of ['first', 'second']) {
     await begin(id, [worker('a', { holdAt: `${use} hold` }), worker('b', { holdAt: 'before-act-b' })]);

@@ -9,7 +9,7 @@ import type { TaskState } from '../../../src/core/event-log/state';
 import { step } from '../../support/agents';
 import { ROOT, fileAppears, jsonLines, until } from '../../support/cli';
 import { CliStage } from '../../support/cli-stage';
-import { LONG, longTest } from '../../support/long';
+import { SOAK } from '../../support/size';
 import type { TemporaryFolder } from '../../support/temporary-folder';
 
 const STEPS = ['a', 'b', 'c', 'd', 'e'];
@@ -24,15 +24,11 @@ const ONCE_BOUNDARIES = boundariesOf('before', 'unrecorded', 'unacknowledged');
 /** The kill comes at the same time as the worker's report to the server. Either can be first. */
 const RACES = boundariesOf('acknowledging');
 
-/**
- * Returns these places for each effect of each step. `npm test` has one step per place, and no kill before an
- * effect, because nothing has happened then.
- */
+/** Returns these places for each kind of effect: in one step each, or in every step with `--soak`. */
 function boundariesOf(...places: readonly string[]): string[] {
-  const chosen = LONG ? places : places.filter((place) => place !== 'before');
-  const all = KINDS.flatMap((kind) => chosen.map((place) => `${place}-${kind}`));
+  const all = KINDS.flatMap((kind) => places.map((place) => `${place}-${kind}`));
   return all.flatMap((boundary, index) =>
-    (LONG ? STEPS : [STEPS[(2 * index) % STEPS.length]]).map((id) => `${boundary}-${id}`),
+    (SOAK ? STEPS : [STEPS[(2 * index) % STEPS.length]]).map((id) => `${boundary}-${id}`),
   );
 }
 
@@ -198,18 +194,14 @@ async function expectAllUndone(tasks: readonly TaskHandle[]): Promise<void> {
   );
 }
 
-longTest(
-  'if a worker dies at any point, a saga loses and repeats no effect, and is undone completely',
-  async () => {
-    const starts = BOUNDARIES.map((killAt) => {
-      const plan = { steps: stepsBy('worker', { killAt }) };
-      return client.start({ goal: `killed ${killAt}`, plan }, { id: killAt });
-    });
-    await expectAllUndone(await Promise.all(starts));
-    expect(killedOf(BOUNDARIES)).toEqual(BOUNDARIES);
-  },
-  180_000,
-);
+test('if a worker dies at any point, a saga loses and repeats no effect, and is undone completely', async () => {
+  const starts = BOUNDARIES.map((killAt) => {
+    const plan = { steps: stepsBy('worker', { killAt }) };
+    return client.start({ goal: `killed ${killAt}`, plan }, { id: killAt });
+  });
+  await expectAllUndone(await Promise.all(starts));
+  expect(killedOf(BOUNDARIES)).toEqual(BOUNDARIES);
+}, 180_000);
 
 test('the same holds for `context.once` with a service that accepts every request', async () => {
   const sagaOf = (killAt: string): string => `once-${killAt}`;
@@ -221,7 +213,7 @@ test('the same holds for `context.once` with a service that accepts every reques
   expect(killedOf(RACES.map(sagaOf))).not.toEqual([]);
 }, 240_000);
 
-longTest('an action that was frozen until it was undone has no effect when it wakes up', async () => {
+test('an action that was frozen until it was undone has no effect when it wakes up', async () => {
   const id = 'frozen';
   cli.start(['worker', '--role', 'agents']);
   const [first, ...others] = stepsBy('teller', {});

@@ -4,7 +4,6 @@ import type { Undo } from '../../../src/activities/define-agent';
 import { CadreClient } from '../../../src/assembly/cadre-client';
 import { agent, step } from '../../support/agents';
 import { until } from '../../support/cli';
-import { longTest } from '../../support/long';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 
 const world: string[] = [];
@@ -48,7 +47,7 @@ beforeAll(async () => {
 afterAll(() => cadre.close());
 beforeEach(() => void world.splice(0));
 
-longTest('a cancelled task is undone, and the interrupted step has an unknown outcome', async () => {
+test('a cancelled task is undone, and the interrupted step has an unknown outcome', async () => {
   const plan = {
     steps: [step('a', 'worker'), step('b', 'slow', { needs: ['a'] }), step('c', 'worker', { needs: ['b'] })],
   };

@@ -13,7 +13,6 @@ import { modelOfFile } from '../../models/scripted';
 import { agent } from '../../support/agents';
 import { until } from '../../support/cli';
 import { startDevServer } from '../../support/dev-server';
-import { longTest } from '../../support/long';
 import { startPolicyProxy } from '../../support/s3-policy';
 import { S3Server } from '../../support/s3-server';
 
@@ -132,7 +131,7 @@ test("a model's step is parked with the cause, and nothing is undone", async () 
   expect(await runParked('model', 'tasks')).toEqual(['booked']);
 });
 
-longTest.each([
+test.each([
   ['an effect', 'effect', 'effects', '', ['booked', 'paid']],
   ['a pass of `run`', 'pass', 'copies', '', ['booked']],
   ['the items of a map', 'map', 'copies', '', ['booked']],
@@ -141,7 +140,7 @@ longTest.each([
   expect(await runParked(needs, folder, below)).toEqual(expected);
 });
 
-longTest('a compensation waits in the inbox', async () => {
+test('a compensation waits in the inbox', async () => {
   const task = await client.start('trip', { needs: 'undo' });
   await grantAndRetry(task, 'effects');
   await expect(task.result()).rejects.toThrow('No seat');
@@ -181,7 +180,7 @@ test.each([
   expect(await thread.messages()).toMatchObject([{ text: 'Hello' }, { text: 'A text' }]);
 });
 
-longTest('the step of a turn is parked', async () => {
+test('the step of a turn is parked', async () => {
   forbidden = /s3:PutObject cadre\/tasks\//;
   const turn = await client.thread('parked', { agent: 'writer' }).send('Hello');
   await grantAndRetry(turn, 'tasks');

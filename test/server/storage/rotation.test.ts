@@ -1,152 +1,26 @@
 // The password of the database changes while work runs, on real servers. Each worker has its own role.
-import { randomUUID } from 'node:crypto';
-import { setTimeout as delay } from 'node:timers/promises';
 import * as proto from '@temporalio/proto';
-import { NativeConnection, Runtime } from '@temporalio/worker';
 import { Client } from 'pg';
-import { z } from 'zod';
-import { defineTask, modelAgent } from '../../../src';
-import { CadreClient } from '../../../src/assembly/cadre-client';
-import { CadreWorker } from '../../../src/assembly/cadre-worker';
-import { connect } from '../../../src/client/connection/connection';
 import { livePollers } from '../../../src/client/deployment/queue';
 import { taskQueue } from '../../../src/core/naming/names';
-import { openArtifacts } from '../../../src/storage/open-artifacts';
-import { openLedger } from '../../../src/storage/open-ledger';
-import { installRuntime } from '../../../src/workers/runtime';
-import { modelOfFile } from '../../models/scripted';
-import { agent } from '../../support/agents';
 import { until } from '../../support/cli';
-import { type DevServer, startDevServer } from '../../support/dev-server';
-import { NEW_KEY } from '../../support/encryption';
-import { longTest } from '../../support/long';
-import { HAS_POSTGRES, PostgresServer, runSql } from '../../support/postgres-server';
+import { HAS_POSTGRES } from '../../support/postgres-server';
 import { S3Server } from '../../support/s3-server';
-
-const model = modelOfFile();
-let paid: string[];
-let payments: Promise<void>;
-let finishPayments: () => void;
-
-const ONCE = { retry: { maximumAttempts: 1 } };
-const payer = agent(
-  'payer',
-  (order, { once }) =>
-    once('pay', async () => {
-      paid.push(String(order));
-      await payments;
-      return `receipt ${String(order)}`;
-    }),
-  { policy: ONCE },
-);
-const writer = modelAgent({
-  name: 'writer',
-  description: 'Writes',
-  model: 'openai/gpt-6-luna',
-  instructions: 'Write.',
-  policy: ONCE,
-});
-const input = z.object({ order: z.string() });
-const pay = defineTask({
-  name: 'pay',
-  description: 'Pays',
-  input,
-  run: ({ order }, { call }) => call(payer, order),
-});
-const write = defineTask({
-  name: 'write',
-  description: 'Writes',
-  input,
-  run: ({ order }, { call }) => call(writer, order),
-});
-const report = defineTask({
-  name: 'report',
-  description: 'Returns a result that needs the store',
-  input,
-  run: ({ order }) => order.repeat(100_000),
-});
+import {
+  cadre,
+  client,
+  createRole,
+  finishPayments,
+  model,
+  paid,
+  payments,
+  startWorker,
+  useServers,
+  waits,
+} from './rotation-stage';
 
 (HAS_POSTGRES ? describe : describe.skip)('a worker', () => {
-  let postgres: PostgresServer;
-  let server: DevServer;
-  let address: string;
-  let cadre: string;
-  let client: CadreClient;
-  let logged: jest.SpyInstance;
-  const stops: (() => Promise<void>)[] = [];
-
-  beforeAll(async () => {
-    installRuntime('ERROR');
-    process.env['CADRE_ENCRYPTION_KEYS'] = NEW_KEY;
-    [postgres, server] = await Promise.all([PostgresServer.start(), startDevServer()]);
-    address = await postgres.createDatabase();
-  }, 600_000);
-  afterAll(async () => {
-    delete process.env['CADRE_ENCRYPTION_KEYS'];
-    await Promise.all([server.stop(), postgres.close()]);
-  });
-  beforeEach(async () => {
-    paid = [];
-    payments = new Promise((resolve) => (finishPayments = resolve));
-    cadre = `team${randomUUID().slice(0, 8)}`;
-    const temporal = await connect({
-      address: server.address,
-      namespace: server.namespace,
-      configured: true,
-    });
-    client = new CadreClient(temporal, {
-      cadre,
-      artifacts: openArtifacts({ ...process.env, CADRE_ARTIFACTS: address }),
-    });
-    logged = jest.spyOn(Runtime.instance().logger, 'error').mockImplementation(() => undefined);
-  });
-  afterEach(async () => {
-    finishPayments();
-    await Promise.all(stops.splice(0).map((stop) => stop()));
-    await client.close();
-    jest.restoreAllMocks();
-  });
-
-  const waits = (): unknown[] =>
-    logged.mock.calls.flat().filter((one) => /waits for its store/.test(String(one)));
-
-  async function createRole(): Promise<{
-    CADRE_ARTIFACTS: string;
-    setPassword(to: string): Promise<unknown>;
-  }> {
-    const username = `role${randomUUID().slice(0, 8)}`;
-    await runSql(address, `CREATE ROLE ${username} SUPERUSER LOGIN PASSWORD 'first'`);
-    return {
-      CADRE_ARTIFACTS: Object.assign(new URL(address), { username, password: 'first' }).href,
-      async setPassword(to) {
-        await runSql(address, `ALTER ROLE ${username} PASSWORD '${to}'`);
-        return runSql(
-          address,
-          `SELECT pg_terminate_backend(pid, 20000) FROM pg_stat_activity WHERE usename = '${username}'`,
-        );
-      },
-    };
-  }
-
-  async function startWorker(variables: object): Promise<{ worker: CadreWorker; stop: () => Promise<void> }> {
-    const environment = { ...process.env, ...variables };
-    const connection = await NativeConnection.connect({ address: server.address });
-    const worker = await CadreWorker.create({
-      connection,
-      cadre,
-      identity: randomUUID(),
-      leadership: 'server',
-      agents: [payer, writer],
-      tasks: [pay, write, report],
-      artifacts: openArtifacts(environment),
-      ledger: openLedger(environment),
-      shutdownGrace: 100,
-    });
-    const running = worker.run().then(() => connection.close());
-    const stop = (): Promise<void> => (worker.shutdown(), running);
-    stops.push(stop);
-    return { worker, stop };
-  }
+  useServers();
 
   test('with the old password passes the results that it cannot write to its successor', async () => {
     const role = await createRole();
@@ -217,41 +91,5 @@ const report = defineTask({
     await stop();
     expect(await livePollers(client.temporal, taskQueue(cadre))).toEqual([]);
     await bucket.close();
-  });
-
-  longTest('that keeps running with the old password leaves new work to a healthy one', async () => {
-    const role = await createRole();
-    const old = await startWorker(role);
-    finishPayments();
-    model.becomes(() => 'A text');
-    await role.setPassword('second');
-    // The old worker is still alone, and does not know yet.
-    const work = await Promise.all([
-      client.start('pay', { order: 'A' }),
-      client.start('write', { order: 'B' }),
-      client.thread('chat', { agent: 'writer' }).send('Hello'),
-    ]);
-    await until(() => old.worker.storeProblem !== undefined);
-    await startWorker(await createRole());
-    await Promise.all(work.map((one) => one.result()));
-    expect([paid, waits().length]).toEqual([['A'], 1]);
-  });
-
-  longTest('takes steps again without a restart when its password is valid again', async () => {
-    const role = await createRole();
-    const { worker } = await startWorker(role);
-    finishPayments();
-    await role.setPassword('second');
-    const orders = Array.from({ length: 15 }, (_, index) => `${index}`);
-    const tasks = await Promise.all(orders.map((order) => client.start('pay', { order })));
-    await until(() => worker.storeProblem !== undefined);
-    await role.setPassword('first');
-    await Promise.all(tasks.map((task) => task.result()));
-    expect(paid.toSorted()).toEqual(orders.toSorted());
-    // An idle worker makes no query, so that the database can sleep.
-    await delay(2000);
-    const queries = jest.spyOn(Client.prototype, 'query');
-    await delay(12_000);
-    expect(queries).not.toHaveBeenCalled();
   });
 });

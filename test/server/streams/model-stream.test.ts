@@ -8,7 +8,6 @@ import type { Script, ScriptedModel } from '../../../src/testing/scripted-model'
 import { startModel } from '../../models/scripted';
 import { step } from '../../support/agents';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
-import { longTest } from '../../support/long';
 
 /** Text that is streamed but is not in any output. */
 const CANARY = 'canary-9f3b7c';
@@ -110,7 +109,7 @@ test('the texts of concurrent steps and of different attempts arrive separately 
   expect(await historyOf(task)).not.toContain(CANARY);
 });
 
-longTest('a reader ends with its signal, and reports an unknown task', async () => {
+test('a reader ends with its signal, and reports an unknown task', async () => {
   const task = await started(
     () => ({ kind: 'answer', text: 'a b c d e f', pace: 500 }),
     [step('one', 'asker')],

@@ -12,7 +12,6 @@ import { streamName } from '../../../src/storage/streams/stream-name';
 import type { Script, ScriptedModel } from '../../../src/testing/scripted-model';
 import { startModel } from '../../models/scripted';
 import { step } from '../../support/agents';
-import { longTest } from '../../support/long';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 import { shownParts } from '../../support/shown-parts';
 
@@ -163,7 +162,7 @@ describe('a step with a broken answer, a tool, an approval and a delegate', () =
     await writeFile(streamFile(task.id), `${lines.join('\n')}\n`);
   });
 
-  longTest('gives whole answers if any one line is lost', async () => {
+  test('gives whole answers if any one line is lost', async () => {
     const lines = (await readFile(streamFile(task.id), 'utf8')).split('\n').filter(Boolean);
     const answers = (shown: string[]): string[] =>
       shown.filter((one) => /^a (text|reasoning|calls)/.test(one));
@@ -274,7 +273,7 @@ test('a cancellation after the pivot does not end the parts', async () => {
   expect(shownParts(parts).slice(-2)).toEqual(['ship text Shipped.', 'ship completed']);
 });
 
-longTest('a reader continues after every cursor of a task that has continued as new', async () => {
+test('a reader continues after every cursor of a task that has continued as new', async () => {
   const steps = Array.from({ length: 24 }, (_, index) => ({ id: `s${index}`, agent: 'counter', input: {} }));
   const task = await cadre.client.startSaga({ name: 'long', steps });
   const live = await partsOf(task);

@@ -4,7 +4,6 @@ import type { TaskState } from '../../../src/core/event-log/state';
 import { foldTask } from '../../../src/core/event-log/fold';
 import type { LoggedTaskEvent } from '../../../src/core/event-log/projection';
 import { agent, step } from '../../support/agents';
-import { longTest } from '../../support/long';
 import { rounds } from '../../support/size';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 
@@ -62,21 +61,17 @@ test('a task of many steps completes over several runs, with each step run once 
   for (const { number, snapshot } of resumed) expect(foldTask(events.slice(0, number - 1))).toEqual(snapshot);
 }, 240_000);
 
-longTest(
-  'a saga of many steps over several runs is undone in reverse order',
-  async () => {
-    const ids = Array.from({ length: rounds(150, 300) }, (_, index) => `b${index}`);
-    const steps = [...ids.map((id) => ({ id, agent: 'book' })), { id: 'end', agent: 'broken' }];
-    const saga = await cadre.client.startSaga({ name: 'long', steps });
-    await expect(saga.result()).rejects.toMatchObject({ type: 'StepFailed' });
-    expect(done).toEqual(ids);
-    expect(undone).toEqual(ids.toReversed());
-    const { state } = await saga.describe();
-    expect(state.phase.kind).toBe('compensated');
-    expect(state.compensations).toHaveLength(ids.length);
-    const types = new Set<string>();
-    for await (const { type } of saga.events()) types.add(type);
-    expect(types).toContain('continuedAsNew');
-  },
-  120_000,
-);
+test('a saga of many steps over several runs is undone in reverse order', async () => {
+  const ids = Array.from({ length: rounds(150, 300) }, (_, index) => `b${index}`);
+  const steps = [...ids.map((id) => ({ id, agent: 'book' })), { id: 'end', agent: 'broken' }];
+  const saga = await cadre.client.startSaga({ name: 'long', steps });
+  await expect(saga.result()).rejects.toMatchObject({ type: 'StepFailed' });
+  expect(done).toEqual(ids);
+  expect(undone).toEqual(ids.toReversed());
+  const { state } = await saga.describe();
+  expect(state.phase.kind).toBe('compensated');
+  expect(state.compensations).toHaveLength(ids.length);
+  const types = new Set<string>();
+  for await (const { type } of saga.events()) types.add(type);
+  expect(types).toContain('continuedAsNew');
+}, 120_000);

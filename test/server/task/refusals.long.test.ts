@@ -8,7 +8,6 @@ import type { TaskFailedError } from '../../../src/client/task/task-failed-error
 import type { Plan, Step } from '../../../src/core/task/plan';
 import { agent, step } from '../../support/agents';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
-import { LONG } from '../../support/long';
 
 const MEBIBYTE = 1024 * 1024;
 /** Time in ms after which a task counts as stuck, because a failing workflow task is retried for ever. */
@@ -293,13 +292,10 @@ test('100 parallel steps can each have an output of 200 KiB', async () => {
 });
 
 describe.each(['large', 'large-local'])('the agent %s', (name) => {
-  test.each(LONG ? [1_900_000, 2 * MEBIBYTE, 5_000_000] : [5_000_000])(
-    'can return %i bytes',
-    async (bytes) => {
-      const outputs = await run([step('a', name, { input: bytes })]);
-      expect((outputs['a'] as string).length).toBe(bytes);
-    },
-  );
+  test.each([1_900_000, 2 * MEBIBYTE, 5_000_000])('can return %i bytes', async (bytes) => {
+    const outputs = await run([step('a', name, { input: bytes })]);
+    expect((outputs['a'] as string).length).toBe(bytes);
+  });
 });
 
 test('an agent can make decisions of 5 MB', async () => {
@@ -307,7 +303,7 @@ test('an agent can make decisions of 5 MB', async () => {
 });
 
 describe.each(['large-error', 'large-error-local', 'large-details'])('the agent %s', (name) => {
-  test.each(LONG ? [100_000, 1_000_000, 5_000_000] : [5_000_000])(
+  test.each([100_000, 1_000_000, 5_000_000])(
     'fails its step and the task with an error of %i bytes',
     async (bytes) => {
       const error = await outcome(run([step('a', name, { input: bytes })]));

@@ -13,7 +13,6 @@ import { until } from '../../support/cli';
 import { type DevServer, startDevServer } from '../../support/dev-server';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 import { TemporaryFolder } from '../../support/temporary-folder';
-import { longTest } from '../../support/long';
 
 const { name } = NEEDS_ATTENTION_ATTRIBUTE;
 const KEYWORD = temporal.api.enums.v1.IndexedValueType.INDEXED_VALUE_TYPE_KEYWORD;
@@ -98,7 +97,7 @@ async function sayYes(id: string): Promise<void> {
 }
 
 describe('the embedded server', () => {
-  longTest('has the attribute, also with an older database', async () => {
+  test('has the attribute, also with an older database', async () => {
     const folder = new TemporaryFolder();
     const databaseFile = join(folder.path, 'temporal.db');
     const has = async (server: DevServer, last?: (connection: Connection) => Promise<unknown>) => {

@@ -4,7 +4,6 @@ import type { ScriptedModel } from '../../../src/testing';
 import { step } from '../../support/agents';
 import { type CliProcess, jsonLines, until } from '../../support/cli';
 import { CliStage } from '../../support/cli-stage';
-import { longTest } from '../../support/long';
 import { OtlpReceiver } from '../../support/otlp-receiver';
 import {
   MODEL,
@@ -157,7 +156,7 @@ describe('traces', () => {
     expect((await receiver.taskSpan('parent-child')).traceId).toBe(traceId);
   });
 
-  longTest('each turn of a thread continues the trace of its message', async () => {
+  test('each turn of a thread continues the trace of its message', async () => {
     const thread = client.thread('order', { agent: 'helper' });
     for (const text of ['first', 'second']) {
       const traceId = await inCallerSpan(async () => (await thread.send(text)).result());

@@ -9,8 +9,7 @@ import type { TaskState } from '../../../src/core/event-log/state';
 import { TaskProjection } from '../../../src/core/event-log/projection';
 import { TestCadre } from '../../../src/testing';
 import { agent, step } from '../../support/agents';
-import { LONG, longTest } from '../../support/long';
-import { cases } from '../../support/size';
+import { SOAK, cases } from '../../support/size';
 import { type AskedWork, scriptLeader } from '../../support/scripted-leader';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 import { logOf } from '../../support/team-processes';
@@ -89,37 +88,34 @@ describe('on the time-skipping server, a planner', () => {
   });
 });
 
-longTest(
-  'a planner that fails five times is replaced by its fallback, and the log shows the reason',
-  async () => {
-    const plan = { steps: [step('a', 'echo', { input: 1 })] };
-    const cadre = await TestCadre.create({
-      agents: [
-        agent('echo', (input) => input),
-        agent(
-          'planner',
-          () => {
-            throw new Error('not yet');
-          },
-          { policy: { breaker: {}, onOpen: { fallback: 'plain-planner' } } },
-        ),
-        agent('plain-planner', () => plan),
-      ],
+test('a planner that fails five times is replaced by its fallback, and the log shows the reason', async () => {
+  const plan = { steps: [step('a', 'echo', { input: 1 })] };
+  const cadre = await TestCadre.create({
+    agents: [
+      agent('echo', (input) => input),
+      agent(
+        'planner',
+        () => {
+          throw new Error('not yet');
+        },
+        { policy: { breaker: {}, onOpen: { fallback: 'plain-planner' } } },
+      ),
+      agent('plain-planner', () => plan),
+    ],
+  });
+  try {
+    const task = await cadre.client.start({ goal: 'a goal' });
+    expect(await task.result()).toEqual({ a: 1 });
+    const events = await logOf(task);
+    expect(events.filter(({ type }) => type === 'planFailed')).toHaveLength(4);
+    expect(events.find(({ type }) => type === 'planned')).toMatchObject({
+      by: 'plain-planner',
+      decisions: { value: [{ type: 'fellBack', rationale: 'plain-planner instead of planner: not yet' }] },
     });
-    try {
-      const task = await cadre.client.start({ goal: 'a goal' });
-      expect(await task.result()).toEqual({ a: 1 });
-      const events = await logOf(task);
-      expect(events.filter(({ type }) => type === 'planFailed')).toHaveLength(4);
-      expect(events.find(({ type }) => type === 'planned')).toMatchObject({
-        by: 'plain-planner',
-        decisions: { value: [{ type: 'fellBack', rationale: 'plain-planner instead of planner: not yet' }] },
-      });
-    } finally {
-      await cadre.close();
-    }
-  },
-);
+  } finally {
+    await cadre.close();
+  }
+});
 
 describe('on a real server with any behaviour of its leaders, a task', () => {
   /** Behaviour of a leader for one request. */
@@ -213,9 +209,9 @@ describe('on a real server with any behaviour of its leaders, a task', () => {
         expect(state).toEqual(projection.state);
         expect(state.aggregated?.term).toBe(term);
       }),
-      { ...cases(3, 25), examples: LONG ? [[tie]] : [] },
+      { ...cases(3, 25), examples: [[tie]] },
     );
     const all = ['leaderWorkReturned', 'assigned', 'arbitrationRequested', 'voteDecided', 'ballotSpoiled'];
-    if (LONG) expect([...seen]).toEqual(expect.arrayContaining(all));
+    if (SOAK) expect([...seen]).toEqual(expect.arrayContaining(all));
   }, 180_000);
 });

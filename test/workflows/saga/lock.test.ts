@@ -13,7 +13,6 @@ import { bundleWorkflowCode } from '../../../src/workers/sdk-bundler';
 import { holderQuery, releaseSignal } from '../../../src/workflows/messages';
 import { until } from '../../support/cli';
 import { type Holding, type holding, endSignal } from '../locking-saga';
-import { longTest } from '../../support/long';
 
 const WORKFLOWS = join(__dirname, '..', 'locking-saga.ts');
 let cadre: TestCadre;
@@ -106,7 +105,7 @@ test('a saga that continues in a new run keeps its key', async () => {
   expect((await lockOf('long').describe()).runId).toBe(lockRun);
 });
 
-longTest('a claim with an unknown outcome is released', async () => {
+test('a claim with an unknown outcome is released', async () => {
   const { nativeConnection } = cadre.environment;
   const taskQueue = 'cut-off-claims';
   const locks = new TemporalLocks(client, taskQueue);

@@ -13,7 +13,6 @@ import { agent } from '../../../support/agents';
 import { until } from '../../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
 import { echo, sortAll, waitForWord, yearsOf } from './workflows';
-import { dependentLongTest } from '../../../support/long';
 
 let effects: string[] = [];
 let prompts: string[] = [];
@@ -277,22 +276,18 @@ test.each([false, true])(
   },
 );
 
-dependentLongTest(
-  'the histories of the tests above replay',
-  async () => {
-    const workflowBundle = await bundleWorkflowCode({
-      workflowsPath: join(__dirname, 'workflows.ts'),
-      workflowInterceptorModules: [require.resolve('../../../../src/workflows/interceptors')],
-    });
-    let replayed = 0;
-    for await (const { workflowId, error } of Worker.runReplayHistories(
-      { workflowBundle },
-      client.temporal.workflow.list().intoHistories(),
-    )) {
-      expect({ workflowId, error }).toEqual({ workflowId });
-      replayed += 1;
-    }
-    expect(replayed).toBeGreaterThan(0);
-  },
-  120_000,
-);
+test('the histories of the tests above replay', async () => {
+  const workflowBundle = await bundleWorkflowCode({
+    workflowsPath: join(__dirname, 'workflows.ts'),
+    workflowInterceptorModules: [require.resolve('../../../../src/workflows/interceptors')],
+  });
+  let replayed = 0;
+  for await (const { workflowId, error } of Worker.runReplayHistories(
+    { workflowBundle },
+    client.temporal.workflow.list().intoHistories(),
+  )) {
+    expect({ workflowId, error }).toEqual({ workflowId });
+    replayed += 1;
+  }
+  expect(replayed).toBeGreaterThan(0);
+}, 120_000);

@@ -4,7 +4,6 @@ import { CadreClient } from '../../src/assembly/cadre-client';
 import type { CadreStatus } from '../../src/client/status/cadre-status';
 import { agent, step } from '../support/agents';
 import { until } from '../support/cli';
-import { longTest } from '../support/long';
 import { type ServerCadre, startServerCadre } from '../support/server-cadre';
 
 /** The default limit of 1 s would test the speed of the machine. */
@@ -45,23 +44,19 @@ test('three clients that read the status twice per second get complete answers',
   }
 });
 
-longTest(
-  'more tasks than the server lists at once are counted',
-  async () => {
-    const { address, namespace } = cadre.server;
-    const client = await CadreClient.connect({ address, namespace, cadre: 'busy' });
-    const saga = { name: 'a saga', steps: [step('a', 'quick')] };
-    for (let started = 0; started < 1010; started += 10) {
-      await Promise.all(Array.from({ length: 10 }, () => client.startSaga(saga)));
-    }
-    const last = await client.startSaga(saga);
-    await until(async () => {
-      const { open } = await client.status(PATIENT);
-      return open.kind === 'read' && open.value.sagas === 1011 && open.value.latest[0]?.id === last.id;
-    });
-    const { attention, agents, breakers } = await client.status(PATIENT);
-    expect([attention.kind, agents.kind, breakers.kind]).toEqual(['read', 'read', 'read']);
-    await client.close();
-  },
-  120_000,
-);
+test('more tasks than the server lists at once are counted', async () => {
+  const { address, namespace } = cadre.server;
+  const client = await CadreClient.connect({ address, namespace, cadre: 'busy' });
+  const saga = { name: 'a saga', steps: [step('a', 'quick')] };
+  for (let started = 0; started < 1010; started += 10) {
+    await Promise.all(Array.from({ length: 10 }, () => client.startSaga(saga)));
+  }
+  const last = await client.startSaga(saga);
+  await until(async () => {
+    const { open } = await client.status(PATIENT);
+    return open.kind === 'read' && open.value.sagas === 1011 && open.value.latest[0]?.id === last.id;
+  });
+  const { attention, agents, breakers } = await client.status(PATIENT);
+  expect([attention.kind, agents.kind, breakers.kind]).toEqual(['read', 'read', 'read']);
+  await client.close();
+}, 120_000);

@@ -9,7 +9,6 @@ import { CliStage } from '../../support/cli-stage';
 import { carriedOut, dyingAtRecords, repeatedCalls } from '../../support/dying-workers';
 import { STUBBORN, isAlive } from '../../support/programs';
 import { logOf } from '../../support/team-processes';
-import { longTest } from '../../support/long';
 
 let cli: CliStage;
 let client: CadreClient;
@@ -125,7 +124,7 @@ describe('with a running worker', () => {
     );
   });
 
-  longTest('a program with a temporary failure is retried', async () => {
+  test('a program with a temporary failure is retried', async () => {
     const program = `${COUNTS} if (times < 3) { console.error('busy'); process.exitCode = 4; } else console.log(times);`;
     const ended = await cli.run(command('passing', running('passes', program)));
     sane(ended);
@@ -151,28 +150,25 @@ describe('with a running worker', () => {
   });
 });
 
-longTest(
-  'a worker that stops ends its programs, and another one runs them again with the same key and attempt',
-  async () => {
-    const stopped = await worker();
-    const tells = `console.log(process.env.CADRE_ATTEMPT, process.env.CADRE_IDEMPOTENCY_KEY);`;
-    const task = await started('handed', `${COUNTS} if (times === 1) {${STUBBORN}} else {${tells}}`);
-    const pids = await stubborn('handed');
-    stopped.kill('SIGTERM');
-    const { code, stdout } = await stopped.ended;
-    expect([code, stdout]).toEqual([
-      0,
-      expect.stringContaining('Other workers continue the unfinished steps.'),
-    ]);
-    expect(pids.map(isAlive)).toEqual([false, false]);
-    expect(await carriedOut(cli, task)).toBe(0);
-    const { handed } = await task.result();
-    expect(handed).toMatch(/^1 handed\//);
-    expect(runsOf('handed')).toBe(2);
-  },
-);
+test('a worker that stops ends its programs, and another one runs them again with the same key and attempt', async () => {
+  const stopped = await worker();
+  const tells = `console.log(process.env.CADRE_ATTEMPT, process.env.CADRE_IDEMPOTENCY_KEY);`;
+  const task = await started('handed', `${COUNTS} if (times === 1) {${STUBBORN}} else {${tells}}`);
+  const pids = await stubborn('handed');
+  stopped.kill('SIGTERM');
+  const { code, stdout } = await stopped.ended;
+  expect([code, stdout]).toEqual([
+    0,
+    expect.stringContaining('Other workers continue the unfinished steps.'),
+  ]);
+  expect(pids.map(isAlive)).toEqual([false, false]);
+  expect(await carriedOut(cli, task)).toBe(0);
+  const { handed } = await task.result();
+  expect(handed).toMatch(/^1 handed\//);
+  expect(runsOf('handed')).toBe(2);
+});
 
-longTest('a second signal ends a worker and its programs at once', async () => {
+test('a second signal ends a worker and its programs at once', async () => {
   const hasty = await worker();
   const task = await started('hasty', STUBBORN);
   const pids = await stubborn('hasty');
@@ -193,18 +189,15 @@ test('the output of a program is recorded, so it does not run again if the worke
   expect(await repeatedCalls(task)).toEqual([]);
 });
 
-longTest(
-  'a program runs again with the same key if the worker is killed earlier, and the log shows it',
-  async () => {
-    const tells = `console.log(JSON.stringify({ times, key: process.env.CADRE_IDEMPOTENCY_KEY }));`;
-    const task = await started(
-      'unrecorded',
-      `${COUNTS} fs.appendFileSync('keys', process.env.CADRE_IDEMPOTENCY_KEY + ' '); ${tells}`,
-    );
-    expect(await carriedOut(cli, task, { DIES: 'before tool' })).toBe(1);
-    const [first, second] = read('unrecorded', 'keys').split(' ');
-    expect(second).toBe(first);
-    expect(JSON.parse(String((await task.result())['unrecorded']))).toEqual({ times: 2, key: first });
-    expect(await repeatedCalls(task)).toEqual([{ kind: 'tool', name: 'node', tries: 2, unseen: 1 }]);
-  },
-);
+test('a program runs again with the same key if the worker is killed earlier, and the log shows it', async () => {
+  const tells = `console.log(JSON.stringify({ times, key: process.env.CADRE_IDEMPOTENCY_KEY }));`;
+  const task = await started(
+    'unrecorded',
+    `${COUNTS} fs.appendFileSync('keys', process.env.CADRE_IDEMPOTENCY_KEY + ' '); ${tells}`,
+  );
+  expect(await carriedOut(cli, task, { DIES: 'before tool' })).toBe(1);
+  const [first, second] = read('unrecorded', 'keys').split(' ');
+  expect(second).toBe(first);
+  expect(JSON.parse(String((await task.result())['unrecorded']))).toEqual({ times: 2, key: first });
+  expect(await repeatedCalls(task)).toEqual([{ kind: 'tool', name: 'node', tries: 2, unseen: 1 }]);
+});

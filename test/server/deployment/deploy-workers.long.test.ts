@@ -10,7 +10,6 @@ import { readRouting } from '../../../src/client/deployment/versions';
 import { installRuntime } from '../../../src/workers/runtime';
 import { until } from '../../support/cli';
 import { type DevServer, startDevServer } from '../../support/dev-server';
-import { longTest } from '../../support/long';
 
 const { CommandType, VersioningBehavior, WorkerVersioningMode } = temporal.api.enums.v1;
 const namespace = 'default';
@@ -126,47 +125,39 @@ test('a rollback needs workers that answer, and a version cannot stop before Tem
   expect((await readRouting(client.temporal, 'shop')).current).toBe('v2');
 }, 300_000);
 
-longTest(
-  'a worker without a free slot counts while its activity sends heartbeats',
-  async () => {
-    const { client, startVersion, deploy } = await connect();
-    const [first] = await Promise.all([startVersion('v1'), startVersion('v2')]);
-    await deploy('v1');
-    await client.temporal.workflow.start('busy', { taskQueue: 'shop', workflowId: 'busy' });
-    await until(first.isBusy);
-    await deploy('v2');
-    expect(await deploy('v1')).toMatchObject({ changed: true, previous: 'v2' });
+test('a worker without a free slot counts while its activity sends heartbeats', async () => {
+  const { client, startVersion, deploy } = await connect();
+  const [first] = await Promise.all([startVersion('v1'), startVersion('v2')]);
+  await deploy('v1');
+  await client.temporal.workflow.start('busy', { taskQueue: 'shop', workflowId: 'busy' });
+  await until(first.isBusy);
+  await deploy('v2');
+  expect(await deploy('v1')).toMatchObject({ changed: true, previous: 'v2' });
 
-    await deploy('v2');
-    await first.stopActivities();
-    await expect(deploy('v1', 10_000)).rejects.toMatchObject({
-      message: expect.stringContaining('got no answer on shop (activity queue)'),
-    });
-  },
-  300_000,
-);
+  await deploy('v2');
+  await first.stopActivities();
+  await expect(deploy('v1', 10_000)).rejects.toMatchObject({
+    message: expect.stringContaining('got no answer on shop (activity queue)'),
+  });
+}, 300_000);
 
-longTest(
-  'a drained version can stop, unless it still has a workflow',
-  async () => {
-    const { client, startVersion, deploy, check } = await connect([
-      { key: 'matching.wv.VersionDrainageStatusVisibilityGracePeriod', value: '1s' },
-      { key: 'matching.wv.VersionDrainageStatusRefreshInterval', value: '1s' },
-    ]);
-    await Promise.all([startVersion('v1'), startVersion('v2')]);
-    await deploy('v1');
-    await deploy('v2');
-    await until(async () => (await check()).canStop.length > 0);
-    expect(await check()).toMatchObject({ canStop: [{ buildId: 'v1' }], mustStay: [] });
+test('a drained version can stop, unless it still has a workflow', async () => {
+  const { client, startVersion, deploy, check } = await connect([
+    { key: 'matching.wv.VersionDrainageStatusVisibilityGracePeriod', value: '1s' },
+    { key: 'matching.wv.VersionDrainageStatusRefreshInterval', value: '1s' },
+  ]);
+  await Promise.all([startVersion('v1'), startVersion('v2')]);
+  await deploy('v1');
+  await deploy('v2');
+  await until(async () => (await check()).canStop.length > 0);
+  expect(await check()).toMatchObject({ canStop: [{ buildId: 'v1' }], mustStay: [] });
 
-    const versioningOverride = { pinnedTo: { deploymentName: 'shop', buildId: 'v1' } };
-    await client.temporal.workflow.start('waits', {
-      taskQueue: 'shop',
-      workflowId: 'late',
-      versioningOverride,
-    });
-    await until(async () => (await check()).mustStay[0]?.reason === 'running');
-    expect(await check()).toMatchObject({ canStop: [] });
-  },
-  300_000,
-);
+  const versioningOverride = { pinnedTo: { deploymentName: 'shop', buildId: 'v1' } };
+  await client.temporal.workflow.start('waits', {
+    taskQueue: 'shop',
+    workflowId: 'late',
+    versioningOverride,
+  });
+  await until(async () => (await check()).mustStay[0]?.reason === 'running');
+  expect(await check()).toMatchObject({ canStop: [] });
+}, 300_000);

@@ -6,7 +6,6 @@ import { step } from '../../support/agents';
 import { type CliProcess, ROOT, until } from '../../support/cli';
 import { CliStage } from '../../support/cli-stage';
 import { CliTeam } from '../../support/cli-team';
-import { longTest } from '../../support/long';
 
 let cli: CliStage;
 let team: CliTeam;
@@ -56,32 +55,29 @@ function counted(name: string): Record<string, { began: number; ended: number; k
 const RUN_ONCE = { began: 1, ended: 1, keys: 1 };
 const RUN_AGAIN = { began: 2, ended: 1, keys: 1 };
 
-longTest(
-  'a step whose worker was killed runs again on another one with the same key, and completed steps do not',
-  async () => {
-    const worker = await startWorker();
-    const task = await startTask('killed');
-    await until(() => team.has('began', 'killed-gate') && team.has('began', 'killed-other'));
-    team.open('killed-other');
-    await until(async () => (await task.outputs())['killed-other'] !== undefined);
-    worker.kill('SIGKILL');
-    await worker.ended;
-    const next = await startWorker();
-    team.open('killed-gate');
-    expect(await task.result()).toEqual({ 'killed-last': ['killed-gate', 'killed-other'] });
-    expect(counted('killed')).toEqual({ first: RUN_ONCE, gate: RUN_AGAIN, other: RUN_ONCE, last: RUN_ONCE });
-    expect(
-      new Set(
-        team
-          .lines()
-          .filter((line) => line.step === 'killed-gate')
-          .map(({ pid }) => pid),
-      ),
-    ).toEqual(new Set([worker.pid, next.pid]));
-  },
-);
+test('a step whose worker was killed runs again on another one with the same key, and completed steps do not', async () => {
+  const worker = await startWorker();
+  const task = await startTask('killed');
+  await until(() => team.has('began', 'killed-gate') && team.has('began', 'killed-other'));
+  team.open('killed-other');
+  await until(async () => (await task.outputs())['killed-other'] !== undefined);
+  worker.kill('SIGKILL');
+  await worker.ended;
+  const next = await startWorker();
+  team.open('killed-gate');
+  expect(await task.result()).toEqual({ 'killed-last': ['killed-gate', 'killed-other'] });
+  expect(counted('killed')).toEqual({ first: RUN_ONCE, gate: RUN_AGAIN, other: RUN_ONCE, last: RUN_ONCE });
+  expect(
+    new Set(
+      team
+        .lines()
+        .filter((line) => line.step === 'killed-gate')
+        .map(({ pid }) => pid),
+    ),
+  ).toEqual(new Set([worker.pid, next.pid]));
+});
 
-longTest('a task without any worker continues when one starts', async () => {
+test('a task without any worker continues when one starts', async () => {
   const worker = await startWorker();
   const before = await startTask('before');
   await until(() => team.has('began', 'before-gate') && team.has('began', 'before-other'));
@@ -140,7 +136,7 @@ async function collect(task: TaskHandle): Promise<string[]> {
   return types;
 }
 
-longTest('the crash demo completes every step once', async () => {
+test('the crash demo completes every step once', async () => {
   const demo = cli.spawn(process.execPath, [join(ROOT, 'examples', 'crash', 'demo.js')]);
   const { code, stdout, stderr } = await demo.ended;
   expect(stdout).toContain('every step completed exactly once');

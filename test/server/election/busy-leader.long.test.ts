@@ -2,7 +2,6 @@
 import { embeddedAgents } from '../../../src/features/research/worker/agents';
 import { agent, step } from '../../support/agents';
 import { until } from '../../support/cli';
-import { longTest } from '../../support/long';
 import { rounds } from '../../support/size';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 import { TemporaryFolder } from '../../support/temporary-folder';
@@ -29,20 +28,16 @@ function block(): string {
   return 'done';
 }
 
-longTest(
-  'a leader keeps its term while its own agents index many documents',
-  async () => {
-    writeDocuments();
-    const before = await cadre.client.leader();
-    const task = await cadre.client.start({ goal: 'How long are backups kept?', docs: folder.path });
-    await task.result();
-    const after = await cadre.client.leader();
-    expect(after.term).toBe(before.term);
-    expect(after.leader).toEqual(before.leader);
-    expect(after.past).toEqual([]);
-  },
-  120_000,
-);
+test('a leader keeps its term while its own agents index many documents', async () => {
+  writeDocuments();
+  const before = await cadre.client.leader();
+  const task = await cadre.client.start({ goal: 'How long are backups kept?', docs: folder.path });
+  await task.result();
+  const after = await cadre.client.leader();
+  expect(after.term).toBe(before.term);
+  expect(after.leader).toEqual(before.leader);
+  expect(after.past).toEqual([]);
+}, 120_000);
 
 test('a worker whose main thread is blocked loses its term, and the task still ends', async () => {
   const { term } = await cadre.client.leader();
