@@ -14,11 +14,9 @@ const quick = agent('quick', (input, context) => world.lead(input, context), {
   policy: { local: true, startToClose: 5000 },
 });
 const refund = agent('refund', (input) => world.log.push(JSON.stringify(input)));
-// With shared knowledge, the log and the workflow differ in `learning` after a local agent has lost a race.
 const { start, end, run, client } = useStage({
   cache: '0',
   agents: [first, second, quick, refund],
-  deprecatedDefaults: true,
 });
 
 const PIVOT = { kind: 'pivot' } as const;

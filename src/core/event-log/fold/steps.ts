@@ -8,6 +8,7 @@ import {
   assignmentOf,
   isUndoable,
   planStep,
+  policyOf,
   stepState,
 } from '../state';
 import { omitErrorFields, shortErrorFields } from '../../errors/error-fields';
@@ -29,9 +30,9 @@ import {
 } from './changes';
 import { withFailure, withoutFailure } from './failures';
 import { uncaughtCall } from '../../delegation/call-results';
-import { callersOf, openCalls } from '../../delegation/call-tree';
+import { callersOf, isClosed, openCalls } from '../../delegation/call-tree';
 import { firstCharacters } from '../../text/one-line';
-import { withLearned, withViewFixed } from '../../crdt/saving/learned';
+import { withLearned, withViewFixed, withoutView } from '../../crdt/saving/learned';
 import { isDiscardedEntry, isReplaceableCaller } from '../../task/replacement';
 import { assignedTo, withOwnKeys } from './replacements';
 
@@ -94,8 +95,14 @@ export const STEP_CHANGES: Changes<
   },
   stepHandedBack: (state, { step }, put) =>
     withStep(withAttempt(state, step, put), step, { kind: 'waiting' }, put),
-  stepCancelled: (state, { step }, put) => withStep(state, step, { kind: 'cancelled' }, put),
+  stepCancelled: cancelled,
 };
+
+function cancelled(state: TaskState, { step }: { readonly step: string }, put: Put): TaskState {
+  // The workflow forgets the start of a local agent that loses a race at once, but the log reads it from the marker.
+  const isLocalLoser = isClosed(state, step) && policyOf(state, planStep(state, step)?.agent ?? '')?.local;
+  return withStep(isLocalLoser ? withoutView(state, step) : state, step, { kind: 'cancelled' }, put);
+}
 
 function scheduled(state: TaskState, event: TaskEvent & { type: 'stepScheduled' }, put: Put): TaskState {
   const { step, term } = event;
