@@ -157,6 +157,8 @@ function statementOf(event: LoggedTaskEvent, replacements: Replacements): string
       return `Collecting the result failed: ${event.failure.message}`;
     case 'compensationScheduled':
       return `${undoSubject(event, replacements)} was scheduled${event.outcome === 'completed' ? '' : ', because the step may have had its effect'}`;
+    case 'compensationLate':
+      return `${undoSubject(event, replacements)} is late, so the task continues next to it`;
     case 'compensationStarted':
       return `Attempt ${event.attempt} of the undo started on ${processOf(event.worker)}`;
     case 'compensated':

@@ -131,6 +131,11 @@ export class EventFormatter {
         return 'its worker stopped or did not respond; continues on another';
       case 'compensationScheduled':
         return `${this.formatSubject(event)}is being undone${event.outcome === 'completed' ? '' : '; its outcome is unknown'}`;
+      case 'compensationLate':
+        return this.paint(
+          'yellow',
+          `${this.formatSubject(event)}is not undone yet; the undo is late, and the task continues`,
+        );
       case 'compensated': {
         const subject = this.formatSubject(event);
         return subject === '' ? 'undone' : `${subject}is undone`;

@@ -73,6 +73,9 @@ const PATCHES = {
   'separates-agents': '0.5.0',
   /** A stopped turn blocks its thread until all its compensations have ended. */
   'stopped-turn-leaves': '0.5.0',
+
+  /** Failed work is undone only when the task ends. */
+  'undoes-early': 'unreleased',
 } as const satisfies Record<string, Release>;
 
 /** Calls Temporal's `patched`. It records a marker and returns true, except in the replay of a history without one. */

@@ -23,7 +23,7 @@ import { inputHash } from '../../core/task/approval';
 import { type StackEntry, neverBegan, sameEntry } from '../../core/saga/compensation-stack';
 import type { TaskEvent } from '../../core/event-log/event';
 import { goalFields } from '../../core/task/goal';
-import { answerEvents, callerLimitTimer, questionAskedEvent, timerEvents } from '../../core/task/human-input';
+import { answerEvents, questionAskedEvent, timerEvents } from '../../core/task/human-input';
 import { assignEvents } from '../../core/election/leader-requests';
 import type { AgentStep, Step } from '../../core/task/plan';
 import { isQuestionFailure, readQuestionFailure } from '../../core/task/questions';
@@ -31,6 +31,7 @@ import { type TaskState, agentOf, planStep, policyOf, stepState, undoStep } from
 import {
   outcomeEvents,
   undoEvents,
+  failedUndoEvents,
   failureEvent,
   isReturnedShortfall,
   refusalEvents,
@@ -48,6 +49,7 @@ import type { RowCallRecords } from '../attempt/scope';
 import { outageOf } from '../../core/errors/store-outage';
 import { telemetry } from '../telemetry/telemetry';
 import { separatesAgents } from '../../core/task/replacement';
+import { type EarlyUndo, earlyUndoReason } from '../../core/saga/early-undo';
 
 export interface LocalRunOptions {
   /** Waits for the key that a called task has added to the state. Absent for a row, which cannot take one. */
@@ -114,7 +116,8 @@ export class LocalActions {
   /** Returns false if `action` needs a person, a vote or another worker. */
   isPossible(action: Action): boolean {
     const { team, approves } = this.options;
-    if (action.kind === 'undo') return action.entries.every((entry) => team.agents.has(this.undoerOf(entry)));
+    if (action.kind === 'undo' || action.kind === 'undoEarly')
+      return action.entries.every((entry) => team.agents.has(this.undoerOf(entry)));
     if (action.kind !== 'start' && action.kind !== 'waitForBreaker')
       return ALWAYS_POSSIBLE.includes(action.kind);
     return this.hasAgentOf(action.step) && (action.step.approval === undefined || approves !== undefined);
@@ -248,16 +251,30 @@ export class LocalActions {
   }
 
   /** Runs the compensation of `entry`, or continues it. */
-  async undo(entry: StackEntry, stop: Ending, work: Work): Promise<void> {
-    const { step } = entry;
+  undo(entry: StackEntry, stop: Ending, work: Work): Promise<void> {
     const reason =
       stop.kind === 'completed' ? discardReason(this.state, entry) : undoReason(this.state, stop);
+    return this.compensate(entry, reason, work);
+  }
+
+  undoEarly(entry: StackEntry, undo: EarlyUndo, work: Work): Promise<void> {
+    return this.compensate(entry, earlyUndoReason(this.state, undo, entry), work, { early: true });
+  }
+
+  private async compensate(
+    entry: StackEntry,
+    reason: FailureInfo,
+    work: Work,
+    mark: Pick<Envelope, 'early'> = {},
+  ): Promise<void> {
+    const { step } = entry;
     const one = stepToUndo(this.state, entry, reason);
     const { compensate: other } = one.planned;
     const agent = this.undoerOf(entry);
     const { act, compensate, policy } = this.agent(agent);
     const resumes = this.state.compensations?.find((begun) => sameEntry(begun, entry))?.kind === 'running';
-    if (!resumes) this.record({ type: 'compensationScheduled', ...entry, outcome: one.undoes.outcome });
+    if (!resumes)
+      this.record({ type: 'compensationScheduled', ...entry, outcome: one.undoes.outcome, ...mark });
     const envelope = this.envelope(step, 'undo', entry.agent);
     await this.retry<unknown>(work, {
       key: undoKey(this.state, entry),
@@ -272,7 +289,7 @@ export class LocalActions {
       ended: (end) => {
         if (end.kind === 'completed') this.record(...undoEvents(entry, end.result));
         if (end.kind === 'failed')
-          this.record({ type: 'compensationFailed', ...entry, failure: failureInfo(end.error) });
+          this.record(...failedUndoEvents(this.state, entry, failureInfo(end.error)));
       },
     });
   }
@@ -364,9 +381,9 @@ export class LocalActions {
     return new Retries(activity, work, this.log, team.isolation, retries !== undefined).execute();
   }
 
-  /** Ends a caller whose `scheduleToClose` has passed while it waits for its delegates. */
-  timeOut(step: string): void {
-    this.record(...timerEvents(this.state, callerLimitTimer(step)));
+  /** Records the events that the workflow's timer with this summary would cause. */
+  fireTimer(summary: string): void {
+    this.record(...timerEvents(this.state, summary));
   }
 
   private record(...events: TaskEvent[]): void {

@@ -20,6 +20,14 @@ import { isShielded, type StepAction } from '../../core/engine/step-action';
 import { waitOverEvents } from '../../core/delegation/waits';
 import { isApprovalFailure } from '../../core/task/approval';
 import { TIMER_MAXIMUM } from '../../util/waiting';
+import { entryKey } from '../../core/saga/compensation-stack';
+import {
+  EARLY_UNDO_PATIENCE,
+  type EarlyUndo,
+  earlyUndoTimer,
+  listEarlyUndos,
+} from '../../core/saga/early-undo';
+import { callerLimitTimer } from '../../core/task/human-input';
 
 /** The end of a run. `blocked`: the action that this process cannot carry out. */
 export type LocalOutcome = Ending | { readonly kind: 'blocked'; readonly action: Action };
@@ -30,6 +38,8 @@ export class LocalRun {
   private readonly works = new Map<Work, string>();
   /** Ids of the steps that {@link works} run or undo. */
   private readonly running = new Set<string>();
+  /** The times at which early undos become late, by the summary of their timer. */
+  private undoDeadlines = new Map<string, number>();
   private blockedBy: Action | undefined;
   private paused: { readonly reason: unknown } | undefined;
   /** True if an action has thrown. The state then lacks its end, so it decides nothing. */
@@ -58,7 +68,10 @@ export class LocalRun {
     for (;;) {
       // Compensations that started together end before the next decision, as in the workflow.
       const isUndoing = this.works.size > 0 && isUnwinding(log.state);
-      const next = isUndoing ? [] : nextActions(log.state, { running, reassigns: this.actions.reassigns });
+      const { reassigns } = this.actions;
+      const undos = isUnwinding(log.state) ? [] : listEarlyUndos(log.state, reassigns);
+      this.updateUndoDeadlines(undos);
+      const next = isUndoing ? [] : nextActions(log.state, { running, reassigns }, undos);
       const [first] = next;
       if (this.options.retries === 'never') this.throwIfFailed(findEnding(first));
       if (first?.kind === 'end' && !this.isBroken) return first.ending;
@@ -69,16 +82,17 @@ export class LocalRun {
       const wait = mayAdvance ? earliestWait(next) : undefined;
       const goesForward = findEnding(first) === undefined && !isUndoing;
       const earliest = goesForward ? this.earliestDeadline() : undefined;
-      const [caller, deadline = Infinity] = earliest ?? [];
+      const [timer, deadline = Infinity] = earliest ?? [];
       const waitLeft = (wait?.step.wait?.until ?? Infinity) - Date.now();
       const isTest = this.options.retries !== undefined;
       const isIdle = this.works.size === 0;
       const skipsWait = isTest && isIdle && waitLeft < Infinity;
       const isWaitOver = waitLeft <= 0 || skipsWait;
-      const hasTimedOut = caller !== undefined && deadline <= Date.now();
+      const hasTimedOut = timer !== undefined && deadline <= Date.now();
 
       if (hasTimedOut) {
-        this.actions.timeOut(caller);
+        this.undoDeadlines.delete(timer);
+        this.actions.fireTimer(timer);
       } else if (wait !== undefined && isWaitOver) {
         log.record({ events: waitOverEvents(log.state, wait.step.id) });
       } else if (!isIdle) {
@@ -93,10 +107,19 @@ export class LocalRun {
     }
   }
 
-  /** Returns the caller that reaches its `scheduleToClose` first, and when. */
+  private updateUndoDeadlines(undos: readonly EarlyUndo[]): void {
+    const timers = undos.filter(({ isLate }) => !isLate).map(({ step }) => earlyUndoTimer(step.id));
+    const fresh = Date.now() + EARLY_UNDO_PATIENCE;
+    this.undoDeadlines = new Map(timers.map((timer) => [timer, this.undoDeadlines.get(timer) ?? fresh]));
+  }
+
+  /** Returns the summary and the time of the next timer: a caller's `scheduleToClose`, or the patience for an undo. */
   private earliestDeadline(): [string, number] | undefined {
     if (this.isBroken || this.paused !== undefined) return undefined;
-    return [...this.actions.clocks.deadlines(this.log.state)].sort(([, a], [, b]) => a - b)[0];
+    const ofCallers = [...this.actions.clocks.deadlines(this.log.state)].map(
+      ([step, at]): [string, number] => [callerLimitTimer(step), at],
+    );
+    return [...ofCallers, ...this.undoDeadlines].sort(([, a], [, b]) => a - b)[0];
   }
 
   /** Resolves when a work has ended, or after `ms`. */
@@ -163,6 +186,10 @@ export class LocalRun {
       case 'undo':
         for (const entry of action.entries)
           this.spawn(entry.step, true, (work) => actions.undo(entry, action.stop, work));
+        return;
+      case 'undoEarly':
+        for (const entry of action.entries)
+          this.spawn(entryKey(entry), true, (work) => actions.undoEarly(entry, action.work, work));
         return;
       case 'waitForAnswer':
       case 'waitForResolution':

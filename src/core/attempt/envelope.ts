@@ -25,6 +25,8 @@ export interface Envelope extends TaskScope {
   readonly version: 1;
   /** The task's budget. Absent if there are no limits. */
   readonly budget?: Spending;
+  /** @internal Present for the undo of failed work, after which the task continues. */
+  readonly early?: true;
 }
 
 /** Returns true if an activity's first argument is an envelope that this build can read. */

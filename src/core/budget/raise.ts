@@ -4,6 +4,7 @@ import { type StepState, type TaskState, isOpen } from '../event-log/state';
 import { type Budget, type TaskBudget, taskBudget } from './budget';
 import { callStep, isClosed } from '../delegation/call-tree';
 import { withoutSaved } from '../crdt/saving/learned';
+import { hasEarlyUndo } from '../task/replacement';
 
 /**
  * Returns the state from which a task continues after BudgetReached. Unfinished steps run again with the same
@@ -54,7 +55,10 @@ function again(step: StepState, told: boolean): StepState {
 function isHandled(state: TaskState, id: string, step: StepState): boolean {
   if (step.kind !== 'completed' && isClosed(state, id)) return true;
   const isOfCode = state.own === true || callStep(state, id) !== undefined;
-  return isOfCode && step.kind === 'failed' && step.failure.type !== 'BudgetReached';
+  if (!isOfCode || step.kind !== 'failed') return false;
+  // A delegate that has reached its own budget may be undone already, and must not continue with its keys.
+  const isUndone = step.failure.short === undefined && hasEarlyUndo(state, id);
+  return isUndone || step.failure.type !== 'BudgetReached';
 }
 
 function cannotContinue({ phase, own }: TaskState): CadreError {

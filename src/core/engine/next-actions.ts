@@ -6,9 +6,10 @@
  * 2. Each decision reads the whole plan, so a plan may grow while it runs.
  * 3. No step starts after a failure or a cancellation. Running steps end before anything is undone.
  * 4. A task completes only if each of its steps has completed, or if its own code or a caller gave up the step.
- *    Such steps and their calls are undone first, and so is the work of replaced agents.
+ *    Such steps and their calls are undone first, and so is the work of replaced agents. Failed work is undone as
+ *    soon as the task continues past it (`saga/early-undo.ts`).
  */
-import { type StackEntry, UndoOrder } from '../saga/compensation-stack';
+import { type StackEntry, UndoOrder, entryKey } from '../saga/compensation-stack';
 import { type Step, stepNeeds } from '../task/plan';
 import { type TaskState, stepState } from '../event-log/state';
 import { type Ending, type Stop, endingOf, stopOf, type Driver, stepsOf } from './ending';
@@ -17,6 +18,7 @@ import { type StepAction, stepAction } from './step-action';
 import { isClosed, isDiscarded } from '../delegation/call-tree';
 import { isReplaced } from '../task/replacement';
 import { waitsForEarlierCall } from '../delegation/remembered-calls';
+import { type EarlyUndo, waitsForUndo } from '../saga/early-undo';
 
 export type Action =
   | StepAction
@@ -24,6 +26,9 @@ export type Action =
   | { readonly kind: 'cancel'; readonly stop: Stop }
   /** Cancel these running calls, because no caller waits for them. */
   | { readonly kind: 'abandon'; readonly steps: readonly string[] }
+  /** Undo failed work, after which the task continues. */
+  | { readonly kind: 'undoEarly'; readonly work: EarlyUndo; readonly entries: readonly StackEntry[] }
+  | (UndoAction & { readonly kind: 'waitForUndo' })
   | (UndoAction & { readonly stop: Ending })
   | { readonly kind: 'end'; readonly ending: Ending };
 
@@ -33,14 +38,21 @@ export type UndoAction =
   /** Wait until a person resolves the failed compensation of one of these steps. */
   | { readonly kind: 'waitForUndo'; readonly steps: readonly string[] };
 
-/** Returns the next actions, in plan order. The list is empty if the driver must wait for its running steps. */
-export function nextActions(state: TaskState, driver: Driver): readonly Action[] {
+/**
+ * Returns the next actions, in plan order. The list is empty if the driver must wait for its running steps.
+ * The workflow passes no `undos`, because its steps wait for them in `workflows/saga/early-undos.ts`.
+ */
+export function nextActions(
+  state: TaskState,
+  driver: Driver,
+  undos: readonly EarlyUndo[] = [],
+): readonly Action[] {
   const stop = stopOf(state, driver);
   const isBusy = driver.running.size > 0;
   if (stop !== undefined && isBusy) return [{ kind: 'cancel', stop }];
-  const actions =
-    stop === undefined ? [...stepActions(state, driver), ...findAbandonAction(state, driver)] : [];
+  const actions = stop === undefined ? forwardActions(state, driver, undos) : [];
   if (actions.length > 0 || isBusy) return actions;
+  if (stop === undefined && undos.length > 0) return [{ kind: 'waitForUndo', steps: listFailedUndos(state) }];
   const ending = stop ?? endingOf(state);
   const { stack = [] } = state;
   const isGivenUp = (entry: StackEntry): boolean =>
@@ -51,14 +63,16 @@ export function nextActions(state: TaskState, driver: Driver): readonly Action[]
 }
 
 /** Returns the next action that undoes the entries of `order`, or undefined if all are settled. */
-export function undoAction(
-  { compensations = [], options }: TaskState,
-  order: UndoOrder,
-): UndoAction | undefined {
-  const entries = order.next(compensations, options?.unwinding);
+export function undoAction(state: TaskState, order: UndoOrder): UndoAction | undefined {
+  const entries = order.next(state.compensations ?? [], state.options?.unwinding);
   if (entries.length > 0) return { kind: 'undo', entries };
-  const steps = compensations.filter(({ kind }) => kind === 'failed').map(({ step }) => step);
+  const steps = listFailedUndos(state);
   return steps.length === 0 ? undefined : { kind: 'waitForUndo', steps };
+}
+
+/** Returns the steps whose compensations wait for a person. */
+function listFailedUndos({ compensations = [] }: TaskState): string[] {
+  return compensations.filter(({ kind }) => kind === 'failed').map(({ step }) => step);
 }
 
 /** Returns true for an action on a single step. */
@@ -68,8 +82,20 @@ export function isStepAction(action: Action): action is StepAction {
 
 /** Returns why the task stops or ends, or undefined if `action` continues it. */
 export function findEnding(action: Action | undefined): Ending | undefined {
-  if (action === undefined || isStepAction(action) || action.kind === 'abandon') return undefined;
-  return action.kind === 'end' ? action.ending : action.stop;
+  if (action?.kind === 'end') return action.ending;
+  return action !== undefined && 'stop' in action ? action.stop : undefined;
+}
+
+/** The driver lists a running early undo under its {@link entryKey}. */
+function forwardActions(state: TaskState, driver: Driver, undos: readonly EarlyUndo[]): Action[] {
+  const undoing = undos.flatMap((work): Action[] => {
+    const entries = work.next.filter((entry) => !driver.running.has(entryKey(entry)));
+    return entries.length === 0 ? [] : [{ kind: 'undoEarly', work, entries }];
+  });
+  const isHeld = ({ kind, step }: StepAction): boolean =>
+    (kind === 'start' || kind === 'waitForBreaker') && waitsForUndo(state, step, undos);
+  const steps = stepActions(state, driver).filter((action) => !isHeld(action));
+  return [...undoing, ...steps, ...findAbandonAction(state, driver)];
 }
 
 function findAbandonAction(state: TaskState, { running }: Driver): Action[] {

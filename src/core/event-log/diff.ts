@@ -423,6 +423,7 @@ const COUNTED = {
   aggregateFailed: ['failure'],
   compensationScheduled: ['agent', 'outcome'],
   compensationStarted: undefined,
+  compensationLate: undefined,
   compensated: ['agent'],
   compensationFailed: ['agent', 'failure'],
   compensationResolved: ['how'],

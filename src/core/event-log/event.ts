@@ -317,8 +317,14 @@ export type TaskEvent =
       readonly usage?: Usage;
     }
   | { readonly type: 'aggregateFailed'; readonly failure: FailureInfo }
-  /** A compensation was scheduled. `outcome` is what is known about the step. */
-  | ({ readonly type: 'compensationScheduled'; readonly outcome: StepOutcome } & StackEntry)
+  /** A compensation was scheduled. `outcome` is what is known about the step. `early`: the task continues afterwards. */
+  | ({
+      readonly type: 'compensationScheduled';
+      readonly outcome: StepOutcome;
+      readonly early?: true;
+    } & StackEntry)
+  /** An early undo has taken 30 s, or has run out of attempts. The task continues next to it. */
+  | ({ readonly type: 'compensationLate' } & StackEntry)
   /** In the log only, like `stepStarted`. */
   | ({
       readonly type: 'compensationStarted';

@@ -20,6 +20,7 @@ import {
   INITIAL_TASK_STATE,
   type TaskState,
   assignmentOf,
+  endsUndone,
   mayBeCancelled,
   planStep,
   stepState,
@@ -108,7 +109,7 @@ const CHANGES: Changes<TaskEventType> = {
   taskFailed: (state, { failure }, put) => ({
     // A row that returns to its batch continues later.
     ...(failure.type === ('BatchStopped' satisfies FailureType) ? state : withoutSuspended(state, put)),
-    phase: { kind: state.compensations === undefined ? 'failed' : 'compensated', failure },
+    phase: { kind: endsUndone(state, failure) ? 'compensated' : 'failed', failure },
   }),
   taskCancelled: (state, _event, put) => ({ ...withoutSuspended(state, put), phase: { kind: 'cancelled' } }),
   taskTerminated: (state, { how }) => ({ ...state, phase: { kind: 'terminated', how } }),
@@ -130,7 +131,9 @@ const CHANGES: Changes<TaskEventType> = {
 function markCancelled(state: TaskState, cancellation: NonNullable<TaskState['cancellation']>): TaskState {
   if (!mayBeCancelled(state) || state.parkedSave?.undoing) return state;
   const { parkedSave: _withdrawn, ...rest } = state;
-  return { ...rest, cancellation, phase: { kind: 'cancelling' } };
+  // A failed early undo still needs its person.
+  const needsPerson = state.compensations?.some(({ kind }) => kind === 'failed');
+  return { ...rest, cancellation, phase: needsPerson ? state.phase : { kind: 'cancelling' } };
 }
 
 /**

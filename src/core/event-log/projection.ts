@@ -54,7 +54,14 @@ import {
   type PinOutcome,
   stepOfSummary,
 } from '../task/activity-payloads';
-import { outcomeEvents, undoEvents, ballotRefusal, failureEvent, refusalEvents } from './step-events';
+import {
+  outcomeEvents,
+  undoEvents,
+  failedUndoEvents,
+  ballotRefusal,
+  failureEvent,
+  refusalEvents,
+} from './step-events';
 import type { TaskEvent } from './event';
 import { makeRoot, startEvents } from './start-events';
 import { TaskFold } from './fold';
@@ -362,8 +369,8 @@ export class TaskProjection {
     if (envelope.kind === 'undo') {
       const { step } = envelope;
       if (isHandedBack(failure)) return;
-      const event: TaskEvent = { type: 'compensationFailed', step, agent, failure, ...recordedField(fact) };
-      yield { event, actor: agent, cause: number };
+      for (const event of failedUndoEvents(this.current, { step, agent }, failure, recordedField(fact)))
+        yield { event, actor: agent, cause: number };
       return;
     }
     const why = returnReason(failure);
@@ -645,6 +652,7 @@ export class TaskProjection {
       case 'aggregateFailed':
       case 'compensationScheduled':
       case 'compensationStarted':
+      case 'compensationLate':
       case 'remembered':
       case 'rememberFailed':
       case 'saveResolved':
@@ -668,7 +676,7 @@ function addedStep(id: string, agent: string, request: ActRequest): AgentStep {
 
 /** Returns the event of a scheduled activity, or undefined if the activity changes no task. */
 function requestedEvent(
-  { kind, step, term }: Envelope,
+  { kind, step, term, early }: Envelope,
   agent: string,
   request: unknown,
 ): TaskEvent | undefined {
@@ -696,6 +704,7 @@ function requestedEvent(
         step,
         agent: undoneAgent(agent, request),
         outcome: outcome ?? undoes?.outcome ?? 'unknown',
+        ...omitUndefined({ early }),
       };
     }
     case 'lock': {

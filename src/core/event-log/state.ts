@@ -7,7 +7,7 @@ import type { Refusal } from '../breaker/refusal';
 import type { TaskBudget } from '../budget/budget';
 import type { Operation } from '../crdt/replica';
 import type { Decision } from './decision';
-import type { FailureInfo } from '../errors/failures';
+import type { FailureInfo, FailureType } from '../errors/failures';
 import { type Plan, type Step, finalSteps, stepActor } from '../task/plan';
 import type { ResolvedPolicy } from '../attempt/policy';
 import type { Compensation, SagaOptions, StackEntry, StackedEntry } from '../saga/compensation-stack';
@@ -190,6 +190,8 @@ export interface TaskState extends TaskScope, SaveState {
   readonly stack?: readonly StackedEntry[];
   /** Compensations, in the order of their starts. */
   readonly compensations?: readonly Compensation[];
+  /** @internal The early undos without which the task has continued, until they end. */
+  readonly lateUndos?: readonly StackEntry[];
   /** Present if the task has its result. */
   readonly aggregated?: {
     readonly term: number;
@@ -409,8 +411,17 @@ export function pivotPassed(state: TaskState): boolean {
   );
 }
 
-/** Returns true if the task has started to undo its steps. */
-export function isUnwinding(state: TaskState): boolean {
+/** Returns true if the task has started to undo its steps. The early undo of failed work does not count. */
+export function isUnwinding({ takenBack, compensations = [] }: TaskState): boolean {
+  return takenBack === true || compensations.some(({ early }) => !early);
+}
+
+/** Failures after which a task can continue, unless it has undone work that it needs. */
+const PAUSES: readonly FailureType[] = ['BudgetReached', 'BatchStopped'];
+
+/** Returns true if a task that ends with `failure` counts as undone. */
+export function endsUndone(state: TaskState, failure: FailureInfo): boolean {
+  if (PAUSES.some((type) => type === failure.type)) return isUnwinding(state);
   return state.compensations !== undefined;
 }
 

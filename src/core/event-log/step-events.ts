@@ -5,9 +5,17 @@ import { type FailureInfo, type FailureType, isFailureType } from '../errors/fai
 import { isRecord } from '../values/json';
 import type { OnOpen } from '../attempt/policy';
 import type { ActOutcome, Suspension } from '../task/activity-payloads';
-import { type StackEntry, neverBegan } from '../saga/compensation-stack';
+import { type StackEntry, findCompensation, isLate, neverBegan } from '../saga/compensation-stack';
 import type { TaskEvent } from './event';
-import { type TaskState, actorOf, mustComplete, pivotPassed, planStep, policyOf } from './state';
+import {
+  type TaskState,
+  actorOf,
+  assignmentOf,
+  mustComplete,
+  pivotPassed,
+  planStep,
+  policyOf,
+} from './state';
 import { usageField } from '../budget/usage';
 import { omitUndefined } from '../values/omit-undefined';
 import { PERSON } from '../naming/names';
@@ -17,7 +25,7 @@ import type { MapOutcome } from '../delegation/map';
 import { guardRepeatedCalls } from '../delegation/repeated-calls';
 import type { RecordedField } from '../attempt/recorded';
 import { countOf } from '../text/count-of';
-import { keepsAgentForCalls } from '../task/replacement';
+import { hasEarlyUndo, keepsAgentForCalls } from '../task/replacement';
 import { agentAccount } from '../budget/budget';
 
 /** Returns the events of an attempt that returned: its step completes, or waits for its calls. */
@@ -75,6 +83,19 @@ export function undoEvents(entry: StackEntry, outcome: unknown): TaskEvent[] {
   return isMapOutcome(outcome)
     ? [rowsEvent(entry.step, outcome), ...endOfUndoneMap(entry, outcome)]
     : [compensatedEvent(entry, outcome)];
+}
+
+/** Returns the events of a compensation that has run out of attempts. */
+export function failedUndoEvents(
+  state: TaskState,
+  entry: StackEntry,
+  failure: FailureInfo,
+  recorded: RecordedField = {},
+): TaskEvent[] {
+  const { step, agent } = entry;
+  const failed: TaskEvent = { type: 'compensationFailed', step, agent, failure, ...recorded };
+  const becomesLate = findCompensation(state, entry)?.early && !isLate(state, entry);
+  return becomesLate ? [{ type: 'compensationLate', step, agent }, failed] : [failed];
 }
 
 /** A map with effects that stay counts as skipped. No person is asked a second time. */
@@ -175,6 +196,9 @@ export function refusalEvents(
   }
   const stays = (planStep(state, step)?.kind === 'pivot' && begun) || keepsAgentForCalls(state, step);
   if (stays || policyOf(state, onOpen.fallback) === undefined) return [wait];
+  // An earlier agent of the step would work with keys that are undone already.
+  const hasTried = assignmentOf(state, step)?.before.includes(onOpen.fallback);
+  if (hasTried && hasEarlyUndo(state, step)) return [wait];
   return [{ type: 'stepFellBack', step, agent: onOpen.fallback, from: agent, ...refusal }];
 }
 

@@ -9,6 +9,7 @@ import { withCallers, rewindCalls } from '../delegation/rewind';
 import { endingOf } from '../engine/ending';
 import { MAP_WORKFLOW } from '../naming/names';
 import { isReplaced, listResultCompensations } from '../task/replacement';
+import { listFailedWork } from '../saga/failed-work';
 
 /**
  * Returns the steps that a task in `state` has undone or will undo. If a person skipped a compensation, the
@@ -18,7 +19,7 @@ export function undoneSteps(state: TaskState): ReadonlySet<string> {
   const { undoneMaps = [], phase } = state;
   // The task that resumes a terminated task undoes its steps.
   const unwinds = isUnwinding(state) || (phase.kind === 'terminated' && !mustComplete(state));
-  if (!unwinds) return new Set(undoneMaps);
+  if (!unwinds) return new Set([...listUndoneEarly(state), ...undoneMaps]);
   const skipped = listResultCompensations(state)
     .filter(({ kind, agent }) => kind === 'skipped' && agent !== MAP_WORKFLOW)
     .map(({ step }) => step);
@@ -37,6 +38,15 @@ export function undoneSteps(state: TaskState): ReadonlySet<string> {
     ...entries.map(({ step }) => step).filter((step) => !skipped.includes(step)),
     ...undoneMaps,
   ]);
+}
+
+function listUndoneEarly(state: TaskState): string[] {
+  const { compensations = [], lateUndos = [] } = state;
+  const begun = compensations.filter(({ kind, agent }) => kind !== 'skipped' || agent === MAP_WORKFLOW);
+  const pending = listFailedWork(state, true).flatMap(({ entries }) => entries);
+  return [...begun, ...lateUndos, ...pending]
+    .filter((entry) => !isReplaced(state, entry))
+    .map(({ step }) => step);
 }
 
 /**

@@ -211,6 +211,7 @@ class Causes {
       case 'arbitrationRequested':
       case 'aggregateRequested':
       case 'aggregateFailed':
+      case 'compensationLate':
       case 'compensationStarted':
       case 'compensated':
       case 'compensationFailed':

@@ -7,7 +7,7 @@
  *    step is undone twice.
  *
  * `core/event-log/fold/steps.ts` pushes the steps. `TaskRun.fail` starts the undo in `workflows/saga/unwinding.ts`,
- * and `activities/agent-activity.ts` calls `compensate`.
+ * and `activities/agent-activity.ts` calls `compensate`. `early-undo.ts` undoes failed work while the task runs.
  */
 import type { FailureInfo, FailureType } from '../errors/failures';
 import { type FieldProblem, isRecord } from '../values/json';
@@ -66,7 +66,11 @@ export interface StackedEntry extends StackEntry {
 export type StepOutcome = 'completed' | 'unknown';
 
 /** The state of a step's compensation. */
-export type Compensation = StackEntry & { readonly outcome: StepOutcome } & (
+export type Compensation = StackEntry & {
+  readonly outcome: StepOutcome;
+  /** Present if the task has undone failed work in order to continue. */
+  readonly early?: true;
+} & (
     | { readonly kind: 'running' }
     | { readonly kind: 'undone' }
     /** All attempts failed. A person has to decide. */
@@ -146,14 +150,41 @@ export class UndoOrder {
 
   private learn(compensations: readonly Compensation[]): void {
     for (const [index, one] of compensations.entries()) {
-      if (one !== this.known[index]) this.kinds.set(keyOf(one), one.kind);
+      if (one !== this.known[index]) this.kinds.set(entryKey(one), one.kind);
     }
     this.known = compensations;
   }
 
   private kindOf(entry: StackEntry | undefined): Compensation['kind'] | undefined {
-    return entry === undefined ? undefined : this.kinds.get(keyOf(entry));
+    return entry === undefined ? undefined : this.kinds.get(entryKey(entry));
   }
+}
+
+/** The fields of a task's state that describe its undo. */
+interface UndoState {
+  readonly stack?: readonly StackedEntry[];
+  readonly compensations?: readonly Compensation[];
+  readonly lateUndos?: readonly StackEntry[];
+}
+
+/** Returns the entries of the stack that are neither undone nor skipped. */
+export function listUnsettled({ stack = [], compensations = [] }: UndoState): StackedEntry[] {
+  const settled = new Set(compensations.filter(({ kind }) => isSettled(kind)).map(entryKey));
+  return stack.filter((entry) => !settled.has(entryKey(entry)));
+}
+
+export function findCompensation({ compensations }: UndoState, entry: StackEntry): Compensation | undefined {
+  return compensations?.findLast((one) => sameEntry(one, entry));
+}
+
+/** Returns true if a compensation of `step` waits for a person. */
+export function hasFailedUndo({ compensations = [] }: UndoState, step: string): boolean {
+  return compensations.some((one) => one.step === step && one.kind === 'failed');
+}
+
+/** Returns true if the task has continued without the undo of `entry`, which has not ended yet. */
+export function isLate({ lateUndos = [] }: UndoState, entry: StackEntry): boolean {
+  return lateUndos.some((one) => sameEntry(one, entry));
 }
 
 /** Returns true if the compensation never runs again. */
@@ -162,7 +193,7 @@ function isSettled(kind: Compensation['kind'] | undefined): boolean {
 }
 
 /** Returns a unique key. A space is a safe separator because step ids and agent names contain none. */
-function keyOf({ step, agent }: StackEntry): string {
+export function entryKey({ step, agent }: StackEntry): string {
   return `${step} ${agent}`;
 }
 

@@ -181,6 +181,7 @@ class TimelineBuilder {
         if (failed !== undefined) this.resolved('down', event, failed.agent);
         return;
       }
+      case 'compensationLate':
       case 'taskStarted':
       case 'planRequested':
       case 'planned':

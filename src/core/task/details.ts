@@ -8,7 +8,7 @@ import type { FailureInfo, FailureType } from '../errors/failures';
 import { assertNever } from '../values/json';
 import { oneLine } from '../text/one-line';
 import type { Step } from './plan';
-import { RESOLUTIONS, type Resolution } from '../saga/compensation-stack';
+import { RESOLUTIONS, type Resolution, hasFailedUndo } from '../saga/compensation-stack';
 import {
   type StepState,
   type TaskPhase,
@@ -144,13 +144,15 @@ export type Question =
 export function openQuestions(state: TaskState): Question[] {
   if (state.parkedSave !== undefined)
     return [{ kind: 'parked', step: SAVE_STEP, ...state.parkedSave, answers: ONWARD, isSave: true }];
-  if (isUnwinding(state)) {
-    return (state.compensations ?? []).flatMap((one): Question[] =>
-      one.kind === 'failed'
-        ? [{ kind: 'parked', step: one.step, failure: one.failure, undoing: true, answers: ONWARD }]
-        : [],
-    );
-  }
+  const undos = (state.compensations ?? []).flatMap((one): Question[] =>
+    one.kind === 'failed'
+      ? [{ kind: 'parked', step: one.step, failure: one.failure, undoing: true, answers: ONWARD }]
+      : [],
+  );
+  return isUnwinding(state) ? undos : [...undos, ...listStepQuestions(state)];
+}
+
+function listStepQuestions(state: TaskState): Question[] {
   return Object.entries(state.steps).flatMap(([step, now]): Question[] => {
     if (now.kind === 'awaitingApproval') {
       const mayRepeat = callStep(state, step)?.call?.mayRepeat;
@@ -160,7 +162,8 @@ export function openQuestions(state: TaskState): Question[] {
       const { attemptsUsed: _used, checkpoint: _kept, ...asked } = now;
       return [{ ...asked, kind: 'question', step }];
     }
-    return now.kind === 'parked'
+    // A decision names only the step, so the failed undo of its replaced agent comes first.
+    return now.kind === 'parked' && !hasFailedUndo(state, step)
       ? [{ kind: 'parked', step, failure: now.failure, undoing: false, answers: resolutionsFor(state, step) }]
       : [];
   });
@@ -269,7 +272,7 @@ export function formatStatus(state: TaskState): string {
   if (phase.kind === 'completed' && isDismissed(state)) return 'dismissed';
   if (phase.kind !== 'needsAttention') return formatIdle(state) ?? formatPhase(phase);
   if (state.parkedSave?.undoing === false) return 'needs attention: cannot save its knowledge';
-  return `needs attention: ${state.parkedSave || isUnwinding(state) ? `cannot undo ${displayStep(phase.step)}` : `${displayStep(phase.step)} ${formatParked(phase.failure)}`}`;
+  return `needs attention: ${state.parkedSave || hasFailedUndo(state, phase.step) ? `cannot undo ${displayStep(phase.step)}` : `${displayStep(phase.step)} ${formatParked(phase.failure)}`}`;
 }
 
 /** Returns the phase as a short text for a table. */

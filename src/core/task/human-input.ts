@@ -7,7 +7,7 @@ import { type QuestionFailure, TASK_ANSWERS_MAXIMUM_BYTES } from './questions';
 import { CadreError, type FailureInfo, inputInvalid } from '../errors/failures';
 import { isRecord, jsonBytes } from '../values/json';
 import type { AgentStep } from './plan';
-import { RESOLUTIONS, type Resolution } from '../saga/compensation-stack';
+import { RESOLUTIONS, type Resolution, hasFailedUndo } from '../saga/compensation-stack';
 import type { TaskEvent } from '../event-log/event';
 import { SAVE_STEP } from '../crdt/saving/saves';
 import { failureEvent } from '../event-log/step-events';
@@ -16,6 +16,7 @@ import type { ModelUsage } from '../budget/usage';
 import { voteOfTimer } from './vote';
 import { omitUndefined } from '../values/omit-undefined';
 import { callTimerEvents } from '../delegation/waits';
+import { lateUndoEvents } from '../saga/early-undo';
 
 /** A person's decision about a step or compensation that ran out of attempts. */
 export interface HumanDecision {
@@ -60,15 +61,14 @@ function readOr<Value>(read: (candidate: unknown) => Value, candidate: unknown):
 /** Returns true if `step`, its compensation or the task's save waits for a person's decision. */
 export function isParked(state: TaskState, step: string): boolean {
   if (state.parkedSave !== undefined) return step === SAVE_STEP;
-  return isUnwinding(state)
-    ? (state.compensations ?? []).some((one) => one.step === step && one.kind === 'failed')
-    : stepState(state, step).kind === 'parked';
+  if (hasFailedUndo(state, step)) return true;
+  return !isUnwinding(state) && stepState(state, step).kind === 'parked';
 }
 
 /** Returns the event of a person's decision about a parked step, a failed compensation or a failed save. */
 export function resolvedEvent(state: TaskState, { step, how, note, wait }: HumanDecision): TaskEvent {
   if (state.parkedSave !== undefined) return { type: 'saveResolved', how, note };
-  const type = isUnwinding(state) ? 'compensationResolved' : 'stepResolved';
+  const type = isUnwinding(state) || hasFailedUndo(state, step) ? 'compensationResolved' : 'stepResolved';
   return { type, step, how, note, ...(wait !== undefined && { inBulk: true }) };
 }
 
@@ -244,7 +244,7 @@ export function timerEvents(state: TaskState, summary: string): TaskEvent[] {
     return stepState(state, vote).kind === 'voting' ? [{ type: 'voteTimedOut', step: vote }] : [];
   }
   const step = /^answer to (.+)$/.exec(summary)?.[1];
-  if (step === undefined) return callTimerEvents(state, summary);
+  if (step === undefined) return lateUndoEvents(state, summary) ?? callTimerEvents(state, summary);
   const { kind } = stepState(state, step);
   if (kind === 'asking') return [{ type: 'questionExpired', step }];
   if (kind !== 'awaitingApproval') return [];

@@ -1,7 +1,7 @@
 /**
  * The replacement of a step's agent, by skill or as a fallback. A replacement is another agent, and not a retry.
  *
- * 1. The step keeps its id. The failed agent keeps its entry on the stack, and is undone when the task ends.
+ * 1. The step keeps its id. The failed agent keeps its entry on the stack, and is undone before its replacement starts.
  * 2. If anything is undone, the replacement has its own idempotency keys, so that the undo cannot cancel its work.
  * 3. The failed agent's calls become spare. A completed one that cannot be undone serves the replacement's same call.
  * 4. These rules change a workflow's commands, so they apply only from an attempt with `separatesAgents` on.
@@ -9,7 +9,7 @@
 import { callsOf, isDiscarded, openCalls, subtreeOf } from '../delegation/call-tree';
 import { idempotencyKey } from '../attempt/envelope';
 import type { ReplacedAgent, Replacement } from './activity-payloads';
-import type { StackEntry } from '../saga/compensation-stack';
+import { type StackEntry, findCompensation } from '../saga/compensation-stack';
 import type { AgentStep, Step } from './plan';
 import {
   type TaskState,
@@ -84,6 +84,19 @@ export function isOnStack({ stack = [] }: TaskState, { step, agent }: StackEntry
 /** Returns true if the work of the step's current agent is undone when the step is discarded. */
 export function willBeUndone(state: TaskState, step: Step): boolean {
   return isOnStack(state, { step: step.id, agent: actorOf(state, step) });
+}
+
+/** Returns true if the step has completed, but a compensation has begun for it or for a call behind its output. */
+export function restsOnUndoneWork(state: TaskState, step: Step): boolean {
+  if (stepState(state, step.id).kind !== 'completed') return false;
+  if (findCompensation(state, { step: step.id, agent: actorOf(state, step) }) !== undefined) return true;
+  return callsOf(state, step.id).some((one) => !one.call?.spare && restsOnUndoneWork(state, one));
+}
+
+/** Returns true if an early undo has begun for any agent of the step, or for a call below it. */
+export function hasEarlyUndo(state: TaskState, step: string): boolean {
+  const ids = new Set([step, ...subtreeOf(state, step).map(({ id }) => id)]);
+  return state.compensations?.some((one) => one.early && ids.has(one.step)) === true;
 }
 
 /** Returns true if another agent with other keys has taken over from the agent of `entry`. */

@@ -22,6 +22,7 @@ import { keepTypes } from './tool-names';
 import { recordOutput } from './tool-output';
 import type { AiTool, ToolRights, ToolStepInput, ToolStepOutput } from './tool-types';
 import { markBuiltIn } from '../../activities/built-in-mark';
+import { TOOL_SEPARATOR } from '../../core/naming/tool-agent';
 
 /** The undo of a tool. */
 export interface ToolCompensation<Input = unknown> {
@@ -137,6 +138,6 @@ export function checkToolSteps(
 
 /** Returns `AGENT--TOOL`. Tasks record this name, so it must not change. */
 function nameAgent(agent: string, tool: string): string {
-  const name = `${agent}--${kebabCase(tool)}`;
+  const name = `${agent}${TOOL_SEPARATOR}${kebabCase(tool)}`;
   return name.length <= NAME_LENGTH ? name : `${name.slice(0, NAME_LENGTH - 9)}-${digest(name, 8)}`;
 }

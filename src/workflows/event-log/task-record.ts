@@ -23,6 +23,8 @@ export class TaskRecord {
   readonly clocks = new StepClocks();
   /** Called after each event while a step has a clock. */
   readonly clockListeners = new Set<() => void>();
+  /** The early undos that run, by `entryKey`. The undo of the whole task awaits them instead of repeating them. */
+  readonly runningUndos = new Map<string, Promise<void>>();
   /** The start of the task's first run, in ms since 1970. */
   startedAt = workflowInfo().startTime.getTime();
   private fold = new TaskFold();

@@ -260,6 +260,9 @@ export class Saga<Team = AnyTeam> {
       await this.settled();
     }
     this.closing = true;
+    const { undos } = this.steps;
+    if (undos.isOpen) await CancellationScope.nonCancellable(() => undos.finished());
+    undos.stop();
     if (this.failedBy !== undefined) throw this.failedBy;
     // The workflow's code has already handled a cancellation that came before it ended.
     if (!cancelledBefore && guard.whole?.consideredCancelled)
@@ -284,6 +287,7 @@ export class Saga<Team = AnyTeam> {
   async fail(error: unknown): Promise<unknown> {
     this.closing = true;
     this.stop();
+    this.steps.undos.stop();
     await CancellationScope.nonCancellable(() => this.settled());
     this.stopTimer();
     const reason = this.reasonOf(error);
@@ -377,7 +381,10 @@ export class Saga<Team = AnyTeam> {
   }
 
   private timeIsOver(): void {
-    if (this.task.state.phase.kind !== 'cancelling') return;
+    const { phase, cancellation, lateUndos } = this.task.state;
+    // The phase of a late undo that needs a person hides the cancellation.
+    const isHidden = lateUndos !== undefined && cancellation === 'timeLimit';
+    if (phase.kind !== 'cancelling' && !isHidden) return;
     this.overdue = true;
     this.stop();
   }

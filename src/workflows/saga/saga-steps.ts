@@ -29,6 +29,7 @@ import { StepScheduler } from '../task/step-scheduler';
 import { callsOf } from '../../core/delegation/call-tree';
 import { LOAD_ACTIVITY } from '../../core/naming/names';
 import { patched } from '../patches';
+import { EarlyUndos } from './early-undos';
 
 /** Larger outputs cannot enter a workflow: Temporal's limit is 2 MB. */
 const OUTPUT_MAXIMUM_BYTES = 1024 * 1024;
@@ -38,6 +39,7 @@ const STEPS_MAXIMUM_BYTES = 512 * 1024;
 const INLINE_BYTES = 8 * 1024;
 
 export class SagaSteps {
+  readonly undos: EarlyUndos;
   /** The kinds of the running steps, by id. */
   private readonly open = new Map<string, AgentStep['kind']>();
   /** The ids of this run's steps. */
@@ -56,6 +58,9 @@ export class SagaSteps {
     private readonly ready: () => Promise<void>,
     private readonly isClosing: () => boolean,
   ) {
+    this.undos = new EarlyUndos(task, humanInput, false, (step, undoes) =>
+      this.compensationInput(step.id, undoes),
+    );
     const { plan, steps } = task.state;
     for (const step of plan?.steps ?? []) this.sizes.set(step.id, jsonBytes(step));
     this.outputBytes = jsonBytes(steps);
@@ -124,7 +129,8 @@ export class SagaSteps {
     if (planStep(this.task.state, id) === undefined) this.check(step);
     const made = input === undefined || trusted ? {} : { madeByCode: true as const };
     const own = { added, returnMaximum: OUTPUT_MAXIMUM_BYTES, ...made };
-    const run = new StepRun(this.task, this.humanInput, step, this.inlineMaximum(), own);
+    this.undos.continuePastFailures();
+    const run = new StepRun(this.task, this.humanInput, this.undos, step, this.inlineMaximum(), own);
     let failure = await run.execute();
     if (callsOf(this.task.state, id).length > 0) failure = await this.runCalls(step, run);
     if (failure !== undefined) throw stepFailed(step, failure, this.task.state);
@@ -137,6 +143,7 @@ export class SagaSteps {
   private async runCalls(step: AgentStep, run: StepRun): Promise<FailureInfo | undefined> {
     const scheduler = new StepScheduler(this.task, this.humanInput, {
       reassigns: false,
+      undos: this.undos,
       within: { step, run },
     });
     try {

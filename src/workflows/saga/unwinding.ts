@@ -27,14 +27,14 @@ import { heartbeatTimeoutOf } from '../../core/attempt/policy';
 import { agentQueue, compensateActivityName } from '../../core/naming/names';
 import { jsonBytes } from '../../core/values/json';
 import type { Step } from '../../core/task/plan';
-import { type StackEntry, UndoOrder } from '../../core/saga/compensation-stack';
+import { type StackEntry, UndoOrder, entryKey } from '../../core/saga/compensation-stack';
 import {
   type CompensateRequest,
   type UndoOutcome,
   type UndoneStep,
   stepSummary,
 } from '../../core/task/activity-payloads';
-import { undoEvents } from '../../core/event-log/step-events';
+import { failedUndoEvents, undoEvents } from '../../core/event-log/step-events';
 import { policyOf, undoStep } from '../../core/event-log/state';
 import { formatUndoSummary } from '../../core/task/step-notes';
 import { callAgent } from '../task/agent-call';
@@ -59,17 +59,17 @@ export type InputOfUndoing = (step: Step, undoes: UndoneStep) => Promise<unknown
 
 /** The steps to undo, and why. */
 interface Unwinding {
-  readonly includes: (entry: StackEntry) => boolean;
+  readonly early?: true;
   readonly reasonOf: (entry: StackEntry) => FailureInfo;
   readonly inputOf: InputOfUndoing | undefined;
-  /** Progress of the compensations that were handed back, by step. */
+  /** Progress of the compensations that were handed back, by `entryKey`. */
   readonly handedBack: Map<string, HandedBack>;
 }
 
 /**
  * Maximum number of parallel compensations. It keeps the response to a workflow task under Temporal's 4 MB.
  */
-const COMPENSATIONS_IN_FLIGHT = 100;
+export const COMPENSATIONS_IN_FLIGHT = 100;
 /** Limit for the inputs that workflow code computes, per batch. */
 const INPUTS_MAXIMUM_BYTES = 1024 * 1024;
 
@@ -105,16 +105,22 @@ export async function undoGivenUp(
 async function runCompensations(
   task: TaskRecord,
   humanInput: HumanInput,
-  steps: Omit<Unwinding, 'handedBack'>,
+  steps: Omit<Unwinding, 'handedBack'> & { readonly includes: (entry: StackEntry) => boolean },
 ): Promise<void> {
   const unwinding: Unwinding = { ...steps, handedBack: new Map() };
   await CancellationScope.nonCancellable(async () => {
-    const order = new UndoOrder((task.state.stack ?? []).filter(unwinding.includes));
+    const order = new UndoOrder((task.state.stack ?? []).filter(steps.includes));
     for (;;) {
       const action = undoAction(task.state, order);
       if (action === undefined) return;
       if (action.kind === 'undo') {
-        const batch = await prepared(task, action.entries.slice(0, COMPENSATIONS_IN_FLIGHT), unwinding);
+        const entries = action.entries.filter((entry) => !task.runningUndos.has(entryKey(entry)));
+        if (entries.length === 0) {
+          // Early undos of these entries still run.
+          await Promise.race(task.runningUndos.values());
+          continue;
+        }
+        const batch = await prepared(task, entries.slice(0, COMPENSATIONS_IN_FLIGHT), unwinding);
         const [only] = batch;
         // Most sagas undo one step at a time, so avoid `Promise.all`: each promise costs 0.1 ms of the
         // worker's CPU.
@@ -126,8 +132,14 @@ async function runCompensations(
   });
 }
 
+/** Runs one compensation, and records its outcome. Rejects if `inputOf` rejects. */
+export async function undoEntry(task: TaskRecord, entry: StackEntry, unwinding: Unwinding): Promise<void> {
+  for (const one of await prepared(task, [entry], unwinding)) await undo(task, one, unwinding);
+}
+
 /** A compensation that is ready to start. */
 interface Prepared extends StepToUndo {
+  readonly envelope: Envelope;
   /** Input for the other agent that undoes the step, if there is one. */
   readonly input: unknown;
   /** True if workflow code computed `input`. */
@@ -157,27 +169,35 @@ async function prepared(
     bytes += jsonBytes(input);
     if (batch.length > 0 && bytes > INPUTS_MAXIMUM_BYTES) break;
     const madeByCode = unwinding.inputOf !== undefined && input !== undefined;
-    batch.push({ planned, undoes, input, madeByCode, handedBack: unwinding.handedBack.get(entry.step) });
+    const envelope = {
+      ...task.envelope(entry.step, 'undo', entry.agent),
+      ...omitUndefined({ early: unwinding.early }),
+    };
+    const handedBack = unwinding.handedBack.get(entryKey(entry));
+    batch.push({ planned, undoes, envelope, input, madeByCode, handedBack });
   }
   return batch;
 }
 
 /** Runs one compensation and records its outcome. Never rejects. */
-async function undo(task: TaskRecord, one: Prepared, { handedBack }: Unwinding): Promise<void> {
+async function undo(task: TaskRecord, one: Prepared, { handedBack, early }: Unwinding): Promise<void> {
   const { planned, undoes } = one;
   const { agent, outcome } = undoes;
   const { id: step, compensate } = planned;
-  handedBack.delete(step);
-  task.record({ type: 'compensationScheduled', step, agent, outcome });
+  const entry = { step, agent };
+  handedBack.delete(entryKey(entry));
+  task.record({ type: 'compensationScheduled', step, agent, outcome, ...omitUndefined({ early }) });
   try {
     const done = await (compensate
       ? undoByOtherAgent(task, compensate.agent, one)
       : undoByOwnAgent(task, one));
-    for (const event of undoEvents({ step, agent }, done)) task.record(event);
+    for (const event of undoEvents(entry, done)) task.record(event);
   } catch (error) {
     const failure = failureInfo(error);
-    if (isHandedBack(failure)) handedBack.set(step, readHandedBack(failureDetails(error)));
-    else task.record({ type: 'compensationFailed', step, agent, failure, ...recordedOfFailure(error) });
+    if (isHandedBack(failure)) handedBack.set(entryKey(entry), readHandedBack(failureDetails(error)));
+    else
+      for (const event of failedUndoEvents(task.state, entry, failure, recordedOfFailure(error)))
+        task.record(event);
   }
 }
 
@@ -185,7 +205,7 @@ async function undo(task: TaskRecord, one: Prepared, { handedBack }: Unwinding):
 function undoByOwnAgent(task: TaskRecord, one: Prepared): Promise<unknown> | undefined {
   const { planned: step } = one;
   if (step.map !== undefined)
-    return runMap(task.envelope(step.id, 'undo'), mapRequest(task.state, step, step.map, one.undoes.outcome));
+    return runMap(one.envelope, mapRequest(task.state, step, step.map, one.undoes.outcome));
   const { agent } = one.undoes;
   const policy = policyOf(task.state, agent);
   if (policy?.compensation === undefined) return undefined;
@@ -194,7 +214,7 @@ function undoByOwnAgent(task: TaskRecord, one: Prepared): Promise<unknown> | und
   const name = compensateActivityName(agent);
   const activities = proxyActivities<CompensateActivities>({
     taskQueue: agentQueue(workflowInfo().taskQueue, policy),
-    activityId: storedActivityId(undoStep(step.id)),
+    activityId: storedActivityId(chooseActivityId(task, one)),
     startToCloseTimeout: compensation.startToClose,
     heartbeatTimeout: heartbeatTimeoutOf(compensation),
     retry: retryPolicy(compensation.retry, handedBack?.attemptsUsed),
@@ -208,7 +228,7 @@ function undoByOwnAgent(task: TaskRecord, one: Prepared): Promise<unknown> | und
   };
   return handingBackMissed(
     request,
-    (activities[name] as CompensateActivities[string])(task.envelope(step.id, 'undo', agent), request),
+    (activities[name] as CompensateActivities[string])(one.envelope, request),
   );
 }
 
@@ -217,8 +237,8 @@ function undoByOtherAgent(task: TaskRecord, agent: string, one: Prepared): Promi
   const { planned: step, input, madeByCode, handedBack } = one;
   return callAgent(task.state, step, {
     agent,
-    envelope: task.envelope(step.id, 'undo', one.undoes.agent),
-    activityId: undoStep(step.id),
+    envelope: one.envelope,
+    activityId: chooseActivityId(task, one),
     instruction: formatUndoSummary(task.state, step, one.undoes.agent),
     request: {
       ...undoRequest(task.state, one, input),
@@ -226,4 +246,11 @@ function undoByOtherAgent(task: TaskRecord, agent: string, one: Prepared): Promi
       ...omitUndefined({ handedBack }),
     },
   });
+}
+
+/** Open activities need different ids, and the late undo of a replaced agent may overlap with that of its replacement. */
+function chooseActivityId({ state }: TaskRecord, { planned: { id }, undoes: { agent } }: Prepared): string {
+  const others = (state.compensations ?? []).filter((one) => one.step === id && one.agent !== agent);
+  const overlaps = others.some(({ early, kind }) => early && kind === 'running');
+  return overlaps ? `${undoStep(id)}/${agent}` : undoStep(id);
 }

@@ -3,7 +3,7 @@ import { ApplicationFailure } from '@temporalio/common';
 import { isCancellation } from '@temporalio/workflow';
 import { toApplicationFailure, failureDetails, failureInfo } from '../../core/errors/failure-info';
 import { isRecord } from '../../core/values/json';
-import type { TaskState } from '../../core/event-log/state';
+import { type TaskState, endsUndone } from '../../core/event-log/state';
 import type { TaskRecord } from '../event-log/task-record';
 
 /**
@@ -21,8 +21,9 @@ export function endOf(task: TaskRecord, error: unknown, cancelled = true): unkno
   return thrown;
 }
 
-function withCompensations(thrown: unknown, { compensations }: TaskState): unknown {
-  if (compensations === undefined || !(thrown instanceof ApplicationFailure)) return thrown;
+function withCompensations(thrown: unknown, state: TaskState): unknown {
+  if (!(thrown instanceof ApplicationFailure) || !endsUndone(state, failureInfo(thrown))) return thrown;
+  const { compensations } = state;
   const { type, message, nonRetryable, cause, stack } = thrown;
   const details = failureDetails(thrown);
   const failure = ApplicationFailure.create({

@@ -39,6 +39,7 @@ import { dismissalEvents, waitsOnlyForUser } from '../../core/thread/dismissal';
 import { isTurn } from '../../core/thread/turn-of-task';
 import type { TaskRecord } from '../event-log/task-record';
 import { QuestionHook } from '../hooks/question-hook';
+import { hasFailedUndo } from '../../core/saga/compensation-stack';
 
 export class HumanInput {
   /** Number of waits for a person, a timer or a message that have ended in this run. */
@@ -142,6 +143,8 @@ export class HumanInput {
       if (how === 'fail' && (isUnwinding(state) || pivotPassed(state))) {
         throw inputInvalid('`how`', 'retry or skip, since the task can no longer fail', how);
       }
+      if (how === 'fail' && hasFailedUndo(state, step))
+        throw inputInvalid('`how`', 'retry or skip, since the undo of the step has failed', how);
       if (how === 'skip' && planStep(state, step)?.run !== undefined && !pivotPassed(state)) {
         throw inputInvalid('`how`', 'retry or fail, since the task would end without its result', how);
       }

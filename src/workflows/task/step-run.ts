@@ -41,6 +41,7 @@ import { callsOf } from '../../core/delegation/call-tree';
 import { jsonBytes } from '../../core/values/json';
 import { separatesAgents } from '../../core/task/replacement';
 import { patched } from '../patches';
+import type { EarlyUndos } from '../saga/early-undos';
 
 /** A step whose question and checkpoint are larger keeps its slot. This limits the size of the state. */
 const SLOTLESS_MAXIMUM_BYTES = 2048;
@@ -85,6 +86,7 @@ export class StepRun {
   constructor(
     private readonly task: TaskRecord,
     private readonly humanInput: HumanInput,
+    private readonly undos: EarlyUndos,
     private readonly step: AgentStep,
     private readonly inlineMaximum: number,
     /** Extra request fields for a step of workflow code, which is in no plan. */
@@ -139,6 +141,10 @@ export class StepRun {
         await this.uncancellable(() => this.hold(action.refusal));
         // The next run resumes here.
         if (this.continuesInNextRun()) return undefined;
+      } else if (this.isHeld()) {
+        await this.uncancellable(() => this.waitForUndo());
+        // The next run resumes here.
+        if (this.leaves()) return undefined;
       } else {
         const needsApproval = this.step.approval !== undefined;
         if (needsApproval) {
@@ -158,6 +164,8 @@ export class StepRun {
         }
         // A pass may have become due while the approval was checked.
         if (this.task.waitRules.rechecksStart && this.action() === undefined) return undefined;
+        // Other work may have failed during the approval.
+        if (needsApproval && this.isHeld()) continue;
         // The attempt of a pivot ignores cancellations. So check here for one that arrived while another
         // agent was being assigned.
         if (this.isCancelled()) await CancellationScope.current().cancelRequested;
@@ -202,6 +210,19 @@ export class StepRun {
       else await this.withoutSlot(slots, () => wait().finally(() => slots.endAsk()));
     };
     return action.kind === 'waitForAnswer' ? this.uncancellable(run) : this.shieldPastPivot(run);
+  }
+
+  /** Starts the undo of failed work. Returns true if the next attempt must wait for it. */
+  private isHeld(): boolean {
+    this.undos.advance();
+    return this.undos.holds(this.step);
+  }
+
+  /** Waits without a slot, because a late undo may need a person. */
+  private waitForUndo(): Promise<void> {
+    const wait = (): Promise<void> => condition(() => !this.undos.holds(this.step) || this.leaves());
+    const slots = this.beginWait();
+    return slots === undefined ? wait() : this.withoutSlot(slots, wait);
   }
 
   /** Asks for approval without a slot. If too many questions are open, it first waits until one is answered. */

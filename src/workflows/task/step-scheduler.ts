@@ -6,7 +6,7 @@
  * 2. No step starts after a failure, after a cancellation, or before a continue-as-new. The
  *    task waits for the running steps. After a failure or cancellation it cancels them first.
  */
-import { ApplicationFailure, CancellationScope, isCancellation } from '@temporalio/workflow';
+import { ApplicationFailure, CancellationScope, condition, isCancellation } from '@temporalio/workflow';
 import { failureInfo } from '../../core/errors/failure-info';
 import type { FailureInfo } from '../../core/errors/failures';
 import { type Driver, type Ending, type Stop, stepFailure, stopOf } from '../../core/engine/ending';
@@ -43,6 +43,7 @@ import { runWait } from '../run/timers';
 import { startCallerTimers } from './caller-timers';
 import { isDraining } from './draining';
 import { patched } from '../patches';
+import type { EarlyUndos } from '../saga/early-undos';
 
 const STEPS_IN_FLIGHT = 100;
 /** A new question writes all open ones to the memo, so the size of a response grows with the square of this. */
@@ -51,6 +52,7 @@ const QUESTIONS_WITHOUT_SLOT = 200;
 export interface SchedulerOptions {
   /** True if the leader assigns failed steps to other agents. */
   readonly reassigns: boolean;
+  readonly undos: EarlyUndos;
   /** Present if the task continues a row of a batch. */
   readonly row?: RowTask | undefined;
   /** Absent for workflow code, which cannot take the key of a called task. */
@@ -193,6 +195,7 @@ export class StepScheduler {
 
   /** Queues the steps that can advance now. */
   private decide(): void {
+    this.options.undos.advance();
     const actions = nextActions(this.state, this.driver);
     this.ending = findEnding(actions[0]);
     for (const action of actions) {
@@ -271,13 +274,15 @@ export class StepScheduler {
    * agent.
    */
   private runAgent(step: AgentStep, inlineMaximum: number): Promise<unknown> {
-    const { reassigns, within } = this.options;
+    const { reassigns, within, undos } = this.options;
     const reassign = reassigns ? (failure: FailureInfo) => this.assignToAnother(step, failure) : undefined;
     const { task, humanInput, slots } = this;
-    return new StepRun(task, humanInput, step, inlineMaximum, within && {}, slots, reassign).execute();
+    return new StepRun(task, humanInput, undos, step, inlineMaximum, within && {}, slots, reassign).execute();
   }
 
   private async runVote(step: VoteStep, inlineMaximum: number): Promise<void> {
+    const { undos } = this.options;
+    if (undos.holds(step)) await shieldPastPivot(this.state, () => condition(() => !undos.holds(step)));
     const vote = new VoteRun(this.task, step, (agent, voter, handedBack) => {
       const id = ballotStep(step.id, voter);
       const { choices } = step.vote;

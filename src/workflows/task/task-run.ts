@@ -70,6 +70,7 @@ import { takeBack, waitForTerminated } from '../saga/take-back';
 import { notifyThread, undoesResumedTurn } from '../saga/notify-thread';
 import { wakeThread } from './wake-thread';
 import { patched } from '../patches';
+import { EarlyUndos } from '../saga/early-undos';
 
 /** The fields of a task's input from which its plan is made. */
 type GivenPlan = Pick<TaskInput, 'plan' | 'task' | 'input'>;
@@ -87,9 +88,12 @@ export class TaskRun {
   /** True if the time limit was reached while the pivot of a function kept the task from stopping. */
   private isOverdue = false;
   private scheduler: StepScheduler | undefined;
+  private readonly undos: EarlyUndos;
 
   /** `led`: true if a leader plans and makes the result; false if the input has all steps. */
-  constructor(private readonly led: boolean) {}
+  constructor(private readonly led: boolean) {
+    this.undos = new EarlyUndos(this.task, this.humanInput, led);
+  }
 
   get state(): TaskState {
     return this.task.state;
@@ -109,11 +113,13 @@ export class TaskRun {
       stopTimer = startTimeLimit(this.task, () => this.timeIsOver());
       await this.forward.run(() => this.goForward(start, given));
     } catch (error) {
+      this.undos.stop();
       const isAnswered = this.turn !== undefined && (await this.turn.isCancelledTooLate());
       if (!isAnswered) throw await this.fail(error);
     } finally {
       stopTimer?.();
     }
+    this.undos.stop();
     if (this.unfinished()) return this.continueAsNew();
     // Awaits nothing if there is nothing to do: each promise costs a workflow about 0.1 ms.
     if (this.state.stack !== undefined) await undoGivenUp(this.task, this.humanInput);
@@ -151,6 +157,9 @@ export class TaskRun {
 
   /** Undoes the task after `error`. Returns the failure with which the workflow ends. */
   private async fail(error: unknown): Promise<unknown> {
+    // The batch must not repeat a compensation that still runs here.
+    const { runningUndos } = this.task;
+    if (runningUndos.size > 0 && this.row?.returnsToBatch(error)) await Promise.all(runningUndos.values());
     if (this.row?.returnsToBatch(error)) return endOf(this.task, await this.row.returnToBatch());
     const isOverdue = (this.isOverdue || this.state.cancellation === 'timeLimit') && isCancellation(error);
     const reason = isOverdue ? timeLimitReached(this.state) : error;
@@ -216,16 +225,24 @@ export class TaskRun {
     if (this.queue.mustWait && resume?.origin.kind !== 'continuedAsNew') await this.queue.waitForTurn();
     this.scheduler = new StepScheduler(this.task, this.humanInput, {
       reassigns: this.led,
+      undos: this.undos,
       row: this.row,
       queue: this.queue,
     });
     if (this.state.plan !== undefined) await this.scheduler.runSteps(this.state.plan);
+    if (this.undos.isOpen || this.task.runningUndos.size > 0)
+      await shieldPastPivot(this.state, () => this.awaitUndos());
     // The next run takes the open questions as reported.
     const { hook } = this.humanInput;
     if (this.unfinished() && hook.isStarting()) await shieldPastPivot(this.state, () => hook.started());
     if (this.aggregates()) await shieldPastPivot(this.state, () => this.aggregate());
     const stop = this.finalStop();
     if (stop !== undefined && patched('ends-with-failed-step')) throw errorOf(this.state, stop);
+  }
+
+  /** A task does not end before its late undos. Its next run takes over those that are not running. */
+  private awaitUndos(): Promise<void> {
+    return this.unfinished() ? this.undos.drain() : this.undos.finished();
   }
 
   /**

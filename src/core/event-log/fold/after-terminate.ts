@@ -20,9 +20,9 @@ export function afterTerminate(state: TaskState): TaskState {
     return [id, { kind: 'parked', failure: CUT_OFF }];
   });
   const compensations = state.compensations?.map((one): Compensation => {
-    const { step, agent, outcome } = one;
+    const { step, agent, outcome, early } = one;
     const isUnfinished = one.kind === 'running' || one.kind === 'failed';
-    return isUnfinished ? { step, agent, outcome, kind: 'retry' } : one;
+    return isUnfinished ? { step, agent, outcome, ...omitUndefined({ early }), kind: 'retry' } : one;
   });
   const { deadline: _over, approvals: _given, parkedSave: _asked, ...kept } = state;
   const next: TaskState = {

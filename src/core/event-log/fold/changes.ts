@@ -92,6 +92,9 @@ export function withPhaseOfQuestions(state: TaskState): TaskState {
     }
   }
   if (state.phase.kind === 'cancelling') return state;
+  // A failed early undo has hidden the cancellation.
+  if (state.cancellation !== undefined && state.compensations !== undefined)
+    return { ...state, phase: { kind: 'cancelling' } };
   const [step, asks] = steps.find(([, { kind }]) => kind === 'awaitingApproval' || kind === 'asking') ?? [];
   if (step === undefined || asks === undefined) return { ...state, phase: { kind: 'running' } };
   return { ...state, phase: { kind: asks.kind === 'asking' ? 'awaitingAnswer' : 'awaitingApproval', step } };

@@ -1,21 +1,27 @@
 /** Changes of a task's state when an event of a compensation occurs. */
+import { callersOf } from '../../delegation/call-tree';
 import {
   type Compensation,
   type StackEntry,
-  type StepOutcome,
+  findCompensation,
   sameEntry,
   withCompensation,
 } from '../../saga/compensation-stack';
+import { restsOnUndoneWork } from '../../task/replacement';
+import { omitUndefined } from '../../values/omit-undefined';
 import type { TaskEvent } from '../event';
 import { type TaskState, undoStep } from '../state';
 import { type Changes, type Put, withPhaseOfQuestions, resolvedOnceMore } from './changes';
 
 export const COMPENSATION_CHANGES: Changes<
-  'compensationScheduled' | 'compensated' | 'compensationFailed' | 'compensationResolved'
+  'compensationScheduled' | 'compensationLate' | 'compensated' | 'compensationFailed' | 'compensationResolved'
 > = {
-  compensationScheduled: (state, { step, agent, outcome }) =>
-    withPhaseOfQuestions(undoing(state, { step, agent, outcome, kind: 'running' })),
-  compensated: (state, event) => undoing(state, { ...compensationOf(state, event), kind: 'undone' }),
+  compensationScheduled: scheduled,
+  compensationLate: (state, { step, agent }) => ({
+    ...state,
+    lateUndos: [...(state.lateUndos ?? []), { step, agent }],
+  }),
+  compensated: (state, event) => settled(state, { ...compensationOf(state, event), kind: 'undone' }),
   compensationFailed: (state, event) =>
     withPhaseOfQuestions(
       undoing(state, { ...compensationOf(state, event), kind: 'failed', failure: event.failure }),
@@ -23,14 +29,42 @@ export const COMPENSATION_CHANGES: Changes<
   compensationResolved: resolved,
 };
 
+function scheduled(state: TaskState, event: TaskEvent & { type: 'compensationScheduled' }): TaskState {
+  const { step, outcome, early } = event;
+  const next = undoing(state, {
+    ...compensationOf(state, event),
+    outcome,
+    ...omitUndefined({ early }),
+    kind: 'running',
+  });
+  return early ? withoutReuse(next, step) : withPhaseOfQuestions(next);
+}
+
+/** Keeps a replacement from reusing a call whose output rests on the undone `step`. No call has an empty key. */
+function withoutReuse(state: TaskState, step: string): TaskState {
+  const lost = callersOf(state, step).filter((one) => one.call?.spare && restsOnUndoneWork(state, one));
+  if (state.plan === undefined || lost.length === 0) return state;
+  const steps = state.plan.steps.map((one) =>
+    one.call && lost.includes(one) ? { ...one, call: { ...one.call, key: '' } } : one,
+  );
+  return { ...state, plan: { ...state.plan, steps } };
+}
+
 function undoing(state: TaskState, change: Compensation): TaskState {
   return { ...state, compensations: withCompensation(state.compensations ?? [], change) };
 }
 
-function compensationOf(state: TaskState, entry: StackEntry): StackEntry & { outcome: StepOutcome } {
+function settled(state: TaskState, change: Compensation): TaskState {
+  const { lateUndos: before = [], ...rest } = undoing(state, change);
+  const lateUndos = before.filter((one) => !sameEntry(one, change));
+  return lateUndos.length === 0 ? rest : { ...rest, lateUndos };
+}
+
+/** Returns the fields that a compensation keeps in all its states. */
+function compensationOf(state: TaskState, entry: StackEntry): Omit<Compensation, 'kind'> {
   const { step, agent } = entry;
-  const known = state.compensations?.findLast((one) => sameEntry(one, entry));
-  return { step, agent, outcome: known?.outcome ?? 'unknown' };
+  const { outcome = 'unknown', early } = findCompensation(state, entry) ?? {};
+  return { step, agent, outcome, ...omitUndefined({ early }) };
 }
 
 /**
@@ -44,16 +78,7 @@ function resolved(
   const { step, how, note } = event;
   const failed = state.compensations?.find((one) => one.step === step && one.kind === 'failed');
   if (failed?.kind !== 'failed') return state;
-  const { agent, outcome, failure } = failed;
-  if (how !== 'retry') {
-    return withPhaseOfQuestions(undoing(state, { step, agent, outcome, kind: 'skipped', failure, note }));
-  }
-  return withPhaseOfQuestions(
-    undoing(resolvedOnceMore(state, undoStep(step), put, event.inBulk), {
-      step,
-      agent,
-      outcome,
-      kind: 'retry',
-    }),
-  );
+  if (how !== 'retry') return withPhaseOfQuestions(settled(state, { ...failed, kind: 'skipped', note }));
+  const counted = resolvedOnceMore(state, undoStep(step), put, event.inBulk);
+  return withPhaseOfQuestions(undoing(counted, { ...compensationOf(state, failed), kind: 'retry' }));
 }

@@ -3,7 +3,7 @@ import { callerState, callsOf, subtreeOf } from '../../delegation/call-tree';
 import { PERSON } from '../../naming/names';
 import { omitUndefined } from '../../values/omit-undefined';
 import type { Step } from '../../task/plan';
-import { needsOwnKeys, willBeUndone } from '../../task/replacement';
+import { needsOwnKeys, restsOnUndoneWork, willBeUndone } from '../../task/replacement';
 import { type Assignment, type TaskState, assignmentOf, isUndoable, planStep, stepState } from '../state';
 import { type Put, withStep } from './changes';
 import { withoutFailure } from './failures';
@@ -87,7 +87,8 @@ function withSpareCalls(state: TaskState, caller: string, put: Put): TaskState {
 
 function makeSpare(state: TaskState, step: Step): Step {
   if (step.call === undefined) return step;
-  const isReusable = stepState(state, step.id).kind === 'completed' && !willBeUndone(state, step);
+  const isUndone = willBeUndone(state, step) || restsOnUndoneWork(state, step);
+  const isReusable = stepState(state, step.id).kind === 'completed' && !isUndone;
   // No call has an empty key. So the same call of the replacement becomes a new step, with new idempotency keys.
   const key = isReusable ? step.call.key : '';
   return { ...step, call: { ...step.call, key, after: 0, spare: true } };

@@ -1,0 +1,12 @@
+/** Reads the names of the agents that run tools with `compensate`. They have the form `AGENT--TOOL`. */
+
+export const TOOL_SEPARATOR = '--';
+
+export function isToolAgentName(agent: string): boolean {
+  return agent.includes(TOOL_SEPARATOR);
+}
+
+/** Returns the name of the tool without its owner. The name of any other agent stays whole. */
+export function shortAgentName(agent: string): string {
+  return agent.split(TOOL_SEPARATOR).at(-1) ?? agent;
+}

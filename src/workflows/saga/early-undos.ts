@@ -1,0 +1,153 @@
+/** Runs the undos of `core/saga/early-undo.ts` next to the steps of a workflow. Cancellations do not stop them. */
+import { CancellationScope, condition, sleep } from '@temporalio/workflow';
+import type { HandedBack } from '../../core/attempt/handed-back';
+import { stopOf } from '../../core/engine/ending';
+import { type TaskState, isUnwinding } from '../../core/event-log/state';
+import { type StackEntry, entryKey, findCompensation } from '../../core/saga/compensation-stack';
+import {
+  EARLY_UNDO_PATIENCE,
+  type EarlyUndo,
+  earlyUndoReason,
+  earlyUndoTimer,
+  listEarlyUndos,
+  waitsForUndo,
+} from '../../core/saga/early-undo';
+import { timerEvents } from '../../core/task/human-input';
+import type { Step } from '../../core/task/plan';
+import type { TaskRecord } from '../event-log/task-record';
+import { patched } from '../patches';
+import type { HumanInput } from '../task/human-input';
+import { COMPENSATIONS_IN_FLIGHT, type InputOfUndoing, undoEntry } from './unwinding';
+
+export class EarlyUndos {
+  /** The first failed work of a run decides, so a run without any records no patch marker. */
+  private mode: 'undecided' | 'on' | 'off' = 'undecided';
+  /** The undos of the last state. Each waiting step reads them in each workflow task. */
+  private known: { readonly state: TaskState; readonly undos: readonly EarlyUndo[] } | undefined;
+  /** The failed steps after which workflow code has asked for another step. */
+  private readonly caught = new Set<string>();
+  /** The timers after which undos are late, by step id. */
+  private readonly timers = new Map<string, CancellationScope>();
+  /** The failed compensations that wait for a person, by `entryKey`. */
+  private readonly asked = new Set<string>();
+  private readonly handedBack = new Map<string, HandedBack>();
+
+  constructor(
+    private readonly task: TaskRecord,
+    private readonly humanInput: HumanInput,
+    private readonly reassigns: boolean,
+    private readonly inputOf?: InputOfUndoing,
+  ) {}
+
+  /** Starts the compensations, timers and questions that are due. */
+  advance(): void {
+    if (this.mode === 'undecided' && this.list().length > 0)
+      this.mode = patched('undoes-early') ? 'on' : 'off';
+    const undos = this.list().length === 0 || this.isTaskStopping() ? [] : this.list();
+    this.updateTimers(undos);
+    for (const undo of undos) for (const entry of undo.next) this.start(undo, entry);
+    for (const one of this.task.state.compensations ?? [])
+      if (one.early && one.kind === 'failed') this.ask(one);
+  }
+
+  /** Marks the failed steps of workflow code as caught, because it is about to start another step. */
+  continuePastFailures(): void {
+    for (const [id, { kind }] of Object.entries(this.task.state.steps))
+      if (kind === 'failed') this.caught.add(id);
+    this.known = undefined;
+  }
+
+  /** Returns true if the next attempt of `step` must wait. Call {@link advance} first. */
+  holds(step: Step): boolean {
+    return waitsForUndo(this.task.state, step, this.list());
+  }
+
+  /** Returns true if failed work is not undone yet. */
+  get isOpen(): boolean {
+    return this.mode === 'on' && this.list().length > 0;
+  }
+
+  /** Resolves when all failed work is undone, or a person has skipped it. */
+  finished(): Promise<void> {
+    this.advance();
+    return condition(() => !this.isOpen);
+  }
+
+  /** Starts no further compensation. The end of the task or its next run does the rest. */
+  stop(): void {
+    this.mode = 'off';
+    this.updateTimers([]);
+  }
+
+  /** Stops, and resolves when no compensation runs any more. */
+  drain(): Promise<void> {
+    this.stop();
+    return condition(() => this.task.runningUndos.size === 0);
+  }
+
+  private list(): readonly EarlyUndo[] {
+    const { state } = this.task;
+    if (this.mode === 'off' || isUnwinding(state)) return [];
+    if (this.known?.state !== state)
+      this.known = { state, undos: listEarlyUndos(state, this.reassigns, this.caught) };
+    return this.known.undos;
+  }
+
+  private isTaskStopping(): boolean {
+    const { state } = this.task;
+    // Workflow code may continue after a cancellation.
+    return !state.own && stopOf(state, { running: new Set(), reassigns: this.reassigns }) !== undefined;
+  }
+
+  private start(undo: EarlyUndo, entry: StackEntry): void {
+    const { task, inputOf, handedBack } = this;
+    const { runningUndos } = task;
+    const key = entryKey(entry);
+    if (runningUndos.has(key) || runningUndos.size >= COMPENSATIONS_IN_FLIGHT) return;
+    const reason = earlyUndoReason(task.state, undo, entry);
+    // A bug in `inputOf` stays unhandled. It fails the workflow task, which a fixed deployment repeats.
+    const running = CancellationScope.nonCancellable(async () => {
+      await undoEntry(task, entry, { early: true, reasonOf: () => reason, inputOf, handedBack });
+      runningUndos.delete(key);
+      this.advance();
+    });
+    runningUndos.set(key, running);
+  }
+
+  private ask(entry: StackEntry): void {
+    const key = entryKey(entry);
+    if (this.asked.has(key)) return;
+    this.asked.add(key);
+    const isResolved = (): boolean => findCompensation(this.task.state, entry)?.kind !== 'failed';
+    void CancellationScope.nonCancellable(async () => {
+      await this.humanInput.resolution(entry.step, isResolved);
+      this.asked.delete(key);
+      this.advance();
+    });
+  }
+
+  private updateTimers(undos: readonly EarlyUndo[]): void {
+    const steps = undos.filter(({ isLate }) => !isLate).map(({ step }) => step.id);
+    for (const [step, timer] of this.timers) {
+      if (steps.includes(step)) continue;
+      this.timers.delete(step);
+      timer.cancel();
+    }
+    for (const step of steps) if (!this.timers.has(step)) this.startTimer(step);
+  }
+
+  private startTimer(step: string): void {
+    const timer = new CancellationScope({
+      cancellable: true,
+      parent: new CancellationScope({ cancellable: false }),
+    });
+    this.timers.set(step, timer);
+    const summary = earlyUndoTimer(step);
+    const fire = (): void => {
+      if (this.timers.get(step) === timer) this.timers.delete(step);
+      for (const event of timerEvents(this.task.state, summary)) this.task.record(event);
+      this.advance();
+    };
+    void timer.run(() => sleep(EARLY_UNDO_PATIENCE, { summary }).then(fire, () => undefined));
+  }
+}
