@@ -9,7 +9,7 @@ import { modelOfFile } from '../models/scripted';
 import { agent } from '../support/agents';
 import { playing } from '../support/folders';
 import { book, broken, echo, hang, lead, mail, origin, safe, stepIs, useStage, world } from './stage';
-import { startServerCadre } from '../support/server-cadre';
+import { type ServerCadre, startServerCadre } from '../support/server-cadre';
 
 const model = modelOfFile();
 const bodies: ((context: RunContext) => unknown)[] = [];
@@ -237,21 +237,30 @@ test('crashTest lets a timer in a called task win its race', async () => {
   expect([...results]).toEqual(expect.arrayContaining(['agent', 'timer']));
 });
 
-test('a task that sleeps inside a Saga completes although its history is long', async () => {
-  const cadre = await startServerCadre([lead, echo], {
-    tasks: [inner],
-    workflowsPath: join(__dirname, 'saga-workflows.ts'),
-    settings: [{ key: 'limit.historyCount.suggestContinueAsNew', value: 20 }],
+describe('in a Saga,', () => {
+  let cadre: ServerCadre;
+  beforeAll(async () => {
+    cadre = await startServerCadre([lead, echo, broken, book], {
+      tasks: [inner],
+      workflowsPath: join(__dirname, 'saga-workflows.ts'),
+      settings: [{ key: 'limit.historyCount.suggestContinueAsNew', value: 20 }],
+    });
   });
-  const naps = body(
-    async ({ call, sleep }) => (await call(echo, 1), await sleep(100), await sleep(100), 'rested'),
-  );
-  world.lead = (_input, { call }) => call(inner, naps);
-  try {
+  afterAll(() => cadre.close());
+
+  test('a caught failure is undone before the next step', async () => {
+    Object.assign(world, { log: [], isBroken: true });
+    await (await cadre.client.startWorkflow('secondTry', {})).result();
+    expect(world.log).toEqual(['undo car', 'train']);
+  });
+
+  test('a task that sleeps completes although its history is long', async () => {
+    const naps = body(
+      async ({ call, sleep }) => (await call(echo, 1), await sleep(100), await sleep(100), 'rested'),
+    );
+    world.lead = (_input, { call }) => call(inner, naps);
     expect(await (await cadre.client.startWorkflow('trips', {})).result()).toEqual(['rested', 'rested']);
-  } finally {
-    await cadre.close();
-  }
+  });
 });
 
 test.each([

@@ -122,7 +122,7 @@ describe('a pivot', () => {
     const resumed = await client().resumeSaga(task.id);
     await resumed.send('address', 'Rome');
     expect(await end(resumed)).toBe('Rome done');
-    expect(world.log).toEqual(['train', 'pay', 'Rome', 'undo car']);
+    expect(world.log).toEqual(['undo car', 'train', 'pay', 'Rome']);
   });
 });
 

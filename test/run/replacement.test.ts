@@ -192,14 +192,14 @@ function scriptModels(calls: Record<string, ScriptedToolCall[]>): void {
 }
 
 describe('the work of a replaced agent', () => {
-  test('is undone when the task completes, and the work of its replacement stays', async () => {
+  test('is undone before the task continues, and the work of its replacement stays', async () => {
     let during: string[] = [];
     const { result, state, task } = await play(async ({ call }) => {
       const carrier = await call(north, {});
       during = standing();
       return carrier;
     });
-    expect([result, during, standing()]).toEqual(['south', ['north', 'south'], ['south']]);
+    expect([result, during, standing()]).toEqual(['south', ['south'], ['south']]);
     expect(service.reasons).toEqual(['Agent "south" has taken over the step "north"']);
     expect(state.steps['north']).toMatchObject({ kind: 'completed' });
     expect(state.saves).toEqual([expect.objectContaining({ target: 'south' })]);

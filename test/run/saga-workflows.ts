@@ -8,3 +8,10 @@ export async function trips(): Promise<unknown> {
     ['rome', 'oslo'].map((city) => saga.step(city, { agent: 'lead', input: city }).catch(() => 'failed')),
   );
 }
+
+export async function secondTry(): Promise<unknown> {
+  const saga = new Saga();
+  return saga
+    .step('car', { agent: 'broken', input: 'car' })
+    .catch(() => saga.step('train', { agent: 'book', input: 'train' }));
+}

@@ -142,7 +142,7 @@ export class Saga<Team = AnyTeam> {
    *
    * Rejects with StepFailed if the step has run out of attempts, and with the cancellation if the step was
    * cancelled. Earlier steps are undone only if the workflow fails. The effects of the failed step itself are
-   * undone before the workflow completes. If the workflow's code ends without awaiting a step, the workflow
+   * undone before the next step starts. If the workflow's code ends without awaiting a step, the workflow
    * waits for the step and fails if the step fails.
    *
    * The saga keeps copies of the input and the output, so the workflow's code may change both.
