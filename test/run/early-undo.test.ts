@@ -139,6 +139,11 @@ const SCENES: Record<string, [Customer['run'], Partial<Customer>, string[]]> = {
     { scripts: { first: ['helper'], helper: ['upgrade'], second: ['upgrade'] } },
     ['helper', 'undo helper', 'second', 'answer'],
   ],
+  'a replacement, with a delegate that has built on it': [
+    ({ call }, id) => call(first, id),
+    { scripts: { first: ['upgrade', 'helper'], helper: ['upgrade'] } },
+    ['first', 'helper', 'undo helper', 'undo first', 'answer'],
+  ],
   'the step after a replacement that has not reused a delegate': [
     ({ call }, id) => call(first, id).then(() => call(pro, id)),
     { scripts: { first: ['helper'], helper: ['upgrade'] } },

@@ -17,7 +17,6 @@ import { CANCELLED, finalFailure } from './step-failure';
 import { callStep, callersOf, isClosed, subtreeOf } from '../delegation/call-tree';
 import { uncaughtCall } from '../delegation/call-results';
 import type { StackEntry } from '../saga/compensation-stack';
-import { isReplaced } from '../task/replacement';
 
 /** A step whose failure fails its task. */
 export interface FailedStep {
@@ -124,9 +123,9 @@ export function discardReason(state: TaskState, entry: StackEntry): FailureInfo 
     const now = stepState(state, id);
     if (now.kind === 'failed') return now.failure;
   }
-  const takenOver = isReplaced(state, entry)
-    ? entry.step
-    : ids.map((id) => findReplacedCaller(state, id)).find(Boolean);
+  const { agent: current = entry.agent } = assignmentOf(state, entry.step) ?? {};
+  const takenOver =
+    current !== entry.agent ? entry.step : ids.map((id) => findReplacedCaller(state, id)).find(Boolean);
   if (takenOver === undefined) return CANCELLED;
   const message = `Agent "${assignmentOf(state, takenOver)?.agent}" has taken over the step "${takenOver}"`;
   return { type: 'StepFailed' satisfies FailureType, message };

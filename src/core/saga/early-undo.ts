@@ -9,7 +9,7 @@ import { callersOf, isClosed, subtreeOf } from '../delegation/call-tree';
 import { discardReason, rootCause, undoReason } from '../engine/ending';
 import type { FailureInfo } from '../errors/failures';
 import type { TaskEvent } from '../event-log/event';
-import { type TaskState, planStep, stepState } from '../event-log/state';
+import { type TaskState, actorOf, planStep, stepState } from '../event-log/state';
 import type { Step } from '../task/plan';
 import { type StackEntry, UndoOrder, isLate, listUnsettled } from './compensation-stack';
 import { type FailedWork, hasSameName, listFailedWork, selectFailedEntries } from './failed-work';
@@ -50,7 +50,7 @@ function isStopping(state: TaskState, { step, entries }: FailedWork): boolean {
 export function waitsForUndo(state: TaskState, step: Step, undos: readonly EarlyUndo[]): boolean {
   const isNew = state.attempted?.[step.id] !== true;
   return undos.some((undo) => {
-    if (undo.isLate) return isNew && hasSameName(state, step, undo.entries);
+    if (undo.isLate) return isNew && hasSameName(actorOf(state, step), undo.entries);
     return isNew || [undo.step, ...callersOf(state, undo.step.id)].some(({ id }) => id === step.id);
   });
 }

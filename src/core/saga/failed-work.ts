@@ -54,10 +54,7 @@ export function selectFailedEntries(
   step: Step,
   entries: readonly StackedEntry[],
 ): StackedEntry[] {
-  if (stepState(state, step.id).kind === 'failed') {
-    const ids = collectIds(state, [step]);
-    return entries.filter((entry) => ids.has(entry.step));
-  }
+  if (stepState(state, step.id).kind === 'failed') return selectEntries(state, step, entries);
   if (assignmentOf(state, step.id) === undefined) return [];
   const ids = collectIds(state, listDroppedCalls(state, step));
   // A replacement gets its own keys when it starts.
@@ -84,24 +81,45 @@ function listDroppedCalls(state: TaskState, step: Step): Step[] {
   if (assignmentOf(state, step.id)?.stayingCalls === undefined) return [];
   const spare = callsOf(state, step.id).filter(({ call }) => call?.spare);
   if (hasEnded(state, step.id)) return spare;
-  return spare.filter((one) => one.call?.key === '' || isDoneAgain(state, step, one));
+  const dropped = new Set(spare.filter((one) => one.call?.key === '' || isDoneAgain(state, step, one)));
+  const unsettled = listUnsettled(state);
+  const entries = new Map(spare.map((one) => [one, selectEntries(state, one, unsettled)]));
+  // The loop also visits the calls that it adds.
+  for (const earlier of dropped) {
+    for (const [one, own] of entries) if (buildsOn(own, entries.get(earlier) ?? [])) dropped.add(one);
+  }
+  return [...dropped];
+}
+
+/** Returns true if `later` has used a tool or agent after `earlier`. The undo of `earlier` could then erase its work. */
+function buildsOn(later: readonly StackedEntry[], earlier: readonly StackedEntry[]): boolean {
+  return later.some(({ agent, group }) =>
+    hasSameName(
+      agent,
+      earlier.filter((one) => one.group < group),
+    ),
+  );
+}
+
+/** Returns those of `entries` that belong to the step or its calls. */
+function selectEntries(state: TaskState, step: Step, entries: readonly StackedEntry[]): StackedEntry[] {
+  const ids = collectIds(state, [step]);
+  return entries.filter((entry) => ids.has(entry.step));
 }
 
 /** Returns true if the replacement has not reused `spare`, and is about to call one of its tools or agents again. */
 function isDoneAgain(state: TaskState, caller: Step, spare: Step): boolean {
   // A running attempt may be reusing the call at this moment.
   if (stepState(state, caller.id).kind === 'scheduled') return false;
-  const ids = collectIds(state, [spare]);
-  const entries = listUnsettled(state).filter(({ step }) => ids.has(step));
+  const entries = selectEntries(state, spare, listUnsettled(state));
   return subtreeOf(state, caller.id).some(
-    (step) => stepState(state, step.id).kind === 'waiting' && hasSameName(state, step, entries),
+    (step) => stepState(state, step.id).kind === 'waiting' && hasSameName(actorOf(state, step), entries),
   );
 }
 
-/** Returns true if `step` calls a tool or agent with the same name as one of the entries. */
-export function hasSameName(state: TaskState, step: Step, entries: readonly StackEntry[]): boolean {
-  const name = shortAgentName(actorOf(state, step));
-  return entries.some(({ agent }) => shortAgentName(agent) === name);
+/** Returns true if one of the entries is from this agent, or from any agent's tool with the same name. */
+export function hasSameName(agent: string, entries: readonly StackEntry[]): boolean {
+  return entries.some((entry) => shortAgentName(entry.agent) === shortAgentName(agent));
 }
 
 function hasBegun({ compensations = [], lateUndos = [] }: TaskState, { entries }: FailedWork): boolean {
