@@ -4,6 +4,9 @@ import {
   type VoteOutcome,
   defineAgent,
   defineTask,
+  isCadreError,
+  type CadreError,
+  type FailureInfo,
   modelAgent,
   type MappedRows,
   mappedRows,
@@ -207,3 +210,13 @@ defineTask({
     await map(counter, [{ text: 'one' }]);
   },
 });
+
+export function readCaught(error: unknown): void {
+  if (!isCadreError(error)) return;
+  if (error.type === 'StepFailed') typeOf(error.details.failed.failure).is<FailureInfo>(true);
+  else typeOf(error.details).is<unknown>(true);
+}
+
+export function readDeclared(value: CadreError | string): void {
+  if (!isCadreError(value)) typeOf(value).is<string>(true);
+}

@@ -428,6 +428,27 @@ export function inputInvalid(what: string, expected: string, got: unknown): Cadr
 }
 
 /** Returns true for a {@link CadreError}, also from another copy of this module. */
+export function isCadreError(
+  error: object | string | number | bigint | boolean | symbol | null | undefined,
+): error is CadreError;
+/**
+ * Returns true if a caught value is a {@link CadreError}. A check for the type `StepFailed` then narrows its `details`.
+ *
+ * @example
+ * if (isCadreError(error) && error.type === 'StepFailed') console.log(error.details.failed.failure.type);
+ */
+export function isCadreError(
+  error: unknown,
+): error is CadreError &
+  (
+    | { readonly type: Exclude<FailureType, 'StepFailed'> }
+    | {
+        readonly type: 'StepFailed';
+        readonly details: {
+          readonly failed: { readonly step: string; readonly agent: string; readonly failure: FailureInfo };
+        };
+      }
+  );
 export function isCadreError(error: unknown): error is CadreError {
   return error instanceof Error && error.name === 'CadreError' && isFailureType((error as CadreError).type);
 }
