@@ -16,6 +16,7 @@ import { replay } from './replay';
 import type { TaskFunction } from './task-function';
 import { logThrown } from '../find-source';
 import type { AgentLog } from '../agent-log';
+import { appendCauses, listAggregatedErrors } from '../../core/errors/aggregate-error';
 
 /** Runs one pass of a task's function. It has no effects, and rejects only if the artifact store fails. */
 export type PassActivity = (request: PassRequest, log?: AgentLog) => Promise<PassOutcome>;
@@ -92,5 +93,8 @@ function orUndefined(list: string[]): string[] | undefined {
 
 function toFailedPass(error: unknown, parks: Pick<FailureInfo, 'needsPerson'> = {}): PassOutcome {
   const { type, message } = failureInfo(toApplicationFailure(error));
-  return { failure: { type, message, final: true, ...parks, ...errorFields(error) } };
+  const causes = listAggregatedErrors(error).map((cause) => failureInfo(cause).message);
+  return {
+    failure: { type, message: appendCauses(message, causes), final: true, ...parks, ...errorFields(error) },
+  };
 }

@@ -3,6 +3,7 @@ import { type ErrorFields, isFailureType } from './failures';
 import { isRecord, jsonBytes, valueAt } from '../values/json';
 import { omitUndefined } from '../values/omit-undefined';
 import { truncate } from '../text/one-line';
+import { listAggregatedErrors } from './aggregate-error';
 
 /** A task's state holds the fields of each failed step, so they are small. */
 const NAME_LENGTH = 100;
@@ -15,7 +16,7 @@ const SHORT_BYTES = 300;
 export function errorFields(error: unknown, causes = CAUSES_MAXIMUM): ErrorFields {
   if (!isRecord(error)) return {};
   try {
-    const { code, details, cause } = error;
+    const { code, details, cause = listAggregatedErrors(error)[0] } = error;
     if (isFailureType(error['type'])) {
       const failure = valueAt(details, ['failed', 'failure']);
       return isRecord(failure) ? pickErrorFields(failure) : {};
