@@ -1,7 +1,7 @@
 // Votes with absent voters, in a team with the default settings of `defineTeam`.
 import { ApplicationFailure } from '@temporalio/common';
 import { z } from 'zod';
-import { defineAgent, defineTask } from '../../src';
+import { defineAgent, defineTask, isCadreError } from '../../src';
 import type { VoteCallOptions } from '../../src/activities/delegation/call';
 import { type ServerCadre, startServerCadre } from '../support/server-cadre';
 
@@ -60,11 +60,50 @@ const pair = defineTask({
   run: (seats, { call }) =>
     call([doubter, ...voters.slice(0, 1)], seats, { quorum: 'unanimous', requireQuorum: true }),
 });
+const careful = defineTask({
+  name: 'careful',
+  description: 'Returns the type of a failure',
+  input: z.string(),
+  run: (seats, { call }) =>
+    call(voters, seats).catch((error: unknown) => {
+      if (!isCadreError(error) || error.type !== 'StepFailed') throw error;
+      return error.details.failed.failure.type;
+    }),
+});
+const race = defineTask({
+  name: 'race',
+  description: 'Takes the first answer',
+  input: z.string(),
+  run: (seats, { call }) => Promise.any([...voters, ...voters].map((voter) => call(voter, seats))),
+});
+/** Each judge returns its entry of the input. */
+const makeJudges = (name: string, output: z.ZodType) =>
+  [0, 1].map((seat) =>
+    defineAgent({
+      name: `${name}-${seat}`,
+      description: 'Votes',
+      input: z.array(z.unknown()),
+      output,
+      act: (outputs) => outputs[seat],
+    }),
+  );
+const panels = {
+  loose: makeJudges('loose', z.unknown()),
+  typed: makeJudges('typed', z.object({ choice: z.unknown() })),
+};
+const review = defineTask({
+  name: 'review',
+  description: 'Votes',
+  input: z.object({ panel: z.enum(['loose', 'typed']), outputs: z.array(z.unknown()) }),
+  run: ({ panel, outputs }, { call }) => call(panels[panel], outputs),
+});
 
 const warn = jest.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
 let cadre: ServerCadre;
 beforeAll(async () => {
-  cadre = await startServerCadre([...voters, doubter, ...twins], { tasks: [release, pair, both] });
+  cadre = await startServerCadre([...voters, doubter, ...twins, ...panels.loose, ...panels.typed], {
+    tasks: [release, pair, both, careful, race, review],
+  });
 });
 afterAll(() => cadre.close());
 
@@ -113,4 +152,32 @@ test('the default time limit is the longest attempt of a voter', async () => {
   const { events } = await cadre.client.temporal.workflow.getHandle(task.id).fetchHistory();
   const timers = events?.flatMap(({ timerStartedEventAttributes: timer }) => timer ?? []) ?? [];
   expect(timers.map((timer) => Number(timer.startToFireTimeout?.seconds))).toEqual([300]);
+});
+
+test('`run` reads VoteUndecided from the StepFailed of a vote', async () => {
+  const task = await cadre.client.start<typeof careful>('careful', 'xxsxx');
+  expect(await task.result()).toBe('VoteUndecided');
+});
+
+test('a lost `Promise.any` names its causes', async () => {
+  const task = await cadre.client.start<typeof race>('race', 'xxxxx');
+  await expect(task.result()).rejects.toMatchObject({
+    message: expect.stringMatching(/All promises were rejected: (Step [^;]+ No credit; ){5}and 5 more$/),
+    details: { failed: { failure: { type: 'AggregateError', cause: { type: 'StepFailed' } } } },
+  });
+});
+
+test('a vote warns only if its ballots are objects without `choice` that all differ', async () => {
+  const warnings = async (panel: keyof typeof panels, write: (text: string) => unknown) => {
+    await (
+      await cadre.client.start<typeof review>('review', { panel, outputs: ['a', 'b'].map(write) })
+    ).result();
+    return warn.mock.calls.map(([text]) => String(text)).filter((text) => text.includes('all differ'));
+  };
+  expect(await warnings('loose', (text) => text)).toEqual([]);
+  expect(await warnings('loose', (reason) => ({ choice: { reason }, reason }))).toEqual([]);
+  expect(await warnings('typed', (plan) => ({ choice: { plan } }))).toEqual([]);
+  expect(await warnings('loose', (reason) => ({ verdict: 'block', reason }))).toEqual([
+    expect.stringContaining('loose-0, loose-1'),
+  ]);
 });

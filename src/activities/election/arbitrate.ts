@@ -11,6 +11,7 @@ import { jsonSchemaOf } from '../json-schema';
 import { type Role, describeChoices } from './role';
 import { countOf } from '../../core/text/count-of';
 import { omitUndefined } from '../../core/values/omit-undefined';
+import { warnOfSplitBallots } from './warn-of-ballots';
 
 type Choice = Omit<ArbitrateOutcome, 'term' | 'decisions'>;
 
@@ -20,6 +21,7 @@ export function arbitrateActivity(
 ): LeaderActivity<ArbitrateRequest, ArbitrateOutcome> {
   return leaderActivity(dependencies, 'decide the vote', async (request: ArbitrateRequest, leaderAgents) => {
     if (request.short !== undefined) throw budgetReached(request.short);
+    warnOfSplitBallots(request, dependencies.agents);
     if (!leaderAgents.has('arbiter')) return plurality(request);
     checkRequiredQuorum(request);
     const role = makeArbiterRole(request);

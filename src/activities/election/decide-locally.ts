@@ -11,6 +11,7 @@ import { plurality } from './arbitrate';
 import { assignBySkills, hasCandidate } from './assign';
 import type { LeaderDependencies } from './leader-activity';
 import { planDefinedTask } from './plan';
+import { warnOfSplitBallots } from './warn-of-ballots';
 
 export function decideLocallyActivity(
   dependencies: LeaderDependencies,
@@ -42,7 +43,9 @@ async function decide(work: LocalWork, dependencies: LeaderDependencies): Promis
     case 'assign':
       return agents.has('assigner') ? undefined : assignBySkills(work.request, dependencies);
     case 'arbitrate':
-      return agents.has('arbiter') || work.request.short !== undefined ? undefined : plurality(work.request);
+      if (agents.has('arbiter') || work.request.short !== undefined) return undefined;
+      warnOfSplitBallots(work.request, agents);
+      return plurality(work.request);
     default:
       return assertNever(work);
   }
