@@ -79,3 +79,14 @@ export function markStepOnlyTools<Agent extends object>(agent: Agent, names: rea
 export function listStepOnlyTools(agent: object): readonly string[] {
   return (agent as { [STEP_ONLY_TOOLS]?: readonly string[] })[STEP_ONLY_TOOLS] ?? [];
 }
+
+const GATED_AGENTS = Symbol.for('cadre.gated-agents');
+
+export function markGatedAgents<Agent extends object>(agent: Agent, names: readonly string[]): Agent {
+  return names.length === 0 ? agent : { ...agent, [GATED_AGENTS]: names };
+}
+
+/** Returns the delegates that a model agent may call only with an approval, or undefined if it has none. */
+export function readGatedAgents(agent: object): readonly string[] | undefined {
+  return (agent as { [GATED_AGENTS]?: readonly string[] })[GATED_AGENTS];
+}

@@ -4,7 +4,7 @@ import { type ResolvedPolicy, fallbackOf } from '../core/attempt/policy';
 import type { PinOutcome, PinRequest } from '../core/task/activity-payloads';
 import { type Plan, agentsOf, kindProblem, validatePlan } from '../core/task/plan';
 import type { AnyAgent } from './define-agent';
-import { isModelAgent } from './model-agent-mark';
+import { isModelAgent, readGatedAgents } from './model-agent-mark';
 
 /** Local activity that returns the policies of a saga's agents. Fails with AgentUnknown. */
 export type PinActivity = (request: PinRequest) => Promise<PinOutcome>;
@@ -44,7 +44,12 @@ export function policiesOf(
     const { resolvedPolicy, skills } = agent;
     // The history does not show whether a local agent runs, so a sender could not learn the fate of its text.
     const steerable = isModelAgent(agent) && !resolvedPolicy.local;
-    const policy = steerable ? { ...resolvedPolicy, steerable } : resolvedPolicy;
+    const gatedAgents = readGatedAgents(agent);
+    const policy = {
+      ...resolvedPolicy,
+      ...(steerable && { steerable }),
+      ...(gatedAgents && { gatedAgents }),
+    };
     policies[name] = skills.length === 0 ? policy : { ...policy, skills };
     const fallback = fallbackOf(policy);
     if (fallback !== undefined) left.push(fallback);

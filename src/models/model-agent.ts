@@ -19,6 +19,7 @@ import { isAgent, readDelegates } from './delegation/delegates';
 import type { OutputOf } from '../activities/tasks/step';
 import {
   markDefaultSandbox,
+  markGatedAgents,
   markModelAgent,
   markNamedHandoffs,
   markStepOnlyTools,
@@ -241,7 +242,8 @@ export function modelAgent<Input, Output>(accepted: AnyDefinition<Input, Output,
   const named = [...delegates.values()].filter(({ isNamed }) => isNamed).map((one) => one.agent.name);
   const stepOnly = [...delegates.keys(), ...factory.toolSteps.keys(), ...listAskingTools(definition)];
   const withTools = markStepOnlyTools(markNamedHandoffs(builtIn, named), stepOnly);
-  const modelled = markModelAgent(markChecked(withTools, checked));
+  const gated = [...delegates.values()].filter(({ approval }) => approval).map((one) => one.agent.name);
+  const modelled = markModelAgent(markChecked(markGatedAgents(withTools, gated), checked));
   const isChosenLater = definition.prepare !== undefined && factory.option === undefined;
   const marked = isChosenLater ? modelled : withModel(modelled, factory.option);
   if (space === undefined) return marked;

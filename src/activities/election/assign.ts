@@ -20,11 +20,13 @@ export function assignActivity(
 ): LeaderActivity<AssignRequest, AssignOutcome> {
   return leaderActivity(dependencies, 'name another agent', async (request: AssignRequest, leaderAgents) => {
     if (!leaderAgents.has('assigner')) return assignBySkills(request, dependencies);
-    const roster = await makeRoster(dependencies);
+    const { gated = [], ...shown } = request;
+    const whole = await makeRoster(dependencies);
+    const roster = { ...whole, agents: whole.agents.filter(({ name }) => !gated.includes(name)) };
     // Recorded calls of a model have the failure in their key.
     const failure = omitErrorFields(request.failure);
     const role = makeAssignerRole(request, roster);
-    const { output } = await leaderAgents.ask('assigner', { ...request, failure, roster }, role);
+    const { output } = await leaderAgents.ask('assigner', { ...shown, failure, roster }, role);
     return withPolicy(role.read(output), dependencies);
   });
 }
@@ -39,7 +41,7 @@ export async function assignBySkills(
   return withPolicy(mostSkilled(request, agents), dependencies);
 }
 
-/** Returns true if an agent that has not tried the step shares a skill with one that has. */
+/** Returns true if an agent that may take over the step shares a skill with one that has tried it. */
 export function hasCandidate(request: AssignRequest, { agents }: RosterDependencies): boolean {
   const listed = rosterAgents(agents);
   const shared = sharedSkills(request, listed);
@@ -78,16 +80,17 @@ type Skilled = Pick<RosterEntry, 'name' | 'skills'>;
 
 /** Returns a function that lists the skills that qualify an agent for the step. */
 function sharedSkills(
-  { tried, skills: planned = [] }: AssignRequest,
+  { tried, gated = [], skills: planned = [] }: AssignRequest,
   agents: readonly Skilled[],
 ): (agent: Skilled) => string[] {
   const present = agents.filter(({ name }) => tried.includes(name));
   const wanted = new Set([...planned, ...present.flatMap(({ skills }) => skills)]);
-  return ({ name, skills }) => (tried.includes(name) ? [] : skills.filter((skill) => wanted.has(skill)));
+  const excluded = new Set([...tried, ...gated]);
+  return ({ name, skills }) => (excluded.has(name) ? [] : skills.filter((skill) => wanted.has(skill)));
 }
 
 function mostSkilled(request: AssignRequest, agents: readonly RosterEntry[]): Choice {
-  const { tried } = request;
+  const { tried, gated } = request;
   const shared = sharedSkills(request, agents);
   const [best] = agents
     .filter((entry) => shared(entry).length > 0)
@@ -96,7 +99,8 @@ function mostSkilled(request: AssignRequest, agents: readonly RosterEntry[]): Ch
         callable(b) - callable(a) || shared(b).length - shared(a).length || readiness(b) - readiness(a),
     );
   if (best === undefined) {
-    return { by: 'leader', reason: `no other agent has a skill of ${tried.join(', ')}` };
+    const skipped = gated === undefined ? '' : ` (not considered without an approval: ${gated.join(', ')})`;
+    return { by: 'leader', reason: `no other agent has a skill of ${tried.join(', ')}${skipped}` };
   }
   return {
     agent: best.name,

@@ -105,6 +105,8 @@ export interface ResolvedPolicy extends Readonly<TimeLimits> {
   readonly trusted?: true;
   /** Present if the agent reads the texts of `task.say`. */
   readonly steerable?: true;
+  /** @internal The delegates that the agent may call only with an approval. Absent in policies of earlier releases. */
+  readonly gatedAgents?: readonly string[];
 }
 
 /** The part of an agent's breaker that a task needs. The workers have the other settings. */

@@ -9,6 +9,7 @@ import { type TaskState, approvalOf, policyOf, stepState, pivotPassed } from '..
 import { finalFailure, triedAgents } from './step-failure';
 import { canContinue, duePivot } from '../delegation/call-results';
 import { callersOf } from '../delegation/call-tree';
+import { listGatedAgents } from '../task/gated-agents';
 
 export type StepAction = { readonly step: Step } & (
   | { readonly kind: 'start' }
@@ -98,12 +99,14 @@ export function assignRequest(state: TaskState, step: AgentStep, failure: Failur
   const { id, instruction, input } = step;
   const tried = triedAgents(state, step);
   const skills = [...new Set(tried.flatMap((name) => policyOf(state, name)?.skills ?? []))];
+  const gated = listGatedAgents(state, id);
   return {
     goal: state.goal,
     step: { id, instruction, ...omitUndefined({ input }) },
     tried,
     failure,
     ...(skills.length === 0 ? {} : { skills }),
+    ...(gated.length === 0 ? {} : { gated }),
   };
 }
 

@@ -27,6 +27,7 @@ import type { RecordedField } from '../attempt/recorded';
 import { countOf } from '../text/count-of';
 import { hasEarlyUndo, keepsAgentForCalls } from '../task/replacement';
 import { agentAccount } from '../budget/budget';
+import { listGatedAgents } from '../task/gated-agents';
 
 /** Returns the events of an attempt that returned: its step completes, or waits for its calls. */
 export function outcomeEvents(state: TaskState, step: string, outcome: ActOutcome): TaskEvent[] {
@@ -196,6 +197,7 @@ export function refusalEvents(
   }
   const stays = (planStep(state, step)?.kind === 'pivot' && begun) || keepsAgentForCalls(state, step);
   if (stays || policyOf(state, onOpen.fallback) === undefined) return [wait];
+  if (listGatedAgents(state, step).includes(onOpen.fallback)) return [wait];
   // An earlier agent of the step would work with keys that are undone already.
   const hasTried = assignmentOf(state, step)?.before.includes(onOpen.fallback);
   if (hasTried && hasEarlyUndo(state, step)) return [wait];
