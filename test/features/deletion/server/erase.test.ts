@@ -466,7 +466,7 @@ test('a terminated turn is undone before its thread goes', async () => {
 
 test('a message that no worker has taken goes without a worker', async () => {
   const alone = new CadreClient(client.temporal, { cadre: 'idle', artifacts: store });
-  const turn = await chat('ida', 'one', {}, alone).submit({ text: 'IDA', onDelay: () => undefined });
-  await alone.erase({ owner: 'ida', ledger });
-  expect([await find('IDA'), await describeRun(client.temporal, turn.id)]).toEqual([[], undefined]);
+  const turn = await chat('zelda', 'one', {}, alone).submit({ text: 'ZELDA', onDelay: () => undefined });
+  await alone.erase({ owner: 'zelda', ledger });
+  expect([await find('ZELDA'), await describeRun(client.temporal, turn.id)]).toEqual([[], undefined]);
 });

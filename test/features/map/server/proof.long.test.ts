@@ -7,7 +7,8 @@ import { rounds } from '../../../support/size';
 import { modelOfFile } from '../../../models/scripted';
 import { setTimeout as delay } from 'node:timers/promises';
 
-const ROWS = Number(process.env['CADRE_TEST_ROWS'] ?? rounds(250, 5000));
+/** More than the 500 rows of one range. */
+const ROWS = Number(process.env['CADRE_TEST_ROWS'] ?? rounds(510, 5000));
 const PATIENCE = 3_600_000;
 
 const model = modelOfFile();

@@ -1,6 +1,5 @@
 // Tasks with `queue` on a real server. A run of a task continues as new after 40 events.
 import { randomUUID } from 'node:crypto';
-import { ApplicationFailure } from '@temporalio/common';
 import { z } from 'zod';
 import { defineTask, step } from '../../../../src';
 import type { TaskHandle } from '../../../../src/assembly/task-handle';
@@ -29,7 +28,6 @@ const write = agent('write', (name) => log.push(String(name)), {
   },
 });
 const echo = agent('echo', (input) => input);
-const broken = agent('broken', () => Promise.reject(ApplicationFailure.nonRetryable('sold out', 'SoldOut')));
 
 const input = z.object({
   key: z.string(),
@@ -42,11 +40,10 @@ const common = { description: 'Works', input, queue: (given: { key: string }) =>
 const sync = defineTask({
   ...common,
   name: 'sync',
-  async run({ name, waits, fails, steps }, { call, receive }) {
+  async run({ name, waits, steps }, { call, receive }) {
     await call(write, name);
     for (let count = 0; count < steps; count += 1) await call(echo, count);
     if (waits) await receive('go');
-    if (fails) await call(broken, null);
     return name;
   },
 });
@@ -78,7 +75,7 @@ const wrong = defineTask({ ...common, name: 'wrong', queue: () => undefined as n
 
 let cadre: ServerCadre;
 beforeAll(async () => {
-  cadre = await startServerCadre([write, echo, broken], {
+  cadre = await startServerCadre([write, echo], {
     tasks: [sync, planned, outer, keyless, caller, idle, wrong],
     settings: [{ key: 'limit.historyCount.suggestContinueAsNew', value: 40 }],
   });
