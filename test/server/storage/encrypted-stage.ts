@@ -122,19 +122,21 @@ export function secretsIn(text: string): string[] {
   return [...new Set(text.match(/secret-[a-z]+-\d/g))].sort();
 }
 
-/** Runs a batch with a key on two workers in turn, and searches the stored text for secrets. */
-export async function expectEncryptedBatch(stored: () => Promise<string>): Promise<void> {
-  const { id } = await clientWith(OLD_KEY).batch({
-    id: `orders-${cadres}`,
-    task: 'orders',
-    rows: rowsUpTo(3),
-    atOnce: 1,
-  });
-  await runUntilEffect(OLD_KEY, 2);
-  expect(secretsIn(await stored())).toEqual([]);
-  expect(await withWorker(OLD_KEY, () => outputsOf(id))).toHaveLength(3);
-  expect(effects).toEqual([1, 2, 3]);
-  expect(secretsIn(await stored())).toEqual([]);
+/** Defines a test that runs a batch with a key, and searches the stored text for secrets. */
+export function testEncryptedBatch(stored: () => Promise<string>): void {
+  test('with a key from the start, no stored byte has a secret', async () => {
+    const { id } = await clientWith(OLD_KEY).batch({
+      id: `orders-${cadres}`,
+      task: 'orders',
+      rows: rowsUpTo(3),
+      atOnce: 1,
+    });
+    await runUntilEffect(OLD_KEY, 2);
+    expect(secretsIn(await stored())).toEqual([]);
+    expect(await withWorker(OLD_KEY, () => outputsOf(id))).toHaveLength(3);
+    expect(effects).toEqual([1, 2, 3]);
+    expect(secretsIn(await stored())).toEqual([]);
+  }, 300_000);
 }
 
 export function switchToStore(store: StoreServer): void {

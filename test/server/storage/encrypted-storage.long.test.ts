@@ -7,7 +7,7 @@ import {
   cadres,
   clientWith,
   effects,
-  expectEncryptedBatch,
+  testEncryptedBatch,
   folder,
   model,
   outputsOf,
@@ -61,11 +61,7 @@ describe('on a real server', () => {
     afterEach(() => store.close());
     testKeyChanges(() => store.readText(), ['answer-1']);
 
-    test(
-      'with a key from the start, no stored byte has a secret',
-      () => expectEncryptedBatch(() => store.readText()),
-      300_000,
-    );
+    testEncryptedBatch(() => store.readText());
   });
 });
 
