@@ -1,4 +1,4 @@
-// Tests the checks that the demo of several machines makes after a run. `test/server/deployment/fleet.long.test.ts` runs the
+// Tests the checks that the demo of several machines makes after a run. `fleet-demo.long.test.ts` runs the
 // demo.
 import { check } from '../../examples/fleet/check';
 

@@ -12,7 +12,7 @@ const TIME_LIMIT = 8 * PATIENCE;
 export type SelectCell = (guarantee: Guarantee, path: PathId) => boolean;
 
 /** The long tests complete these columns. `postgres-cells.ts` completes that of threads. */
-const WHOLE_COLUMNS: readonly PathId[] = ['delegation', 'code', 'row', 'lambda', 'call'];
+const WHOLE_COLUMNS: readonly PathId[] = ['delegation', 'saga', 'code', 'row', 'lambda', 'call'];
 
 export const isInCi: SelectCell = (guarantee, path) => {
   const { inCi }: Path = PATHS[path];

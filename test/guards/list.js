@@ -13,6 +13,16 @@
 /** @type {Guard[]} */
 const MONEY = [
   {
+    title: 'the workbench starts a task with its budget',
+    file: 'src/features/workbench/server/team-api.ts',
+    text: 'const options = omitUndefined({ budget });',
+    replacement: 'const options = {};',
+    test: {
+      file: 'test/features/workbench/server/chat.test.ts',
+      title: 'a task gets the budget of the form',
+    },
+  },
+  {
     title: 'calls before the first heartbeat count',
     file: 'src/activities/attempt/attempt.ts',
     text: ' || mayBeUnreported;',
@@ -619,7 +629,7 @@ const PATTERNS = [
     },
   },
   {
-    title: 'quorum: one fallback stands in for one voter',
+    title: 'quorum: one fallback replaces only one voter',
     file: 'src/workflows/task/vote-run.ts',
     text: 'return this.standsInFor.get(fallback) === listed;',
     replacement: 'return true;',

@@ -1,7 +1,6 @@
 // A real server, and a worker process whose workflow code stands still for 6 s, as it does during a freeze.
 import { Cli } from '../support/cli';
 import { type DevServer, startDevServer } from '../support/dev-server';
-import { rounds } from '../support/size';
 import { TemporaryFolder } from '../support/temporary-folder';
 
 // A signal from outside would hit workflow code only by chance. The stall happens once, in a promise callback.
@@ -52,7 +51,7 @@ const WORKERS: [name: string, fields: string][] = [
   ['without', ''],
 ];
 
-test.each(WORKERS.slice(0, rounds(1, WORKERS.length)))(
+test.each(WORKERS)(
   'a worker %s its own workflows survives a stall of over 5 s in workflow code',
   async (_name, more) => {
     folder.write('own.ts', 'export async function own(): Promise<void> {}');

@@ -1,4 +1,4 @@
-// Passes a project's own activities and workflows to CadreWorker. test/examples/own-workflow.test.ts runs
+// Passes a project's own activities and workflows to CadreWorker. test/examples/own-workflow.long.test.ts runs
 // them.
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

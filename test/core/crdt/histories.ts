@@ -224,7 +224,7 @@ export function same(actual: string, expected: string, what: string): void {
 
 const { CADRE_LAW_CASES, CADRE_LAW_SEED } = process.env;
 /**
- * Seed of the random cases. It is fixed in `npm test`, and new in each run of `npm run test:long` and
+ * Seed of the random cases. It is fixed in `npm test`, and new in each run with `--soak` and
  * `npm run laws`.
  */
 const SEED = Number(

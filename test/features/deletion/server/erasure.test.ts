@@ -20,7 +20,6 @@ import { HAS_POSTGRES } from '../../../support/postgres-server';
 import { HAS_REAL_S3, RealS3 } from '../../../support/real-s3';
 import { startDatabase } from '../../../support/shared-stores';
 import { bucketContents, redisContents } from '../../../support/stack/store-contents';
-import { SOAK } from '../../../support/size';
 import { TemporaryFolder } from '../../../support/temporary-folder';
 
 const model = modelOfFile();
@@ -253,10 +252,7 @@ describe.each(STORES.filter(({ runs }) => runs))('with $name', ({ name: store })
     expect(await erase('batch', 'batch', ['row', 'upload', 'large'])).toEqual([]);
   });
 
-  // The rules on shared files are the same for each store, so only `--soak` checks them in all.
-  const it = SOAK || store === 'a folder' ? test : test.skip;
-
-  it("a file stays until the last task that has it is deleted, and a program's own file stays", async () => {
+  test("a file stays until the last task that has it is deleted, and a program's own file stays", async () => {
     const { client } = team;
     const own = await storeFile(client.artifacts, fileOf('file', 'own'));
     const first = await client.start('echo', { file: fileOf('file', 'upload') });
@@ -271,7 +267,7 @@ describe.each(STORES.filter(({ runs }) => runs))('with $name', ({ name: store })
     expect(await team.search('file')).toEqual(['own']);
   });
 
-  it('a file that knowledge refers to stays, and is reported', async () => {
+  test('a file that knowledge refers to stays, and is reported', async () => {
     const task = await team.client.start('keep', { file: fileOf('known', 'upload') });
     const { artifact } = (await task.result()) as { artifact: string };
     expect((await team.remove(task.id))?.kept).toMatchObject([{ what: 'artifacts', names: [artifact] }]);

@@ -16,6 +16,7 @@ import { agent } from '../../../support/agents';
 import { browserTest, useBrowser } from '../../../support/browser';
 import { Gates } from '../../../support/gates';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
+import { defineTask } from '../../../../src/activities/tasks/define-task';
 
 const TOKEN = 'the-token-of-the-tests';
 const gates = new Gates();
@@ -88,17 +89,23 @@ const pricer = modelAgent({
   model,
   input,
 });
-const { agents } = defineTeam({ agents: [support, broken, pricer] });
+const price = defineTask({
+  name: 'price',
+  description: 'Prices',
+  input,
+  run: (given, { call }) => call(pricer, given),
+});
+const { agents, tasks } = defineTeam({ agents: [support, broken, pricer], tasks: [price] });
 
 let cadre: ServerCadre;
 let api: TeamApi;
 let server: PageServer;
 
 beforeAll(async () => {
-  cadre = await startServerCadre(agents);
+  cadre = await startServerCadre(agents, { tasks });
   api = new TeamApi(cadre.client, {
     info: { version: '1', user: 'ada' },
-    tasks: [],
+    tasks,
     agents: () => agents,
     checkGoal: () => Promise.resolve(),
     webUi: () => undefined,
@@ -365,4 +372,9 @@ function press(page: Page, name: string): Promise<void> {
     await page.getByRole('list', { name: 'Messages' }).getByRole('button', { name: 'yes' }).click();
     expect(await turn.result()).toBe('Result: refunded rug');
   });
+});
+
+test('a task gets the budget of the form', async () => {
+  const { id } = await api.start({ task: 'price', input: { item: 'van' }, budget: { tokens: 1 } });
+  await expect(cadre.client.task(id).result()).rejects.toMatchObject({ type: 'BudgetReached' });
 });
