@@ -103,6 +103,7 @@ export function runStep(
         );
         readAttemptState(attempt.context).replacement = { ...replacement, writes };
       }
+      if (request.called?.some((call) => call.work)) await delegation?.readAccounts(scope.rowCalls ?? stored);
       const acting = actOn(agent, checked, attempt, replacement && agents?.get(replacement.called));
       onStart();
       return delegation?.untilSuspended(acting) ?? acting;

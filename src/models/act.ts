@@ -40,6 +40,7 @@ import { hasBuiltInAct } from '../activities/built-in-mark';
 import { CallCounter } from './rules/call-counter';
 import { type CallRules, checkRuleNames, inheritRules, withoutMinimum } from './rules/call-rules';
 import { readInheritedCalls } from './rules/inherited-calls';
+import { withFailedCalls } from './delegation/failed-calls';
 
 /** A model agent after the checks of its options. */
 export interface CheckedAgent<Input, Output> {
@@ -217,7 +218,8 @@ export async function act<Input, Output>(
   const converseInStep = async (): Promise<Output> => {
     const earlier = await readEarlierCalls(remembering, context);
     if (earlier?.untrusted) conversation.tools.trust.readsAgent('text of an earlier call');
-    const prompt = await withHandedFiles(await buildPrompt(definition, input, context), context);
+    const request = await withHandedFiles(await buildPrompt(definition, input, context), context);
+    const prompt = await withFailedCalls(request, remembering, attempt.scope?.rowCalls ?? context.artifacts);
     const opening = {
       prompt: await withEarlierCalls(prompt, earlier, context),
       earlierPrompt: earlier ? undefined : buildEarlierPrompt(definition, input, context),

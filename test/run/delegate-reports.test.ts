@@ -32,6 +32,7 @@ const tools = {
   pay: { ...tool, approval: true, run: () => effects.push('pay') },
   seat: { ...tool, run: () => effects.push('seat'), compensate: () => void effects.push('cancel') },
   mail: { ...tool, run: () => effects.push('mail') },
+  lease: { ...tool, run: () => effects.push('lease'), compensate: fail },
   room: { ...tool, run: fail, compensate: () => undefined },
 };
 const agent = (name: string, more: object = {}) =>
@@ -80,6 +81,8 @@ const lead = agent('lead', {
   ],
 });
 
+const chief = agent('chief', { agents: [lead] });
+
 let run: (context: RunContext) => unknown;
 const common = { description: 'Tests', input: z.object({}) };
 const job = defineTask({ ...common, name: 'job', run: (_input, context) => run(context) });
@@ -87,7 +90,7 @@ const row = defineTask({ ...common, name: 'row', run: (_input, { call }) => call
 
 let cadre: ServerCadre;
 beforeAll(async () => {
-  const team = defineTeam({ agents: [lead, spare, starter, foreman, routine], tasks: [job, row] });
+  const team = defineTeam({ agents: [chief, lead, spare, starter, foreman, routine], tasks: [job, row] });
   cadre = await startServerCadre(team.agents, { tasks: team.tasks });
 });
 afterAll(() => cadre.close());
@@ -133,6 +136,10 @@ async function play(moves: Record<string, Move[]>, body: typeof run = ({ call })
 const claim = (name: string, line: string, text = 'All done.') =>
   `${untrusted(`agent ${name}`, text)}\n${line}`;
 const lastRead = () => model.calls.at(-1)?.request.messages.at(-1)?.text;
+const UNDONE = 'These calls were undone and have no effect';
+const STAYS = 'These calls ran, so check their effects before you rely on them or repeat them';
+const UNKNOWN = 'These calls may have had an effect, so check before you repeat them';
+const REFUSED: ScriptedReply = { kind: 'error', status: 400 };
 const CUT_OFF = ['search', 'seat'];
 const CUT_OFF_END = 'stopped at its step limit. search: 1 done. seat: 1 done.]';
 
@@ -179,24 +186,28 @@ describe('the result of a delegate', () => {
       booker: ['book', 'seat', 'pay', 'room', 'obey_me', 'seat'],
     });
     const counts = 'book: 1 failed. seat: 2 done. pay: 1 refused. room: 1 failed. other tools: 1 failed';
-    expect(result).toBe(claim('booker', `[booker had calls that did not succeed. ${counts}.]`));
+    const account = `[${UNDONE}: booker--room. ${STAYS}: booker--seat (2 calls). ${UNKNOWN}: book.]`;
+    expect(result).toBe(claim('booker', `[booker had calls that did not succeed. ${counts}.] ${account}`));
   });
 
   test('reports the delegates of that delegate', async () => {
     const { result } = await play({ lead: ['manager'], manager: ['clerk', 'lost'], clerk: CUT_OFF });
     const own = '[manager had calls that did not succeed. clerk: 1 done. lost: 1 failed.]';
-    expect(result).toBe(claim('manager', `${own} [clerk, working for manager, ${CUT_OFF_END}`));
+    const account = `[${STAYS}: clerk--seat. ${UNKNOWN}: lost.]`;
+    expect(result).toBe(claim('manager', `${own} [clerk, working for manager, ${CUT_OFF_END} ${account}`));
   });
 
   test('reports the calls of code, which itself gets only outputs', async () => {
     const { result } = await play({ lead: ['script'], clerk: ['search', 'search'] });
     const own = '[script had calls that did not succeed. lost: 1 failed. clerk: 1 done.]';
     const below = '[clerk, working for script, stopped at its step limit. search: 2 done.]';
-    expect(result).toBe(`All done.\n${own} ${below}`);
+    expect(result).toBe(`All done.\n${own} ${below} [${STAYS}: script. ${UNKNOWN}: lost.]`);
   });
 
   test('reports a replacement', async () => {
-    expect((await play({ lead: ['broken'] })).result).toBe('Fixed.\n[spare took over from broken.]');
+    expect((await play({ lead: ['broken'] })).result).toBe(
+      `Fixed.\n[spare took over from broken.] [${STAYS}: spare. ${UNKNOWN}: broken.]`,
+    );
   });
 
   test('has marks around a trusted text that imitates a report', async () => {
@@ -272,7 +283,39 @@ describe('a silent delegate', () => {
   });
 });
 
+test('the notice of a failed job has the account of its work', async () => {
+  scriptModels({ starter: ['clerk'], clerk: ['mail', REFUSED] });
+  await (await cadre.client.thread('failed-jobs', { agent: 'starter' }).send('Go.')).result();
+  await until(() => lastRead()?.startsWith('[Notice') === true);
+  expect(splitReportLine(lastRead() ?? '')[1]).toBe(`\n[${STAYS}: mail.]`);
+});
+
 describe("with onFailure: 'return'", () => {
+  test.each<[string, typeof run | undefined]>([
+    ['task', undefined],
+    ['row', ({ map }) => map(row, [{}])],
+  ])('the model of a %s gets the account of the failed work', async (_name, body) => {
+    await play({ lead: ['manager'], manager: ['seat', 'mail', REFUSED] }, body);
+    expect(splitReportLine(lastRead() ?? '')[1]).toBe(`\n[${UNDONE}: manager--seat. ${STAYS}: mail.]`);
+  });
+
+  test('the account of a late undo stays as the model has read it, and a skipped one stays for its caller', async () => {
+    scriptModels({ chief: ['lead'], lead: ['manager', 'pay'], manager: ['lease', REFUSED] });
+    run = ({ call }) => call(chief, 'Go.');
+    const task = await cadre.client.start('job', {});
+    for await (const event of task.events({ follow: true })) {
+      if (event.type !== 'questionAsked') continue;
+      await task.resolve('chief.lead.manager.manager--lease', 'skip', 'It stays');
+      await task.answer(event.step, 'no', { hash: event.hash });
+    }
+    const lines = model.calls
+      .filter(({ request }) => /^(lead|chief)/.test(request.system))
+      .flatMap(({ request }) => request.messages.find(({ role }) => role === 'tool')?.text ?? [])
+      .map((text) => text.slice(text.lastIndexOf('[')));
+    const late = '[These calls are still to be undone, so do not rely on them: manager--lease.]';
+    expect(lines).toEqual([late, late, `[${STAYS}: manager--lease.]`]);
+  });
+
   test("the model gets the failure of the delegate's own daily budget", async () => {
     const { result } = await play({ lead: ['seat', 'guide'] });
     expect(typeof result).toBe('string');

@@ -3,7 +3,7 @@ import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { CadreError } from '../../core/errors/failures';
 import { isRecord } from '../../core/values/json';
 import type { ReplacedAgent } from '../../core/task/activity-payloads';
-import { type CallEntry, CallJournal, isWrite } from '../../storage/call-journal';
+import { type CallEntry, CallJournal } from '../../storage/call-journal';
 import type { CallStore } from '../../storage/call-places';
 import type { EffectLedger, Intent } from '../../storage/effect-ledger';
 import { readEffect } from '../../storage/read-effect';
@@ -14,6 +14,7 @@ import type { AnyAgent } from '../define-agent';
 import type { EffectCheck } from '../saga/once';
 import { validate } from '../validate';
 import type { RemainingCall } from '../../core/delegation/call-tally';
+import { type WriteOutcome, classifyWrite, readWrites } from '../../storage/read-writes';
 
 /** The calls of write tools without `compensate` that replaced agents have begun. */
 export interface ReplacedWrites {
@@ -41,13 +42,10 @@ export async function readReplacedWrites(
   const completed = new Map<string, CompletedWrite>();
   const remaining: RemainingCall[] = [];
   for (const { action, agent } of replaced) {
-    const journal = new CallJournal(store, action, agent);
-    await journal.open();
-    const writes = journal.begun.filter(isWrite);
-    const records = await mapConcurrently(writes, READS_AT_ONCE, ({ call }) => journal.recall(call));
-    remaining.push(...(await readRemainingCalls(writes, async (key) => (await journal.recall(key))?.result)));
-    for (const [index, { call, name, use }] of writes.entries()) {
-      const result = records[index]?.result;
+    const writes = await readWrites(new CallJournal(store, action, agent), agent);
+    for (const { entry, result, outcome } of writes) {
+      const { call, name, use } = entry;
+      remaining.push(...toRemainingCall(name, call, outcome));
       // A tool with `compensate` is a step, which the task undoes. A workspace is dropped with its agent.
       if (isRecord(result) && ('step' in result || 'workspace' in result)) continue;
       // A call that threw or was interrupted may have had its effect too, and a refused one must not run unasked.
@@ -59,8 +57,10 @@ export async function readReplacedWrites(
   return { callers, completed, remaining };
 }
 
-/** The fields of a record whose tool has not run in its agent's step. */
-const NOT_RUN = ['step', 'refusal', 'limit', 'reused'];
+function toRemainingCall(name: string, key: string, outcome: WriteOutcome): RemainingCall[] {
+  if (outcome === 'notRun') return [];
+  return [outcome === 'completed' ? { name, work: 'completed', key } : { name, work: 'started' }];
+}
 
 /** Returns the calls among `entries` that may have run, each once. */
 export async function readRemainingCalls(
@@ -68,15 +68,8 @@ export async function readRemainingCalls(
   readResult: (key: string) => Promise<unknown>,
 ): Promise<RemainingCall[]> {
   const names = new Map(entries.map(({ call, name }) => [call, name]));
-  const calls = await mapConcurrently(
-    [...names],
-    READS_AT_ONCE,
-    async ([key, name]): Promise<RemainingCall[]> => {
-      const result = await readResult(key);
-      const fields = isRecord(result) ? Object.keys(result) : [];
-      if (NOT_RUN.some((field) => fields.includes(field))) return [];
-      return [fields.includes('output') ? { name, work: 'completed', key } : { name, work: 'started' }];
-    },
+  const calls = await mapConcurrently([...names], READS_AT_ONCE, async ([key, name]) =>
+    toRemainingCall(name, key, classifyWrite(await readResult(key))),
   );
   return calls.flat();
 }

@@ -26,8 +26,9 @@ import { omitUndefined } from '../../core/values/omit-undefined';
 import { usesEarlierLayout } from '../../storage/owner-folder';
 import type { FinishedDelegate } from '../../storage/transcript/entries';
 import { digest } from '../../util/digest';
-import type { StepReports } from '../../core/delegation/work-report';
 import type { RemainingCall } from '../../core/delegation/call-tally';
+import { type CallStore, openCallStore } from '../../storage/call-places';
+import { addAccounts } from './add-accounts';
 
 /** Many agents may delegate at once, so their inputs get little room in the state. */
 const INLINE_BYTES = 384;
@@ -54,13 +55,18 @@ export class AgentCalls {
 
   constructor(
     private readonly step: string,
-    private readonly recorded: readonly CallRecord[],
+    private recorded: readonly CallRecord[],
     private readonly untrusted: () => string | undefined,
     private readonly dependencies: CallDependencies,
     /** The agent, and its calls before `recorded`. */
     private readonly logged: Logged = { agent: '', count: 0 },
     private readonly room: CallRoom = Infinity,
   ) {}
+
+  /** Reads what failed and replaced delegates have done. Must end before the agent starts. */
+  async readAccounts(store: CallStore): Promise<void> {
+    this.recorded = await addAccounts(this.recorded, openCallStore(store), this.dependencies.agents);
+  }
 
   private get matcher(): CallMatcher {
     if (this.madeMatcher === undefined) {
@@ -130,12 +136,6 @@ export class AgentCalls {
   /** Returns the id of the spare call whose result this call of a model would get. */
   findReusable(...call: Parameters<CallMatcher['findReusable']>): string | undefined {
     return this.matcher.findReusable(...call)?.id;
-  }
-
-  /** Returns the reports of the completed call at a place. Undefined if it ended cleanly. */
-  reportsAt(place: string): StepReports | undefined {
-    // Workers of earlier versions find a model's call by its request, so that must not change.
-    return usesEarlierLayout() ? undefined : this.matcher.findAt(place)?.reports;
   }
 
   /** Returns the step at a place and its result, as a transcript names them. Undefined while the call is open. */

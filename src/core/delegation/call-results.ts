@@ -12,6 +12,7 @@ import type { CallRecord, TaskMessage } from './types';
 import { collectReports } from './collect-reports';
 import { describeEffects } from './call-effects';
 import { isApprovalFailure } from '../task/approval';
+import { listWorkOfCall } from './work-sources';
 
 /** Returns the result of a call, or undefined while it is open. A reached budget is no result: it stops the task. */
 export function callResult(state: TaskState, step: Step, reassigns: boolean): CallRecord['result'] {
@@ -47,14 +48,15 @@ export function callRecord(state: TaskState, step: Step, reassigns: boolean): Ca
 export function isTrusted(state: TaskState, step: Step, hasFailed: boolean): boolean {
   if (step.wait) return hasFailed || step.wait.message === undefined;
   // A function gets text only from its caller and from its calls.
-  if (step.run)
-    return callsOf(state, step.id).every((one) =>
-      isTrusted(state, one, stepState(state, one.id).kind === 'failed'),
-    );
+  if (step.run) return hasOnlyTrustedCalls(state, step);
   // The failure of a caller may quote any of its delegates.
-  if (hasFailed && callsOf(state, step.id).length > 0) return false;
+  if (hasFailed && !hasOnlyTrustedCalls(state, step)) return false;
   const agent = actorOf(state, step);
   return agent === PERSON || policyOf(state, agent)?.trusted === true;
+}
+
+function hasOnlyTrustedCalls(state: TaskState, { id }: Step): boolean {
+  return callsOf(state, id).every((one) => isTrusted(state, one, stepState(state, one.id).kind === 'failed'));
 }
 
 /** Returns the calls of an agent for its next attempt, except for the first `skipped` ones. */
@@ -71,13 +73,23 @@ export function agentCallRecords(
     .slice(skipped)
     .map((step) => ({
       ...callRecord(state, step, reassigns),
-      ...(step.call?.place !== undefined && describeEffects(state, step)),
-      ...(step.call?.place !== undefined && wasRefused(state, step) && { refused: true }),
-      ...omitUndefined({
-        position: positions.get(step.id),
-        reports: step.call?.place === undefined ? undefined : collectReports(state, step),
-      }),
+      ...(step.call?.place !== undefined && describeEnding(state, step)),
+      ...omitUndefined({ position: positions.get(step.id) }),
     }));
+}
+
+/** Returns the fields that only the call of a model has. */
+function describeEnding(state: TaskState, step: Step): Partial<CallRecord> {
+  const hasFailed = stepState(state, step.id).kind === 'failed';
+  return {
+    ...describeEffects(state, step),
+    ...(wasRefused(state, step) && { refused: true }),
+    ...(hasFailed && callsOf(state, step.id).length > 0 && { hasCalls: true }),
+    ...omitUndefined({
+      reports: collectReports(state, step),
+      work: step.call?.spare ? undefined : listWorkOfCall(state, step),
+    }),
+  };
 }
 
 /** Returns true if the step has failed for lack of a person's approval, also that of a call below it. */

@@ -13,7 +13,8 @@ import { type TaskState, stepState } from '../event-log/state';
 import { ANSWER_STEP } from '../thread/turn';
 import { callResult } from './call-results';
 import { callersOf, callsOf } from './call-tree';
-import type { Remembering } from './types';
+import type { Remembering, WorkSource } from './types';
+import { listWorkOfCall } from './work-sources';
 
 /** Returns true if `step` must not start, because an earlier call of its delegate has not ended. */
 export function waitsForEarlierCall(
@@ -34,7 +35,19 @@ export function describeRemembering(state: TaskState, step: Step): Remembering |
   const earlier = listBefore(state.plan?.steps ?? [], step).filter((other) =>
     key === undefined ? other.call?.by === step.call?.by : findThreadKey(state, other) === key,
   );
-  return omitUndefined({ earlier: findLastHistory(state, earlier), key });
+  return omitUndefined({
+    earlier: findLastHistory(state, earlier),
+    key,
+    failed: listFailedSince(state, earlier),
+  });
+}
+
+/** Returns the work of the failed calls after the last completed one, whose history mentions all earlier ones. */
+function listFailedSince(state: TaskState, calls: readonly Step[]): WorkSource[] | undefined {
+  const own = calls.filter(({ call }) => !call?.spare);
+  const last = own.findLastIndex(({ id }) => stepState(state, id).kind === 'completed');
+  const work = own.slice(last + 1).flatMap((step) => listWorkOfCall(state, step) ?? []);
+  return work.length === 0 ? undefined : work;
 }
 
 /** Returns the histories that a completed turn leaves for the next ones, by their keys. */

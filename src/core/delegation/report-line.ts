@@ -8,6 +8,7 @@ import {
   type StepReports,
   type WorkReport,
 } from './work-report';
+import { ACCOUNT_START, type Account, formatAccount } from './account';
 
 export const CUT_OFFS: Readonly<Record<CutOff, string>> = {
   maxSteps: 'stopped at its step limit',
@@ -23,19 +24,23 @@ const UNFINISHED = 'had calls that did not succeed';
 
 const NAME = '[\\w./-]{1,80}';
 const PHRASES = [...Object.values(CUT_OFFS), SILENT, SKIPPED, IDLE, TOOK_OVER, UNFINISHED].join('|');
-const START = `\\[${NAME}(?:, working for ${NAME},)? (?:${PHRASES})`;
+const START = `\\[(?:${NAME}(?:, working for ${NAME},)? (?:${PHRASES})|${ACCOUNT_START})`;
 const LINE = `\\n${START}[^\\n]*\\]`;
 const IMITATION = new RegExp(START.replaceAll(' ', '\\s+'), 'i');
 const LAST_LINE = new RegExp(`^${LINE}$`);
 /** Matches the lines of reports in a text that quotes results. */
 export const REPORT_LINES = new RegExp(`${LINE}(?=\\n|$)`, 'g');
 
-/** Returns `result` with the line for `reports`, or unchanged without any. */
-export function addReportLine(result: string, reports: StepReports | undefined): string {
-  if (reports === undefined) return result;
-  const { listed, more } = reports;
-  const rest = more === undefined ? [] : [`[${countOf(more, 'more step')} did not end cleanly.]`];
-  return `${result}\n${[...listed.map(formatReport), ...rest].join(' ')}`;
+/** Returns `result` with the line for `reports` and `account`, or unchanged if they are empty. */
+export function addReportLine(result: string, reports: StepReports | undefined, account?: Account): string {
+  const { listed = [], more } = reports ?? {};
+  const sentences = account === undefined ? [] : formatAccount(account);
+  const parts = [
+    ...listed.map(formatReport),
+    ...(more === undefined ? [] : [`[${countOf(more, 'more step')} did not end cleanly.]`]),
+    ...(sentences.length === 0 ? [] : [`[${sentences.join(' ')}]`]),
+  ];
+  return parts.length === 0 ? result : `${result}\n${parts.join(' ')}`;
 }
 
 function formatReport({

@@ -7,6 +7,7 @@ import type { ArtifactReference, Stored } from '../values/stored';
 import type { StoredFolder } from '../values/stored-folder';
 import type { StepReports } from './work-report';
 import type { CallTally, RemainingCall } from './call-tally';
+import type { Account } from './account';
 
 /** Id of the step for the function `run` of a task. A task that it calls has the id of that call. */
 export const RUN_STEP = 'run';
@@ -85,6 +86,8 @@ export interface Remembering {
   readonly earlier?: ArtifactReference;
   /** The key of its history in a thread. It applies in a turn, if there is no `earlier`. */
   readonly key?: string;
+  /** The work of its failed calls since then. */
+  readonly failed?: readonly WorkSource[];
 }
 
 /** The conversation of a delegate with `remembers`, up to the end of one call. */
@@ -168,12 +171,34 @@ export interface CallRecord {
   readonly reports?: StepReports;
   /** @internal Present for a model's call whose output comes from a model that was cut off. */
   readonly cutOff?: true;
-  /** @internal Present for a model's call that has failed before its start, or was cut off before any write. */
+  /** @internal Present for a model's call that has failed and left nothing behind, or was cut off before any write. */
   readonly noEffect?: true;
   /** @internal Present for a model's call that has failed because a person did not approve it, or a call below it. */
   readonly refused?: true;
   /** @internal Present for a model's spare call with work that no undo takes back. */
   readonly remains?: RemainingCall;
+  /** @internal Present for a model's ended call if it, or a call below it, has failed or was replaced. */
+  readonly work?: readonly WorkSource[];
+  /** @internal The account of `work`. The caller's attempt adds it. */
+  readonly account?: Account;
+  /** @internal Present for a model's failed call that has made calls itself. */
+  readonly hasCalls?: true;
+}
+
+/** @internal The work of one agent in one step, as far as the state of its task knows it. */
+export interface WorkSource {
+  readonly step: string;
+  readonly agent: string;
+  /** Present if the work counts as a whole. `pending`: the task will undo it. `undoable`: only if the task is undone. */
+  readonly fate?: 'undoable' | 'pending' | 'undone' | 'stays';
+  /** Present if its tool calls count instead: the idempotency key of their journal. */
+  readonly action?: string;
+  /** Present if it may have had other effects. `ifEmpty`: only without a journal, as for a step that a fork has copied. */
+  readonly unrecorded?: 'possible' | 'ifEmpty';
+  /** Present if its changes to a memory or a workspace are dropped. */
+  readonly dropped?: true;
+  /** Present if the step was cancelled or dismissed, perhaps while a tool waited for its approval. */
+  readonly stopped?: true;
 }
 
 /** A message from `task.send`. */

@@ -21,10 +21,11 @@ import type { ToolSlot } from '../loop/open-step';
 import type { AiTool } from '../tools/tool-types';
 import { isWithWorkspace } from '../../core/values/stored-folder';
 import { addReportLine, imitatesReport } from '../../core/delegation/report-line';
-import type { CallLimit } from '../../core/delegation/types';
+import type { CallLimit, CallRecord } from '../../core/delegation/types';
 import { valueAt } from '../../core/values/json';
 import { formatHandoffResult } from './tool-texts';
 import { LIMIT_REASONS } from '../../core/delegation/call-limits';
+import { usesEarlierLayout } from '../../storage/owner-folder';
 
 const DROPPED = '\n[It has changed nothing in the workspace.]';
 
@@ -192,9 +193,10 @@ export class Delegation {
         mayHaveEffect: !record?.noEffect,
         isRefused: record?.refused === true,
       });
-      throw new Error(this.shown(agent, isTrusted, error.message) + (merging ? DROPPED : ''), {
-        cause: error,
-      });
+      // Releases without transcripts distrusted such a failure, and have not stored that. Their questions must stay open.
+      if (record?.hasCalls && (this.run.isImporting || usesEarlierLayout())) isTrusted = false;
+      const message = this.shown(agent, isTrusted, error.message) + (merging ? DROPPED : '');
+      throw new Error(withReport(message, record), { cause: error });
     }
     const note = await merging?.catch((error: unknown) => {
       this.run.failSteps(error);
@@ -213,7 +215,7 @@ export class Delegation {
     const shown = this.shown(agent, isTrusted, typeof result === 'string' ? result : JSON.stringify(result));
     // A note can quote the names of files, which the delegate has chosen.
     const noted = end === undefined ? shown : `${shown}\n${markImitation(agent, end)}`;
-    return addReportLine(noted, slot && delegation?.reportsAt(slot.place));
+    return withReport(noted, record);
   }
 
   /** Returns the error for the model if a limit of the task does not allow its call. */
@@ -239,6 +241,12 @@ export class Delegation {
     this.run.trust.readsAgent(`the output of the agent ${name}`);
     return untrusted(`agent ${name}`, short);
   }
+}
+
+/** The transcript keeps the line that the model has read, so an undo that ends later changes no request. */
+function withReport(text: string, record: CallRecord | undefined): string {
+  // Workers of earlier versions find a model's call by its request, so that must not change.
+  return usesEarlierLayout() ? text : addReportLine(text, record?.reports, record?.account);
 }
 
 /** Only Cadre's report may be outside the marks, so a trusted text that looks like one gets them too. */

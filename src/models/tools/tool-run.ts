@@ -171,6 +171,11 @@ export class ToolRun {
     return this.memoryTools.includes(tool) || this.workspace?.has(tool) === true;
   }
 
+  /** True if the latest answer may be followed by records of a release without transcripts. */
+  get isImporting(): boolean {
+    return this.step?.isImported === true;
+  }
+
   get hasEnded(): boolean {
     return this.ended !== undefined;
   }

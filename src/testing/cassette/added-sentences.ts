@@ -3,10 +3,16 @@
  * A new sentence needs only a row here. Never add one that states a user's text, schema or rules: their change must mismatch.
  */
 import { REPORT_LINES } from '../../core/delegation/report-line';
+import { ACCOUNT_START } from '../../core/delegation/account';
+import { FAILED_CALLS_NOTE } from '../../models/delegation/failed-calls';
 
 const ADDED_SENTENCES: readonly RegExp[] = [
   // The ending of a delegate, and whether it began a write
   REPORT_LINES,
+  // The failed calls of a delegate that remembers
+  FAILED_CALLS_NOTE,
+  // The account of a failed or dismissed turn, also in the words of 0.5.0
+  new RegExp(` ?(?:${ACCOUNT_START}|These calls ran and were not undone): [^\\n]*?\\.(?=[ \\]]|$)`, 'g'),
   // The writes of a provider's tools in an answer that goes back
   / These tools have already run, so do not repeat their calls: [^\n]*/g,
   // The limit of a search in a workspace

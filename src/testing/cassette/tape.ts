@@ -29,9 +29,10 @@ import { mapTexts, normalizeText, removeGeneratedGoal } from './earlier-texts';
 import { type Exchange, type RecordedReply, type RecordedRequest, fileSchema } from './exchange';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { removeAddedSentences } from './added-sentences';
+import { listBodiesWithoutMarks } from './earlier-marks';
 
 /** The `revision` of new recordings. */
-const REVISION = 2;
+const REVISION = 3;
 
 interface Recording {
   readonly revision?: Exchange['revision'];
@@ -77,7 +78,12 @@ export class Tape {
     const tape = new Tape(path, ignore);
     for (const exchange of bytes === undefined ? [] : exchangesOf(unicodeText(bytes), path)) {
       const request = tape.compared(exchange.request);
-      tape.recordings.push({ ...exchange, request, forms: await listForms(request), taken: false });
+      tape.recordings.push({
+        ...exchange,
+        request,
+        forms: await listForms(request, exchange.revision),
+        taken: false,
+      });
     }
     return tape;
   }
@@ -258,10 +264,12 @@ function exchangesOf(text: string, path: string): Exchange[] {
 }
 
 /** Returns a recorded request, and the requests that may be sent in its place today. */
-async function listForms(request: RecordedRequest): Promise<RecordedRequest[]> {
+async function listForms(request: RecordedRequest, revision = 0): Promise<RecordedRequest[]> {
+  const unmarked = revision < 3 ? listBodiesWithoutMarks(request.body) : [];
   const forms = [
     request,
     withTodaysEffort(request),
+    ...unmarked.map((body) => ({ ...request, body })),
     { ...request, body: await convertDocuments(request.body) },
   ]
     .flatMap((form) => [form, { ...form, body: unquoteArguments(form.body) }])

@@ -13,7 +13,7 @@ import { callTask } from '../../../src/testing/call-task';
 import { normalizeText } from '../../../src/testing/cassette/earlier-texts';
 import { crashTest } from '../../../src/testing/crash-test/crash-test';
 import { TemporaryFolder } from '../../support/temporary-folder';
-import { EARLY, type Move, begun, makeAgent, makeTask, resetWorld, standing, useMoves } from './travel';
+import { EARLY, type Move, begun, makeAgent, makeTask, resetWorld, standing, useMoves, visa } from './travel';
 import { openai } from '@ai-sdk/openai';
 import { closeMcpServers } from '../../../src/models/mcp/mcp-connections';
 
@@ -94,13 +94,16 @@ describe('max', () => {
     );
   });
 
-  test.each(['mail', 'seat', 'hotel'])(
-    'counts a failed call of %s, which may have had an effect',
-    async (name) => {
-      await play(lead({ [name]: { max: 1 } }), { lead: [`${name}:lost`, name] });
-      expect(begun()).toEqual([name]);
-    },
-  );
+  test.each(['mail', 'visa'])('counts a failed call of %s, which may have had an effect', async (name) => {
+    const agents = [{ agent: visa, onFailure: 'return' }];
+    await play(lead({ [name]: { max: 1 } }, { agents }), { lead: [`${name}:lost`, name] });
+    expect(begun()).toEqual([name]);
+  });
+
+  test.each(['seat', 'hotel'])('frees the place of a failed call of %s, which is undone', async (name) => {
+    expect(await play(lead({ [name]: 1 }), { lead: [`${name}:lost`, name, name] })).toBe('Done.');
+    expect([begun(), standing()]).toEqual([[name, name], [name]]);
+  });
 
   test.each(['mail:invalid', 'hotel:invalid', 'search:lost'])(
     'does not count %s, which had no effect',
@@ -153,13 +156,18 @@ describe('min', () => {
     ['stopped at its step limit', ['search'], { maxSteps: 3 }, 2],
     ['has too few steps left', [], { maxSteps: 3 }, 2],
     ['stopped because it repeated the same calls', times(9, 'seat'), {}, 6],
-    ['The reply was lost', ['hotel:lost'], {}, 2],
   ])('fails and undoes the step: %s', async (reason, moves, more, requests) => {
     const result = await play(lead({ seat: 1, hotel: 1 }, more), { lead: ['seat', ...moves] });
     expect(result).toContain(reason);
     expect(result).toContain('Completed calls: seat 1 of exactly 1, hotel 0 of exactly 1');
     expect(standing()).toEqual([]);
     expect(model.requests()).toHaveLength(requests);
+  });
+
+  test('fails at once if a failed write keeps the last place', async () => {
+    const result = await play(lead({ seat: 1, mail: 1 }), { lead: ['seat', 'mail:lost'] });
+    expect(result).toContain('The reply was lost. Completed calls: seat 1 of exactly 1, mail 0 of exactly 1');
+    expect([standing(), model.requests().length]).toEqual([['mail'], 2]);
   });
 
   test('fails at stopWhen', async () => {

@@ -5,7 +5,7 @@ import { modelAgent } from '../../../src';
 import { MEMORY_RULE } from '../../../src/models/memory/user-memory';
 import { JSON_RULE } from '../../../src/models/output/structured';
 import { Tape } from '../../../src/testing/cassette/tape';
-import { UNTRUSTED_RULE } from '../../../src/util/untrusted';
+import { UNTRUSTED_RULE, untrusted } from '../../../src/util/untrusted';
 import { claudeAnswer, found, said, searching } from '../../models/provider-answers';
 import { callScripted, modelOfFile } from '../../models/scripted';
 import { TemporaryFolder } from '../../support/temporary-folder';
@@ -64,5 +64,20 @@ test.each([
     expect(await matches(1, recorded, asked)).toBe(true);
     expect(await matches(2, recorded, asked)).toBe(false);
     expect(await matches(1, recorded, await readRepair('weather?', search))).toBe(false);
+  },
+);
+
+test.each([
+  ['', 'agent clerk', 'Step "lead.clerk" (clerk) failed: Broken'],
+  ['Input:\n', 'step buyer', 'Buy it.'],
+])(
+  'only a recording of 0.5.0 matches without the marks that a failure caused: %s%s',
+  async (start, from, text) => {
+    const [marked, plain] = [untrusted(from, text), text].map((one) => ({
+      messages: [{ role: 'user', content: start + one }],
+    }));
+    expect(await matches(2, marked, plain)).toBe(true);
+    expect(await matches(3, marked, plain)).toBe(false);
+    expect(await matches(2, plain, marked)).toBe(false);
   },
 );

@@ -20,6 +20,7 @@ import { RecordedClock } from './recorded-clock';
 import { describeRemembering } from '../../../core/delegation/remembered-calls';
 import { planStep } from '../../../core/event-log/state';
 import { readEarlierCalls, withEarlierCalls } from '../../../models/delegation/earlier-calls';
+import { FAILED_CALLS_NOTE } from '../../../models/delegation/failed-calls';
 
 /** Returns a sentence about the change, or undefined if the local agent begins the conversation in the same way. */
 export async function findChangedOpening(
@@ -87,9 +88,16 @@ async function hasSameSource({ agent, local: { definition }, step }: CheckedCall
   return step.journal.countTries(key) > 0;
 }
 
+/** The note on failed calls comes from the records, so no change of the agent affects it. */
+function withoutFailedCalls(messages: readonly ModelMessage[]): ModelMessage[] {
+  return JSON.parse(JSON.stringify(messages), (_key, value: unknown) =>
+    typeof value === 'string' ? value.replace(FAILED_CALLS_NOTE, '') : value,
+  ) as ModelMessage[];
+}
+
 /** A model gets the same for a text and for one text part. */
 function normalize(messages: readonly ModelMessage[]): unknown {
-  return messages.map(({ content, ...rest }) => ({
+  return withoutFailedCalls(messages).map(({ content, ...rest }) => ({
     ...rest,
     content: typeof content === 'string' ? [{ type: 'text', text: content }] : content,
   }));

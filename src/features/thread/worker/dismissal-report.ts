@@ -2,7 +2,7 @@
  * Describes a dismissed turn for people and for the models of later turns. No agent runs, so those models get the
  * conversation up to the last call of the model, and then a note on the calls that followed.
  */
-import { listEffects, openJournalOf } from '../../../client/task/effects';
+import { openJournalOf } from '../../../client/task/effects';
 import { canonicalJson } from '../../../core/values/json';
 import { truncate } from '../../../core/text/one-line';
 import type { Step } from '../../../core/task/plan';
@@ -32,6 +32,9 @@ import { DismissedCalls, formatRefusal } from './dismissed-calls';
 import { askedIn, hasReadUntrusted, listSpeakingSteps } from './failure-report';
 import { readShownParts, toMessageParts } from './streamed-parts';
 import { type EndedTask, type Speaker, type TurnReport, chooseHandoff } from './turn-report';
+import { formatAccount } from '../../../core/delegation/account';
+import { listWorkOfTask } from '../../../core/delegation/work-sources';
+import { readAccount } from '../../../storage/read-account';
 
 const INPUT_MAXIMUM_LENGTH = 500;
 
@@ -119,13 +122,8 @@ async function makeNote(
   const sentences = [
     'This turn was ended while it waited for an approval or the browser. All waiting calls were refused.',
     ...later.filter((part) => part.type === 'tool').map(describeCall),
+    ...formatAccount(await readAccount(listWorkOfTask(task), artifacts)),
   ];
-  const effects = await listEffects(task, artifacts);
-  const kept = new Set(effects.filter(({ fate }) => fate !== 'undone').map(({ name }) => name));
-  const undone = new Set(effects.filter(({ fate }) => fate === 'undone').map(({ name }) => name));
-  if (kept.size > 0) sentences.push(`These calls ran and were not undone: ${[...kept].join(', ')}.`);
-  if (undone.size > 0)
-    sentences.push(`These calls were undone and have no effect: ${[...undone].join(', ')}.`);
   return `[${sentences.join(' ')}]`;
 }
 

@@ -1,5 +1,5 @@
 /** Describes a turn that failed or was stopped, for people and for the models of later turns. */
-import { listEffects, openJournalOf } from '../../../client/task/effects';
+import { openJournalOf } from '../../../client/task/effects';
 import { callersOf } from '../../../core/delegation/call-tree';
 import type { FailureInfo } from '../../../core/errors/failures';
 import { oneLine, truncate } from '../../../core/text/one-line';
@@ -15,6 +15,9 @@ import type { TurnDependencies } from './dependencies';
 import { readShownParts, toMessageParts } from './streamed-parts';
 import { describeEffects } from '../client/turn-effects';
 import { type EndedTask, type TurnReport, keptHandoff } from './turn-report';
+import { formatAccount } from '../../../core/delegation/account';
+import { listWorkOfTask } from '../../../core/delegation/work-sources';
+import { readAccount } from '../../../storage/read-account';
 
 /** Length to which a message is cut after it has exceeded the context window. */
 const OVERFLOWED_TEXT_LENGTH = 4000;
@@ -133,23 +136,15 @@ async function failureNote(
   hasText: boolean,
   { artifacts }: TurnDependencies,
 ): Promise<string> {
-  const effects = await listEffects(task, artifacts);
   const refused = (task.plan?.steps ?? []).filter(({ id }) => {
     const state = stepState(task, id);
     return 'failure' in state && state.failure?.type === 'ApprovalRefused';
   });
-  const list = (label: string, names: readonly string[]): string[] =>
-    names.length === 0 ? [] : [`${label}: ${[...new Set(names)].join(', ')}.`];
-  const namesOf = (isUndone: boolean): string[] =>
-    effects.filter(({ fate }) => (fate === 'undone') === isUndone).map(({ name }) => name);
+  const names = new Set(refused.map((step) => actorOf(task, step)));
   const sentences = [
     hasText ? 'This answer was stopped here.' : `This turn ended without an answer (${type}).`,
-    ...list(
-      'A person refused these calls',
-      refused.map((step) => actorOf(task, step)),
-    ),
-    ...list('These calls were undone and have no effect', namesOf(true)),
-    ...list('These calls ran, so check their effects before you rely on them or repeat them', namesOf(false)),
+    ...(names.size === 0 ? [] : [`A person refused these calls: ${[...names].join(', ')}.`]),
+    ...formatAccount(await readAccount(listWorkOfTask(task), artifacts)),
     'Do not assume that the request was carried out.',
   ];
   return `[${sentences.join(' ')}]`;

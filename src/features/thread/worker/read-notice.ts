@@ -11,6 +11,8 @@ import { load } from '../../../storage/stored-values';
 import { untrusted } from '../../../util/untrusted';
 import { addReportLine, imitatesReport } from '../../../core/delegation/report-line';
 import { collectReports } from '../../../core/delegation/collect-reports';
+import { listWorkOfCall, listWorkOfTask } from '../../../core/delegation/work-sources';
+import { readAccount } from '../../../storage/read-account';
 
 const RESULT_MAXIMUM_BYTES = 64 * 1024;
 const ENDS: Record<Notice['status'], string> = {
@@ -37,7 +39,9 @@ export async function readNotice(
   const step = planStep(state, state.plan?.result ?? '');
   const trusted = step !== undefined && isTrusted(state, step, notice.status === 'failed');
   const reports = step && notice.status === 'completed' ? collectReports(state, step) : undefined;
-  return { notice, text: addReportLine(formatNotice(notice, trusted), reports) };
+  const work = notice.status === 'completed' ? step && listWorkOfCall(state, step) : listWorkOfTask(state);
+  const account = work && (await readAccount(work, artifacts));
+  return { notice, text: addReportLine(formatNotice(notice, trusted), reports, account) };
 }
 
 async function toNotice(

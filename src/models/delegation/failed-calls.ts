@@ -1,0 +1,36 @@
+/** A delegate with `remembers` forgets the conversation of a failed call. It must still know which writes of it stay. */
+import type { ModelMessage } from 'ai';
+import { formatAccount, isWhollyUndone } from '../../core/delegation/account';
+import type { Remembering } from '../../core/delegation/types';
+import { type CallStore, openCallStore } from '../../storage/call-places';
+import { usesEarlierLayout } from '../../storage/owner-folder';
+import { readAccount } from '../../storage/read-account';
+import { toMessages } from '../prompt';
+
+/** Matches the text that {@link withFailedCalls} adds. */
+export const FAILED_CALLS_NOTE = /\[An earlier call of you has failed\. [^\n]*\]\n\n/g;
+
+/** Starts the first user message with the account of the failed calls, unless they have left nothing behind. */
+export async function withFailedCalls(
+  prompt: string | ModelMessage[],
+  remembering: Remembering | undefined,
+  store: CallStore,
+): Promise<string | ModelMessage[]> {
+  // Workers of earlier versions find a model's call by its request, so that must not change.
+  if (remembering?.failed === undefined || usesEarlierLayout()) return prompt;
+  const account = await readAccount(remembering.failed, openCallStore(store));
+  if (isWhollyUndone(account)) return prompt;
+  const note = `[An earlier call of you has failed. ${formatAccount(account).join(' ')}]\n\n`;
+  const messages = toMessages(prompt);
+  const first = messages.find((message) => message.role === 'user');
+  if (first === undefined) return prompt;
+  const index = messages.indexOf(first);
+  if (typeof first.content === 'string')
+    return messages.with(index, { ...first, content: note + first.content });
+  // The note joins an existing text if possible, so that cassettes can ignore it.
+  const part = first.content.find((one) => one.type === 'text');
+  const content = part
+    ? first.content.with(first.content.indexOf(part), { ...part, text: note + part.text })
+    : [{ type: 'text' as const, text: note }, ...first.content];
+  return messages.with(index, { ...first, content });
+}
