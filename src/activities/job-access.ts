@@ -7,6 +7,8 @@ export interface JobRequest extends Pick<AgentCallOptions, 'approval' | 'policy'
   readonly kind: 'agent' | 'task';
   readonly name: string;
   readonly input: unknown;
+  /** The agents that the starter may call only with an approval. They replace no agent of the job. */
+  readonly gatedAgents?: readonly string[];
 }
 
 /** Each `context` is that of a step in a turn. All methods are safe to repeat. */

@@ -15,7 +15,7 @@ import { type AcceptedModel, modelName } from './providers/model-object';
 import { modelPolicy, perCallLimits } from './policy';
 import { type AcceptedPrompt, allowSystemMessages } from './prompt-functions';
 import { withModel } from './agent-model';
-import { isAgent, readDelegates } from './delegation/delegates';
+import { isAgent, listGatedDelegates, readDelegates } from './delegation/delegates';
 import type { OutputOf } from '../activities/tasks/step';
 import {
   markDefaultSandbox,
@@ -242,7 +242,7 @@ export function modelAgent<Input, Output>(accepted: AnyDefinition<Input, Output,
   const named = [...delegates.values()].filter(({ isNamed }) => isNamed).map((one) => one.agent.name);
   const stepOnly = [...delegates.keys(), ...factory.toolSteps.keys(), ...listAskingTools(definition)];
   const withTools = markStepOnlyTools(markNamedHandoffs(builtIn, named), stepOnly);
-  const gated = [...delegates.values()].filter(({ approval }) => approval).map((one) => one.agent.name);
+  const gated = listGatedDelegates(delegates);
   const modelled = markModelAgent(markChecked(markGatedAgents(withTools, gated), checked));
   const isChosenLater = definition.prepare !== undefined && factory.option === undefined;
   const marked = isChosenLater ? modelled : withModel(modelled, factory.option);

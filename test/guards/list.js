@@ -144,6 +144,46 @@ const MONEY = [
 /** @type {Guard[]} */
 const ACCESS = [
   {
+    title: 'a skill avoids no approval',
+    file: 'src/activities/election/assign.ts',
+    text: '[...tried, ...gated]',
+    replacement: 'tried',
+    test: {
+      file: 'test/run/gated-replacement.test.ts',
+      title: 'an agent that needs an approval does not replace %s by skill',
+    },
+  },
+  {
+    title: 'an assigner avoids no approval',
+    file: 'src/activities/election/assign.ts',
+    text: '!gated.includes(name)',
+    replacement: 'true',
+    test: {
+      file: 'test/run/gated-replacement.test.ts',
+      title: 'an assigner cannot choose an agent that needs an approval',
+    },
+  },
+  {
+    title: 'a fallback avoids no approval',
+    file: 'src/core/event-log/step-events.ts',
+    text: 'listGatedAgents(state, step).includes(onOpen.fallback)',
+    replacement: 'false',
+    test: {
+      file: 'test/run/replacement.test.ts',
+      title: 'a delegate waits for its breaker if its fallback needs an approval',
+    },
+  },
+  {
+    title: 'a replacement in a job avoids no approval',
+    file: 'src/features/job/worker/start-job.ts',
+    text: '{ untrusted, gatedAgents }',
+    replacement: '{ untrusted }',
+    test: {
+      file: 'test/features/job/server/start.test.ts',
+      title: 'an agent that needs an approval does not take over a failed job',
+    },
+  },
+  {
     title: 'untrusted text that prompt returns for an imported message restricts writes',
     file: 'src/models/thread/imported-prompts.ts',
     text: 'this.isUntrusted ||= this.hasUntrusted(messages);',

@@ -124,6 +124,20 @@ const main = supervisor('main', {
     onOpen: { fallback: second },
   },
 });
+const senior = code('senior', z.string(), () => send('senior'));
+const junior = code(
+  'junior',
+  z.string(),
+  () => Promise.reject(Object.assign(new Error('It is down'), { status: 503 })),
+  {
+    policy: {
+      retry: { initialInterval: 10 },
+      breaker: { minimumCalls: 1, cooldown: '10 minutes' },
+      onOpen: { fallback: senior },
+    },
+  },
+);
+const careful = supervisor('careful', { agents: [junior, { agent: senior, approval: true }] });
 
 let run: (context: RunContext) => unknown;
 const common = { description: 'Tests', input: z.object({}) };
@@ -146,6 +160,7 @@ beforeAll(async () => {
     first,
     second,
     main,
+    careful,
   ];
   const team = defineTeam({ agents, tasks: [job, planned] });
   cadre = await startServerCadre(team.agents, { tasks: team.tasks });
@@ -346,4 +361,18 @@ describe('a supervisor that has delegated', () => {
     expect(JSON.stringify(await turn.result())).toContain('mail 1 to Ann');
     expect([service.mails, standing()]).toEqual([['Ann'], ['2B']]);
   });
+});
+
+test('a delegate waits for its breaker if its fallback needs an approval', async () => {
+  scriptModels({ careful: [use('junior')] });
+  run = ({ call }) => call(careful, 'Go');
+  const task = await cadre.client.start<typeof job>('job', {});
+  for await (const { type } of task.events({ follow: true })) {
+    expect(type).not.toBe('stepFellBack');
+    if (type === 'stepRefused') break;
+  }
+  await task.cancel();
+  const { result, state } = await finish(task);
+  expect(result).toMatchObject({ type: 'Cancelled' });
+  expect([state.assignments, service.mails]).toEqual([undefined, []]);
 });

@@ -437,9 +437,7 @@ export function isCadreError(
  * @example
  * if (isCadreError(error) && error.type === 'StepFailed') console.log(error.details.failed.failure.type);
  */
-export function isCadreError(
-  error: unknown,
-): error is CadreError &
+export function isCadreError(error: unknown): error is CadreError &
   (
     | { readonly type: Exclude<FailureType, 'StepFailed'> }
     | {

@@ -54,6 +54,8 @@ export type TaskEvent =
       readonly mapped?: Mapped;
       /** @internal */
       readonly untrusted?: string;
+      /** @internal */
+      readonly gatedAgents?: readonly string[];
     }
   /** The batch of a `map` has ended or was undone. The end of the step or of its compensation follows. */
   | ({ readonly type: 'rowsCounted'; readonly step: string } & RowCounts)

@@ -61,12 +61,26 @@ const CHANGES: Changes<TaskEventType> = {
   ...SAVE_CHANGES,
   taskStarted: (
     _before,
-    { root, goal, generatedGoal, docs, options, deadline, budget, context, tenant, mapped, untrusted },
+    {
+      root,
+      goal,
+      generatedGoal,
+      docs,
+      options,
+      deadline,
+      budget,
+      context,
+      tenant,
+      mapped,
+      untrusted,
+      gatedAgents,
+    },
   ) => ({
     ...INITIAL_TASK_STATE,
     root,
     goal,
     ...omitUndefined({ generatedGoal, docs, options, deadline, budget, context, tenant, mapped, untrusted }),
+    ...omitUndefined({ gatedAgents }),
   }),
   taskResumed: (_before, { origin, snapshot }) => {
     if (origin.kind === 'terminated') return afterTerminate(snapshot);

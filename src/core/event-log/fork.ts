@@ -99,6 +99,7 @@ export function forkOf(
     ...omitUndefined({ generatedGoal, docs, options }),
     ...(options?.timeLimit === undefined ? {} : { deadline: now + options.timeLimit }),
     ...omitUndefined({ budget: state.budget, mapped: state.mapped, untrusted: state.untrusted }),
+    ...omitUndefined({ gatedAgents: state.gatedAgents }),
     ...scopeOf(state),
     ...(state.queue && { queue: { key: state.queue.key } }),
     ...(listUnmatchedCalls(changed).length > 0 && { guardsRepeats: true }),

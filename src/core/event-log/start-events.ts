@@ -36,6 +36,7 @@ export function startEvents(
     budget?.until,
   );
   const untrusted = valueAt(own ?? given, ['parent', 'untrusted']);
+  const gated = valueAt(own ?? given, ['parent', 'gatedAgents']);
   const begun: TaskEvent = {
     type: 'taskStarted',
     root,
@@ -45,6 +46,7 @@ export function startEvents(
     ...omitUndefined({ options, deadline, budget }),
     ...startScope(own ?? given),
     ...(typeof untrusted === 'string' && { untrusted }),
+    ...(Array.isArray(gated) && { gatedAgents: gated.filter((agent) => typeof agent === 'string') }),
   };
   const { budget: _budget, parent: _parent, context: _context, tenant: _tenant, ...saga } = fields;
   if (!Array.isArray(given['steps']) || sagaProblems(own === undefined ? saga : fields).length > 0)

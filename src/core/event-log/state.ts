@@ -164,6 +164,8 @@ export interface TaskState extends TaskScope, SaveState {
   readonly mapped?: Mapped;
   /** @internal Present if the input of a job may contain untrusted text: the step of its turn from which that came. */
   readonly untrusted?: string;
+  /** @internal Present for a job whose starter may call these agents only with an approval. */
+  readonly gatedAgents?: readonly string[];
   /** Present in a fork that asks a person before a call that may repeat a completed one of its original. */
   readonly guardsRepeats?: true;
   /** @internal In a fork, the model agents that start their conversations again. */

@@ -10,5 +10,5 @@ export function listGatedAgents(state: TaskState, id: string): string[] {
   const gated = callersOf(state, id).flatMap(
     (caller) => policyOf(state, actorOf(state, caller))?.gatedAgents ?? [],
   );
-  return [...new Set(gated)].filter((agent) => agent !== step?.agent);
+  return [...new Set([...gated, ...(state.gatedAgents ?? [])])].filter((agent) => agent !== step?.agent);
 }

@@ -99,6 +99,11 @@ export function listDelegateTools(delegates: Delegates): string[] {
   return hasJobs ? [...names, LIST_JOBS, CANCEL_JOB] : names;
 }
 
+/** Returns the names of the agents that need an approval. */
+export function listGatedDelegates(delegates: Delegates): string[] {
+  return [...delegates.values()].filter(({ approval }) => approval).map(({ agent }) => agent.name);
+}
+
 function readNamedHandoff(name: string, field: string, given: string): Omit<ListedDelegate, 'isHandoff'> {
   if (given === name) throw invalid(name, field, 'the name of another agent', given);
   const standIn: Pick<AnyAgent, 'name' | 'description' | 'input'> = {

@@ -15,7 +15,14 @@ import { aiSdk } from '../ai-sdk';
 import { type AnyTools, type SdkTool, toAiTool } from '../tools/model-tools';
 import { type ToolCompensation, makeToolAgent } from '../tools/tool-step';
 import type { ToolContext, ToolOptions } from '../tools/tool-types';
-import { CANCEL_JOB, type Delegate, type Delegates, LIST_JOBS, isAgent } from './delegates';
+import {
+  CANCEL_JOB,
+  type Delegate,
+  type Delegates,
+  LIST_JOBS,
+  isAgent,
+  listGatedDelegates,
+} from './delegates';
 import { toolInput } from './tool-input';
 
 type Workspace = { readonly version: StoredFolder } | undefined;
@@ -42,9 +49,12 @@ export class JobTools {
     delegates: Delegates,
   ) {
     this.jobs = [...delegates].filter(([, { background }]) => background);
+    const gated = listGatedDelegates(delegates);
     const rights = { ...TAKE_BACK, trusted: true };
     for (const [tool, job] of this.jobs) {
-      const step = makeToolAgent({ name: owner }, tool, rights, () => toAiTool(makeStartTool(job)));
+      const step = makeToolAgent({ name: owner }, tool, rights, () =>
+        toAiTool(makeStartTool(job, undefined, gated)),
+      );
       // The compensation does not read the input, which lacks the caller's workspace.
       this.steps.set(
         tool,
@@ -91,6 +101,7 @@ function listExempt(jobs: readonly (readonly [string, Delegate])[]): string[] | 
 function makeStartTool(
   { agent, approval, policy, trusted, allowWritesAfterUntrusted }: Delegate,
   workspace?: Workspace,
+  gatedAgents: readonly string[] = [],
 ): SdkTool {
   return {
     description: `${agent.description}\nRuns as a background job, and returns its id at once. A notice in a later turn reports its end, so do not wait for it.`,
@@ -103,6 +114,7 @@ function makeStartTool(
         name: agent.name,
         input: toolInput(agent, false, workspaceOf(context)).inputOf(given),
         ...omitUndefined({ approval, policy, trusted }),
+        ...(gatedAgents.length > 0 && { gatedAgents }),
       }),
     }),
   };

@@ -72,7 +72,7 @@ async function addJob(client: ThreadClient, list: JobList, record: JobRecord): P
 function makeJobInput(
   { agents }: TurnDependencies,
   context: JobContext,
-  { kind, name, input, trusted, ...options }: JobRequest,
+  { kind, name, input, trusted, gatedAgents, ...options }: JobRequest,
 ): TaskInput {
   // The job outlives the time limit of its turn.
   const { until: _until, ...parent } = context.parent;
@@ -87,7 +87,7 @@ function makeJobInput(
   return parseTaskInput({
     goal: makeGoal(name, input),
     generatedGoal: true,
-    parent: { ...parent, ...omitUndefined({ untrusted }) },
+    parent: { ...parent, ...omitUndefined({ untrusted, gatedAgents }) },
     ...(kind === 'task' ? { task: name, input } : { plan }),
   });
 }

@@ -42,13 +42,19 @@ const trip = defineTask({
 });
 const tour = defineTask({ ...common, name: 'tour', run: (input, { map }) => map(trip, [input]) });
 const writer = modelAgent({ ...withModel, ...common, name: 'writer', prompt: () => 'Write.' });
-const pay = defineAgent({ ...common, name: 'pay', output: z.string(), act: () => 'paid' });
+const pays = { ...common, skills: ['pay'], output: z.string() };
+const pay = defineAgent({ ...pays, name: 'pay', act: () => 'paid' });
+const tip = defineAgent({
+  ...pays,
+  name: 'tip',
+  act: () => Promise.reject(ApplicationFailure.nonRetryable('No coins')),
+});
 const desk = modelAgent({
   ...withModel,
   name: 'desk',
   prompt: (text) => String(text),
   agents: [
-    ...[book, trip, tour, writer].map((agent) => ({ agent, background: true })),
+    ...[book, trip, tour, writer, tip].map((agent) => ({ agent, background: true })),
     { agent: pay, background: true, approval: {} },
   ],
   tools: {
@@ -123,6 +129,11 @@ test('a job outlives its turn and its time limit, with the context and the tenan
   await job.send('go');
   expect(await job.result()).toEqual({ ...scope, isTrusted: true });
   await onlyJob('completed');
+});
+
+test('an agent that needs an approval does not take over a failed job', async () => {
+  const { job } = JSON.parse(await say('do tip:waiter')) as { job: string };
+  await expect(cadre.client.task(job).result()).rejects.toThrow('No coins');
 });
 
 test('a start that fails before and after its task has started makes one job', async () => {
