@@ -117,14 +117,14 @@ test.each([
 );
 
 test.each([
-  ['an untrusted agent replaced a trusted one', [[use('archive', 1)], [use('pay')]], 'buyer'],
-  ['a trusted agent passed on an untrusted failure', [[use('desk', 1)], [use('pay')]], 'buyer'],
-  ['`trusted` of the delegate is undefined', [[use('read')], [use('clerk', 'go')]], 'buyer.clerk'],
-])('a write tool asks for approval if %s', async (_title, turns, step) => {
+  ['an untrusted agent replaced a trusted one', [[use('archive', 1)], [use('pay')]], 'buyer', []],
+  ['a trusted agent passed on an untrusted failure', [[use('desk', 1)], [use('pay')]], 'buyer', ['undo 1']],
+  ['`trusted` of the delegate is undefined', [[use('read')], [use('clerk', 'go')]], 'buyer.clerk', []],
+])('a write tool asks for approval if %s', async (_title, turns, step, log) => {
   script({ buyer: turns, clerk: [[use('pay')]] });
   const task = await start(({ call }) => call(buyer, 'lamp'));
   await Promise.race([stepIs(task, step, 'asking'), task.result()]);
-  expect(world.log).toEqual([]);
+  expect(world.log).toEqual(log);
   await task.answer(step, 'no', { hash: (await task.question(step)).hash });
   await end(task);
 });

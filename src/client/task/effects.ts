@@ -2,7 +2,7 @@
 import { userOfTarget } from '../../core/crdt/saving/saves';
 import { idempotencyKey } from '../../core/attempt/envelope';
 import type { WorkSource } from '../../core/delegation/types';
-import { listWorkOfTask } from '../../core/delegation/work-sources';
+import { listWorkOfTask } from '../../core/delegation/task-work';
 import type { Step } from '../../core/task/plan';
 import { type TaskState, actorOf, rootOfStep } from '../../core/event-log/state';
 import { CallJournal } from '../../storage/call-journal';

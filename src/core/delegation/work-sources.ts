@@ -2,22 +2,11 @@
 import { idempotencyKey } from '../attempt/envelope';
 import { type TaskState, actorOf, assignmentOf, policyOf, rootOfStep, stepState } from '../event-log/state';
 import { PERSON } from '../naming/names';
-import { type StackEntry, findCompensation, sameEntry } from '../saga/compensation-stack';
+import { type StackEntry, findCompensation } from '../saga/compensation-stack';
 import type { Step } from '../task/plan';
 import { isOnStack, isReplaced, listReplacedAgents } from '../task/replacement';
-import { isDismissed } from '../thread/dismissal';
-import { callStep, callersOf, isDiscarded, subtreeOf, wasUnfinished } from './call-tree';
+import { callStep, callersOf, subtreeOf, wasUnfinished } from './call-tree';
 import type { WorkSource } from './types';
-
-/** Returns the work of an ended task. Steps with a compensation come first, in the order of their starts. */
-export function listWorkOfTask(state: TaskState): WorkSource[] {
-  const hasFailed = ['failed', 'compensated', 'cancelled'].includes(state.phase.kind);
-  const sources = (state.plan?.steps ?? []).flatMap((step) =>
-    listSources(state, step, hasFailed || isDiscarded(state, step.id) || isDismissed(state, step.id)),
-  );
-  const stacked = (state.stack ?? []).flatMap((entry) => sources.filter((one) => sameEntry(one, entry)));
-  return [...new Set([...stacked, ...sources])];
-}
 
 /** Returns the work of an ended call and of those below it. Undefined if nothing in it has failed or was replaced. */
 export function listWorkOfCall(state: TaskState, call: Step): WorkSource[] | undefined {
@@ -41,7 +30,8 @@ function isAbandoned(state: TaskState, { id, call }: Step): boolean {
   return stepState(state, id).kind !== 'completed' || call?.spare === true || wasUnfinished(state, id);
 }
 
-function listSources(state: TaskState, step: Step, isDropped: boolean): WorkSource[] {
+/** Returns the work of each agent that has had the step. `isDropped`: true if its result does not count. */
+export function listSources(state: TaskState, step: Step, isDropped: boolean): WorkSource[] {
   if (step.agent === undefined || step.agent === PERSON || step.run || step.wait) return [];
   const current = actorOf(state, step);
   const agents = [...listReplacedAgents(state, step.id).map(({ agent }) => agent), current];

@@ -33,7 +33,7 @@ import { askedIn, hasReadUntrusted, listSpeakingSteps } from './failure-report';
 import { readShownParts, toMessageParts } from './streamed-parts';
 import { type EndedTask, type Speaker, type TurnReport, chooseHandoff } from './turn-report';
 import { formatAccount } from '../../../core/delegation/account';
-import { listWorkOfTask } from '../../../core/delegation/work-sources';
+import { listWorkOfTask } from '../../../core/delegation/task-work';
 import { readAccount } from '../../../storage/read-account';
 
 const INPUT_MAXIMUM_LENGTH = 500;

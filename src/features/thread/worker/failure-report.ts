@@ -16,7 +16,7 @@ import { readShownParts, toMessageParts } from './streamed-parts';
 import { describeEffects } from '../client/turn-effects';
 import { type EndedTask, type TurnReport, keptHandoff } from './turn-report';
 import { formatAccount } from '../../../core/delegation/account';
-import { listWorkOfTask } from '../../../core/delegation/work-sources';
+import { listWorkOfTask } from '../../../core/delegation/task-work';
 import { readAccount } from '../../../storage/read-account';
 
 /** Length to which a message is cut after it has exceeded the context window. */

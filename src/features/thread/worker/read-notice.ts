@@ -11,8 +11,9 @@ import { load } from '../../../storage/stored-values';
 import { untrusted } from '../../../util/untrusted';
 import { addReportLine, imitatesReport } from '../../../core/delegation/report-line';
 import { collectReports } from '../../../core/delegation/collect-reports';
-import { listWorkOfCall, listWorkOfTask } from '../../../core/delegation/work-sources';
+import { listWorkOfCall } from '../../../core/delegation/work-sources';
 import { readAccount } from '../../../storage/read-account';
+import { listWorkOfTask } from '../../../core/delegation/task-work';
 
 const RESULT_MAXIMUM_BYTES = 64 * 1024;
 const ENDS: Record<Notice['status'], string> = {
