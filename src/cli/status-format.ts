@@ -7,12 +7,13 @@ import type { LeaderReport } from '../client/election/leader';
 import { isGone } from '../client/deployment/queue';
 import { BREAKER_WORDS, nextProbeAt, formatWhy } from '../core/breaker/details';
 import { oneLine } from '../core/text/one-line';
-import { openQuestions, formatQuestion, formatStatus } from '../core/task/details';
+import { openQuestions, formatQuestion, formatStatus, isAboutUndo } from '../core/task/details';
 import { agreementLine } from '../format/agent';
 import { breakerCommandLine } from '../format/breaker';
 import { count, duration, stamp } from './output';
 import { formatProgress } from '../core/task/progress';
 import { displayStep } from '../core/naming/display-names';
+import { undoStep } from '../core/event-log/state';
 
 /** One section of a status. Ages have their own fields, because a watch must not report them as changes. */
 export interface Section {
@@ -218,6 +219,6 @@ function attentionRows({ id, step, state }: Attention): Row[] {
   return questions.map((question): Row => {
     const { text, command } = formatQuestion(id, question);
     const cells = [id, oneLine(text, WHY_MAXIMUM_LENGTH), `→ ${command}`];
-    return { key: `${id} ${question.step}`, cells };
+    return { key: `${id} ${isAboutUndo(question) ? undoStep(question.step) : question.step}`, cells };
   });
 }

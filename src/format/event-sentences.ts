@@ -156,7 +156,7 @@ function statementOf(event: LoggedTaskEvent, replacements: Replacements): string
     case 'aggregateFailed':
       return `Collecting the result failed: ${event.failure.message}`;
     case 'compensationScheduled':
-      return `${undoSubject(event, replacements)} was scheduled${event.outcome === 'completed' ? '' : ', because the step may have had its effect'}`;
+      return `${undoSubject(event, replacements)} was scheduled${event.early ? ' early' : ''}${event.outcome === 'completed' ? '' : ', because the step may have had its effect'}`;
     case 'compensationLate':
       return `${undoSubject(event, replacements)} is late, so the task continues next to it`;
     case 'compensationStarted':

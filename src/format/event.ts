@@ -130,7 +130,7 @@ export class EventFormatter {
         if (event.progressed) return 'has made progress; its attempts and its time limit start again';
         return 'its worker stopped or did not respond; continues on another';
       case 'compensationScheduled':
-        return `${this.formatSubject(event)}is being undone${event.outcome === 'completed' ? '' : '; its outcome is unknown'}`;
+        return `${this.formatSubject(event)}is being undone${event.early ? ' early' : ''}${event.outcome === 'completed' ? '' : '; its outcome is unknown'}`;
       case 'compensationLate':
         return this.paint(
           'yellow',

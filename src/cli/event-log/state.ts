@@ -22,6 +22,7 @@ import { formatTeam } from '../task/team-lines';
 import { describeTeam } from '../../format/team';
 import { progressOf } from '../../core/task/progress';
 import { displayAgent, displayStep } from '../../core/naming/display-names';
+import { formatUndoTiming } from '../../core/task/step-notes';
 
 const CELL_MAXIMUM_LENGTH = 120;
 
@@ -203,13 +204,14 @@ function decisionRows(of: string, value: Loaded): string[][] {
   ]);
 }
 
-function writeUndone({ compensations }: TaskState, output: Output): void {
+function writeUndone(state: TaskState, output: Output): void {
+  const { compensations } = state;
   if (compensations === undefined) return;
   const rows = compensations.map((one) => [
     displayStep(one.step),
     displayAgent(one.agent),
     one.outcome,
-    formatUndone(one),
+    `${formatUndone(one)}${formatUndoTiming(state, one)}`,
   ]);
   output.table([['UNDONE', 'AGENT', 'OUTCOME', 'STATE'], ...rows]);
 }

@@ -14,9 +14,12 @@ import { type Subject, readSubjects, writeQuestions } from '../task/questions';
 import { writeResume } from '../task/resume-format';
 import { openSession } from '../session';
 import { omitUndefined } from '../../core/values/omit-undefined';
-import { formatCallState } from '../../core/delegation/call-format';
+import { formatCallState, formatUndoWait } from '../../core/delegation/call-format';
 import { writeMessages } from '../task/call-lines';
 import { displayAgent, displayMessage, displayStep } from '../../core/naming/display-names';
+import { findPendingUndo } from '../../client/task/pending-steps';
+import { isOfEarlierAgent } from '../../core/saga/failed-undos';
+import { listAwaitedUndos } from '../../core/saga/undo-waits';
 
 const CELL_MAXIMUM_LENGTH = 60;
 const HEADINGS = ['STATE', 'ATTEMPTS', 'TIME', 'KEY'];
@@ -83,6 +86,10 @@ function writeTimeline(
     output.line();
     output.line(`  not started: ${notBegun.join(', ')}`);
   }
+  for (const step of waiting) {
+    const wait = formatUndoWait(state, listAwaitedUndos(state, [step]));
+    if (wait !== undefined) output.line(`  ${displayStep(step.id)} ${wait}`);
+  }
   writeQuestions(description, subjects, output);
   writeMessages(id, state, output);
   writeResume(description, output);
@@ -107,21 +114,24 @@ function factsOf({ goal, tenant, options = {}, locked, deadline, phase }: TaskSt
  * Adds the attempts of running steps from the server. The history only has them when the activity has ended.
  */
 function withPending(entry: TimelineEntry, pending: readonly PendingStep[]): TimelineEntry {
-  const activity = entry.direction === 'up' ? entry.step : `${entry.step}/undo`;
-  const found = pending.find(({ step }) => step === activity);
+  const found =
+    entry.direction === 'up'
+      ? pending.find(({ step }) => step === entry.step)
+      : findPendingUndo(pending, entry);
   if (entry.state !== 'running' || found === undefined) return entry;
   return { ...entry, attempts: Math.max(entry.attempts, found.attempt) };
 }
 
 function rowOf(entry: TimelineEntry, state: TaskState): string[] {
   const { direction, step, agent, kind, attempts, startedAt, endedAt, key, calledBy } = entry;
-  const planned = direction === 'up' ? planStep(state, step) : undefined;
+  const planned = direction === 'up' && !isOfEarlierAgent(state, entry) ? planStep(state, step) : undefined;
   const time = startedAt === undefined ? '' : duration((endedAt ?? Date.now()) - startedAt);
   return [
     `${direction === 'up' ? '↑' : '↓'} ${calledBy === undefined ? '' : `${displayStep(calledBy)} → `}${displayStep(step)}`,
     displayAgent(agent, planStep(state, step)),
     ...(direction === 'up' ? [kind === 'pivot' ? 'PIVOT' : (kind ?? '-')] : []),
-    (planned && formatCallState(state, planned)) ?? formatState(entry),
+    (planned && formatCallState(state, planned)) ??
+      `${formatState(entry)}${entry.timing === undefined ? '' : ` (${entry.timing})`}`,
     attempts === 0 ? '-' : String(attempts),
     time === '' ? '-' : time,
     key ?? '-',

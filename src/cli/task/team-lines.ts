@@ -5,7 +5,6 @@ import { displayStep } from '../../core/naming/display-names';
 import { oneLine } from '../../core/text/one-line';
 import { BallotBox } from '../../core/task/ballot-box';
 import type { Compensation } from '../../core/saga/compensation-stack';
-import { listResultCompensations } from '../../core/task/replacement';
 import type { TaskState } from '../../core/event-log/state';
 import { UNDO_STATES, formatEnding } from '../../core/task/step-notes';
 import { type ReadValues, type TeamRow, describeTeam, listPreviews, selectReads } from '../../format/team';
@@ -13,6 +12,7 @@ import type { ArtifactStore } from '../../storage/artifact-store';
 import { load } from '../../storage/stored-values';
 import { mapConcurrently } from '../../util/map-concurrently';
 import { type Output, table } from '../output';
+import { isOfEarlierAgent } from '../../core/saga/failed-undos';
 
 const INSTRUCTION_MAXIMUM_LENGTH = 60;
 /** Number of steps whose input and output are shown. */
@@ -75,7 +75,8 @@ function hasValues({ input, output }: TeamRow): boolean {
 
 /** Returns the heading and one row per step, without the columns that are empty. */
 function listCells({ state, rows }: Team, stateOf: (step: string) => string): string[][] {
-  const compensations = new Map(listResultCompensations(state).map((one) => [one.step, one]));
+  const ofCurrentAgents = (state.compensations ?? []).filter((one) => !isOfEarlierAgent(state, one));
+  const compensations = new Map(ofCurrentAgents.map((one) => [one.step, one]));
   const cells = rows.map(({ step, depth, agent, cost }) => {
     const text = withUndoState(formatCallState(state, step) ?? stateOf(step.id), compensations.get(step.id));
     return [

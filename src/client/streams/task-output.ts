@@ -8,7 +8,7 @@ import type { Stored } from '../../core/values/stored';
 import { parseCountsLine } from '../../core/streams/counts-line';
 import { type StreamEntry, type StreamItem, parseEntry } from '../../core/streams/entry';
 import type { StepPart } from '../../core/streams/part';
-import { openQuestions } from '../../core/task/details';
+import { listBlockingQuestions } from '../../core/task/details';
 import { TaskFold } from '../../core/event-log/fold';
 import type { LoggedTaskEvent } from '../../core/event-log/projection';
 import { readPurpose } from '../../core/task/question-purpose';
@@ -24,6 +24,8 @@ import { type PartBody, StepOutput } from './step-output';
 import { digest } from '../../util/digest';
 import { RecordCache } from '../../storage/record-cache';
 import { RUN_STEP } from '../../core/delegation/types';
+import type { StackEntry } from '../../core/saga/compensation-stack';
+import { isOfEarlierAgent } from '../../core/saga/failed-undos';
 
 /** A part before it gets its cursor. */
 export interface SourcedPart {
@@ -85,13 +87,12 @@ export class TaskOutput {
   /** Throws the errors of the artifact store. */
   async addEvent(event: LoggedTaskEvent): Promise<SourcedPart[]> {
     const parts = await this.convert(event);
-    // Only these events can begin a wait, and the check reads all steps.
-    if (
-      !this.isChat ||
-      !(this.isWaiting || /Asked|approvalRequested|Parked|Failed|taskResumed/.test(event.type))
-    )
-      return parts;
-    const isWaiting = openQuestions(this.fold.passing).length > 0;
+    const state = this.fold.passing;
+    // Without a late undo, only these events can begin a wait, and the check reads all steps.
+    const mayBeginWait =
+      state.lateUndos !== undefined || /Asked|approvalRequested|Parked|Failed|taskResumed/.test(event.type);
+    if (!this.isChat || !(this.isWaiting || mayBeginWait)) return parts;
+    const isWaiting = listBlockingQuestions(state).length > 0;
     if (isWaiting === this.isWaiting) return parts;
     this.isWaiting = isWaiting;
     return [...parts, ...this.of('', [{ type: 'wait', isWaiting }])];
@@ -144,7 +145,7 @@ export class TaskOutput {
       case 'stepCancelled':
         return this.stop([event.step], 'cancelled');
       case 'compensated':
-        return this.change(event.step, 'undone');
+        return this.showUndone(event);
       // The half answer stays: a person who stops an answer still wants to see it.
       case 'cancelRequested':
         return this.canStop ? [...this.running].flatMap((step) => this.change(step, 'cancelled')) : [];
@@ -275,6 +276,12 @@ export class TaskOutput {
     return this.outputOf(step).callWith(about) ?? (typeof id === 'string' ? id : undefined);
   }
 
+  /** The replacement of an undone agent may still run. */
+  private showUndone({ step, agent }: StackEntry): SourcedPart[] {
+    if (!isOfEarlierAgent(this.fold.passing, { step, agent })) return this.change(step, 'undone');
+    return this.showState(step, 'undone').map((part) => ({ ...part, agent }));
+  }
+
   private change(step: string, state: StepPart['state']): SourcedPart[] {
     const planned = planStep(this.fold.passing, step);
     if (planned === undefined || planned.wait !== undefined) return [];
@@ -282,8 +289,13 @@ export class TaskOutput {
     this.started.add(step);
     if (state === 'started') this.running.add(step);
     else this.running.delete(step);
-    const handoff = planned.conversation === undefined ? undefined : (true as const);
-    return this.of(step, [{ type: 'step', state, ...omitUndefined({ caller: planned.call?.by, handoff }) }]);
+    return this.showState(step, state);
+  }
+
+  private showState(step: string, state: StepPart['state']): SourcedPart[] {
+    const planned = planStep(this.fold.passing, step);
+    const handoff = planned?.conversation === undefined ? undefined : (true as const);
+    return this.of(step, [{ type: 'step', state, ...omitUndefined({ caller: planned?.call?.by, handoff }) }]);
   }
 
   private agentOf(step: string): string {

@@ -1,15 +1,17 @@
 /** Lists everything that waits for a person, over all tasks of a cadre. */
 import type { Client } from '@temporalio/client';
-import { type Question, openQuestions } from '../../core/task/details';
+import { type Question, openQuestions, findAgentInQuestion, isAboutUndo } from '../../core/task/details';
 import type { TaskEvent, TaskEventType } from '../../core/event-log/event';
 import { TaskProjection } from '../../core/event-log/projection';
 import { SAVE_STEP } from '../../core/crdt/saving/saves';
-import { actorOf, isOpen, planStep } from '../../core/event-log/state';
+import { isOpen, planStep } from '../../core/event-log/state';
 import { isNotFound } from '../connection/grpc-status';
 import { readFacts } from '../event-log/history-reader';
 import { readEachTask } from '../listing/unreadable-task';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { warnOnce } from '../../util/warn-of-options';
+import { entryKey } from '../../core/saga/compensation-stack';
+import { findFailedUndo } from '../../core/saga/failed-undos';
 
 /**
  * A step that waits for a person: for an approval, for the answer to its agent's question, or for a decision
@@ -19,7 +21,7 @@ import { warnOnce } from '../../util/warn-of-options';
 export type InboxItem = (Question | { readonly kind: 'blocksQueue'; readonly step: string }) & {
   readonly task: string;
   readonly goal: string;
-  /** Name of the step's agent. */
+  /** Name of the step's agent. For a failed undo, the agent whose work it concerns. */
   readonly agent: string;
   readonly instruction: string;
   /** Id of the step that called this one. Absent for a step of the plan. */
@@ -69,6 +71,7 @@ async function itemsOf(client: Client, { id, goal }: ListedTask): Promise<InboxI
         if (event.type === 'stepRechecked') rechecked.add(event.step);
         if (event.type === 'stepSuspended') rechecked.delete(event.step);
         if (event.type === 'rememberFailed') since.set(SAVE_STEP, event.time);
+        if (event.type === 'compensationFailed') since.set(entryKey(event), event.time);
         if (asks(event) && !(rechecked.delete(event.step) && event.type === 'stepParked'))
           since.set(event.step, event.time);
       }
@@ -82,14 +85,16 @@ async function itemsOf(client: Client, { id, goal }: ListedTask): Promise<InboxI
   if (!isOpen(state.phase)) return [];
   return openQuestions(state).map((question): InboxItem => {
     const step = planStep(state, question.step);
+    const agent = findAgentInQuestion(state, question);
+    const undo = isAboutUndo(question) ? findFailedUndo(state, question.step) : undefined;
     return {
       ...question,
       task: id,
       goal,
-      agent: step === undefined ? '' : actorOf(state, step),
+      agent,
       instruction: step?.instruction ?? '',
       ...omitUndefined({ calledBy: step?.call?.by }),
-      since: since.get(question.step) ?? began ?? 0,
+      since: since.get(undo === undefined ? question.step : entryKey(undo)) ?? began ?? 0,
     };
   });
 }
@@ -98,7 +103,6 @@ const ASKING = [
   'approvalRequested',
   'questionAsked',
   'stepParked',
-  'compensationFailed',
 ] as const satisfies readonly TaskEventType[];
 
 function asks(event: TaskEvent): event is Extract<TaskEvent, { type: (typeof ASKING)[number] }> {

@@ -9,6 +9,8 @@ import { tsToMs } from '../../core/time/sdk-time';
 import { decodeOptionalFailureToOptionalError } from '../extensions/sdk-payloads';
 import { readFacts } from '../event-log/history-reader';
 import { type SourceField, sourceInStack } from '../../core/source/error-source';
+import type { StackEntry } from '../../core/saga/compensation-stack';
+import { undoStep } from '../../core/event-log/state';
 
 type PendingActivity = temporal.api.workflow.v1.IPendingActivityInfo;
 
@@ -55,6 +57,15 @@ export async function pendingSteps(
       };
     }),
   );
+}
+
+/** Returns the activity of a running compensation. Its id names the agent if another undo of the step was running. */
+export function findPendingUndo(
+  pending: readonly PendingStep[],
+  { step, agent }: StackEntry,
+): PendingStep | undefined {
+  const find = (id: string): PendingStep | undefined => pending.find((one) => one.step === id);
+  return find(`${undoStep(step)}/${agent}`) ?? find(undoStep(step));
 }
 
 export function contextOfPending(
@@ -106,7 +117,10 @@ async function stepNames(
   const parts = pending.filter(({ activityType }) => activityType?.name !== LOCK_ACTIVITY).flatMap(partsOf);
   if (parts.every((part) => !isOpaqueName(part) || names.has(part))) return names;
   for await (const fact of readFacts(client, workflowId, { firstRunId: runId, lastRunId: runId })) {
-    const envelope = fact.kind === 'activityScheduled' ? fact.input[0] : undefined;
+    if (fact.kind !== 'activityScheduled') continue;
+    // The id of an undo may end with the name of an agent.
+    names.set(opaqueName(fact.activityType), fact.activityType);
+    const [envelope] = fact.input;
     if (isEnvelope(envelope)) for (const part of envelope.step.split('/')) names.set(opaqueName(part), part);
   }
   return names;

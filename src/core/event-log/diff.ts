@@ -258,6 +258,7 @@ function common(state: TaskState, known: ReadonlySet<string>): Record<string, un
     leftovers: _leftovers,
     term: _term,
     learning: _learning,
+    lateUndos: _lateUndos,
     ...rest
   } = keyed(state);
   const { planDecisions, defined: _defined, approvals: _approvals, timeUsed: _timeUsed, ...others } = rest;

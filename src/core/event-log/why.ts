@@ -10,6 +10,7 @@ import { type Plan, type Step, finalSteps, stepNeeds } from '../task/plan';
 import type { TaskEvent, TaskEventType } from './event';
 import type { LoggedTaskEvent } from './projection';
 import { RUN_STEP } from '../delegation/types';
+import type { StackEntry } from '../saga/compensation-stack';
 
 /** An event and the events that led to it. */
 export interface Reason {
@@ -74,7 +75,9 @@ class Causes {
    * event of its call or its plan.
    */
   lastOf(step: string): LoggedTaskEvent | undefined {
-    const events = this.bySteps.get(step) ?? [];
+    const all = this.bySteps.get(step) ?? [];
+    // The late undo of a replaced agent may end after the work of its replacement.
+    const events = all.filter((one) => !this.isAboutReplacedWork(one));
     return (
       events.findLast((one) => !isIntermediate(one) && !('voter' in one)) ??
       events.findLast((one) => !isIntermediate(one)) ??
@@ -122,6 +125,7 @@ class Causes {
         return [
           ...this.readiness(event.step, number),
           ...this.newResults(event.step, number),
+          this.last(event.step, ['compensated', 'compensationLate'], number),
           this.last(event.step, ['approvalAnswered'], number),
           this.last(event.step, ['questionAnswered', 'questionExpired'], number),
         ];
@@ -167,7 +171,9 @@ class Causes {
       case 'stepCancelled':
         return [this.endOfCaller(event.step, number) ?? this.breaks.findLast((one) => one.number < number)];
       case 'compensationScheduled':
-        return [this.last(event.step, OUTCOMES, number)];
+        return [this.last(event.step, OUTCOMES, this.findTakeover(event)?.number ?? number)];
+      case 'compensationLate':
+        return [this.last(event.step, ['compensationScheduled'], number)];
       case 'compensationResolved':
         return [this.last(event.step, ['compensationFailed'], number)];
       case 'aggregated':
@@ -211,7 +217,6 @@ class Causes {
       case 'arbitrationRequested':
       case 'aggregateRequested':
       case 'aggregateFailed':
-      case 'compensationLate':
       case 'compensationStarted':
       case 'compensated':
       case 'compensationFailed':
@@ -276,6 +281,26 @@ class Causes {
   private ballots(step: string, number: number): LoggedTaskEvent[] {
     const events = this.bySteps.get(step) ?? [];
     return events.filter((one) => BALLOTS.includes(one.type) && one.number < number);
+  }
+
+  /** Returns the first start of the agent that has taken over before this event of a compensation. */
+  private findTakeover({ step, agent, number }: LoggedTaskEvent & StackEntry): LoggedTaskEvent | undefined {
+    const starts = (this.bySteps.get(step) ?? []).filter(
+      (one) => one.type === 'stepScheduled' && one.number < number,
+    );
+    const own = starts.findLastIndex((one) => 'agent' in one && one.agent === agent);
+    return own < 0 ? undefined : starts[own + 1];
+  }
+
+  private isAboutReplacedWork(event: LoggedTaskEvent): boolean {
+    if (event.type === 'compensationResolved') {
+      const failed = this.last(event.step, ['compensationFailed'], event.number);
+      return failed !== undefined && this.isAboutReplacedWork(failed);
+    }
+    if (!event.type.startsWith('compensat') || !('agent' in event)) return false;
+    const events = this.bySteps.get(stepOf(event) ?? '') ?? [];
+    const agents = events.flatMap((one) => (one.type === 'stepScheduled' ? [one.agent] : []));
+    return agents.some((agent) => agent === event.agent) && agents.at(-1) !== event.agent;
   }
 
   /** Returns the undos of replaced agents. A task completes only after them. */

@@ -2,7 +2,13 @@
 import { idempotencyKey } from '../attempt/envelope';
 import type { FailureInfo } from '../errors/failures';
 import { assertNever } from '../values/json';
-import type { StepKind, StepOutcome } from './compensation-stack';
+import {
+  type StepKind,
+  type StepOutcome,
+  type StackEntry,
+  findCompensation,
+  isLate,
+} from './compensation-stack';
 import { TaskFold } from '../event-log/fold';
 import { type TaskState, actorOf, planStep, stepState, rootOfStep } from '../event-log/state';
 import type { LoggedTaskEvent } from '../event-log/projection';
@@ -30,6 +36,8 @@ export interface TimelineEntry {
     | 'undone';
   /** What is known about the step that is undone. */
   readonly outcome?: StepOutcome;
+  /** Present for the undo of failed work in a running task. `late`: the task continued before the undo ended. */
+  readonly timing?: 'early' | 'late';
   /** Number of attempts that history shows. History has no attempts of an activity that is still running. */
   readonly attempts: number;
   /**
@@ -59,7 +67,7 @@ export function sagaTimeline(events: Iterable<LoggedTaskEvent>): SagaTimeline {
   return builder.timeline();
 }
 
-type Change = Partial<Pick<TimelineEntry, 'state' | 'failure' | 'note' | 'endedAt'>>;
+type Change = Partial<Pick<TimelineEntry, 'state' | 'failure' | 'note' | 'endedAt' | 'timing'>>;
 
 class TimelineBuilder {
   private readonly fold = new TaskFold();
@@ -164,6 +172,10 @@ class TimelineBuilder {
         return;
       case 'compensationScheduled':
         this.begin('down', event.step, event.agent, time, { state: 'running', outcome: event.outcome });
+        this.markTiming(event);
+        return;
+      case 'compensationLate':
+        this.markTiming(event);
         return;
       case 'compensationStarted':
         this.attempt('down', event.step, event.agent, event.attempt);
@@ -181,7 +193,6 @@ class TimelineBuilder {
         if (failed !== undefined) this.resolved('down', event, failed.agent);
         return;
       }
-      case 'compensationLate':
       case 'taskStarted':
       case 'planRequested':
       case 'planned':
@@ -253,7 +264,14 @@ class TimelineBuilder {
     for (const one of compensations) {
       const state = one.kind === 'retry' ? 'waiting' : one.kind;
       this.put({ ...this.entryOf('down', one.step, one.agent), state, outcome: one.outcome });
+      this.markTiming(one);
     }
+  }
+
+  /** An undo may be late before it starts, and gets its entry only then. */
+  private markTiming(entry: StackEntry): void {
+    if (!findCompensation(this.state, entry)?.early) return;
+    this.end('down', entry.step, entry.agent, { timing: isLate(this.state, entry) ? 'late' : 'early' });
   }
 
   private actor(step: string): string {

@@ -52,6 +52,7 @@ export interface QuestionPart extends CommonFields {
 /** A step has changed its state. */
 export interface StepPart extends CommonFields {
   readonly type: 'step';
+  /** `undone` concerns the work of `agent`. If that agent was replaced, the work of its replacement still counts. */
   readonly state: 'started' | 'completed' | 'failed' | 'cancelled' | 'undone';
   /** Id of the step that called this one. */
   readonly caller?: string;

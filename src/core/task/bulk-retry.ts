@@ -2,6 +2,7 @@
 import type { FailureType } from '../errors/failures';
 import type { Question } from './details';
 import { type TaskState, resolutionsOf, undoStep } from '../event-log/state';
+import { formatUndoSuffix } from '../saga/failed-undos';
 
 /** A retry after these failures may repeat an effect, or overrules the answer of a person. */
 const DECIDED_SINGLY: readonly string[] = [
@@ -26,5 +27,5 @@ export function waitId(state: TaskState, question: Question): string | undefined
     ? (state.saving?.retries ?? 0)
     : resolutionsOf(state, undoing ? undoStep(step) : step);
   // A caller whose code has changed is checked again without a retry, and may then fail in another way.
-  return `${undoing ? 'undo' : 'act'}/${retries}/${failure.type}`;
+  return `${undoing ? `undo${formatUndoSuffix(state, step)}` : 'act'}/${retries}/${failure.type}`;
 }

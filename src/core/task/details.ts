@@ -28,16 +28,19 @@ import {
   openWaits,
   sendCommand,
   formatWait,
+  formatUndoneWork,
+  formatWork,
 } from '../delegation/call-format';
 import { formatProgress } from './progress';
 import { hasEnded } from '../delegation/call-tree';
 import { BallotBox } from './ballot-box';
-import { isReplaced } from './replacement';
-import { formatEnding, listStepNotes } from './step-notes';
+import { formatEnding, listStepNotes, formatUndoTiming } from './step-notes';
 import { SAVE_STEP } from '../crdt/saving/saves';
 import { isTakenBack } from '../saga/take-back';
 import { displayMessage, displayStep } from '../naming/display-names';
 import { isDismissed } from '../thread/dismissal';
+import { listBlockingUndos, listOpenUndos } from '../saga/undo-waits';
+import { findFailedUndo, isOfEarlierAgent } from '../saga/failed-undos';
 
 const ROWS_MAXIMUM = 20;
 /** Maximum length of a question that is shown on one line. */
@@ -111,8 +114,8 @@ function compensationLines(state: TaskState): string[] {
   const rows = compensations.slice(0, ROWS_MAXIMUM).map((one) => {
     const why =
       one.kind === 'failed' ? cell(one.failure.message) : one.kind === 'skipped' ? cell(one.note) : '';
-    const agent = isReplaced(state, one) ? `${one.agent} (replaced)` : one.agent;
-    return `| ${one.step} | ${agent} | ${one.outcome} | ${one.kind}${why === '' ? '' : `: ${why}`} |`;
+    const agent = isOfEarlierAgent(state, one) ? `${one.agent} (replaced)` : one.agent;
+    return `| ${one.step} | ${agent} | ${one.outcome} | ${one.kind}${formatUndoTiming(state, one)}${why === '' ? '' : `: ${why}`} |`;
   });
   return ['', '| undone step | agent | outcome | state |', '|---|---|---|---|', ...rows];
 }
@@ -135,6 +138,8 @@ export type Question =
       readonly step: string;
       readonly failure: FailureInfo;
       readonly undoing: boolean;
+      /** Present if the undo concerns the work of this replaced agent, and not that of the step's current agent. */
+      readonly replaced?: string;
       readonly answers: readonly Resolution[];
       /** Present if the task's knowledge could not be saved or taken back. `step` is then `knowledge`. */
       readonly isSave?: true;
@@ -144,12 +149,39 @@ export type Question =
 export function openQuestions(state: TaskState): Question[] {
   if (state.parkedSave !== undefined)
     return [{ kind: 'parked', step: SAVE_STEP, ...state.parkedSave, answers: ONWARD, isSave: true }];
-  const undos = (state.compensations ?? []).flatMap((one): Question[] =>
-    one.kind === 'failed'
-      ? [{ kind: 'parked', step: one.step, failure: one.failure, undoing: true, answers: ONWARD }]
-      : [],
-  );
+  const undos = listUndoQuestions(state);
   return isUnwinding(state) ? undos : [...undos, ...listStepQuestions(state)];
+}
+
+/** Returns the open questions without those of late undos that hold up nothing yet. */
+export function listBlockingQuestions(state: TaskState): Question[] {
+  const questions = openQuestions(state);
+  if (listOpenUndos(state).length === 0) return questions;
+  const blocking = listBlockingUndos(state).filter(({ kind }) => kind === 'failed');
+  const isBlocking = (step: string): boolean =>
+    blocking.some((undo) => undo.step === step) || stepState(state, step).kind === 'parked';
+  return questions.filter((question) => !isAboutUndo(question) || isBlocking(question.step));
+}
+
+export function isAboutUndo(question: Question): boolean {
+  return question.kind === 'parked' && question.undoing;
+}
+
+/** Returns the agent whose work the question is about. Empty for a failed save. */
+export function findAgentInQuestion(state: TaskState, question: Question): string {
+  if (question.kind === 'parked' && question.replaced !== undefined) return question.replaced;
+  const step = planStep(state, question.step);
+  return step === undefined ? '' : actorOf(state, step);
+}
+
+/** A decision names only the step, so the failed undos of one step are asked one at a time. */
+function listUndoQuestions(state: TaskState): Question[] {
+  return (state.compensations ?? []).flatMap((undo): Question[] => {
+    if (undo.kind !== 'failed' || undo !== findFailedUndo(state, undo.step)) return [];
+    const { step, agent, failure } = undo;
+    const replaced = isOfEarlierAgent(state, undo) && { replaced: agent };
+    return [{ kind: 'parked', step, failure, undoing: true, answers: ONWARD, ...replaced }];
+  });
 }
 
 function listStepQuestions(state: TaskState): Question[] {
@@ -204,7 +236,7 @@ export function formatQuestion(id: string, question: Question): { text: string; 
       ? 'cannot be saved'
       : formatParked(question.failure);
   return {
-    text: `${displayStep(step)} ${what}: ${displayMessage(question.failure.message)}${formatChoice(question.answers)}`,
+    text: `${formatWork(step, question.replaced)} ${what}: ${displayMessage(question.failure.message)}${formatChoice(question.answers)}`,
     command: resolveCommand(id, step),
   };
 }
@@ -272,7 +304,9 @@ export function formatStatus(state: TaskState): string {
   if (phase.kind === 'completed' && isDismissed(state)) return 'dismissed';
   if (phase.kind !== 'needsAttention') return formatIdle(state) ?? formatPhase(phase);
   if (state.parkedSave?.undoing === false) return 'needs attention: cannot save its knowledge';
-  return `needs attention: ${state.parkedSave || hasFailedUndo(state, phase.step) ? `cannot undo ${displayStep(phase.step)}` : `${displayStep(phase.step)} ${formatParked(phase.failure)}`}`;
+  const undo = findFailedUndo(state, phase.step);
+  if (undo !== undefined) return `needs attention: cannot undo ${formatUndoneWork(state, undo)}`;
+  return `needs attention: ${state.parkedSave ? `cannot undo ${displayStep(phase.step)}` : `${displayStep(phase.step)} ${formatParked(phase.failure)}`}`;
 }
 
 /** Returns the phase as a short text for a table. */

@@ -11,11 +11,12 @@ import {
   stepState,
 } from '../event-log/state';
 import { findStepId } from '../naming/display-names';
+import { isCancelling } from '../saga/failed-undos';
 
 /** Returns the reason why no step of the task can read a text, or undefined if one may. */
 export function taskRefusal(state: TaskState): string | undefined {
   if (!isOpen(state.phase)) return `the task has ended (${formatPhase(state.phase)})`;
-  return state.phase.kind === 'cancelling' || isUnwinding(state) ? 'the task is stopping' : undefined;
+  return isCancelling(state) || isUnwinding(state) ? 'the task is stopping' : undefined;
 }
 
 /** Returns the reason why the step `id` makes no further model call with a text, or undefined if it may. */

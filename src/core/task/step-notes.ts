@@ -6,7 +6,7 @@ import { formatCount, formatEndings } from '../delegation/report-line';
 import type { WorkReport } from '../delegation/work-report';
 import { displayAgent } from '../naming/display-names';
 import { isDismissed } from '../thread/dismissal';
-import type { Compensation } from '../saga/compensation-stack';
+import { type Compensation, isLate } from '../saga/compensation-stack';
 import type { Step } from './plan';
 import { isOnStack, isReplaced, listReplacedAgents } from './replacement';
 import { type TaskState, assignmentOf, isOpen, stepState } from '../event-log/state';
@@ -18,6 +18,12 @@ export const UNDO_STATES = {
   failed: 'cannot be undone',
   skipped: 'not undone (skipped)',
 } as const satisfies Record<Compensation['kind'], string>;
+
+/** Returns the mark of an undo that is not part of the task's end. The state knows a late undo only until it ends. */
+export function formatUndoTiming(state: TaskState, undo: Compensation): string {
+  if (isLate(state, undo)) return ' (late)';
+  return undo.early ? ' (early)' : '';
+}
 
 /** Returns the word that replaces "completed" if the step's model did not finish its work. */
 export function formatEnding(state: TaskState, step: string): string | undefined {
@@ -33,14 +39,19 @@ export function formatWorkReport(report: WorkReport): string {
   return counts === '' ? formatEndings(report) : `${formatEndings(report)} (${counts})`;
 }
 
-/** Returns one note per replaced agent of the step, and one for an ending that was not clean. */
+/** Returns one note per replaced agent of the step, one for a late undo, and one for an ending that was not clean. */
 export function listStepNotes(state: TaskState, step: string): string[] {
   const report = readReport(state, step);
   const current = assignmentOf(state, step)?.agent;
   const replacements = listReplacedAgents(state, step).map(
     ({ agent }) => `${current} replaced ${displayAgent(agent)}${formatReplacedWork(state, step, agent)}`,
   );
-  return report === undefined ? replacements : [...replacements, formatWorkReport(report)];
+  const hasLateUndo = state.lateUndos?.some((undo) => undo.step === step) && isOpen(state.phase);
+  return [
+    ...replacements,
+    ...(hasLateUndo ? ['the undo is late: the task has continued, and cannot end before it'] : []),
+    ...(report === undefined ? [] : [formatWorkReport(report)]),
+  ];
 }
 
 /** Returns the text of an attempt's summary in the Web UI. The replacement comes first, because long summaries are cut. */

@@ -11,6 +11,7 @@ import { type TaskState, agentOf, planStep, policyOf, stepState } from '../event
 import { usageIn } from '../task/usage';
 import { ballotStep } from '../task/vote';
 import type { DraftSpan } from './span';
+import { entryKey } from '../saga/compensation-stack';
 
 type Outcome = DraftSpan['outcome'];
 type Start = Pick<DraftSpan, 'kind' | 'name' | 'step' | 'agent'>;
@@ -53,6 +54,7 @@ export class EventSpans {
     this.readSteps(event);
     this.readAttempts(event);
     this.readWaits(event);
+    this.readUndoWaits(event);
     this.readBallotsAndUndos(event);
   }
 
@@ -207,6 +209,19 @@ export class EventSpans {
       });
   }
 
+  /** A failed undo waits on its own, because a replacement may run or ask in the same step. */
+  private readUndoWaits(event: LoggedTaskEvent): void {
+    const { type, time } = event;
+    if (type === 'compensationFailed') {
+      const { step } = event;
+      const start = { kind: 'wait', name: 'wait for a decision', step } as const;
+      this.begin(`decision ${entryKey(event)}`, this.stepSpan(step, time), time, start);
+    } else if (type === 'compensationResolved') {
+      for (const undo of this.state.compensations ?? [])
+        if (undo.kind !== 'failed') this.finish(`decision ${entryKey(undo)}`, { time }, 'completed');
+    }
+  }
+
   private readBallotsAndUndos(event: LoggedTaskEvent): void {
     const { type, time } = event;
     if ('voter' in event) {
@@ -304,13 +319,11 @@ const WAIT_STARTS: ByType<string> = {
   approvalRequested: 'an approval',
   questionAsked: 'an answer',
   stepParked: 'a decision',
-  compensationFailed: 'a decision',
 };
 const WAIT_ENDS: ByType<Outcome> = {
   approvalAnswered: 'completed',
   questionAnswered: 'completed',
   stepResolved: 'completed',
-  compensationResolved: 'completed',
   stepScheduled: 'completed',
   approvalTimedOut: 'unfinished',
   questionExpired: 'unfinished',

@@ -4,7 +4,7 @@ import { stepFailure, timeLimitReached } from '../../core/engine/ending';
 import { failureInfo } from '../../core/errors/failure-info';
 import { CadreError } from '../../core/errors/failures';
 import { omitUndefined } from '../../core/values/omit-undefined';
-import { type TaskState, stepState } from '../../core/event-log/state';
+import { type TaskState, stepState, endsUndone } from '../../core/event-log/state';
 import { CANCELLED } from '../../core/engine/step-failure';
 import type { Action } from '../../core/engine/next-actions';
 import type { Step } from '../../core/task/plan';
@@ -16,7 +16,8 @@ export function outcomeError(state: TaskState, outcome: Exclude<LocalOutcome, { 
     return new TaskFailedError(CANCELLED, undefined, undefined);
   }
   const error = outcome.kind === 'failed' ? stepFailure(state, outcome) : timeLimitReached(state);
-  const details = { ...(error.details as object), ...omitUndefined({ compensations: state.compensations }) };
+  const compensations = endsUndone(state, failureInfo(error)) ? state.compensations : undefined;
+  const details = { ...(error.details as object), ...omitUndefined({ compensations }) };
   return new TaskFailedError(failureInfo(error), details, error);
 }
 

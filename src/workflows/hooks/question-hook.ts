@@ -1,10 +1,11 @@
 import { condition } from '@temporalio/workflow';
 import type { QuestionCall } from '../../core/hooks/hook-request';
-import { type Question, openQuestions } from '../../core/task/details';
-import { type TaskState, actorOf, planStep, resolutionsOf, undoStep } from '../../core/event-log/state';
+import { type Question, openQuestions, findAgentInQuestion } from '../../core/task/details';
+import { type TaskState, planStep, resolutionsOf, undoStep } from '../../core/event-log/state';
 import { approvalSubject } from '../../core/task/step-inputs';
 import type { TaskRecord } from '../event-log/task-record';
 import { hasHook, startHook } from './start-hook';
+import { formatUndoSuffix } from '../../core/saga/failed-undos';
 
 /** Starts `onQuestion` once for each wait for a person. */
 export class QuestionHook {
@@ -62,7 +63,8 @@ function keyOf(state: TaskState, question: Question): string {
   if (question.kind !== PARKED) return `${question.kind} ${question.step} ${question.hash}`;
   if (question.isSave) return `${PARKED} save ${question.undoing} ${state.saving?.retries ?? 0}`;
   const step = question.undoing ? undoStep(question.step) : question.step;
-  return `${PARKED} ${step} ${resolutionsOf(state, step)}`;
+  const suffix = question.undoing ? formatUndoSuffix(state, question.step) : '';
+  return `${PARKED} ${step}${suffix} ${resolutionsOf(state, step)}`;
 }
 
 function callOf(state: TaskState, question: Question): QuestionCall {
@@ -70,7 +72,7 @@ function callOf(state: TaskState, question: Question): QuestionCall {
   return {
     hook: 'onQuestion',
     question,
-    agent: step === undefined ? '' : actorOf(state, step),
+    agent: findAgentInQuestion(state, question),
     instruction: step?.instruction ?? '',
     ...(step !== undefined && question.kind === 'approval' ? { inputs: approvalSubject(state, step) } : {}),
   };

@@ -26,6 +26,7 @@ import { type BatchTotals, NO_ROWS, rowTaskId } from '../../../core/task/rows';
 import { lastState } from '../../../client/task/last-state';
 import { JournalStates, omitCalls } from './journal-states';
 import { listResultCompensations } from '../../../core/task/replacement';
+import { findCompensation } from '../../../core/saga/compensation-stack';
 
 /** A row that has run some of its steps and has not ended. */
 export interface HalfDoneRow {
@@ -246,6 +247,7 @@ export function halfDoneRow(
     (id) => state.steps[id]?.kind === 'completed' && stands(id),
   );
   if (facts.end || (completed.length === 0 && !hasOpenEffects)) return undefined;
-  const undoable = [...new Set(state.stack?.map(({ step }) => step))].filter(stands);
+  const stack = state.stack?.filter((entry) => findCompensation(state, entry)?.kind !== 'undone');
+  const undoable = [...new Set(stack?.map(({ step }) => step))].filter(stands);
   return { row, completed, undoable, pastPivot: mustComplete(state), inTask: Boolean(facts.handOver) };
 }

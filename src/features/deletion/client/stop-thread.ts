@@ -9,7 +9,7 @@ import { undoStatusOf } from '../../../client/task/undo-status';
 import { describeRun } from '../../../client/workflow-runs';
 import { HOOK_WORKFLOW, TURN_HOOK_MEMO } from '../../../core/hooks/hook-names';
 import { NEEDS_ATTENTION, THREAD_WORKFLOW, originalId } from '../../../core/naming/names';
-import { openQuestions } from '../../../core/task/details';
+import { openQuestions, isAboutUndo } from '../../../core/task/details';
 import { isOpen, isUnwinding, pivotPassed } from '../../../core/event-log/state';
 import { isDismissed, waitsOnlyForUser } from '../../../core/thread/dismissal';
 import { isTurn } from '../../../core/thread/turn-of-task';
@@ -165,9 +165,9 @@ async function checkEnd(client: BatchClient, id: string, waited: number): Promis
   if (!found.memo?.[NEEDS_ATTENTION]) return 'running';
   // The question may be one that the cancellation is about to withdraw.
   const state = await lastState(temporal, id);
-  return (isUnwinding(state) || pivotPassed(state)) && openQuestions(state).length > 0
-    ? 'needsPerson'
-    : 'running';
+  const questions = openQuestions(state);
+  const isFinal = isUnwinding(state) || pivotPassed(state);
+  return questions.some((question) => isFinal || isAboutUndo(question)) ? 'needsPerson' : 'running';
 }
 
 /**

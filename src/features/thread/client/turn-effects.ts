@@ -15,6 +15,7 @@ import type { ArtifactStore } from '../../../storage/artifact-store';
 import { load } from '../../../storage/stored-values';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import { matchCalls } from './step-calls';
+import { findCompensation } from '../../../core/saga/compensation-stack';
 
 const VALUE_MAXIMUM_LENGTH = 500;
 
@@ -68,6 +69,7 @@ export async function describeEffects(
   const [ownTools, interrupted] = [new Map<string, Effect>(), new Set<string>()];
   for (const effect of await listEffects(task, artifacts)) {
     const call = findDelegate(task, effect.step);
+    if (call !== undefined && isUndoneFirstTry(task, call, effect)) continue;
     if (call !== undefined) byCall.set(call, [...(byCall.get(call) ?? []), effect]);
     else if (effect.isInterrupted) interrupted.add(effect.name);
     else if (effect.kind === 'tool') ownTools.set(effect.name, effect);
@@ -87,7 +89,7 @@ export async function describeEffects(
       found.standing.push(describeStopped(call));
   }
   const called = (task.plan?.steps ?? []).filter(({ id }) => findDelegate(task, id)?.id === id);
-  const matches = await matchCalls(called, tools, artifacts);
+  const matches = await matchCalls(task, called, tools, artifacts);
   for (const [step, effects] of byCall) {
     const call = matches.get(step.id);
     const toolCallId = call ? identifyCall(call, tools) : step.call?.toolCallId;
@@ -114,6 +116,15 @@ export function describeParts(parts: readonly MessagePart[]): TurnEffects {
     ],
     undoneCalls: undone.map((call) => identifyCall(call, calls)),
   };
+}
+
+/** Returns true if `effect` was undone early within a call that continued. That does not undo the call. */
+function isUndoneFirstTry(task: TaskState, call: Step, { step, name: agent, fate }: Effect): boolean {
+  if (fate !== 'undone' || !findCompensation(task, { step, agent })?.early) return false;
+  return [call, ...callersOf(task, call.id)].every((one) => {
+    const { kind } = stepState(task, one.id);
+    return kind !== 'failed' && kind !== 'cancelled' && !one.call?.spare;
+  });
 }
 
 /** Returns the call of a speaking agent to which the step belongs. Undefined for a speaking step. */

@@ -9,11 +9,12 @@ import { describeTask } from '../../../client/task/task-description';
 import type { FailureType } from '../../../core/errors/failures';
 import { valueAt } from '../../../core/values/json';
 import { tsToMs } from '../../../core/time/sdk-time';
-import { openQuestions } from '../../../core/task/details';
+import { listBlockingQuestions } from '../../../core/task/details';
 import { type TaskState, isUnwinding } from '../../../core/event-log/state';
 import { type WaitReason, classifyRefusal } from '../../../core/thread/wait-reason';
 import { isRunning } from './thread-client';
 import type { ThreadQueue } from './thread-queue';
+import { listBlockingUndos } from '../../../core/saga/undo-waits';
 
 type Workflow = WorkflowExecutionDescription;
 type Activity = temporal.api.workflow.v1.IPendingActivityInfo;
@@ -69,10 +70,12 @@ export class WaitReader {
   private async explain(task: Workflow): Promise<WaitReason | null> {
     if (await this.lacksWorker(task)) return 'worker';
     const state = await this.readState(task);
-    if (openQuestions(state).some(({ kind }) => kind === 'parked')) return 'operator';
+    if (listBlockingQuestions(state).some(({ kind }) => kind === 'parked')) return 'operator';
     const refused = Object.values(state.steps).find((step) => step.kind === 'refused');
     if (refused !== undefined && !isUnwinding(state)) return classifyRefusal(refused);
+    const awaitsUndo = isUnwinding(state) || listBlockingUndos(state).length > 0;
     for (const activity of task.raw.pendingActivities ?? []) {
+      if (isUndo(activity) && !awaitsUndo) continue;
       const reason = isScheduled(activity)
         ? explainRetry(activity, state)
         : await this.explainAttempt(task, activity);
@@ -113,12 +116,17 @@ export class WaitReader {
   }
 }
 
-function explainRetry({ lastFailure }: Activity, state: TaskState): WaitReason | null {
+function explainRetry(activity: Activity, state: TaskState): WaitReason | null {
+  const { lastFailure } = activity;
   if (!lastFailure) return null;
   if (lastFailure.timeoutFailureInfo?.timeoutType === TIMEOUT_TYPE_HEARTBEAT) return 'worker';
   const reason = RETRY_REASONS[lastFailure.applicationFailureInfo?.type ?? ''];
   // A compensation fails with the error of the service that it calls.
-  return reason ?? (isUnwinding(state) ? 'provider' : null);
+  return reason ?? (isUnwinding(state) || isUndo(activity) ? 'provider' : null);
+}
+
+function isUndo({ activityId }: Activity): boolean {
+  return activityId?.split('/')[1] === 'undo';
 }
 
 function isScheduled({ state }: Activity): boolean {

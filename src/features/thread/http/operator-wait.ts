@@ -1,5 +1,5 @@
 import type { TaskHandle } from '../../../assembly/task-handle';
-import { openQuestions } from '../../../core/task/details';
+import { listBlockingQuestions } from '../../../core/task/details';
 import { listAsked } from './approvals';
 import { type Chunk, toChunk } from './event-stream';
 
@@ -22,7 +22,7 @@ export class OperatorWait {
     if (!this.isWaiting || (this.isConfirmed && !hasAsked)) return [];
     // The question may have been for the page, and has its answer by now.
     const { state } = await this.turn.describe();
-    this.isWaiting = openQuestions(state).length > 0;
+    this.isWaiting = listBlockingQuestions(state).length > 0;
     this.isConfirmed = this.isWaiting;
     const hashes = listAsked(state).map(({ hash }) => hash);
     return this.namesQuestions ? [toChunk({ type: 'asked', hashes })] : [];

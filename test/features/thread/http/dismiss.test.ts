@@ -1,8 +1,13 @@
-// Ends turns that wait only for their user, in a team with default settings.
+// Ends turns that wait only for their user or for an undo, in a team with default settings.
 import { z } from 'zod';
 import { defineTeam, modelAgent } from '../../../../src';
 import type { TaskHandle } from '../../../../src/assembly/task-handle';
-import { formatStatus } from '../../../../src/core/task/details';
+import {
+  formatStatus,
+  listBlockingQuestions,
+  openQuestions,
+  taskDetails,
+} from '../../../../src/core/task/details';
 import type { TaskState } from '../../../../src/core/event-log/state';
 import { DISMISS_UPDATE, waitsOnlyForUser } from '../../../../src/core/thread/dismissal';
 import { dismissTurn } from '../../../../src/features/thread/client/dismiss-turn';
@@ -12,12 +17,17 @@ import { modelOfFile } from '../../../models/scripted';
 import { until } from '../../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
 import { BrowserChat } from './browser-chat';
+import { SHOP, world } from './second-try-team';
+import { readInbox } from '../../../../src/client/task/inbox';
+import { whyOf } from '../../../../src/core/event-log/why';
+import { sagaTimeline } from '../../../../src/core/saga/saga-timeline';
 
 const PATIENCE = 100_000;
 const model = modelOfFile();
 const effects: string[] = [];
 const prompts: string[] = [];
 const outcomes = new Map<string, string>();
+const askedAgents: string[] = [];
 let finishSlow: (() => void) | undefined;
 
 const base = { description: 'For tests', input: z.object({}), trusted: true };
@@ -63,7 +73,8 @@ const writer = modelAgent({
 let cadre: ServerCadre;
 let chats = 0;
 beforeAll(async () => {
-  cadre = await startServerCadre([...defineTeam({ agents: [desk, writer] }).agents], {
+  cadre = await startServerCadre([...defineTeam({ agents: [desk, writer, ...SHOP] }).agents], {
+    onQuestion: ({ agent }) => void askedAgents.push(agent),
     onEnd: ({ task, outcome }) => void outcomes.set(task, outcome.kind),
   });
 });
@@ -71,7 +82,11 @@ afterAll(() => cadre.close());
 
 const handler = chatHandler({
   client: () => cadre.client,
-  authorize: (_request, { chatId }) => ({ thread: chatId, agent: 'desk', approver: 'ada' }),
+  authorize: (_request, { chatId }) => ({
+    thread: chatId,
+    agent: chatId.startsWith('shop') ? 'shop' : 'desk',
+    approver: 'ada',
+  }),
 });
 
 /** `answers`: for each agent, the tools that it calls in each answer. Every answer reuses the ids of its calls. */
@@ -281,4 +296,105 @@ test.each([
   expect([effects, (await loadPage(thread.id)).shown[0]]).toEqual(
     isApproved ? [['pay'], 'pay output-available'] : [[], 'pay output-denied'],
   );
+});
+
+describe('a turn that continues after failed work', () => {
+  const RESERVE = 'answer.shop--reserve';
+  const SHIP = 'answer.north';
+
+  async function order(answers: Record<string, string[][]>, { isDown }: { isDown: boolean }) {
+    Object.assign(world, { effects: [], isDown });
+    askedAgents.length = 0;
+    script(answers);
+    const page = await loadPage(`shop-${chats++}`);
+    const sending = page.sendMessage({ text: 'Hello' });
+    await until(() => page.lastMessage?.role === 'assistant', PATIENCE);
+    const thread = cadre.client.thread(page.id, { agent: 'shop' });
+    return { page, sending, thread, turn: thread.handleOf(page.lastMessage?.id ?? '') };
+  }
+
+  function waitForOperator(page: BrowserChat): Promise<unknown> {
+    return until(() => page.lastMessage?.metadata?.waitsFor === 'operator', PATIENCE);
+  }
+
+  test('shows only the first try as undone, and an edit undoes only the second', async () => {
+    const { page, sending, thread } = await order({ shop: [['reserve'], ['reserve']] }, { isDown: false });
+    await sending;
+    expect(page.shown).toEqual(['reserve output-error', 'reserve output-available', 'Done.']);
+    expect(page.lastMessage?.metadata).toMatchObject({ status: 'completed', undone: ['call-0'] });
+    await (await thread.send('Never mind', { replaces: page.messages[0]?.id ?? '', undo: 'all' })).result();
+    expect(world.effects).toEqual(['reserve', 'release', 'reserve again', 'release']);
+  });
+
+  test('does not show a delegate that continues as undone, and can be dismissed', async () => {
+    const answers = { shop: [['packer']], packer: [['reserve'], ['pay']] };
+    const { sending, thread, turn } = await order(answers, { isDown: false });
+    await waitFor(turn);
+    expect(await thread.readUndoneCalls(turn.id)).toEqual([]);
+    expect(await thread.dismiss()).toBe(true);
+    await sending;
+    expect(world.effects).toEqual(['reserve', 'release']);
+  });
+
+  test('asks its user next to a failed undo, and waits for an operator only when it is held up', async () => {
+    const answers = { shop: [['reserve'], ['pay'], ['reserve']] };
+    const { page, sending, turn } = await order(answers, { isDown: true });
+    await sending;
+    expect(page.lastMessage?.metadata?.status).toBe('waiting');
+    expect(page.lastMessage?.metadata).not.toHaveProperty('waitsForOperator');
+    expect(await turn.readWait()).toBeNull();
+    await page.addToolApprovalResponse({ id: page.approvalId, approved: true });
+    await waitForOperator(page);
+    const details = taskDetails((await turn.describe()).state);
+    expect(details).toContain('| waits for the undo of answer.reserve');
+    expect(details).toContain('| failed (late): The service is down |');
+
+    world.isDown = false;
+    await turn.resolve(RESERVE, 'retry');
+    await until(() => page.lastMessage?.metadata?.status === 'completed', PATIENCE);
+    expect(world.effects).toEqual(['reserve', 'pay', 'release', 'reserve again']);
+  });
+
+  test('tells the failed undo of an agent from the question of its replacement', async () => {
+    const { page, sending, turn } = await order({ shop: [['north']] }, { isDown: true });
+    await waitFor(turn, (state) => openQuestions(state).length === 2);
+    const [undo, question] = await readInbox(cadre.client.temporal, [{ id: turn.id, goal: '' }]);
+    expect(undo).toMatchObject({ step: SHIP, agent: 'north', replaced: 'north', undoing: true });
+    expect(question).toMatchObject({ step: SHIP, agent: 'south', kind: 'question' });
+    expect(undo?.since).toBeLessThan(question?.since ?? 0);
+    await until(() => askedAgents.includes('south') && askedAgents.includes('north'), PATIENCE);
+    await turn.answer(SHIP, 'Oslo', { hash: (await turn.question(SHIP)).hash });
+    await waitFor(turn, (state) => listBlockingQuestions(state)[0]?.kind === 'parked');
+    await waitForOperator(page);
+
+    world.isDown = false;
+    await turn.resolve(SHIP, 'retry');
+    await sending;
+    expect(world.effects).toEqual(['north', 'south', 'undo north']);
+    expect(page.lastMessage?.metadata).not.toHaveProperty('undone');
+    const events = [];
+    for await (const event of turn.events()) events.push(event);
+    expect(sagaTimeline(events).down).toMatchObject([{ agent: 'north', state: 'undone', timing: 'late' }]);
+    expect(whyOf(events, SHIP)[0]?.event.type).toBe('stepCompleted');
+    const undone: string[] = [];
+    for await (const part of turn.chatEvents({ follow: false }))
+      if (part.type === 'step' && part.state === 'undone') undone.push(part.agent);
+    expect(undone).toEqual(['north']);
+  });
+
+  test('leaves its thread after a Stop, and a deletion names the failed undo', async () => {
+    const { page, sending, thread, turn } = await order(
+      { shop: [['reserve'], ['reserve']] },
+      { isDown: true },
+    );
+    await waitForOperator(page);
+    await turn.cancel();
+    await sending;
+    expect(page.lastMessage?.metadata?.status).toBe('cancelled');
+    expect(await (await thread.send('Are you there?')).result()).toBe('Done.');
+    await expect(cadre.client.delete(thread.id)).rejects.toThrow(/person/);
+    await turn.resolve(RESERVE, 'skip', 'Released by hand');
+    await cadre.client.delete(thread.id);
+    expect(world.effects).toEqual(['reserve']);
+  });
 });

@@ -13,6 +13,7 @@ import { usePersonName } from '../data/use-person-name';
 import { Action } from './action';
 import { Failure } from './failure';
 import { Value } from './value';
+import { formatWork } from '../../../../core/delegation/call-format';
 
 interface QuestionCardProps {
   readonly task: string;
@@ -147,7 +148,7 @@ function Decision({ task: id, question, onAnswer }: DecisionProps): JSX.Element 
   const problem = isCodeChanged(failure) ? 'waits for a rollback of its code' : 'has run out of attempts';
   const title = question.isSave
     ? `The task cannot ${undoing ? 'take back' : 'save'} its knowledge`
-    : `${displayStep(step)} ${undoing ? 'cannot be undone' : problem}`;
+    : `${formatWork(step, question.replaced)} ${undoing ? 'cannot be undone' : problem}`;
   return (
     <>
       <h2>{title}</h2>

@@ -25,7 +25,7 @@ export function ThreadQuestions({ questions, onAnswer }: ThreadQuestionsProps): 
         (item) =>
           item.kind !== 'blocksQueue' && (
             <QuestionCard
-              key={`${item.task} ${item.step} ${item.since}`}
+              key={`${item.task} ${item.step} ${item.kind} ${item.since}`}
               task={item.task}
               question={item}
               onAnswer={onAnswer}

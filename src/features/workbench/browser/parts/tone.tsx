@@ -9,8 +9,8 @@ import { localTime } from '../data/local-time';
 import { formatUndo } from '../../../../format/undo';
 import { isTakenBack } from '../../../../core/saga/take-back';
 import { formatEnding } from '../../../../core/task/step-notes';
-import { isReplaced } from '../../../../core/task/replacement';
 import { isDismissed } from '../../../../core/thread/dismissal';
+import { isOfEarlierAgent } from '../../../../core/saga/failed-undos';
 
 export type Tone = 'idle' | 'busy' | 'asks' | 'done' | 'partial' | 'bad' | 'undone' | 'stopped';
 
@@ -114,7 +114,7 @@ const STEPS = {
 /** Returns the look of a step. A compensation is more recent than what the step did. */
 export function stepLook(state: TaskState, step: string): { tone: Tone; text: string } {
   const undoing = state.compensations?.find(
-    (one) => one.step === step && (one.kind === 'failed' || !isReplaced(state, one)),
+    (one) => one.step === step && ((one.kind === 'failed' && !one.early) || !isOfEarlierAgent(state, one)),
   );
   if (undoing?.kind === 'undone') return { tone: 'undone', text: 'undone' };
   if (undoing?.kind === 'running' || undoing?.kind === 'retry')
@@ -126,6 +126,7 @@ export function stepLook(state: TaskState, step: string): { tone: Tone; text: st
   if (ending !== undefined) return { tone: 'partial', text: ending };
   const [tone, text] = STEPS[now.kind];
   if (now.kind === 'refused') return { tone, text: `waits for ${waitsFor(now)}` };
-  const planned = callStep(state, step) ?? (now.kind === 'suspended' ? planStep(state, step) : undefined);
+  const mayWait = now.kind === 'suspended' || now.kind === 'waiting';
+  const planned = callStep(state, step) ?? (mayWait ? planStep(state, step) : undefined);
   return { tone, text: (planned && formatCallState(state, planned, localTime)) ?? text };
 }

@@ -20,6 +20,11 @@ const LOOKS = {
   undone: ['undone', 'undone'],
 } as const satisfies Record<TimelineEntry['state'], readonly [Tone, string]>;
 
+const TIMINGS = {
+  early: 'early, before the task continued',
+  late: 'late, while the task continued',
+} as const;
+
 interface UndoListProps {
   readonly events: readonly LoggedTaskEvent[];
   readonly onSelect: (step: string) => void;
@@ -77,11 +82,13 @@ function formatAbout({
   startedAt,
   endedAt,
   outcome,
+  timing,
 }: TimelineEntry): string {
   return [
     displayAgent(agent),
     ...(calledBy === undefined ? [] : [`called by ${displayStep(calledBy)}`]),
     ...(kind === undefined ? [] : [kind]),
+    ...(timing === undefined ? [] : [TIMINGS[timing]]),
     ...(attempts > 1 ? [countOf(attempts, 'attempt')] : []),
     ...(startedAt === undefined || endedAt === undefined ? [] : [duration(endedAt - startedAt)]),
     ...(outcome === undefined || outcome === 'completed' ? [] : ['its outcome was unknown']),

@@ -44,6 +44,7 @@ import type { CallRef } from '../../../rehearsal/call/types';
 import { useTrace } from '../data/use-trace';
 import { TryDialog } from '../try/try-dialog';
 import { omitUndefined } from '../../../../core/values/omit-undefined';
+import { listUnsettled } from '../../../../core/saga/compensation-stack';
 
 const TABS = { team: 'Agents', timeline: 'Timeline', log: 'Log', undo: 'Undo', compare: 'Compare' } as const;
 type Tab = keyof typeof TABS;
@@ -181,8 +182,9 @@ function idsOf({ id, children }: TaskLineage): string[] {
 }
 
 function cancelEffect(state: TaskState): string {
-  const undone = countOf(state.stack?.length ?? 0, 'step');
-  return state.stack === undefined || state.stack.length === 0
+  const { length } = listUnsettled(state);
+  const undone = countOf(length, 'step');
+  return length === 0
     ? 'Running agents are asked to stop. Completed steps stay as they are.'
     : `Running agents are asked to stop, and ${undone} that can be undone will be undone.`;
 }
@@ -207,7 +209,7 @@ function Head({ id, model, state, facts, at, selected, live }: HeadProps): JSX.E
   const isOfBatch = facts.row !== undefined || state.row !== undefined;
   const mayBeUndone =
     phase.kind === 'completed' &&
-    (state.stack || hasSaves(state) || isTurn(id)) &&
+    (listUnsettled(state).length > 0 || hasSaves(state) || isTurn(id)) &&
     !state.takenBack &&
     !facts.undo &&
     !isOfBatch;
