@@ -4,11 +4,12 @@ import { idempotencyKey } from '../../core/attempt/envelope';
 import type { WorkSource } from '../../core/delegation/types';
 import { listWorkOfTask } from '../../core/delegation/task-work';
 import type { Step } from '../../core/task/plan';
-import { type TaskState, actorOf, rootOfStep } from '../../core/event-log/state';
+import { type TaskState, actorOf, rootOfStep, stepState } from '../../core/event-log/state';
 import { CallJournal } from '../../storage/call-journal';
 import type { CallStore } from '../../storage/call-places';
 import { readWrites } from '../../storage/read-writes';
 import { mapConcurrently } from '../../util/map-concurrently';
+import { listReplacedAgents } from '../../core/task/replacement';
 
 /** A step, or a call of a write tool in a step. */
 export interface Effect {
@@ -35,7 +36,9 @@ async function readEffects(state: TaskState, source: WorkSource, calls: CallStor
   const { step, agent, action } = source;
   if (source.fate !== undefined)
     return [{ step, kind: 'step', name: agent, fate: source.fate === 'pending' ? 'undoable' : source.fate }];
-  if (action === undefined) return [];
+  const isCurrent = !listReplacedAgents(state, step).some((one) => one.agent === agent);
+  // The records of a waiting step are from the task that this one resumes, and count among its effects.
+  if (action === undefined || (isCurrent && stepState(state, step).kind === 'waiting')) return [];
   const journal = new CallJournal(calls, action, agent);
   const effects: Effect[] = [];
   for (const { entry, outcome, target } of await readWrites(journal, agent)) {
