@@ -581,6 +581,36 @@ const EFFECTS = [
     test: { file: 'test/models/rules/call-rules.test.ts', title: 'stops parallel and later calls of %s' },
   },
   {
+    title: 'a lead reads the writes of a failed delegate',
+    file: 'src/models/delegation/delegation.ts',
+    text: 'withReport(message, record)',
+    replacement: 'message',
+    test: {
+      file: 'test/models/rules/account.test.ts',
+      title: 'reads what was undone, what stays and what is unknown',
+    },
+  },
+  {
+    title: 'only wholly undone work frees a place under max',
+    file: 'src/activities/delegation/add-accounts.ts',
+    text: ' && isWhollyUndone(account)',
+    replacement: '',
+    test: {
+      file: 'test/models/rules/account.test.ts',
+      title: 'may not exceed max if %s stays',
+    },
+  },
+  {
+    title: 'a failure that may quote untrusted text is untrusted',
+    file: 'src/core/delegation/call-results.ts',
+    text: 'if (hasFailed && !hasOnlyTrustedCalls(state, step)) return false;',
+    replacement: '',
+    test: {
+      file: 'test/models/rules/account.test.ts',
+      title: 'asks before a write if the failure may quote an untrusted agent',
+    },
+  },
+  {
     title: 'a failed write counts towards max',
     file: 'src/models/rules/call-counter.ts',
     text: 'started: mayHaveEffect ? 0 : -1,',
