@@ -156,8 +156,8 @@ const ACCESS = [
   {
     title: 'an assigner avoids no approval',
     file: 'src/activities/election/assign.ts',
-    text: '!gated.includes(name)',
-    replacement: 'true',
+    text: 'agent === choice.agent',
+    replacement: 'false',
     test: {
       file: 'test/run/gated-replacement.test.ts',
       title: 'an assigner cannot choose an agent that needs an approval',

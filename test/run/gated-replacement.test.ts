@@ -89,7 +89,7 @@ test('a call with an approval asks again for its replacement', async () => {
   expect([ran, new Set(hashes).size]).toEqual([['junior', 'senior'], 2]);
 });
 
-test('the roster of an assigner lacks an agent that needs an approval', async () => {
+test('skills decide if an assigner chooses an agent that needs an approval', async () => {
   await settle(lead, [temp, makeAssigner((roster) => (roster.includes('senior') ? 'senior' : 'temp'))]);
   expect(ran).toEqual(['junior', 'temp']);
 });

@@ -21,13 +21,15 @@ export function assignActivity(
   return leaderActivity(dependencies, 'name another agent', async (request: AssignRequest, leaderAgents) => {
     if (!leaderAgents.has('assigner')) return assignBySkills(request, dependencies);
     const { gated = [], ...shown } = request;
-    const whole = await makeRoster(dependencies);
-    const roster = { ...whole, agents: whole.agents.filter(({ name }) => !gated.includes(name)) };
+    // Cassettes contain the whole roster, so the gated agents stay in it.
+    const roster = await makeRoster(dependencies);
     // Recorded calls of a model have the failure in their key.
     const failure = omitErrorFields(request.failure);
     const role = makeAssignerRole(request, roster);
     const { output } = await leaderAgents.ask('assigner', { ...shown, failure, roster }, role);
-    return withPolicy(role.read(output), dependencies);
+    const choice = role.read(output);
+    const needsApproval = gated.some((agent) => agent === choice.agent);
+    return withPolicy(needsApproval ? mostSkilled(request, roster.agents) : choice, dependencies);
   });
 }
 

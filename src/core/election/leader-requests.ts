@@ -70,7 +70,7 @@ export interface AssignRequest extends LeaderRequest {
   readonly tried: readonly string[];
   /** Skills that these agents had when the task was planned. */
   readonly skills?: readonly string[];
-  /** @internal Agents that must not take over, because they need an approval. The assigner's roster lacks them. */
+  /** @internal Agents that must not take over, because they need an approval. */
   readonly gated?: readonly string[];
   /** Failure of the last agent. */
   readonly failure: FailureInfo;
