@@ -56,6 +56,62 @@ export const RULED_AIMS: readonly Call[] = [
   }),
   call('partial', { planner: play('answers', call('long', { clerk: play('loops') }), answer, idle) }),
   call('audit', { auditor: play('answers', book, answer, mail) }),
-  call('unreachable', { sales: play('answers', { ...book, losesReply: true }, room) }),
+  call('unreachable', { guide: play('answers', { ...mail, losesReply: true }, card) }),
   call('limit', { sales: play('loops') }),
 ];
+
+const broken = call('broken', { expert: play('fails', book) });
+const again = call('again', { expert: play('answers', book) });
+const stuck = call('stuck', {
+  payer: play('answers', { ...book, verdict: 'yes' }, { ...mail, verdict: 'never' }),
+});
+
+/** Returns a script of `desk`, which hands off to `billing` and back. The first and the last agent book. */
+export function handOn(handoffs: number, ending: Ending): Script {
+  let script = play(ending, book);
+  for (let place = handoffs; place > 0; place -= 1)
+    script = play(
+      'answers',
+      call(`link${place}`, { [place % 2 === 1 ? 'billing' : 'desk']: script }, 'handoff'),
+    );
+  return { ...script, rounds: [[book], ...script.rounds] };
+}
+
+/** The first rounds of `run`, in which work is tried a second time. The keys are seeds, modulo 40. */
+export const SECOND_TRIES: Readonly<Record<number, readonly (readonly Call[])[]>> = {
+  9: [[call('beneath', { manager: play('fails', book, booking), acting: play('answers', booking) })]],
+  10: [[call('freed', { sales: play('answers', { ...book, losesReply: true }, room) })]],
+  11: [
+    [
+      call('down', {
+        north: { ...play('fails', book), undoIsRetried: 'afterwards' },
+        south: play('answers', book),
+      }),
+    ],
+  ],
+  13: [[call('chain', { desk: handOn(3, 'fails') })], [again]],
+  14: [
+    [call('insist', { mentor: play('answers', broken, again, call('recall', { expert: play('answers') })) })],
+  ],
+  15: [
+    [
+      call('escalate', {
+        chief: play('answers', call('refund', { junior: play('fails') }), {
+          ...call('ask', { senior: play('answers') }),
+          verdict: 'yes',
+        }),
+      }),
+    ],
+  ],
+  16: [
+    [
+      { ...stuck, races: true },
+      { ...again, races: true },
+    ],
+  ],
+  19: [[call('queue', { expert: { ...play('fails', book), undoIsRetried: 'soon' } })], [again]],
+  20: [[call('redo', { manager: play('fails', booking), acting: play('answers', book) })]],
+  21: [[call('unused', { manager: play('fails', book, booking), acting: play('answers') })]],
+  // This step waits for its breaker, which is too slow for CI.
+  22: [[call('bypass', { chief: play('answers', call('refund', { rookie: play('outage') })) })]],
+};

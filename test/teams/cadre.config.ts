@@ -12,7 +12,7 @@ import {
 import { z } from 'zod';
 import { CAST, CHOICES, MAX_STEPS, type Member, OUTPUTS, VOTERS, findProblem } from './cast';
 import { type Actor, type Given, type Report, formatReceipt } from './ledger';
-import type { Call, Move, Script } from './team';
+import { type Call, type Move, type Script, isRacer } from './team';
 
 const place = z.object({ id: z.string() });
 type Place = z.infer<typeof place>;
@@ -46,7 +46,8 @@ function fail(message: string): never {
 }
 
 async function cancel({ action }: { readonly action: string }, { task }: Context): Promise<void> {
-  await report(task, { type: 'cancel', key: action });
+  const isCancelled = await report<boolean>(task, { type: 'cancel', key: action });
+  if (!isCancelled) fail('The undo was rejected');
 }
 
 /** Writes to a set, and to a register that keeps concurrent values. */
@@ -184,6 +185,7 @@ function defineModel(name: string, member: Member, common: object): AnyAgent {
       agent: findAgent(one),
       onFailure,
       ...(approvals.includes(one) && { approval: {} }),
+      ...(member.remembers?.includes(one) && { remembers: true }),
     })),
     handoffs,
     ...(calls && { calls }),
@@ -235,16 +237,29 @@ async function makeMove(move: Move, { call }: RunContext): Promise<Given> {
   );
 }
 
+/** Returns the first success, or nothing if all calls fail. Adds each success to `finishers`, also a later one. */
+function race(calls: readonly Call[], { call }: RunContext, finishers: Given[]): Promise<Given[]> {
+  const running = calls.map(async ({ id, agent }) => {
+    const given = { move: id, called: agent, value: await call(findAgent(agent), { id }) };
+    finishers.push(given);
+    return [given];
+  });
+  return Promise.any(running).catch(() => []);
+}
+
 const job = defineTask({
   name: 'job',
   description: 'Plays the script of a team',
   input: z.custom<Script>(),
   async run({ rounds, ending }, context) {
+    const finishers: Given[] = [];
     for (const [round, moves] of rounds.entries()) {
-      const given = await Promise.all(moves.map((move) => makeMove(move, context)));
+      const given = moves.every(isRacer)
+        ? await race(moves, context, finishers)
+        : await Promise.all(moves.map((move) => makeMove(move, context)));
       await context.call(witness, { round, given });
     }
-    return ending === 'fails' ? fail('The task gives up') : 'done';
+    return ending === 'fails' ? fail('The task gives up') : [...finishers];
   },
 });
 

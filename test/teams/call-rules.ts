@@ -39,7 +39,8 @@ export function checkMaximum({ ledger }: Outcome): string[] {
         (one) => one.step === actor.step || one === answers.find(({ step }) => step === one.step),
       );
       const approved = questions.slice(0, -1).filter(({ answer }) => answer === 'yes').length;
-      if (approved >= max) return `${actor.receipt} asked again after ${approved} approved ${calls}`;
+      const freed = begun.atMost - begun.atLeast;
+      if (approved - freed >= max) return `${actor.receipt} asked again after ${approved} approved ${calls}`;
       // A call holds its place against parallel calls until the person refuses it.
       const held = answers.filter(
         ({ answer, call }) => answer === 'no' && call && hasParallelTwin(call),

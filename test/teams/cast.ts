@@ -17,6 +17,8 @@ export interface Member {
   readonly checks?: true;
   /** The tools and delegates that need an approval. */
   readonly approvals?: readonly string[];
+  /** The delegates that remember their earlier calls. */
+  readonly remembers?: readonly string[];
 }
 
 export interface Range {
@@ -112,6 +114,20 @@ export const CAST: Readonly<Record<string, Member>> = {
   auditor: { kind: 'model', output: 'strict', calls: { book: { min: 1 } }, checks: true },
   support: { kind: 'model', handoffs: ['sales'], calls: { mail: { max: 1 } } },
   sales: { kind: 'model', handoffs: ['support'], calls: { book: 1, mail: { max: 2 } } },
+  expert: { kind: 'model' },
+  mentor: {
+    kind: 'model',
+    delegates: { expert: 'return', clerk: 'return', north: 'return' },
+    remembers: ['expert', 'clerk'],
+  },
+  senior: { kind: 'model', skill: 'refund' },
+  junior: { kind: 'model', skill: 'refund' },
+  rookie: { kind: 'model', fallback: 'senior' },
+  chief: {
+    kind: 'model',
+    delegates: { junior: 'return', rookie: 'return', senior: 'return' },
+    approvals: ['senior'],
+  },
 };
 
 export function findMember(name: string): Member {

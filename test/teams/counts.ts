@@ -72,7 +72,11 @@ function listCalls(ledger: Ledger, actor: Played, name: string): Counted[] {
       : all.flatMap(({ receipt }) => ledger.mails.filter(({ by }) => by === receipt));
   // An interrupted tool runs again with the same key.
   const writes = new Map(requests.map((one) => [`${one.by} ${one.key}`, one]));
-  return [...writes.values()].map(({ losesReply }) => ({ begun: true, done: !losesReply }));
+  return [...writes.values()].map(({ losesReply, key }) => ({
+    // A failed call holds its place only until it is undone.
+    begun: losesReply && ledger.cancelled.has(key) ? undefined : true,
+    done: !losesReply,
+  }));
 }
 
 function judgeDelegate(ledger: Ledger, actor: Played, delegate: Played): Counted {
@@ -82,9 +86,11 @@ function judgeDelegate(ledger: Ledger, actor: Played, delegate: Played): Counted
   const hasResult = isGivenTo(caller) || isGivenTo(actor);
   const done =
     delegate.ended !== 'cut off' && (hasResult || (isAnswered(ledger, delegate) ? false : undefined));
+  const { bookings, mails } = listWrites(ledger, delegate);
+  const leavesNothing = mails.length === 0 && bookings.every(({ key }) => ledger.cancelled.has(key));
+  if (!hasResult && leavesNothing) return { begun: undefined, done };
   if (!actor.replaces.includes(caller) || isGivenTo(actor)) return { begun: true, done };
   // The replacement has not reused this call, so its bookings are undone.
-  const { bookings, mails } = listWrites(ledger, delegate);
   if (bookings.length === 0 && mails.length > 0) return { begun: true, done };
   const isUndone = bookings.some(({ owner, losesReply }) => owner === delegate.receipt && !losesReply);
   return { begun: undefined, done: isUndone || done === false ? false : undefined };

@@ -1,6 +1,6 @@
 /** Draws a team from a seed. */
 import { Random } from '../support/random';
-import { AIMS, RULED_AIMS } from './aims';
+import { AIMS, RULED_AIMS, SECOND_TRIES, handOn } from './aims';
 import { VOTERS, findMember, listRanges, listReplacements } from './cast';
 import {
   type Call,
@@ -26,7 +26,7 @@ const MOVES_MAXIMUM = 10;
 /** Rare features follow the seed's number, so that any 20 seeds in a row have them all. */
 export function drawTeam(seed: number, mayKill: boolean): Team {
   // Knowledge costs much CPU time.
-  const draw = new Draw(new Random(seed), seed % 5 === 1);
+  const draw = new Draw(new Random(seed), seed % 5 === 1, seed > 20 && seed % 3 === 0);
   const isLarge = seed > 20 && seed % 2 === 1;
   let rounds = draw.run();
   while (listMoves({ rounds }).length > (isLarge ? 4 : 1) * MOVES_MAXIMUM) rounds = draw.run();
@@ -41,6 +41,7 @@ export function drawTeam(seed: number, mayKill: boolean): Team {
   const ending = seed % 20 === 8 || seed % 20 === 17 ? 'fails' : 'answers';
   // A tight budget would end the task in this call.
   if (!tight) rounds.splice(seed % 2, 0, ...drawRuledRounds(seed, draw));
+  if (!tight) rounds.unshift(...drawSecondTry(seed, draw));
   return { seed, script: { rounds, ending }, ...budget, ...kill };
 }
 
@@ -50,6 +51,15 @@ function drawRuledRounds(seed: number, draw: Draw): Move[][] {
   if (aim !== undefined) return [[{ ...aim, isCaught: true }]];
   return seed > 20 ? [[draw.ruledRun()]] : [];
 }
+
+/** The first 20 seeds get only fixed rounds here too. */
+function drawSecondTry(seed: number, draw: Draw): Move[][] {
+  const rounds = SECOND_TRIES[seed % 40] ?? (seed > 20 ? draw.secondTry() : []);
+  return rounds.map((round) => round.map((call) => ({ ...call, isCaught: true })));
+}
+
+/** Models that return text, and do not hand off. */
+const RACERS = ['expert', 'clerk', 'manager'];
 
 const RULED = ['booker', 'guide', 'payer', 'buyer', 'planner', 'planner', 'auditor', 'sales'];
 
@@ -73,7 +83,8 @@ class Draw {
 
   constructor(
     private readonly random: Random,
-    private readonly takesNotes: boolean,
+    private takesNotes: boolean,
+    private readonly hasFailingUndos: boolean,
   ) {}
 
   chance(share: number): boolean {
@@ -93,6 +104,40 @@ class Draw {
   ruledRun(): Call {
     this.handoffs = 0;
     return { ...this.call(this.random.oneOf(RULED)), ...(this.chance(0.85) && { isCaught: true }) };
+  }
+
+  /** Returns rounds of `run` with a race, or with a failure after which `run` or a lead tries again. */
+  secondTry(): Call[][] {
+    const kind = this.random.oneOf(['run', 'lead', 'lead', 'chain', 'race'] as const);
+    if (kind === 'run') return this.tries(['expert', 'clerk', 'north', 'broker', 'manager']);
+    if (kind === 'race') return [this.race()];
+    if (kind === 'chain') {
+      const script = handOn(this.count(3, 4), this.random.oneOf(['fails', 'answers']));
+      return [[this.callWith('desk', script)], [this.call('expert')]];
+    }
+    const lead = this.random.oneOf(['mentor', 'mentor', 'chief', 'chief', 'manager', 'broker']);
+    const tries = this.tries(Object.keys(findMember(lead).delegates ?? {}));
+    const rounds = this.chance(0.2) ? [tries.flat()] : tries;
+    return [[this.callWith(lead, { rounds, ending: this.ending(lead, 0.2) })]];
+  }
+
+  /** Returns a call that fails with all its replacements, and then further calls, mostly of the same agent. */
+  private tries(agents: readonly string[]): Call[][] {
+    const agent = this.random.oneOf(agents);
+    const scripts = [agent, ...listReplacements(agent)].map((one) => [one, this.script(one, 1)]);
+    const failing: Call = { kind: 'call', id: this.nextId(), agent, scripts: Object.fromEntries(scripts) };
+    const later = this.repeat(1, 2, () => this.call(this.chance(0.7) ? agent : this.random.oneOf(agents)));
+    return [failing, ...later].map((call) => [{ ...call, isCaught: true }]);
+  }
+
+  private race(): Call[] {
+    // Notes alone would not show whether a loser has completed.
+    this.takesNotes = false;
+    return this.repeat(2, 3, () => ({ ...this.call(this.random.oneOf(RACERS)), races: true }));
+  }
+
+  private callWith(agent: string, script: Script): Call {
+    return { kind: 'call', id: this.nextId(), agent, scripts: { [agent]: script } };
   }
 
   private repeat<Item>(minimum: number, maximum: number, make: () => Item): Item[] {
@@ -205,7 +250,8 @@ class Draw {
       this.handoffs += 1;
       rounds.push([{ ...this.call(this.random.oneOf(handoffs)), kind: 'handoff' }]);
     }
-    return { rounds, ending: this.ending(agent, failures) };
+    const undo = this.hasFailingUndos && this.chance(0.3) && { undoIsRetried: 'soon' as const };
+    return { rounds, ending: this.ending(agent, failures), ...undo };
   }
 
   /** A replacement repeats some rounds of the failed agent exactly, and words others differently. */

@@ -28,6 +28,12 @@ export interface Played extends Actor {
   readonly parent: Played | undefined;
   /** The actors that had the step before. */
   readonly replaces: readonly Played[];
+  /** The round of its caller that has called it, counted from 1. */
+  readonly round: number;
+  /** True if the last answer before its start was a yes to an approval of its step. */
+  readonly isApproved: boolean;
+  /** The messages of the first request to its model. */
+  prompt?: string;
   /** The last answer of a model, if it had no tool calls. */
   ended?: 'answered' | 'cut off' | 'silent' | 'failed';
   /** The requests to its model, in the order of the conversation. A retry replaces its entry. */
@@ -68,6 +74,19 @@ export interface Booking extends Effect {
   readonly owner: string;
 }
 
+export interface PlacedBooking extends Booking {
+  readonly actor: Played;
+  /** The round of a model, counted from 1. Code books before its calls, in round 0. */
+  readonly round: number;
+  /** In ms since 1970. */
+  readonly at: number;
+}
+
+export interface Change {
+  readonly type: 'booked' | 'undone' | 'undo failed';
+  readonly booking: PlacedBooking;
+}
+
 export interface Mail extends Effect {
   readonly id: string;
   /** `tool`, or `once` with the effect's name. */
@@ -82,6 +101,7 @@ export interface Note {
 }
 
 export interface Answer {
+  readonly kind: 'approval' | 'question';
   readonly step: string;
   readonly text: string;
   readonly about: unknown;
@@ -116,6 +136,11 @@ export class Ledger {
   readonly bookings: Booking[] = [];
   readonly mails: Mail[] = [];
   readonly cancelled = new Set<string>();
+  readonly cancelledAgain = new Set<string>();
+  /** The history of the bookings, without the requests that their key has made ineffective. */
+  readonly changes: Change[] = [];
+  /** The moves for whose results `run` has waited. The losers of races are missing. */
+  readonly awaited = new Set<string>();
   readonly notes: Note[] = [];
   readonly answers: Answer[] = [];
   readonly modelCalls: Actor[] = [];
@@ -137,10 +162,14 @@ export class Ledger {
     if (known !== undefined) return known;
     const earlier = [...this.actors.values()];
     const parent = earlier.findLast(({ step }) => step === actor.caller);
-    const moves = (parent?.script ?? this.script).rounds.flat();
-    const call = moves.filter(isCall).find(({ id }) => id === actor.move);
+    const { rounds } = parent?.script ?? this.script;
+    const call = rounds
+      .flat()
+      .filter(isCall)
+      .find(({ id }) => id === actor.move);
     if (call === undefined) throw new Error(`${receipt} runs although ${actor.caller} has not called it`);
     const replaces = earlier.filter(({ step }) => step === actor.step);
+    const answer = this.answers.findLast(({ step }) => step === actor.step);
     const played = {
       ...actor,
       receipt,
@@ -148,10 +177,35 @@ export class Ledger {
       script: call.scripts[actor.agent] ?? JUST_ANSWERS,
       parent,
       replaces,
+      // A model may have the same move in several rounds.
+      round: parent?.turns.length || rounds.findIndex((moves) => moves.includes(call)) + 1,
+      isApproved: answer?.kind === 'approval' && answer.answer === 'yes',
       turns: [],
     };
     this.actors.set(receipt, played);
     return played;
+  }
+
+  book(request: Booking): void {
+    const isKnown = this.cancelled.has(request.key) || this.bookings.some(({ key }) => key === request.key);
+    this.bookings.push(request);
+    if (isKnown) return;
+    const actor = this.actors.get(request.owner) as Played;
+    const booking = { ...request, actor, round: actor.turns.length, at: Date.now() };
+    this.changes.push({ type: 'booked', booking });
+  }
+
+  /** Returns false if the script makes this request fail. */
+  cancel(key: string): boolean {
+    const last = this.changes.findLast(({ booking }) => booking.key === key);
+    if (last?.type === 'booked' && last.booking.actor.script.undoIsRetried) {
+      this.changes.push({ ...last, type: 'undo failed' });
+      return false;
+    }
+    if (this.cancelled.has(key)) this.cancelledAgain.add(key);
+    else if (last !== undefined) this.changes.push({ ...last, type: 'undone' });
+    this.cancelled.add(key);
+    return true;
   }
 
   /** Records a result. `place` identifies the call, because retries and later model calls show it again. */

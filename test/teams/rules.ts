@@ -9,6 +9,7 @@ import {
   mayBeIncomplete,
 } from './call-rules';
 import { CAST, OUTPUTS, findMember } from './cast';
+import { checkApprovals, checkMemory } from './delegate-rules';
 import { type Answer, type Given, type Ledger, type Mail, type Played, RECEIPT } from './ledger';
 import {
   type Outcome,
@@ -21,12 +22,17 @@ import {
   listWrites,
 } from './outcome';
 import { type Vote, listMoves } from './team';
+import { checkCustomers, checkRepeatedUndos } from './undo-rules';
 
 type Rule = (outcome: Outcome) => string[] | Promise<string[]>;
 
 export const RULES: Readonly<Record<string, Rule>> = {
   'a task ends, and fails only for a reason in its script': checkEnd,
   'bookings remain exactly for the work on which a completed task relies': checkBookings,
+  'after a completed task, the world is as if the discarded bookings had never been made': checkCustomers,
+  'only a crash repeats a finished undo': checkRepeatedUndos,
+  'no agent runs without the approval that its caller needs for it': checkApprovals,
+  'a delegate remembers its completed calls, and no undone booking of a failed one': checkMemory,
   'no retry repeats a write, and each call of a model is a new write': checkRetries,
   'no replacement repeats a write without asking': checkReplacements,
   'a caller gets a value that fits the schema of the called agent, or a failure': checkOutputs,

@@ -53,18 +53,19 @@ function listSmallerTeams(team: Team): Team[] {
 }
 
 function listSmallerScripts(script: Script): Script[] {
-  const { rounds, ending } = script;
-  const smaller = rounds.flatMap((round, index) =>
+  const { rounds, ending, undoIsRetried } = script;
+  const smaller: Script[] = rounds.flatMap((round, index) =>
     round.flatMap((move, place) =>
       [round.toSpliced(place, 1), ...listSmallerMoves(move).map((one) => round.with(place, one))].map(
         (moves) => ({
-          ending,
+          ...script,
           rounds: rounds.with(index, moves).filter((one) => one.length > 0),
         }),
       ),
     ),
   );
-  return ending === 'answers' ? smaller : [...smaller, { rounds, ending: 'answers' }];
+  if (undoIsRetried) smaller.push({ rounds, ending });
+  return ending === 'answers' ? smaller : [...smaller, { ...script, ending: 'answers' }];
 }
 
 function listSmallerMoves(move: Move): Move[] {
@@ -89,19 +90,19 @@ export function formatViolation({ rule, findings, outcome }: Violation): string 
 }
 
 /** Returns one line per move. The moves of a round have the same number. */
-function formatScript(agent: string, { rounds, ending }: Script): string[] {
+function formatScript(agent: string, { rounds, ending, undoIsRetried }: Script): string[] {
   const moves = rounds.flatMap((round, index) =>
     round.flatMap((move) => {
       const { kind, id, ...rest } = move;
       if (!isCall(move)) return [`${index + 1}. ${kind} ${id} ${Object.keys(rest).join(' ')}`];
       const scripts = Object.entries(move.scripts).flatMap(([name, script]) => formatScript(name, script));
       return [
-        `${index + 1}. ${kind} ${id} ${move.agent}${move.isCaught ? ', caught' : ''}`,
+        `${index + 1}. ${kind} ${id} ${move.agent}${move.isCaught ? ', caught' : ''}${move.races ? ', races' : ''}`,
         ...indent(scripts),
       ];
     }),
   );
-  return [`${agent} (${ending})`, ...indent(moves)];
+  return [`${agent} (${ending}${undoIsRetried ? ', and its undos fail' : ''})`, ...indent(moves)];
 }
 
 function indent(lines: readonly string[]): string[] {

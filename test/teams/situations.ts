@@ -2,9 +2,19 @@
 import { findRefusals, hasFailed, isBlocked } from './call-rules';
 import { MAX_STEPS, findMember } from './cast';
 import { isUnreachable, listCounts } from './counts';
+import { listEarlierCalls } from './delegate-rules';
 import type { Ledger, Played } from './ledger';
-import { type Outcome, findConfirmedMail, findReceipt, findRelied, isRepeat, listPath } from './outcome';
+import {
+  type Outcome,
+  findConfirmedMail,
+  findReceipt,
+  findRelied,
+  isRepeat,
+  listHandoffChain,
+  listPath,
+} from './outcome';
 import { nameCallee } from './team';
+import { listRivals, splitPaths } from './undo-rules';
 
 type Situation = (outcome: Outcome) => boolean;
 
@@ -40,10 +50,57 @@ function hasCorrected({ turns, receipt }: Played, ledger: Ledger): boolean {
   return turns.some(({ isSentBack }) => isSentBack) && findRelied(ledger).has(receipt);
 }
 
+/** `holds` gets the paths to a discarded booking and to a later one that is kept, without their common actors. */
+function anySecondTry(holds: (failed: Played[], kept: Played[]) => boolean): Situation {
+  return ifCompleted(({ ledger }) => {
+    const relied = findRelied(ledger);
+    return listRivals(ledger)
+      .filter(([first, second]) => !relied.has(first.by) && relied.has(second.by))
+      .some((rivals) => holds(...splitPaths(rivals)));
+  });
+}
+
 export const SITUATIONS: Readonly<Record<string, Situation>> = {
   'completed task with kept and cancelled bookings': ifCompleted(
     ({ ledger }) => ledger.cancelled.size > 0 && ledger.listOpenBookings().length > 0,
   ),
+  'second try of a replacement': anySecondTry(
+    ([failed], [kept]) => failed !== undefined && failed.step === kept?.step,
+  ),
+  'second try of `run`': anySecondTry(
+    ([failed], [kept]) => failed !== undefined && !failed.parent && failed.step !== kept?.step,
+  ),
+  'second try of a lead': anySecondTry(
+    ([failed], [kept]) => failed !== undefined && isCalledByModel(failed) && failed.step !== kept?.step,
+  ),
+  'second try of a tool': anySecondTry((failed, kept) => failed.length + kept.length === 0),
+  'second try in place of a reusable call': anySecondTry(
+    ([failed, delegate], [kept]) => failed?.step === kept?.step && delegate?.ended === 'answered',
+  ),
+  'second try after three handoffs': anySecondTry((failed) =>
+    failed.some((actor) => listHandoffChain(actor).length > 3),
+  ),
+  'second try that waits for a late undo': anySecondTry(
+    (failed) => failed.at(-1)?.script.undoIsRetried === 'soon',
+  ),
+  'booking next to a late undo': ({ ledger: { changes } }) =>
+    changes.some(({ type }, index) => type === 'undo failed' && changes[index + 1]?.type === 'booked'),
+  'undone loser of a race': ifCompleted(
+    anyActor(
+      ({ call, receipt }, ledger) =>
+        call.races === true &&
+        !ledger.awaited.has(call.id) &&
+        ledger.bookings.some(({ owner, key }) => owner === receipt && ledger.cancelled.has(key)),
+    ),
+  ),
+  'failed delegate whose replacement needs an approval': anyActor(
+    ({ agent, ended }) => agent === 'junior' && ended === 'failed',
+  ),
+  'approved delegate': anyActor(({ isApproved }) => isApproved),
+  'remembered and forgotten calls': anyActor((actor, ledger) => {
+    const endings = listEarlierCalls(ledger, actor).map(({ ended }) => ended);
+    return endings.includes('answered') && endings.includes('failed');
+  }),
   'failed task with bookings': ({ failure, ledger }) => failure !== undefined && ledger.bookings.length > 0,
   'replacement after a booking': ifCompleted(
     anyReplaced(({ receipt }, { bookings }) => bookings.some(({ by }) => by === receipt)),

@@ -10,7 +10,7 @@ import { Cli } from '../support/cli';
 import { startDevServer } from '../support/dev-server';
 import { PostgresServer } from '../support/postgres-server';
 import { TemporaryFolder } from '../support/temporary-folder';
-import type { Actor, Report } from './ledger';
+import type { Actor, Given, Report } from './ledger';
 import type { Outcome } from './outcome';
 import type { Team } from './team';
 import { World } from './world';
@@ -77,7 +77,10 @@ export async function startStage(usesPostgres: boolean): Promise<Stage> {
     const budget = team.budget === undefined ? {} : { budget: { calls: team.budget } };
     const task = await client.start('job', team.script, { id, ...budget });
     const ended = task.result().then(
-      () => undefined,
+      (finishers) => {
+        world.recordLosers(finishers as Given[]);
+        return undefined;
+      },
       (error: Error & { type?: string }) => `${error.type ?? error.name}: ${error.message}`,
     );
     const failure = await Promise.race([ended, delay(PATIENCE, 'Hung', { ref: false })]);

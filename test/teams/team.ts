@@ -15,6 +15,11 @@ export interface Script {
   /** The moves of a round run in parallel. For a model, a round is one answer. */
   readonly rounds: readonly (readonly Move[])[];
   readonly ending: Ending;
+  /**
+   * The first undo of each of the agent's bookings fails. The person retries it `soon`, or only `afterwards`, when `run`
+   * has got the result of its call.
+   */
+  readonly undoIsRetried?: 'soon' | 'afterwards';
 }
 
 /**
@@ -39,7 +44,7 @@ export interface Write {
   /** The write happens, and then its tool throws. */
   readonly losesReply?: true;
   /** The person's answer, if the call asks. Default: random. */
-  readonly verdict?: 'yes' | 'no';
+  readonly verdict?: 'yes' | 'no' | 'never';
 }
 
 export interface Call {
@@ -50,6 +55,8 @@ export interface Call {
   readonly scripts: Readonly<Record<string, Script>>;
   /** Only for callers that are code. */
   readonly isCaught?: true;
+  /** Only for all calls of a round of `run`, which then continues after the first success. */
+  readonly races?: true;
   readonly verdict?: Write['verdict'];
 }
 
@@ -66,6 +73,10 @@ export const JUST_ANSWERS: Script = { rounds: [], ending: 'answers' };
 
 export function isCall(move: Move): move is Call {
   return move.kind === 'call' || move.kind === 'handoff';
+}
+
+export function isRacer(move: Move): move is Call {
+  return isCall(move) && move.races === true;
 }
 
 /** Returns the name of the tool or the agent that a move calls. */

@@ -1,4 +1,6 @@
 /** Everything outside the worker for one task: the service, the model and the person. All of them write to the ledger. */
+import { EventEmitter, once } from 'node:events';
+import { setTimeout as delay } from 'node:timers/promises';
 import type { QuestionEvent } from 'cadre';
 import type { CadreClient } from '../../src/assembly/cadre-client';
 import { assertNever } from '../../src/core/values/json';
@@ -6,13 +8,21 @@ import type { ScriptedReply, ScriptedRequest, ScriptedToolCall } from '../../src
 import { digest } from '../../src/util/digest';
 import { VOTERS, findMember } from './cast';
 import { isComplete, listCounts } from './counts';
-import { type Actor, type AskedCall, Ledger, type Played, type Report } from './ledger';
+import { type Actor, type AskedCall, type Given, Ledger, type Played, type Report } from './ledger';
+import { listPath, listWrites } from './outcome';
 import { type Move, type Team, type Vote, isCall, listMoves, nameCallee } from './team';
+
+/** Time in ms in which a call that does not wait for a failed undo would overtake it. */
+const RETRY_DELAY = 1000;
+/** Time in ms that opens a breaker, and ends before its first probe. */
+const OUTAGE_LENGTH = 20_000;
 
 export class World {
   readonly ledger: Ledger;
   private readonly questions = new Set<string>();
   private readonly stumbled = new Set<Played>();
+  private readonly progress = new EventEmitter();
+  private readonly outageStarts = new Map<Played, number>();
   private requests = 0;
 
   constructor(
@@ -40,6 +50,23 @@ export class World {
     return reply;
   }
 
+  /** Records the losers of races that have completed, and so keep their effects. `finishers`: those that `run` has seen. */
+  recordLosers(finishers: readonly Given[]): void {
+    const { ledger } = this;
+    const losers = [...ledger.actors.values()].filter(
+      ({ call }) => call.races && !ledger.awaited.has(call.id),
+    );
+    for (const loser of new Map(losers.map((one) => [one.step, one])).values()) {
+      const { move, call, receipt, ended } = loser;
+      const seen = finishers.find((given) => given.move === move);
+      // A loser may complete just before `run` returns. All its bookings must then remain.
+      const hasAnswered = ended === 'answered' || ended === 'cut off';
+      const isKept = listWrites(ledger, loser).bookings.some(({ key }) => !ledger.cancelled.has(key));
+      if (seen !== undefined) ledger.give('run', move, seen);
+      else if (hasAnswered && isKept) ledger.give('run', move, { move, called: call.agent, value: receipt });
+    }
+  }
+
   /** The kill comes after the request's effect, and before its reply. */
   private async countRequest(): Promise<void> {
     this.requests += 1;
@@ -52,9 +79,9 @@ export class World {
       case 'start':
         return ledger.meet(report.actor).script;
       case 'book':
-        return ledger.bookings.push(report);
+        return ledger.book(report);
       case 'cancel':
-        return void ledger.cancelled.add(report.key);
+        return ledger.cancel(report.key);
       case 'mail':
         ledger.mails.push(report);
         return `mail #${ledger.mails.findIndex(({ key }) => key === report.key)}`;
@@ -63,7 +90,7 @@ export class World {
       case 'note':
         return ledger.notes.push(report);
       case 'given':
-        return report.given.forEach((one, index) => ledger.give(report.by, `${report.round}/${index}`, one));
+        return this.recordRound(report.by, report.round, report.given);
       case 'question':
         return void this.answerPerson(report.event).catch((error: Error) =>
           ledger.problems.push(error.message),
@@ -71,6 +98,13 @@ export class World {
       default:
         return assertNever(report);
     }
+  }
+
+  private recordRound(receiver: string, round: number, given: readonly Given[]): void {
+    for (const [index, one] of given.entries()) this.ledger.give(receiver, `${round}/${index}`, one);
+    if (receiver !== 'run') return;
+    for (const { move } of given) this.ledger.awaited.add(move);
+    this.progress.emit('round');
   }
 
   private vote({ move: id, agent }: Actor): ScriptedReply {
@@ -82,6 +116,7 @@ export class World {
   private play(actor: Played, request: ScriptedRequest): ScriptedReply {
     this.recordResults(actor, request);
     const { turn, messages } = request;
+    actor.prompt ??= messages.map(({ text }) => text).join('\n');
     const hasTools = request.tools.length > 0 && request.body['tool_choice'] !== 'none';
     const moves = (hasTools && actor.script.rounds[turn - 1]) || [];
     delete actor.ended;
@@ -106,7 +141,7 @@ export class World {
       this.stumbled.add(actor);
       return { kind: 'error', status: 503 };
     }
-    if (ending === 'fails' || ending === 'outage') {
+    if (ending === 'fails' || (ending === 'outage' && !this.hasRecovered(actor))) {
       actor.ended = 'failed';
       return { kind: 'error', status: ending === 'fails' ? 400 : 503 };
     }
@@ -117,6 +152,15 @@ export class World {
     actor.ended = hasTools ? 'answered' : 'cut off';
     if (findMember(actor.agent).output === undefined) return `All is done. ${actor.receipt}`;
     return { kind: 'answer', output: { receipt: ending === 'misfits' ? [actor.receipt] : actor.receipt } };
+  }
+
+  /** A step waits for its breaker if its fallback needs an approval, so its outage must end. */
+  private hasRecovered(actor: Played): boolean {
+    const { fallback = '' } = findMember(actor.agent);
+    if (!actor.parent || !findMember(actor.parent.agent).approvals?.includes(fallback)) return false;
+    const start = this.outageStarts.get(actor) ?? Date.now();
+    this.outageStarts.set(actor, start);
+    return Date.now() - start > OUTAGE_LENGTH;
   }
 
   private recordResults({ receipt }: Played, { messages }: ScriptedRequest): void {
@@ -141,12 +185,26 @@ export class World {
     return { actor, move, turn: actor.turns.length, isRequired };
   }
 
+  private async retryUndo(task: string, step: string): Promise<void> {
+    const { changes, awaited } = this.ledger;
+    const failed = changes.findLast(
+      ({ type, booking }) => type === 'undo failed' && booking.by.endsWith(`@${step})`),
+    );
+    if (failed === undefined) throw new Error(`The undo of ${step} is parked although it has not failed`);
+    const { actor } = failed.booking;
+    const [outermost = actor] = listPath(actor);
+    if (actor.script.undoIsRetried === 'soon') await delay(RETRY_DELAY);
+    else while (!awaited.has(outermost.move)) await once(this.progress, 'round');
+    await this.client.task(task).resolve(step, 'retry').catch(ignoreWithdrawn);
+  }
+
   /** The answer depends only on the seed and the question, so that a smaller team gets the same one. */
   private async answerPerson({ task, step, question, idempotencyKey }: QuestionEvent): Promise<void> {
     if (this.questions.has(idempotencyKey)) return;
     this.questions.add(idempotencyKey);
+    if (question.kind === 'parked' && question.undoing) return this.retryUndo(task, step);
     if (question.kind === 'parked') throw new Error(`The step ${step} is parked: ${question.text}`);
-    const { text, about, hash, options = [] } = question;
+    const { kind, text, about, hash, options = [] } = question;
     const { input = about } = (about ?? {}) as { input?: unknown };
     const draw = Buffer.from(digest(`${this.team.seed} ${JSON.stringify(input ?? text)}`, 8)).reduce(
       (a, b) => a + b,
@@ -154,16 +212,16 @@ export class World {
     const choices = ['yes', ...(options.length > 0 ? options : ['yes', 'no'])];
     const call = this.findAskedCall(step, input);
     const verdict = call && 'verdict' in call.move ? call.move.verdict : undefined;
+    if (verdict === 'never') return;
     const answer = verdict ?? (choices[draw % choices.length] as string);
-    this.ledger.answers.push({ step, text, about, answer, after: this.ledger.mails.length, call });
-    await this.client
-      .task(task)
-      .answer(step, answer, { hash })
-      .catch((error: Error & { type?: string }) => {
-        // Another step has failed meanwhile, so the question was withdrawn.
-        if (error.type !== 'NotAsked' && error.type !== 'TaskEnded') throw error;
-      });
+    this.ledger.answers.push({ kind, step, text, about, answer, after: this.ledger.mails.length, call });
+    await this.client.task(task).answer(step, answer, { hash }).catch(ignoreWithdrawn);
   }
+}
+
+/** A question is withdrawn if another step fails, or if one decision retries two undos of a step. */
+function ignoreWithdrawn(error: Error & { type?: string }): void {
+  if (!['NotAsked', 'NotParked', 'TaskEnded'].includes(error.type ?? '')) throw error;
 }
 
 function toToolCall(move: Move): ScriptedToolCall {
