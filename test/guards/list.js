@@ -449,6 +449,33 @@ const ERASURE = [
 /** @type {Guard[]} */
 const EFFECTS = [
   {
+    title: 'early undo: a late one holds calls of the same name',
+    file: 'src/core/saga/early-undo.ts',
+    text: 'return isNew && mayHaveSameName(state, step, undo.entries);',
+    replacement: 'return false;',
+    test: {
+      file: 'test/run/early-undo.test.ts',
+      title: 'a late undo still holds its name while a replacement fails',
+    },
+  },
+  {
+    title: 'early undo: a replacement reuses no undone work',
+    file: 'src/core/event-log/fold/compensations.ts',
+    text: 'withoutReuse(next, step) :',
+    replacement: 'next :',
+    test: {
+      file: 'test/run/early-undo.test.ts',
+      title: 'a replacement never reuses a delegate that is undone',
+    },
+  },
+  {
+    title: 'early undo: a fork reuses no undone work',
+    file: 'src/core/event-log/undone.ts',
+    text: '...listUndoneEarly(state), ',
+    replacement: '',
+    test: { file: 'test/run/early-undo.test.ts', title: 'a fork does undone work again, and can undo it' },
+  },
+  {
     title: 'a model agent reports its records before a write',
     file: 'src/activities/attempt/heartbeat.ts',
     text: 'if (this.groupsCalls) this.sendRecords();',
@@ -525,8 +552,8 @@ const EFFECTS = [
   {
     title: 'the undo of a replaced agent spares its replacement',
     file: 'src/workflows/saga/unwinding.ts',
-    text: "task.envelope(step.id, 'undo', agent)",
-    replacement: "task.envelope(step.id, 'undo')",
+    text: "task.envelope(entry.step, 'undo', entry.agent)",
+    replacement: "task.envelope(entry.step, 'undo')",
     test: { file: 'test/run/replacement.test.ts', title: 'is undone in a task with a plan' },
   },
   {

@@ -10,6 +10,7 @@ import { agent } from '../support/agents';
 import { playing } from '../support/folders';
 import { book, broken, echo, hang, lead, mail, origin, safe, stepIs, useStage, world } from './stage';
 import { type ServerCadre, startServerCadre } from '../support/server-cadre';
+import { until } from '../support/cli';
 
 const model = modelOfFile();
 const bodies: ((context: RunContext) => unknown)[] = [];
@@ -252,6 +253,23 @@ describe('in a Saga,', () => {
     Object.assign(world, { log: [], isBroken: true });
     await (await cadre.client.startWorkflow('secondTry', {})).result();
     expect(world.log).toEqual(['undo car', 'train']);
+  });
+
+  test('a cancelled step is undone before the next step, and a later run cannot continue it', async () => {
+    Object.assign(world, { log: [], isBroken: true });
+    world.lead = async (input, { call }) => {
+      if (input === 'stay') return [await call(book, 'room'), await call(echo, 1, { approval: true })];
+      await until(() => world.log.includes('room'));
+      return call(broken, 'car');
+    };
+    const task = await cadre.client.startWorkflow('inTwoRuns', {});
+    await expect(task.result()).rejects.toThrow('cancelled and undone');
+    expect(world.log.filter((line) => /room|train/.test(line))).toEqual([
+      'room',
+      'undo room',
+      'train',
+      'undo train',
+    ]);
   });
 
   test('a task that sleeps completes although its history is long', async () => {

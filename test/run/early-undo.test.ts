@@ -25,6 +25,7 @@ import {
 } from './early-undo-team';
 import { stepIs } from './stage';
 import { rowTaskId } from '../../src/core/task/rows';
+import { returnedState } from '../../src/features/batch/core/row-snapshots';
 
 const model = modelOfFile();
 const ended: string[] = [];
@@ -107,6 +108,18 @@ test.concurrent.each(PATHS)(
   },
 );
 
+test.concurrent("an undo that hangs uses none of its caller's time, and stops no long task", async () => {
+  const customer = arrange(async ({ call }, id) => {
+    await call(lead, id, { policy: { scheduleToClose: 29_000 } });
+    for (let count = 0; count < 25; count += 1) await call(mail, id);
+    return call(pro, id);
+  });
+  customer.lead = ({ call }) => call(north, customer.id);
+  customer.beforeUndo = { north: () => until(() => customer.plan === 'pro') };
+  await end(await start(customer));
+  expect(customer.log.filter((line) => line !== 'mail')).toEqual(['north', 'south', 'pro', 'undo north']);
+});
+
 const SCENES: Record<string, [Customer['run'], Partial<Customer>, string[]]> = {
   'each replacement': [
     ({ call }, id) => call(north, id),
@@ -144,6 +157,11 @@ const SCENES: Record<string, [Customer['run'], Partial<Customer>, string[]]> = {
     { scripts: { first: ['upgrade', 'helper'], helper: ['upgrade'] } },
     ['first', 'helper', 'undo helper', 'undo first', 'answer'],
   ],
+  'a replacement does the work of a delegate in another way': [
+    ({ call }, id) => call(first, id),
+    { scripts: { first: ['helper'], helper: ['upgrade'], second: ['gold'] } },
+    ['helper', 'undo helper', 'gold', 'answer'],
+  ],
   'the step after a replacement that has not reused a delegate': [
     ({ call }, id) => call(first, id).then(() => call(pro, id)),
     { scripts: { first: ['helper'], helper: ['upgrade'] } },
@@ -173,8 +191,6 @@ test.concurrent('a replacement never reuses a delegate that is undone', async ()
   const scripts = { first: ['helper'], helper: ['upgrade'], second: ['upgrade', 'helper'] };
   const customer = arrange(({ call }, id) => call(first, id), { scripts });
   const task = await start(customer);
-  for await (const event of task.events({ follow: true }))
-    if (event.type === 'approvalRequested') await task.answer(event.step, 'yes', { hash: event.hash });
   await end(task);
   expect(customer.log).toEqual(['helper', 'undo helper', 'second', 'helper', 'answer']);
 });
@@ -301,6 +317,70 @@ test.concurrent.each([
   expect(customer.log).toEqual(log);
 });
 
+test.concurrent('a late undo still holds its name while a replacement fails', async () => {
+  const customer = arrange(
+    ({ call, receive }, id) =>
+      Promise.all([call(north, id, { approval: true }), receive('go').then(() => call(north, id))]),
+    { beforeUndo: { north: fail } },
+  );
+  const task = await start(customer);
+  const approve = async () => {
+    await stepIs(task, 'north', 'awaitingApproval');
+    await task.answer('north', 'yes', { hash: (await task.question('north')).hash });
+  };
+  await approve();
+  await logged(task, 'compensationLate');
+  customer.failing = ['south'];
+  await task.send('go', null);
+  await until(async () => 'north-2' in (await task.describe()).state.steps);
+  await approve();
+  await approve();
+  await stepIs(task, 'north', 'completed');
+  await repair(customer, task, 'north');
+  await end(task);
+  expect(customer.log).toEqual(['north', 'south', 'undo south', 'west', 'undo north', 'north']);
+});
+
+test.concurrent('a map waits for a late undo, because its rows may call the same agent', async () => {
+  const row = arrange(() => 'done');
+  const customer = arrange(
+    ({ call, map }, id) =>
+      call(gold, id).catch(() => Promise.all([map(job, [{ customer: row.id }]), call(mail, id)])),
+    UNDO_FAILS,
+  );
+  const task = await start(customer);
+  expect((await stepIs(task, 'mail', 'completed')).steps['map']).toEqual({ kind: 'waiting' });
+  await repair(customer, task, 'gold');
+  await end(task);
+});
+
+test.concurrent('the rest of a caught Promise.all is undone when its called task returns', async () => {
+  const customer: Customer = arrange(
+    ({ call }, id) => call(job, { customer: inner.id }).then(() => call(pro, id)),
+    GOLD_FAILS,
+  );
+  const inner: Customer = arrange(({ call }) =>
+    Promise.all([call(lead, customer.id), call(lead, inner.id)]).catch(() => null),
+  );
+  customer.lead = ({ call }) =>
+    call(north, customer.id).then(() => call(mail, customer.id, { approval: true }));
+  inner.lead = () => until(() => customer.plan === 'north').then(fail);
+  await end(await start(customer));
+  expect(customer.log).toEqual(['north', 'undo north', 'pro']);
+});
+
+test.concurrent('the time limit ends when a task waits only for a late undo', async () => {
+  const customer = arrange(tryTwice, UNDO_FAILS);
+  const task = await start(customer, { timeLimit: 3_600_000 });
+  await stepIs(task, 'run', 'completed');
+  const events = (await temporal(task).fetchHistory()).events ?? [];
+  const started = events.filter((event) => event.timerStartedEventAttributes);
+  const cancelled = events.filter((event) => event.timerCanceledEventAttributes);
+  expect([started.length, cancelled.length]).toEqual([2, 2]);
+  await repair(customer, task, 'gold');
+  await end(task);
+});
+
 test.concurrent('a cancellation during an early undo does not repeat it', async () => {
   const customer = arrange(tryTwice, GOLD_FAILS);
   const starting = start(customer);
@@ -317,7 +397,9 @@ test.concurrent('a row with a failed undo continues as a task, which asks a pers
   const customer = arrange(tryTwice, UNDO_FAILS);
   const rows = runRow(customer);
   const task = cadre.client.task(rowTaskId(customer.id, 1));
-  await stepIs(task, 'run', 'completed');
+  const state = await stepIs(task, 'run', 'completed');
+  // It also asks after its batch has stopped and continued.
+  expect(returnedState(state).phase).toMatchObject({ kind: 'needsAttention', step: 'gold' });
   await repair(customer, task, 'gold');
   expect(await rows).toMatchObject([{ kind: 'completed' }]);
   expect(customer.log).toEqual(['gold', 'pro', 'undo gold']);

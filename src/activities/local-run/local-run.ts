@@ -26,6 +26,7 @@ import {
   type EarlyUndo,
   earlyUndoTimer,
   listEarlyUndos,
+  mayFailCaller,
 } from '../../core/saga/early-undo';
 import { callerLimitTimer } from '../../core/task/human-input';
 
@@ -69,7 +70,7 @@ export class LocalRun {
       // Compensations that started together end before the next decision, as in the workflow.
       const isUndoing = this.works.size > 0 && isUnwinding(log.state);
       const { reassigns } = this.actions;
-      const undos = isUnwinding(log.state) ? [] : listEarlyUndos(log.state, reassigns);
+      const undos = this.listUndos();
       this.updateUndoDeadlines(undos);
       const next = isUndoing ? [] : nextActions(log.state, { running, reassigns }, undos);
       const [first] = next;
@@ -107,8 +108,16 @@ export class LocalRun {
     }
   }
 
+  private listUndos(): EarlyUndo[] {
+    const { state } = this.log;
+    if (isUnwinding(state)) return [];
+    const undos = listEarlyUndos(state, this.actions.reassigns);
+    // A test without `full` undoes nothing for a failure that is not caught.
+    return this.options.retries === 'never' ? undos.filter((undo) => !mayFailCaller(state, undo)) : undos;
+  }
+
   private updateUndoDeadlines(undos: readonly EarlyUndo[]): void {
-    const timers = undos.filter(({ isLate }) => !isLate).map(({ step }) => earlyUndoTimer(step.id));
+    const timers = undos.filter(({ isLate }) => !isLate).map(earlyUndoTimer);
     const fresh = Date.now() + EARLY_UNDO_PATIENCE;
     this.undoDeadlines = new Map(timers.map((timer) => [timer, this.undoDeadlines.get(timer) ?? fresh]));
   }

@@ -5,7 +5,9 @@
 import { PERSON } from '../naming/names';
 import type { Step } from '../task/plan';
 import { type TaskState, agentOf, assignmentOf, planStep, policyOf, stepState } from '../event-log/state';
-import { callersOf } from './call-tree';
+import { callersOf, subtreeOf } from './call-tree';
+import { findCompensation } from '../saga/compensation-stack';
+import { findRemainingWork } from './call-effects';
 
 /** Returns the completed calls of agents that a fork has not made again. `added`: the calls that it makes now. */
 export function listUnmatchedCalls(state: TaskState, added: readonly Step[] = []): Step[] {
@@ -33,8 +35,23 @@ function guardReplacement(state: TaskState, by: string, added: readonly Step[]):
   );
   return added.map((step) => {
     const earlier = staying.get(step.agent ?? '');
-    return earlier !== undefined && startsAgent(state, step) ? withRepeatApproval(step, earlier) : step;
+    if (earlier === undefined || !startsAgent(state, step)) return step;
+    return isWhollyUndone(state, step.agent) ? step : withRepeatApproval(step, earlier);
   });
+}
+
+/** Returns true if early undos have taken back everything that the discarded calls of `agent` have done. */
+function isWhollyUndone(state: TaskState, agent: string | undefined): boolean {
+  const isSpare = (step: Step): boolean =>
+    [step, ...callersOf(state, step.id)].some(({ call }) => call?.spare);
+  const calls = (state.plan?.steps ?? []).filter((step) => step.agent === agent && isSpare(step));
+  const ids = new Set(calls.flatMap((step) => [step, ...subtreeOf(state, step.id)]).map(({ id }) => id));
+  // An agent before the last one may have left work that has no compensation.
+  if ([...ids].some((id) => assignmentOf(state, id) !== undefined)) return false;
+  const entries = (state.stack ?? []).filter(({ step }) => ids.has(step));
+  if (entries.length === 0 || calls.some((step) => findRemainingWork(state, step) !== undefined))
+    return false;
+  return entries.every((entry) => findCompensation(state, entry)?.kind === 'undone');
 }
 
 function guardFork(state: TaskState, by: string, added: readonly Step[]): readonly Step[] {

@@ -3,7 +3,7 @@
  * delegates consists of many, and so does a model agent that is handed back after progress.
  *
  * 1. A clock runs while the step or one of its direct or indirect calls works.
- * 2. It stops when none works and one waits for a person or a breaker, and continues when one works again.
+ * 2. It stops when none works and one waits for a person, a breaker or an undo, and continues when one works again.
  * 3. It is discarded when the step ends or is parked, so a person's retry has the whole limit.
  * 4. Events have no times, so a driver keeps the clocks. It passes them to the next run in `TaskState.timeUsed`.
  */
@@ -18,6 +18,7 @@ import {
   policyOf,
   stepState,
 } from '../event-log/state';
+import { hasOpenEarlyUndo } from '../saga/compensation-stack';
 
 /** Times are in ms. `since`: absent while the clock is stopped. */
 interface Clock {
@@ -84,7 +85,7 @@ export class StepClocks {
       const kinds = [{ id }, ...subtreeOf(state, id)].map((step) => stepState(state, step.id).kind);
       if (!keepsTime(state, id)) this.clocks.delete(id);
       else if (kinds.some((kind) => WORKS.includes(kind))) this.clocks.set(id, { since: now, ...clock });
-      else if (kinds.some((kind) => WAITS.includes(kind)))
+      else if (kinds.some((kind) => WAITS.includes(kind)) || hasOpenEarlyUndo(state))
         this.clocks.set(id, { limit: clock.limit, used: usedAt(clock, now) });
     }
   }

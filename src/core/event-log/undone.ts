@@ -6,10 +6,11 @@ import { stepNeeds } from '../task/plan';
 import { type TaskState, mustComplete, isUnwinding, stepState } from './state';
 import { isDiscarded } from '../delegation/call-tree';
 import { withCallers, rewindCalls } from '../delegation/rewind';
-import { endingOf } from '../engine/ending';
+import { endingOf, stopOf } from '../engine/ending';
 import { MAP_WORKFLOW } from '../naming/names';
 import { isReplaced, listResultCompensations } from '../task/replacement';
 import { listFailedWork } from '../saga/failed-work';
+import { hasOpenEarlyUndo } from '../saga/compensation-stack';
 
 /**
  * Returns the steps that a task in `state` has undone or will undo. If a person skipped a compensation, the
@@ -19,7 +20,10 @@ export function undoneSteps(state: TaskState): ReadonlySet<string> {
   const { undoneMaps = [], phase } = state;
   // The task that resumes a terminated task undoes its steps.
   const unwinds = isUnwinding(state) || (phase.kind === 'terminated' && !mustComplete(state));
-  if (!unwinds) return new Set([...listUndoneEarly(state), ...undoneMaps]);
+  // The undo of the whole task has not begun, because it waits for an early undo.
+  const isHeldUp =
+    hasOpenEarlyUndo(state) && stopOf(state, { running: new Set(), reassigns: true }) !== undefined;
+  if (!unwinds && !isHeldUp) return new Set([...listUndoneEarly(state), ...undoneMaps]);
   const skipped = listResultCompensations(state)
     .filter(({ kind, agent }) => kind === 'skipped' && agent !== MAP_WORKFLOW)
     .map(({ step }) => step);

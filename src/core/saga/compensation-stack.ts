@@ -177,6 +177,11 @@ export function findCompensation({ compensations }: UndoState, entry: StackEntry
   return compensations?.findLast((one) => sameEntry(one, entry));
 }
 
+/** Returns true if an early undo runs, or waits for a person. */
+export function hasOpenEarlyUndo({ compensations = [] }: UndoState): boolean {
+  return compensations.some(({ early, kind }) => early && !isSettled(kind));
+}
+
 /** Returns true if a compensation of `step` waits for a person. */
 export function hasFailedUndo({ compensations = [] }: UndoState, step: string): boolean {
   return compensations.some((one) => one.step === step && one.kind === 'failed');

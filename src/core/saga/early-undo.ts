@@ -9,10 +9,11 @@ import { callersOf, isClosed, subtreeOf } from '../delegation/call-tree';
 import { discardReason, rootCause, undoReason } from '../engine/ending';
 import type { FailureInfo } from '../errors/failures';
 import type { TaskEvent } from '../event-log/event';
-import { type TaskState, actorOf, planStep, stepState } from '../event-log/state';
+import { type TaskState, actorOf, isUndoable, planStep, stepState } from '../event-log/state';
 import type { Step } from '../task/plan';
 import { type StackEntry, UndoOrder, isLate, listUnsettled } from './compensation-stack';
 import { type FailedWork, hasSameName, listFailedWork, selectFailedEntries } from './failed-work';
+import { MAP_WORKFLOW } from '../naming/names';
 
 /** Time in ms for which an undo holds up its task. A service that is down must not block a failover. */
 export const EARLY_UNDO_PATIENCE = 30_000;
@@ -27,9 +28,9 @@ export interface EarlyUndo extends FailedWork {
 export function listEarlyUndos(
   state: TaskState,
   reassigns: boolean,
-  caught?: ReadonlySet<string>,
+  givenUp?: ReadonlySet<string>,
 ): EarlyUndo[] {
-  return listFailedWork(state, reassigns, caught).map((work) => {
+  return listFailedWork(state, reassigns, givenUp).map((work) => {
     const next = new UndoOrder(work.entries).next(state.compensations ?? [], state.options?.unwinding);
     return {
       ...work,
@@ -40,43 +41,52 @@ export function listEarlyUndos(
 }
 
 /** Returns true if a cancelled call of the work still runs, and so may still have its effect. */
-function isStopping(state: TaskState, { step, entries }: FailedWork): boolean {
-  const hasFailed = stepState(state, step.id).kind === 'failed';
+function isStopping(state: TaskState, { step, isWhole, entries }: FailedWork): boolean {
+  if (isWhole && stepState(state, step.id).kind === 'scheduled') return true;
   const running = subtreeOf(state, step.id).filter(({ id }) => stepState(state, id).kind === 'scheduled');
-  return running.some(({ id }) => hasFailed || entries.some((entry) => entry.step === id));
+  return running.some(({ id }) => isWhole || entries.some((entry) => entry.step === id));
 }
 
 /** Returns true if the next attempt of `step` must wait for one of the undos. */
 export function waitsForUndo(state: TaskState, step: Step, undos: readonly EarlyUndo[]): boolean {
   const isNew = state.attempted?.[step.id] !== true;
   return undos.some((undo) => {
-    if (undo.isLate) return isNew && hasSameName(actorOf(state, step), undo.entries);
+    if (undo.isLate) return isNew && mayHaveSameName(state, step, undo.entries);
     return isNew || [undo.step, ...callersOf(state, undo.step.id)].some(({ id }) => id === step.id);
   });
 }
 
+/** The state does not show the agents in the rows of a map, so a map may have any name. */
+function mayHaveSameName(state: TaskState, step: Step, entries: readonly StackEntry[]): boolean {
+  const agent = actorOf(state, step);
+  if (step.map !== undefined || hasSameName(agent, entries)) return true;
+  return hasSameName(MAP_WORKFLOW, entries) && isUndoable(state, { step: step.id, agent });
+}
+
+/** Returns true for the failed call of an agent's code, which has not shown yet whether it catches the failure. */
+export function mayFailCaller(state: TaskState, { step, isWhole }: FailedWork): boolean {
+  return isWhole && step.call !== undefined && step.call.place === undefined && !isClosed(state, step.id);
+}
+
 /** Returns the `reason` that the compensation of `entry` gets. */
-export function earlyUndoReason(state: TaskState, { step }: FailedWork, entry: StackEntry): FailureInfo {
+export function earlyUndoReason(state: TaskState, work: FailedWork, entry: StackEntry): FailureInfo {
+  const { step } = work;
   const now = stepState(state, step.id);
-  const isCallOfCode = step.call !== undefined && step.call.place === undefined;
-  const mayFailTask = now.kind === 'failed' && isCallOfCode && !isClosed(state, step.id);
-  if (!mayFailTask) return discardReason(state, entry);
+  if (now.kind !== 'failed' || !mayFailCaller(state, work)) return discardReason(state, entry);
   return undoReason(state, rootCause(state, { kind: 'failed', step, failure: now.failure }));
 }
 
-const TIMER_PREFIX = 'undo of ';
-
-/** Returns the summary of the timer after which the undo of the failed work of `step` is late. */
-export function earlyUndoTimer(step: string): string {
-  return `${TIMER_PREFIX}${step}`;
+/** Returns the summary of the timer after which the undo of the work is late. */
+export function earlyUndoTimer({ step, isWhole }: FailedWork): string {
+  return isWhole ? `undo of ${step.id}` : `undo of replaced agents in ${step.id}`;
 }
 
 /** Returns the events of such a timer, or undefined for any other timer. */
 export function lateUndoEvents(state: TaskState, summary: string): TaskEvent[] | undefined {
-  if (!summary.startsWith(TIMER_PREFIX)) return undefined;
-  const failed = planStep(state, summary.slice(TIMER_PREFIX.length));
-  if (failed === undefined) return [];
-  return selectFailedEntries(state, failed, listUnsettled(state))
+  const [, replaced, id] = /^undo of (replaced agents in )?(.+)$/.exec(summary) ?? [];
+  const failed = id === undefined ? undefined : planStep(state, id);
+  if (failed === undefined) return undefined;
+  return selectFailedEntries(state, { step: failed, isWhole: replaced === undefined }, listUnsettled(state))
     .filter((entry) => !isLate(state, entry))
     .map(({ step, agent }) => ({ type: 'compensationLate', step, agent }));
 }

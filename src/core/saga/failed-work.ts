@@ -6,55 +6,66 @@
  * 2. Work that may still count is left alone: a parked step, a budget stop, and keys that a replacement shares.
  * 3. A failure that no caller has caught is left to the undo of the whole task.
  */
-import { callersOf, callsOf, hasEnded, isClosed, subtreeOf } from '../delegation/call-tree';
+import { uncaughtCall } from '../delegation/call-results';
+import { callersOf, callsOf, hasEnded, isClosed, subtreeOf, wasUnfinished } from '../delegation/call-tree';
 import { finalFailure } from '../engine/step-failure';
-import { type TaskState, actorOf, assignmentOf, stepState } from '../event-log/state';
+import { type TaskState, actorOf, assignmentOf, isUndoable, stepState } from '../event-log/state';
 import { isToolAgentName, shortAgentName } from '../naming/tool-agent';
 import type { Step } from '../task/plan';
 import { isReplaced, needsOwnKeys } from '../task/replacement';
-import { type StackEntry, type StackedEntry, listUnsettled, sameEntry } from './compensation-stack';
+import {
+  type StackEntry,
+  type StackedEntry,
+  entryKey,
+  findCompensation,
+  listUnsettled,
+} from './compensation-stack';
 
 export interface FailedWork {
   /** The step that has failed, or whose agent was replaced. */
   readonly step: Step;
+  /** False if only the work of its replaced agents is undone. */
+  readonly isWhole: boolean;
   /** The entries that are not undone yet, in the order of the stack. */
   readonly entries: readonly StackedEntry[];
 }
 
-/** Returns the work to undo now. `caught`: the failed steps after which workflow code has asked for another step. */
+/** Returns the work to undo now. `givenUp`: the unfinished steps after which workflow code has asked for another step. */
 export function listFailedWork(
   state: TaskState,
   reassigns: boolean,
-  caught?: ReadonlySet<string>,
+  givenUp: ReadonlySet<string> = new Set(),
 ): FailedWork[] {
   if (state.stack === undefined) return [];
-  const hasFailures = Object.values(state.steps).some(({ kind }) => kind === 'failed');
+  const hasFailures = givenUp.size > 0 || Object.values(state.steps).some(({ kind }) => kind === 'failed');
   if (!hasFailures && state.assignments === undefined) return [];
   const unsettled = listUnsettled(state);
-  const found: FailedWork[] = [];
-  const visit = (step: Step): void => {
-    const hasFailed = stepState(state, step.id).kind === 'failed';
-    if (hasFailed && !isCaught(state, step, reassigns, caught)) return;
-    const entries = selectFailedEntries(state, step, unsettled);
-    if (entries.length > 0) found.push({ step, entries });
-    if (hasFailed) return;
+  const visit = (step: Step): FailedWork[] => {
+    const isWhole =
+      givenUp.has(step.id) || isCaught(state, step, reassigns) || isLeftAfterFailure(state, step);
+    const entries = selectFailedEntries(state, { step, isWhole }, unsettled);
+    const own = entries.length === 0 ? [] : [{ step, isWhole, entries }];
+    if (isWhole) return own;
     const dropped = listDroppedCalls(state, step);
-    for (const call of callsOf(state, step.id)) if (!dropped.includes(call)) visit(call);
+    const others = callsOf(state, step.id).filter((call) => !dropped.includes(call));
+    const all = [...own, ...others.flatMap(visit)];
+    // The failure may still end the task. Until that is known, only the undos that have begun continue.
+    return stepState(state, step.id).kind === 'failed' ? selectBegun(state, all) : all;
   };
   const outermost = (state.plan?.steps ?? []).filter(({ call }) => call === undefined);
-  for (const step of outermost) visit(step);
+  const found = outermost.flatMap(visit);
   const hasResult = !state.own && outermost.every(({ id }) => stepState(state, id).kind === 'completed');
   // No step follows, so the end of the task undoes the rest, in one order with the losers of races.
-  return hasResult ? found.filter((work) => hasBegun(state, work)) : found;
+  return hasResult ? selectBegun(state, found) : found;
 }
 
-/** Returns those of `entries` that belong to the failed work of `step`. */
+/** Returns those of `entries` that belong to the failed work. */
 export function selectFailedEntries(
   state: TaskState,
-  step: Step,
+  { step, isWhole }: Omit<FailedWork, 'entries'>,
   entries: readonly StackedEntry[],
 ): StackedEntry[] {
-  if (stepState(state, step.id).kind === 'failed') return selectEntries(state, step, entries);
+  if (isWhole) return selectEntries(state, step, entries);
   if (assignmentOf(state, step.id) === undefined) return [];
   const ids = collectIds(state, listDroppedCalls(state, step));
   // A replacement gets its own keys when it starts.
@@ -62,11 +73,22 @@ export function selectFailedEntries(
   return entries.filter((entry) => (entry.step === step.id ? hasOtherKeys(entry) : ids.has(entry.step)));
 }
 
+/** Returns true if an early undo has taken back work on which the step would continue. */
+export function isUndoneHalfway(state: TaskState, step: Step): boolean {
+  if (step.call?.spare || stepState(state, step.id).kind === 'failed') return false;
+  if (isLeftAfterFailure(state, step)) return false;
+  if (findCompensation(state, { step: step.id, agent: actorOf(state, step) })?.early) return true;
+  return callsOf(state, step.id).some((call) => isUndoneHalfway(state, call));
+}
+
 /** Returns true if the failure of `step` is final, and its caller continues after it. */
-function isCaught(state: TaskState, step: Step, reassigns: boolean, caught?: ReadonlySet<string>): boolean {
+function isCaught(state: TaskState, step: Step, reassigns: boolean): boolean {
   const { id, call } = step;
-  if (!hasEnded(state, id) || finalFailure(state, step, reassigns) === undefined) return false;
-  if (call === undefined) return caught?.has(id) === true;
+  if (call === undefined || !hasEnded(state, id)) return false;
+  if (finalFailure(state, step, reassigns) === undefined) return false;
+  const caller = stepState(state, call.by);
+  if (caller.kind === 'failed' && uncaughtCall(state, { id: call.by }, caller.failure)?.id === id)
+    return false;
   if (isClosed(state, id)) return true;
   const callers = callersOf(state, id);
   // A function has no effects of its own, so it can first show whether it catches the failure.
@@ -76,11 +98,18 @@ function isCaught(state: TaskState, step: Step, reassigns: boolean, caught?: Rea
   return !callers.some(({ kind }) => kind === 'pivot');
 }
 
+/** Returns true if the caller has caught a failure and returned without this call, as after a rejected `Promise.all`. */
+function isLeftAfterFailure(state: TaskState, { id, call }: Step): boolean {
+  if (call === undefined || stepState(state, call.by).kind !== 'completed') return false;
+  if (stepState(state, id).kind === 'completed' && !wasUnfinished(state, id)) return false;
+  return callsOf(state, call.by).some((one) => stepState(state, one.id).kind === 'failed');
+}
+
 /** Returns the calls of the step's replaced agents that its current agent will not reuse. */
 function listDroppedCalls(state: TaskState, step: Step): Step[] {
   if (assignmentOf(state, step.id)?.stayingCalls === undefined) return [];
   const spare = callsOf(state, step.id).filter(({ call }) => call?.spare);
-  if (hasEnded(state, step.id)) return spare;
+  if (stepState(state, step.id).kind === 'completed') return spare;
   const dropped = new Set(spare.filter((one) => one.call?.key === '' || isDoneAgain(state, step, one)));
   const unsettled = listUnsettled(state);
   const entries = new Map(spare.map((one) => [one, selectEntries(state, one, unsettled)]));
@@ -107,14 +136,20 @@ function selectEntries(state: TaskState, step: Step, entries: readonly StackedEn
   return entries.filter((entry) => ids.has(entry.step));
 }
 
-/** Returns true if the replacement has not reused `spare`, and is about to call one of its tools or agents again. */
+/** Returns true if the replacement has not reused `spare`, and is about to start a step that may do the same work. */
 function isDoneAgain(state: TaskState, caller: Step, spare: Step): boolean {
   // A running attempt may be reusing the call at this moment.
   if (stepState(state, caller.id).kind === 'scheduled') return false;
-  const entries = selectEntries(state, spare, listUnsettled(state));
-  return subtreeOf(state, caller.id).some(
-    (step) => stepState(state, step.id).kind === 'waiting' && hasSameName(actorOf(state, step), entries),
-  );
+  const { stack = [] } = state;
+  const starting = subtreeOf(state, caller.id)
+    .filter(({ id }) => stepState(state, id).kind === 'waiting')
+    .map((step) => ({ step: step.id, agent: actorOf(state, step) }))
+    .filter((entry) => isUndoable(state, entry));
+  return starting.some(({ agent }) => {
+    if (hasSameName(agent, selectEntries(state, spare, stack))) return true;
+    // Any other name that the step has used belongs to other work. A new name may change anything.
+    return !hasSameName(agent, selectEntries(state, caller, stack));
+  });
 }
 
 /** Returns true if one of the entries is from this agent, or from any agent's tool with the same name. */
@@ -122,9 +157,13 @@ export function hasSameName(agent: string, entries: readonly StackEntry[]): bool
   return entries.some((entry) => shortAgentName(entry.agent) === shortAgentName(agent));
 }
 
-function hasBegun({ compensations = [], lateUndos = [] }: TaskState, { entries }: FailedWork): boolean {
-  const begun = [...compensations.filter(({ early }) => early), ...lateUndos];
-  return entries.some((entry) => begun.some((one) => sameEntry(one, entry)));
+function selectBegun(
+  { compensations = [], lateUndos = [] }: TaskState,
+  works: readonly FailedWork[],
+): FailedWork[] {
+  if (works.length === 0) return [];
+  const begun = new Set([...compensations.filter(({ early }) => early), ...lateUndos].map(entryKey));
+  return works.filter(({ entries }) => entries.some((entry) => begun.has(entryKey(entry))));
 }
 
 /** Returns the ids of the steps and of all calls below them. */

@@ -38,7 +38,8 @@ export function safeToResumeAt({ snapshot, origin }: Resume<TaskState>): number 
   return limits.length === 0 ? 0 : origin.at + Math.max(...limits);
 }
 
-function undoLimit(state: TaskState, { step, agent }: StackEntry): number {
+/** Returns the longest duration of one attempt of a compensation, in ms. */
+export function undoLimit(state: TaskState, { step, agent }: StackEntry): number {
   const { compensate, map } = planStep(state, step) ?? {};
   if (map !== undefined) return 0;
   const policy = compensate ? policyOf(state, compensate.agent) : policyOf(state, agent)?.compensation;

@@ -1,7 +1,7 @@
 /** Tells readers of a state what waits for an early undo. A late undo may need a person while its task still works. */
 import { stopOf } from '../engine/ending';
 import { stepAction } from '../engine/step-action';
-import { type TaskState, isOpen, isUnwinding, stepState } from '../event-log/state';
+import { type TaskState, isGivenUp, isOpen, isUnwinding, stepState } from '../event-log/state';
 import { type Step, stepNeeds } from '../task/plan';
 import { type Compensation, sameEntry } from './compensation-stack';
 import { listEarlyUndos, waitsForUndo } from './early-undo';
@@ -18,7 +18,8 @@ export function listAwaitedUndos(state: TaskState, steps: readonly Step[]): Comp
   const ready = open.length === 0 ? [] : steps.filter((step) => isReady(state, step));
   if (ready.length === 0 || isStopping(state)) return [];
   // An undo that has started shows that its failure was final and caught.
-  const awaited = listEarlyUndos(state, false, new Set(Object.keys(state.steps)))
+  const givenUp = state.own ? Object.keys(state.steps).filter((one) => isGivenUp(state, one)) : [];
+  const awaited = listEarlyUndos(state, false, new Set(givenUp))
     .filter((undo) => ready.some((step) => waitsForUndo(state, step, [undo])))
     .flatMap(({ entries }) => entries);
   return open.filter((one) => awaited.some((entry) => sameEntry(one, entry)));

@@ -6,7 +6,7 @@
  * 3. The failed agent's calls become spare. A completed one that cannot be undone serves the replacement's same call.
  * 4. These rules change a workflow's commands, so they apply only from an attempt with `separatesAgents` on.
  */
-import { callsOf, isDiscarded, openCalls, subtreeOf } from '../delegation/call-tree';
+import { callsOf, isDiscarded, openCalls, subtreeOf, wasUnfinished } from '../delegation/call-tree';
 import { idempotencyKey } from '../attempt/envelope';
 import type { ReplacedAgent, Replacement } from './activity-payloads';
 import { type StackEntry, findCompensation } from '../saga/compensation-stack';
@@ -90,7 +90,8 @@ export function willBeUndone(state: TaskState, step: Step): boolean {
 export function restsOnUndoneWork(state: TaskState, step: Step): boolean {
   if (stepState(state, step.id).kind !== 'completed') return false;
   if (findCompensation(state, { step: step.id, agent: actorOf(state, step) }) !== undefined) return true;
-  return callsOf(state, step.id).some((one) => !one.call?.spare && restsOnUndoneWork(state, one));
+  const used = callsOf(state, step.id).filter(({ id, call }) => !call?.spare && !wasUnfinished(state, id));
+  return used.some((one) => restsOnUndoneWork(state, one));
 }
 
 /** Returns true if an early undo has begun for any agent of the step, or for a call below it. */

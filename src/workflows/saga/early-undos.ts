@@ -18,15 +18,16 @@ import type { TaskRecord } from '../event-log/task-record';
 import { patched } from '../patches';
 import type { HumanInput } from '../task/human-input';
 import { COMPENSATIONS_IN_FLIGHT, type InputOfUndoing, undoEntry } from './unwinding';
+import { undoLimit } from '../../core/saga/saga-resume';
 
 export class EarlyUndos {
   /** The first failed work of a run decides, so a run without any records no patch marker. */
   private mode: 'undecided' | 'on' | 'off' = 'undecided';
   /** The undos of the last state. Each waiting step reads them in each workflow task. */
   private known: { readonly state: TaskState; readonly undos: readonly EarlyUndo[] } | undefined;
-  /** The failed steps after which workflow code has asked for another step. */
-  private readonly caught = new Set<string>();
-  /** The timers after which undos are late, by step id. */
+  /** The unfinished steps after which workflow code has asked for another step. */
+  private readonly givenUp = new Set<string>();
+  /** The timers after which undos are late, by summary. */
   private readonly timers = new Map<string, CancellationScope>();
   /** The failed compensations that wait for a person, by `entryKey`. */
   private readonly asked = new Set<string>();
@@ -50,10 +51,9 @@ export class EarlyUndos {
       if (one.early && one.kind === 'failed') this.ask(one);
   }
 
-  /** Marks the failed steps of workflow code as caught, because it is about to start another step. */
-  continuePastFailures(): void {
-    for (const [id, { kind }] of Object.entries(this.task.state.steps))
-      if (kind === 'failed') this.caught.add(id);
+  /** Marks steps of workflow code as failed work, because that code is about to start another step. */
+  giveUp(steps: readonly Step[]): void {
+    for (const { id } of steps) this.givenUp.add(id);
     this.known = undefined;
   }
 
@@ -89,7 +89,7 @@ export class EarlyUndos {
     const { state } = this.task;
     if (this.mode === 'off' || isUnwinding(state)) return [];
     if (this.known?.state !== state)
-      this.known = { state, undos: listEarlyUndos(state, this.reassigns, this.caught) };
+      this.known = { state, undos: listEarlyUndos(state, this.reassigns, this.givenUp) };
     return this.known.undos;
   }
 
@@ -105,8 +105,12 @@ export class EarlyUndos {
     const key = entryKey(entry);
     if (runningUndos.has(key) || runningUndos.size >= COMPENSATIONS_IN_FLIGHT) return;
     const reason = earlyUndoReason(task.state, undo, entry);
+    // Workflow code has continued as new during this compensation, whose last attempt may still run.
+    const isOrphan =
+      task.state.own && findCompensation(task.state, entry)?.kind === 'running' && !handedBack.has(key);
     // A bug in `inputOf` stays unhandled. It fails the workflow task, which a fixed deployment repeats.
     const running = CancellationScope.nonCancellable(async () => {
+      if (isOrphan) await sleep(undoLimit(task.state, entry));
       await undoEntry(task, entry, { early: true, reasonOf: () => reason, inputOf, handedBack });
       runningUndos.delete(key);
       this.advance();
@@ -127,24 +131,23 @@ export class EarlyUndos {
   }
 
   private updateTimers(undos: readonly EarlyUndo[]): void {
-    const steps = undos.filter(({ isLate }) => !isLate).map(({ step }) => step.id);
-    for (const [step, timer] of this.timers) {
-      if (steps.includes(step)) continue;
-      this.timers.delete(step);
+    const due = undos.filter(({ isLate }) => !isLate).map(earlyUndoTimer);
+    for (const [summary, timer] of this.timers) {
+      if (due.includes(summary)) continue;
+      this.timers.delete(summary);
       timer.cancel();
     }
-    for (const step of steps) if (!this.timers.has(step)) this.startTimer(step);
+    for (const summary of due) if (!this.timers.has(summary)) this.startTimer(summary);
   }
 
-  private startTimer(step: string): void {
+  private startTimer(summary: string): void {
     const timer = new CancellationScope({
       cancellable: true,
       parent: new CancellationScope({ cancellable: false }),
     });
-    this.timers.set(step, timer);
-    const summary = earlyUndoTimer(step);
+    this.timers.set(summary, timer);
     const fire = (): void => {
-      if (this.timers.get(step) === timer) this.timers.delete(step);
+      if (this.timers.get(summary) === timer) this.timers.delete(summary);
       for (const event of timerEvents(this.task.state, summary)) this.task.record(event);
       this.advance();
     };

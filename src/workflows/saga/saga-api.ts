@@ -261,7 +261,11 @@ export class Saga<Team = AnyTeam> {
     }
     this.closing = true;
     const { undos } = this.steps;
-    if (undos.isOpen) await CancellationScope.nonCancellable(() => undos.finished());
+    if (undos.isOpen) {
+      // All steps have ended, so the time limit does not apply to a late undo.
+      this.stopTimer();
+      await CancellationScope.nonCancellable(() => undos.finished());
+    }
     undos.stop();
     if (this.failedBy !== undefined) throw this.failedBy;
     // The workflow's code has already handled a cancellation that came before it ended.

@@ -11,6 +11,7 @@ import { type Stored, isArtifactReference } from '../../core/values/stored';
 import type { UndoneStep } from '../../core/task/activity-payloads';
 import {
   type AgentStep,
+  type Step,
   INLINE_BUDGET_BYTES,
   INLINE_MINIMUM_BYTES,
   PLAN_MAXIMUM_STEPS,
@@ -18,7 +19,14 @@ import {
   addedStepProblem,
   stepNeeds,
 } from '../../core/task/plan';
-import { type TaskState, isUnwinding, pivotPassed, planStep, stepState } from '../../core/event-log/state';
+import {
+  type TaskState,
+  isGivenUp,
+  isUnwinding,
+  pivotPassed,
+  planStep,
+  stepState,
+} from '../../core/event-log/state';
 import type { AnyTeam } from '../../core/team/team';
 import type { HumanInput } from '../task/human-input';
 import type { CompensationContext, SagaCompensation, SagaStep } from './saga-step';
@@ -26,10 +34,11 @@ import { StepRun } from '../task/step-run';
 import type { TaskRecord } from '../event-log/task-record';
 import { unknownOptions } from '../../core/errors/ignored-options';
 import { StepScheduler } from '../task/step-scheduler';
-import { callsOf } from '../../core/delegation/call-tree';
+import { callsOf, subtreeOf } from '../../core/delegation/call-tree';
 import { LOAD_ACTIVITY } from '../../core/naming/names';
 import { patched } from '../patches';
 import { EarlyUndos } from './early-undos';
+import { isUndoneHalfway } from '../../core/saga/failed-work';
 
 /** Larger outputs cannot enter a workflow: Temporal's limit is 2 MB. */
 const OUTPUT_MAXIMUM_BYTES = 1024 * 1024;
@@ -37,6 +46,8 @@ const OUTPUT_MAXIMUM_BYTES = 1024 * 1024;
 const STEPS_MAXIMUM_BYTES = 512 * 1024;
 /** Largest output that is kept in the state while there is room for all. */
 const INLINE_BYTES = 8 * 1024;
+
+const GIVEN_UP: FailureInfo = { type: 'Cancelled', message: 'An earlier run has cancelled and undone it' };
 
 export class SagaSteps {
   readonly undos: EarlyUndos;
@@ -129,7 +140,8 @@ export class SagaSteps {
     if (planStep(this.task.state, id) === undefined) this.check(step);
     const made = input === undefined || trusted ? {} : { madeByCode: true as const };
     const own = { added, returnMaximum: OUTPUT_MAXIMUM_BYTES, ...made };
-    this.undos.continuePastFailures();
+    if (isUndoneHalfway(this.task.state, step)) throw stepFailed(step, GIVEN_UP, this.task.state);
+    this.undos.giveUp((this.task.state.plan?.steps ?? []).filter((one) => this.isGivenUp(one)));
     const run = new StepRun(this.task, this.humanInput, this.undos, step, this.inlineMaximum(), own);
     let failure = await run.execute();
     if (callsOf(this.task.state, id).length > 0) failure = await this.runCalls(step, run);
@@ -137,6 +149,16 @@ export class SagaSteps {
     if (run.returned !== undefined) this.outputs.set(id, run.returned);
     this.outputBytes += jsonBytes(stepState(this.task.state, id));
     return this.outputOf(id);
+  }
+
+  /** Returns true if the step has failed or was cancelled. A step that a budget has stopped may continue later. */
+  private isGivenUp(step: Step): boolean {
+    const { state } = this.task;
+    const { id, call } = step;
+    if (call !== undefined || this.open.has(id) || stepState(state, id).kind === 'completed') return false;
+    const states = [step, ...subtreeOf(state, id)].map((one) => stepState(state, one.id));
+    if (states.some((now) => now.kind === 'failed' && now.failure.short !== undefined)) return false;
+    return this.used.has(id) || isGivenUp(state, id) || isUndoneHalfway(state, step);
   }
 
   /** Runs the calls of a step, and the step again, until it ends. Returns its failure. */

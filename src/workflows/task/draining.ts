@@ -14,7 +14,10 @@ export function isDraining(task: TaskRecord): boolean {
   const { calls, steps } = task.state;
   const { continueAsNewSuggested, historyLength, historySize } = workflowInfo();
   if (!continueAsNewSuggested) return false;
-  if (calls === undefined || historyLength > EVENTS_MAXIMUM || historySize > BYTES_MAXIMUM) return true;
+  if (historyLength > EVENTS_MAXIMUM || historySize > BYTES_MAXIMUM) return true;
+  // The next run could not start before a late undo has ended.
+  if (task.runningUndos.size > 0) return false;
+  if (calls === undefined) return true;
   const keepRunOpen = carriesWaits(task) ? WORKS : [...WORKS, 'awaitingApproval', 'parked'];
   return !Object.values(steps).some(({ kind }) => keepRunOpen.includes(kind));
 }

@@ -88,6 +88,7 @@ export class TaskRun {
   /** True if the time limit was reached while the pivot of a function kept the task from stopping. */
   private isOverdue = false;
   private scheduler: StepScheduler | undefined;
+  private stopTimer: (() => void) | undefined;
   private readonly undos: EarlyUndos;
 
   /** `led`: true if a leader plans and makes the result; false if the input has all steps. */
@@ -104,20 +105,19 @@ export class TaskRun {
    * workflow.
    */
   async execute(start: unknown): Promise<TaskResult> {
-    let stopTimer: (() => void) | undefined;
     try {
       const given = this.begin(start);
       // The undo has no failure that ends it.
       if (this.state.takenBack)
         return takeBack(this.task, this.humanInput, this.queue, start as Resume<TaskState>);
-      stopTimer = startTimeLimit(this.task, () => this.timeIsOver());
+      this.stopTimer = startTimeLimit(this.task, () => this.timeIsOver());
       await this.forward.run(() => this.goForward(start, given));
     } catch (error) {
       this.undos.stop();
       const isAnswered = this.turn !== undefined && (await this.turn.isCancelledTooLate());
       if (!isAnswered) throw await this.fail(error);
     } finally {
-      stopTimer?.();
+      this.stopTimer?.();
     }
     this.undos.stop();
     if (this.unfinished()) return this.continueAsNew();
@@ -242,7 +242,10 @@ export class TaskRun {
 
   /** A task does not end before its late undos. Its next run takes over those that are not running. */
   private awaitUndos(): Promise<void> {
-    return this.unfinished() ? this.undos.drain() : this.undos.finished();
+    if (this.unfinished()) return this.undos.drain();
+    // All steps have ended in time, so the time limit must not undo them.
+    this.stopTimer?.();
+    return this.undos.finished();
   }
 
   /**

@@ -111,7 +111,12 @@ const ALL = {
 
 test.each<[string, Partial<TaskState>, ForkOverrides, string]>([
   ['nothing is left to do', { steps: ALL }, {}, 'ForkRefused'],
-  ['it is being undone', { compensations: [] }, {}, 'ForkRefused'],
+  [
+    'it is being undone',
+    { compensations: [{ step: 'a', agent: 'echo', outcome: 'completed', kind: 'running' }] },
+    {},
+    'ForkRefused',
+  ],
   ['its steps are workflow code', { own: true }, {}, 'ForkRefused'],
   ['it changes a completed step', {}, { 'steps.a.input': 1 }, 'ForkRefused'],
   ['a path leads nowhere', {}, { 'step.c.input': 1 }, 'InputInvalid'],

@@ -17,10 +17,10 @@ import { CANCELLED } from '../../../core/engine/step-failure';
 import { canonicalJson } from '../../../core/values/json';
 import { omitUndefined } from '../../../core/values/omit-undefined';
 import { withoutSaved } from '../../../core/crdt/saving/learned';
-import type { Compensation } from '../../../core/saga/compensation-stack';
+import { type Compensation, hasOpenEarlyUndo } from '../../../core/saga/compensation-stack';
 import { isReplaced } from '../../../core/task/replacement';
 import { collectLeftovers } from '../../../core/delegation/leftovers';
-import { resolvedOnceMore } from '../../../core/event-log/fold/changes';
+import { resolvedOnceMore, withPhaseOfQuestions } from '../../../core/event-log/fold/changes';
 
 /** Returns the event that replaces the state of a row. */
 export function resumedEvent(snapshot: TaskState): TaskEvent & { type: 'taskResumed' } {
@@ -51,7 +51,8 @@ export function returnedState(ended: TaskState): TaskState {
       state = { ...state, steps: { ...state.steps, [id]: WAITING } };
     }
   }
-  return state;
+  // A failed early undo still needs its person.
+  return hasOpenEarlyUndo(state) ? withPhaseOfQuestions(state) : state;
 }
 
 const WAITING: StepState = { kind: 'waiting' };
