@@ -352,6 +352,7 @@ async function main() {
     'planner-retried': { goal: 'the planner fails once', docs: 'examples/handbook' },
     reassigned: { goal: 'reassign', plan: { steps: [step('a', 'unskilled')] } },
     'replaced-undone': { goal: 'undo a replaced agent', plan: { steps: [step('a', 'lost')] } },
+    'replaced-undone-early': { goal: 'undo before a replacement', plan: { steps: [step('a', 'lost')] } },
     'vote-quorum': { goal: 'vote', plan: { steps: [vote('a', ['yes', 'slow', 'yes'])] } },
     'vote-default-limit': { goal: 'restart', plan: { steps: [vote('a', ['handed', 'handed'])] } },
     'vote-tie': { goal: 'tie', plan: { steps: [vote('a', ['yes', 'no'])] } },

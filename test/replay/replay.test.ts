@@ -108,6 +108,7 @@ test('there is a recording for every kind of workflow', () => {
       'queue-waited',
       'reassigned',
       'replaced-undone',
+      'replaced-undone-early',
       'refused',
       'retried',
       'retries-missed',

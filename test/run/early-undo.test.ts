@@ -371,7 +371,7 @@ test.concurrent('the rest of a caught Promise.all is undone when its called task
 
 test.concurrent('the time limit ends when a task waits only for a late undo', async () => {
   const customer = arrange(tryTwice, UNDO_FAILS);
-  const task = await start(customer, { timeLimit: 3_600_000 });
+  const task = await start(customer, { budget: { wallTime: 3_600_000 } });
   await stepIs(task, 'run', 'completed');
   const events = (await temporal(task).fetchHistory()).events ?? [];
   const started = events.filter((event) => event.timerStartedEventAttributes);
