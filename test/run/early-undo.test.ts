@@ -86,10 +86,17 @@ async function runRow({ id }: Customer, retryFailed = false): Promise<unknown[]>
   return rows;
 }
 
+async function completeTask(customer: Customer): Promise<void> {
+  expect(isUnwinding(await end(await start(customer)))).toBe(false);
+}
+
+async function completeRow(customer: Customer): Promise<void> {
+  expect(await runRow(customer)).toMatchObject([{ kind: 'completed' }]);
+}
+
 const PATHS = Object.entries({
-  'a task': async (customer: Customer) => expect(isUnwinding(await end(await start(customer)))).toBe(false),
-  'a row': async (customer: Customer) =>
-    expect(await runRow(customer)).toMatchObject([{ kind: 'completed' }]),
+  'a task': completeTask,
+  'a row': completeRow,
   callTask: ({ id }: Customer) => callTask('job', { customer: id }, { config: team, full: true }),
 });
 

@@ -91,7 +91,7 @@ function isCaught(state: TaskState, step: Step, reassigns: boolean): boolean {
     return false;
   if (isClosed(state, id)) return true;
   const callers = callersOf(state, id);
-  // A function has no effects of its own, so it can first show whether it catches the failure.
+  // A function has effects only through calls, so it can first show whether it catches the failure.
   if (callers[0]?.run !== undefined) return false;
   if (call.place !== undefined) return call.returnsFailure ?? isToolAgentName(step.agent ?? '');
   // The code of an agent may write in its `catch`. A pivot is parked instead if it throws, and a retry repeats the call.

@@ -1,4 +1,4 @@
-// What a model reads about failed work, in a team with the default settings of `defineTeam`.
+// Tests the account that a lead reads after its delegate has failed.
 import type { AnyAgent } from '../../../src/activities/define-agent';
 import { defineTeam } from '../../../src/activities/team/define-team';
 import { callTask } from '../../../src/testing/call-task';
