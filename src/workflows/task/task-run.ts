@@ -158,8 +158,8 @@ export class TaskRun {
   /** Undoes the task after `error`. Returns the failure with which the workflow ends. */
   private async fail(error: unknown): Promise<unknown> {
     // The batch must not repeat a compensation that still runs here.
-    const { runningUndos } = this.task;
-    if (runningUndos.size > 0 && this.row?.returnsToBatch(error)) await Promise.all(runningUndos.values());
+    if (this.task.runningUndos.size > 0 && this.row?.returnsToBatch(error))
+      await CancellationScope.nonCancellable(() => this.undos.drain());
     if (this.row?.returnsToBatch(error)) return endOf(this.task, await this.row.returnToBatch());
     const isOverdue = (this.isOverdue || this.state.cancellation === 'timeLimit') && isCancellation(error);
     const reason = isOverdue ? timeLimitReached(this.state) : error;

@@ -358,6 +358,7 @@ test('the rows of a batch are retried as tasks, and stop with their batch', asyn
   const cancellation = await preview('Cancel', 'j', 1);
   await client.cancel({ tenant: 'j' }, { token: cancellation.token });
   await until(async () => (await batch.status()).status === 'cancelled', WAIT);
+  expect(effectsOf('j1')).toHaveLength(1);
 });
 
 test('one confirmation retries many tasks', async () => {

@@ -124,6 +124,7 @@ test('a thread goes with repeats by its id', async () => {
   await stage.settled(turn.id);
   mortal.isReversed = true;
   await expectErased(() => client.delete('named', { ledger }));
+  expect(await describeRun(stage.temporal, turn.id)).toBeUndefined();
 });
 
 test("a task goes with its undone child and that child's map", async () => {
@@ -148,6 +149,7 @@ test.each([false, true])(
     await stage.settled(id, `${id}.row-2`);
     mortal.isReversed = isReversed;
     await expectErased(() => client.delete(id, { ledger }));
+    expect(await describeRun(stage.temporal, `${id}.row-2`)).toBeUndefined();
   },
 );
 

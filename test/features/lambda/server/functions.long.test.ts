@@ -165,6 +165,7 @@ test('the scheduled function undoes the steps of a terminated task', async () =>
   await temporal.workflow.getHandle('trip').terminate('by hand');
   await temporal.schedule.getHandle('cadre.sweep').trigger();
   await until(() => cadre.notes.includes('unbooked'), 30_000);
+  expect(cadre.notes.filter((note) => note === 'unbooked')).toHaveLength(1);
 });
 
 test('nothing runs while a step waits for a breaker, a retry or an approval', async () => {

@@ -106,7 +106,7 @@ test.concurrent('a sleeping step is woken when a permit is free, also behind a c
     await cancelled.result().catch(() => undefined);
     held.open('slow');
     await Promise.all([holder, ...others].map((one) => one.result()));
-    expect(seen.toSorted((a, b) => Number(a) - Number(b))).toEqual([0, 2, 3]);
+    expect(seen.toSorted((a, b) => a - b)).toEqual([0, 2, 3]);
   } finally {
     held.openAll();
     await cadre.close();
