@@ -86,10 +86,11 @@ const clerk = (name: string, more: object) =>
     ...more,
   });
 const helper = clerk('helper', {});
-export const first = clerk('first', { skills: ['desk'], agents: [helper] });
+const expert = clerk('expert', {});
+export const first = clerk('first', { skills: ['desk'], agents: [helper, expert] });
 export const second = clerk('second', {
   skills: ['desk'],
-  agents: [helper, { agent: gold, onFailure: 'return' }],
+  agents: [helper, expert, { agent: gold, onFailure: 'return' }],
 });
 
 export const job = defineTask({

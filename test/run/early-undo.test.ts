@@ -202,6 +202,19 @@ test.concurrent('a replacement never reuses a delegate that is undone', async ()
   expect(customer.log).toEqual(['helper', 'undo helper', 'second', 'helper', 'answer']);
 });
 
+test.concurrent.each([
+  [['helper', 'expert'], []],
+  [['expert'], ['undo expert', 'undo helper', 'expert']],
+])('a later delegate is reused only with the one that it has built on: %j', async (calls, redone) => {
+  const scripts = { first: ['helper', 'expert'], helper: ['upgrade'], expert: ['upgrade'], second: calls };
+  const customer = arrange(({ call }, id) => call(first, id), { scripts });
+  const task = await start(customer);
+  for await (const event of task.events({ follow: true }))
+    if (event.type === 'approvalRequested') await task.answer(event.step, 'yes', { hash: event.hash });
+  await end(task);
+  expect(customer.log).toEqual(['helper', 'expert', ...redone, 'answer']);
+});
+
 test.concurrent('an uncaught failure is undone with its task', async () => {
   const customer = arrange(({ call }, id) => call(pro, id).then(() => call(gold, id)), GOLD_FAILS);
   const { compensations } = await end(await start(customer), 'compensated');

@@ -76,7 +76,7 @@ export class CallMatcher {
   findReusable(who: AgentLike | Task, input: unknown): CallRecord | undefined {
     if (!this.recorded.some(({ reusable }) => reusable)) return undefined;
     const key = hashText(canonicalJson({ ...identifyCallee(who), input }));
-    const [next] = this.unmatched.get(key) ?? [];
+    const next = this.unmatched.get(key)?.find((record) => this.hasPrerequisites(record));
     return next?.reusable && next;
   }
 
@@ -187,8 +187,14 @@ export class CallMatcher {
   /** Takes the next unrepeated call with `key`. Code gets no report, so it cannot reuse the empty text of a silent agent. */
   private takeNext(key: string, isFromModel: boolean): CallRecord | undefined {
     const records = this.unmatched.get(key) ?? [];
-    const index = records.findIndex((record) => isFromModel || !isSilentSpare(record));
+    const index = records.findIndex(
+      (record) => this.hasPrerequisites(record) && (isFromModel || !isSilentSpare(record)),
+    );
     return index < 0 ? undefined : records.splice(index, 1)[0];
+  }
+
+  private hasPrerequisites({ prerequisites = [] }: CallRecord): boolean {
+    return prerequisites.every((id) => this.added.some((step) => step.id === id));
   }
 
   /** Takes the id of the next unrepeated call of that name, if that call is correctable. */

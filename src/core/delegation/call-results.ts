@@ -13,6 +13,7 @@ import { collectReports } from './collect-reports';
 import { describeEffects } from './call-effects';
 import { isApprovalFailure } from '../task/approval';
 import { listWorkOfCall } from './work-sources';
+import { listPrerequisites } from '../saga/builds-on';
 
 /** Returns the result of a call, or undefined while it is open. A reached budget is no result: it stops the task. */
 export function callResult(state: TaskState, step: Step, reassigns: boolean): CallRecord['result'] {
@@ -86,6 +87,7 @@ function describeEnding(state: TaskState, step: Step): Partial<CallRecord> {
     ...(wasRefused(state, step) && { refused: true }),
     ...(hasFailed && callsOf(state, step.id).length > 0 && { hasCalls: true }),
     ...omitUndefined({
+      prerequisites: listPrerequisites(state, step),
       reports: collectReports(state, step),
       work: step.call?.spare ? undefined : listWorkOfCall(state, step),
     }),

@@ -161,6 +161,8 @@ export interface CallRecord {
   readonly correctable?: true;
   /** Present if the call is spare and has completed. */
   readonly reusable?: true;
+  /** @internal The spare calls that the caller must reuse before this one. */
+  readonly prerequisites?: readonly string[];
   /** Absent while the call is open. */
   readonly result?: { readonly output: Stored } | { readonly failure: FailureInfo };
   /** Present if the result contains no untrusted text. */

@@ -12,8 +12,9 @@ import type { TaskEvent } from '../event-log/event';
 import { type TaskState, actorOf, isUndoable, planStep, stepState } from '../event-log/state';
 import type { Step } from '../task/plan';
 import { type StackEntry, UndoOrder, isLate, listUnsettled } from './compensation-stack';
-import { type FailedWork, hasSameName, listFailedWork, selectFailedEntries } from './failed-work';
+import { type FailedWork, listFailedWork, selectFailedEntries } from './failed-work';
 import { MAP_WORKFLOW } from '../naming/names';
+import { hasSameName } from './builds-on';
 
 /** Time in ms for which an undo holds up its task. A service that is down must not block a failover. */
 export const EARLY_UNDO_PATIENCE = 30_000;

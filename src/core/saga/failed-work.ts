@@ -10,7 +10,7 @@ import { uncaughtCall } from '../delegation/call-results';
 import { callersOf, callsOf, hasEnded, isClosed, subtreeOf, wasUnfinished } from '../delegation/call-tree';
 import { finalFailure } from '../engine/step-failure';
 import { type TaskState, actorOf, assignmentOf, isUndoable, stepState } from '../event-log/state';
-import { isToolAgentName, shortAgentName } from '../naming/tool-agent';
+import { isToolAgentName } from '../naming/tool-agent';
 import type { Step } from '../task/plan';
 import { isReplaced, needsOwnKeys } from '../task/replacement';
 import {
@@ -20,6 +20,7 @@ import {
   findCompensation,
   listUnsettled,
 } from './compensation-stack';
+import { buildsOn, collectIds, hasSameName, selectEntries } from './builds-on';
 
 export interface FailedWork {
   /** The step that has failed, or whose agent was replaced. */
@@ -120,22 +121,6 @@ function listDroppedCalls(state: TaskState, step: Step): Step[] {
   return [...dropped];
 }
 
-/** Returns true if `later` has used a tool or agent after `earlier`. The undo of `earlier` could then erase its work. */
-function buildsOn(later: readonly StackedEntry[], earlier: readonly StackedEntry[]): boolean {
-  return later.some(({ agent, group }) =>
-    hasSameName(
-      agent,
-      earlier.filter((one) => one.group < group),
-    ),
-  );
-}
-
-/** Returns those of `entries` that belong to the step or its calls. */
-function selectEntries(state: TaskState, step: Step, entries: readonly StackedEntry[]): StackedEntry[] {
-  const ids = collectIds(state, [step]);
-  return entries.filter((entry) => ids.has(entry.step));
-}
-
 /** Returns true if the replacement has not reused `spare`, and is about to start a step that may do the same work. */
 function isDoneAgain(state: TaskState, caller: Step, spare: Step): boolean {
   // A running attempt may be reusing the call at this moment.
@@ -152,11 +137,6 @@ function isDoneAgain(state: TaskState, caller: Step, spare: Step): boolean {
   });
 }
 
-/** Returns true if one of the entries is from this agent, or from any agent's tool with the same name. */
-export function hasSameName(agent: string, entries: readonly StackEntry[]): boolean {
-  return entries.some((entry) => shortAgentName(entry.agent) === shortAgentName(agent));
-}
-
 function selectBegun(
   { compensations = [], lateUndos = [] }: TaskState,
   works: readonly FailedWork[],
@@ -164,9 +144,4 @@ function selectBegun(
   if (works.length === 0) return [];
   const begun = new Set([...compensations.filter(({ early }) => early), ...lateUndos].map(entryKey));
   return works.filter(({ entries }) => entries.some((entry) => begun.has(entryKey(entry))));
-}
-
-/** Returns the ids of the steps and of all calls below them. */
-function collectIds(state: TaskState, steps: readonly Step[]): Set<string> {
-  return new Set(steps.flatMap((step) => [step, ...subtreeOf(state, step.id)]).map(({ id }) => id));
 }
