@@ -44,7 +44,7 @@ describe.each([
       return car.catch((error: CadreError) => error.type);
     });
     expect(result).toBe('StepFailed');
-    expect(world.log).toEqual(['room', 'seat', 'undo car']);
+    expect(world.log).toEqual(['room', 'undo car', 'seat']);
   });
 
   test('a failure that nothing awaits fails the task', async () => {
@@ -123,7 +123,7 @@ describe.each([
   test('a caller that is given up is undone after its calls', async () => {
     world.lead = async (_input, { call }) => [await call(book, 'room'), await call(broken, 'car')];
     expect(await run(({ call }) => call(lead, 'trip').catch(() => call(book, 'train')))).toBe('train done');
-    expect(world.log).toEqual(['room', 'train', 'undo car', 'undo room', 'undo trip']);
+    expect(world.log).toEqual(['room', 'undo car', 'undo room', 'undo trip', 'train']);
   });
 
   test('an effect next to a delegation ends before the caller is suspended', async () => {

@@ -98,7 +98,9 @@ export function defineArchiveTests(store: StoreName): void {
 
     test('the budget of a thread has the reservation of its stopped call', async () => {
       const accounts = (await client.budgets.list()).filter(({ account }) => account.startsWith('task.'));
-      expect(accounts).toMatchObject([{ state: { used: { calls: 1 }, reserved: { calls: 1 } } }]);
+      expect(accounts).toMatchObject([{ state: { used: { calls: 1 } } }]);
+      // After a day, the reservation is listed as unseen.
+      expect(accounts.map(({ state }) => state.reserved.calls + state.unseen.calls)).toEqual([1]);
     });
 
     test('a user of a tenant has a memory, but no thread', async () => {

@@ -216,7 +216,7 @@ test.concurrent('a failed step that was not awaited at the end of the code fails
 test.concurrent('a failed step that may have happened is undone if the code continues with another agent', async () => {
   const handle = await start('secondTry');
   expect(await endOf(handle)).toEqual({ status: 'COMPLETED', result: 'did second' });
-  expect(handle.world).toEqual(['do first', 'do second', 'undo first unknown']);
+  expect(handle.world).toEqual(['do first', 'undo first unknown', 'do second']);
   expect((await stateOf(handle)).phase.kind).toBe('completed');
 });
 
