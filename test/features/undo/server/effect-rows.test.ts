@@ -244,8 +244,8 @@ test('a batch has rows for its completed rows, and for what its failed rows have
   const shown = await preview({ tenant: 'rows' }, 1);
   expect(describeRows(shown)).toEqual([
     'pay {"dollars":7} undone',
-    'post {"to":"unknown"} stays',
     'post {"to":"row 7"} stays',
+    'post {"to":"unknown"} stays',
   ]);
   expect(shown.effects.map(({ reason }) => reason)).toContain('it failed, and may have had an effect');
 });
