@@ -44,7 +44,8 @@ describe.each([
       return car.catch((error: CadreError) => error.type);
     });
     expect(result).toBe('StepFailed');
-    expect(world.log).toEqual(['room', 'undo car', 'seat']);
+    // The car runs next to both bookings, so its undo may come at any point.
+    expect(world.log.toSorted()).toEqual(['room', 'seat', 'undo car']);
   });
 
   test('a failure that nothing awaits fails the task', async () => {
