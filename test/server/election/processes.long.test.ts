@@ -135,7 +135,7 @@ describe('a leader that is disconnected', () => {
   afterAll(() => proxy.close());
 
   test.each(['blackhole', 'cut'] as const)(
-    'by a %s stops leading by itself, another one leads, and the first becomes a candidate again',
+    'by a %s stops leading automatically, another one leads, and the first becomes a candidate again',
     async (mode) => {
       const cadre = `off-${mode}`;
       await team.workerOf({ cadre, roles: ['workflows', 'agents'] });
