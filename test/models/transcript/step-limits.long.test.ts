@@ -12,7 +12,7 @@ import {
   run,
 } from './refund-team';
 
-test('an agent that fills a task automatically keeps all its work', async () => {
+test('an agent that fills a task alone keeps all its work', async () => {
   await run(makeTeam([makeClerk()]), keepCalling('refund', 70));
   expect(effects.refunded).toHaveLength(MODEL_CALLS_MAXIMUM - 1);
 }, 300_000);
