@@ -44,6 +44,7 @@ import { WaitingParts } from '../workers/waiting-parts';
 import { assembleActivities } from './worker-activities';
 import { withOwners } from '../storage/copies/owned-store';
 import { findRunningOwner } from '../workers/running-owner';
+import { within } from '../util/waiting';
 
 interface WorkerStart {
   readonly storeGate: StoreGate;
@@ -53,6 +54,9 @@ interface WorkerStart {
 
 /** A worker of a cadre. Create it with {@link CadreWorker.create} and run it once. */
 export class CadreWorker {
+  /** @internal Returns the time in ms until the deadline of the worker's function. It limits the last reports. */
+  timeLeft = (): number => Infinity;
+
   private constructor(
     private readonly members: readonly WorkerPart[],
     /**
@@ -237,12 +241,13 @@ export class CadreWorker {
       // If one part fails, the others must not continue without it.
       this.shutdown();
       await Promise.allSettled(running);
-      await Promise.all([
+      const closing = Promise.all([
         this.breakers.settled(),
         this.throttles.close(),
         this.budgets.settled(),
         this.streams.close(),
-      ]).finally(() => this.start.storeGate.close());
+      ]);
+      await within(closing, this.timeLeft()).finally(() => this.start.storeGate.close());
       await this.telemetry.close();
     }
   }

@@ -6,6 +6,7 @@ import { pathToFileURL } from 'node:url';
 import type { CadreConfig } from '../../../activities/define-config';
 import type { LambdaHandler } from '../../../entries/lambda';
 import { CODE_FOLDER, readCode } from './function-code';
+import { LOCAL_GRACE } from '../core/invocation-times';
 
 let loaded: Promise<LambdaHandler> | undefined;
 
@@ -33,5 +34,8 @@ async function legacyHandler(folder: string, cadre: string): Promise<LambdaHandl
   const workflows = join(folder, `workflows${BUNDLED}`);
   // The module is a promise if it has a top-level `await`.
   const config = defaultOf(defaultOf(existsSync(file) ? await createRequire(file)(file) : {})) as CadreConfig;
-  return lambdaWorker({ ...config, cadre, ...(existsSync(workflows) ? { workflows } : {}) });
+  return lambdaWorker(
+    { ...config, cadre, ...(existsSync(workflows) ? { workflows } : {}) },
+    { grace: LOCAL_GRACE },
+  );
 }

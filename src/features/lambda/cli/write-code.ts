@@ -15,6 +15,7 @@ import { type FunctionCode, MANIFEST } from './function-code';
 import type { ConfigSummary, Inspection } from './inspect-config';
 import { functionWorkflows } from '../worker/function-workflows';
 import { DIST } from '../../../util/package-folders';
+import { LOCAL_GRACE } from '../core/invocation-times';
 
 /**
  * Writes the function to the new folder `folder`. `flags` select the configuration. Throws ConfigInvalid and
@@ -36,7 +37,7 @@ export async function writeCode(
     import { lambdaWorker } from ${JSON.stringify(join(DIST, 'entries', 'lambda.js'))};
     import { defaultOf } from ${JSON.stringify(join(DIST, 'assembly', 'config.js'))};
     ${file === undefined ? 'const config = {}' : `import * as config from ${JSON.stringify(file)}`};
-    export const handler = lambdaWorker({ ...defaultOf(defaultOf(config)), cadre: ${JSON.stringify(cadre)} });`;
+    export const handler = lambdaWorker({ ...defaultOf(defaultOf(config)), cadre: ${JSON.stringify(cadre)} }, { grace: ${LOCAL_GRACE} });`;
   const workflows = extended ?? (await functionWorkflows(workflowsPath));
   await writeFunction(
     { entry, project, team, hasShell, workflows, local: true, platform: THIS_PLATFORM, include: [] },

@@ -14,6 +14,7 @@ import { waitForWorkers } from '../../../client/deployment/wait-for-workers';
 import { omitUndefined } from '../../../core/values/omit-undefined';
 import { type RemovedVersions, removeUnusedVersions } from './remove-versions';
 import { versionLimitError } from './version-limit';
+import { COOL_OFF } from '../core/invocation-times';
 
 export interface FunctionOptions {
   /** ARN of a published version of the function, such as `arn:aws:lambda:eu-central-1:123456789012:function:shop:7`. */
@@ -44,11 +45,7 @@ const ARN = /^arn:aws[\w-]*:lambda:[\w-]+:\d{12}:function:[\w-]{1,64}:(\d+)$/;
 const LOOK_INTERVAL = 250;
 /** The version's only scaling group. */
 const GROUP = 'all';
-/**
- * Temporal waits 2 s between two invocations. A function waits longer than that for work, so it also takes
- * work that arrives in between.
- */
-const SCALING = { scale_up_cooloff_ms: 2000 };
+const SCALING = { scale_up_cooloff_ms: COOL_OFF };
 /** Time without a new queue, in ms, after which the list of the function's queues is complete. */
 const SETTLED_AFTER = 1000;
 

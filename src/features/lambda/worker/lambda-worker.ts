@@ -4,7 +4,7 @@
  * 1. An invocation polls all task queues of the worker. It ends when there has been no work for a few
  *    seconds, and leaves nothing running.
  * 2. It also ends before the function's time limit and at SIGTERM. Unfinished steps are handed back and
- *    continue in the next invocation.
+ *    continue in the next invocation. `invocation-times.ts` divides the time limit.
  * 3. If it cannot reach its bucket, it waits for a while, and then fails with the reason.
  */
 import { setTimeout as delay } from 'node:timers/promises';
@@ -32,13 +32,14 @@ import { warnOfIgnored, warnOfUnknown } from '../../../util/warn-of-options';
 import { flushTraces } from '../../../workers/telemetry/tracing';
 import { FLUSH_TIME_LIMIT } from '../../../workers/telemetry/worker-telemetry';
 import { warnOfNoElection } from '../../../workers/election/warn-of-no-election';
+import { COOL_OFF, divideTimeLimit } from '../core/invocation-times';
 
 export interface LambdaWorkerOptions {
-  /** Time without work after which an invocation ends. Default: 3 s. */
+  /** Time without work after which an invocation ends. It polls for at least 2 s in any case. Default: 3 s. */
   idle?: Duration;
   /**
-   * Time before the function's time limit in which agents can finish. Unfinished steps are then handed back.
-   * Default: 3 s.
+   * Time before the function's time limit in which it takes no new work, and running calls can finish. Choose
+   * more than your longest call. Default: a sixth of the time limit, and at least 3 s.
    */
   grace?: Duration;
   /** Roles of the function, as in `CadreWorker`. Default: all. */
@@ -71,15 +72,6 @@ export type LambdaHandler = (event: unknown, context: InvocationContext) => Prom
 const LOOK_INTERVAL = 100;
 /** Longest wait for the bucket while no step runs, in ms. */
 const STORE_WAIT = 30_000;
-/** Longest time that the worker takes to close after `grace`, in ms. */
-const CLOSING = 2000;
-/** Time that the export of spans must leave to the invocation, in ms. */
-const AFTER_FLUSH = 300;
-/**
- * Minimum time for work in an invocation, in ms. The function's time limit must be at least this plus `grace`
- * and {@link CLOSING}.
- */
-const SERVING_MINIMUM = 5000;
 
 /**
  * Returns the handler of a function that runs a cadre. `config` is the configuration that `cadre.config.ts`
@@ -102,7 +94,7 @@ export function lambdaWorker(config: CadreConfig = {}, options: LambdaWorkerOpti
   if (loaded.leadership === 'elected')
     warnOfIgnored('the configuration', loaded, ['leadership'], "functions always use 'server'");
   const idle = milliseconds('idle', options.idle ?? 3000);
-  const grace = milliseconds('grace', options.grace ?? 3000);
+  const chosenGrace = options.grace === undefined ? undefined : milliseconds('grace', options.grace);
   const { [CONFIGURATIONS]: building } = globalThis as { [CONFIGURATIONS]?: LoadedConfig[] };
   if (building !== undefined) {
     building.push(loaded);
@@ -122,8 +114,8 @@ export function lambdaWorker(config: CadreConfig = {}, options: LambdaWorkerOpti
   const workerThreads = new WorkflowThreads(true);
   return async (_event, context) => {
     const began = performance.now();
-    const lifetime = context.getRemainingTimeInMillis() - grace - CLOSING;
-    if (lifetime < SERVING_MINIMUM) throw timeLimitTooShort(context, grace);
+    const { lifetime, grace, deadline } = divideTimeLimit(context.getRemainingTimeInMillis(), chosenGrace);
+    const timeLeft = (): number => Math.max(0, began + deadline - performance.now());
     const at = withConnectionPlugins(resolveConnection(), loaded);
     const terminated = new AbortController();
     const terminate = (): void => terminated.abort();
@@ -145,6 +137,7 @@ export function lambdaWorker(config: CadreConfig = {}, options: LambdaWorkerOpti
         ...chosen(options),
       };
       const worker = await CadreWorker.create(settings, workerThreads);
+      worker.timeLeft = timeLeft;
       const ready = performance.now() - began;
       const ended = await worker.runUntil(() => untilIdle(worker, idle, began + lifetime, terminated.signal));
       return { ended, ready: Math.round(ready), duration: Math.round(performance.now() - began) };
@@ -155,7 +148,7 @@ export function lambdaWorker(config: CadreConfig = {}, options: LambdaWorkerOpti
     } finally {
       process.off('SIGTERM', terminate);
       // Lambda freezes the process when the handler returns.
-      await flushTraces(Math.min(FLUSH_TIME_LIMIT, context.getRemainingTimeInMillis() - AFTER_FLUSH));
+      await flushTraces(Math.min(FLUSH_TIME_LIMIT, timeLeft()));
       await connection.close();
     }
   };
@@ -172,8 +165,10 @@ async function untilIdle(
   terminated: AbortSignal,
 ): Promise<ServedInvocation['ended']> {
   let lastReached = performance.now();
+  // Work that arrives during the cool-off invokes no function, so this one must take it.
+  const earliestEnd = lastReached + COOL_OFF;
   for (let lastBusy = lastReached; ; ) {
-    await delay(LOOK_INTERVAL);
+    await delay(Math.max(0, Math.min(LOOK_INTERVAL, end - performance.now())));
     const now = performance.now();
     const { storeProblem } = worker;
     if (storeProblem === undefined) lastReached = now;
@@ -181,7 +176,7 @@ async function untilIdle(
       throw new CadreError('ArtifactsUnavailable', storeProblem);
     if (now >= end || terminated.aborted) return 'timeLimit';
     if (worker.isBusy || storeProblem !== undefined) lastBusy = now;
-    else if (now - lastBusy >= idle) return 'idle';
+    else if (now - lastBusy >= idle && now >= earliestEnd) return 'idle';
   }
 }
 
@@ -206,13 +201,5 @@ function milliseconds(field: string, value: Duration): number {
   throw new CadreError(
     'ConfigInvalid',
     `Expected \`${field}\` of lambdaWorker to be up to 15 minutes, got ${JSON.stringify(value)}`,
-  );
-}
-
-function timeLimitTooShort({ getRemainingTimeInMillis }: InvocationContext, grace: number): CadreError {
-  const [has, needs] = [getRemainingTimeInMillis(), SERVING_MINIMUM + grace + CLOSING];
-  return new CadreError(
-    'ConfigInvalid',
-    `Expected the function's time limit to be at least ${needs / 1000} s, got ${Math.round(has / 1000)} s: 60 s or more is better`,
   );
 }
