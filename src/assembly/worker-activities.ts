@@ -61,6 +61,7 @@ export function assembleActivities(options: Settled & Bundled, serve: readonly s
   const cache = new RecordCache();
   const tasks = tasksByName(options.tasks ?? []);
   const team = { agents: agentsByName(agents), tasks };
+  const lifetime = options.lifetime && options.lifetime + (options.shutdownGrace ?? 10_000);
   const activities = createActivities({
     agents,
     tasks,
@@ -73,7 +74,8 @@ export function assembleActivities(options: Settled & Bundled, serve: readonly s
     replicas,
     streams,
     models: openModelAccess,
-    lifetime: options.lifetime,
+    lifetime,
+    stopping: options.stopping,
     waitsForStores: true,
     storeGate: options.storeGate,
     cache,
@@ -132,7 +134,7 @@ export function assembleActivities(options: Settled & Bundled, serve: readonly s
       budgets,
       replicas,
       models: openModelAccess,
-      lifetime: options.lifetime,
+      lifetime,
       waitsForStores: true,
       cache,
       stopping: options.stopping,

@@ -209,11 +209,19 @@ export class CallJournal {
     return standing;
   }
 
-  /** Records that the call of this entry failed and was certainly not charged. */
-  async markUnpaid(entry: CallEntry): Promise<void> {
+  /** Records that the call of this entry was certainly not charged, because it failed or never began. */
+  async markUnpaid(entry: CallEntry, why?: 'neverBegun'): Promise<void> {
     const mark = unpaidMarkName(entry);
     this.unpaid.add(mark);
-    await this.write(mark, new Uint8Array());
+    await this.write(mark, Buffer.from(why === undefined ? '' : JSON.stringify({ [why]: true })));
+  }
+
+  /** Returns true if this try was stopped before anything was sent or run. */
+  async hasNeverBegun(entry: CallEntry): Promise<boolean> {
+    if ((await this.recall(entry.call))?.try === entry.try) return false;
+    // The mark of a call that failed is empty.
+    const mark = await this.readContent(unpaidMarkName(entry));
+    return mark !== undefined && mark.byteLength > 0;
   }
 
   async isMarkedUnpaid(entry: CallEntry): Promise<boolean> {

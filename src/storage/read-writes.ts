@@ -25,13 +25,23 @@ const NOT_RUN = ['step', 'refusal', 'limit', 'reused'];
 export async function readWrites(journal: CallJournal, agent: string): Promise<Write[]> {
   await journal.open();
   const hasMemory = journal.begun.some(({ name }) => name === memoryRecordName(agent));
-  const lastTries = new Map(journal.begun.filter(isWrite).map((entry) => [entry.call, entry]));
-  return mapConcurrently([...lastTries.values()], READS_AT_ONCE, async (entry): Promise<Write> => {
+  const lastTries = await listLastTries(journal, journal.begun.filter(isWrite));
+  return mapConcurrently(lastTries, READS_AT_ONCE, async (entry): Promise<Write> => {
     const result = (await journal.recall(entry.call))?.result;
     const write = { entry, result, outcome: classifyWrite(result) };
     if (hasMemory && ['remember', 'forget'].includes(entry.name)) return { ...write, target: 'memory' };
     return { ...write, target: isRecord(result) && 'workspace' in result ? 'workspace' : 'outside' };
   });
+}
+
+/** Returns the last try of each call among `entries`. Tries that never began do not count. */
+export async function listLastTries(
+  journal: Pick<CallJournal, 'hasNeverBegun'>,
+  entries: readonly CallEntry[],
+): Promise<CallEntry[]> {
+  const neverBegun = await mapConcurrently(entries, READS_AT_ONCE, (entry) => journal.hasNeverBegun(entry));
+  const begun = entries.filter((_, index) => !neverBegun[index]);
+  return [...new Map(begun.map((entry) => [entry.call, entry])).values()];
 }
 
 /** `result`: the record of the call, if it has one. */

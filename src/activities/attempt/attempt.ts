@@ -63,6 +63,7 @@ import { makeGetterAdder } from '../../util/make-getter-adder';
 import { LATE, within } from '../../util/waiting';
 import { makeRepeatCheck } from './replaced-work';
 import { isWait } from './is-wait';
+import { CallGate } from './call-gate';
 
 const withSignal = makeGetterAdder('signal');
 
@@ -104,8 +105,10 @@ export interface AttemptStart extends TaskGoal {
   readonly charge?: Charge | undefined;
   /** Absent: live output is not stored. */
   readonly streams?: PartWriters | undefined;
-  /** Maximum lifetime of the worker in ms. Absent: no limit. */
+  /** Maximum lifetime of the worker in ms, including its grace. Absent: no limit. */
   readonly lifetime?: number | undefined;
+  /** Aborts when the worker begins to stop. The attempt is then handed back between two calls. Absent: it runs until the grace ends. */
+  readonly stopping?: AbortSignal | undefined;
   readonly artifacts: ArtifactStore;
   /** Present if the outage of a store makes the work wait. Absent: it fails the attempt. */
   readonly storeRetries?: StoreRetries | undefined;
@@ -152,6 +155,8 @@ export class Attempt {
   private madeOnce: Once | undefined;
   private madeCheck: RecordCheck | undefined;
   private madeGuard: CallGuard | undefined;
+  private madeGate: CallGate | undefined;
+  private readonly waitListeners = new Set<() => void>();
   /** Stops following the signals that abort this attempt. */
   private readonly unfollow: (() => void)[] = [];
   private readonly heartbeat: Heartbeat;
@@ -220,6 +225,37 @@ export class Attempt {
     return (this.madeGuard ??= new CallGuard(guards, this.scope, this, handedBack?.waited === true));
   }
 
+  get gate(): CallGate {
+    return (this.madeGate ??= new CallGate({
+      signal: this.signal,
+      log: this.scope.log,
+      heartbeat: this.heartbeat,
+      mustLeave: () => this.mustLeave(),
+      handBack: () => this.leaveWorker(),
+      onWait: () => {
+        this.restartTime();
+        for (const listener of this.waitListeners) listener();
+      },
+    }));
+  }
+
+  private mustLeave(): boolean {
+    const { stopping, lifetime } = this.start;
+    if (stopping?.aborted !== true) return false;
+    // Each invocation of a function might stop before the step's first call, and the step would never advance.
+    return lifetime === undefined || this.hasRecorded;
+  }
+
+  /** Ends the attempt without using it up, because the worker is stopping. */
+  leaveWorker(): never {
+    this.end(this.workerStops());
+    throw this.endedBy;
+  }
+
+  private workerStops(): CadreError {
+    return new CadreError('HandedBack', 'The worker is stopping', { details: this.keptWithResults() });
+  }
+
   /** Time in ms until the attempt times out, unless its limit starts again. */
   get timeLeft(): number {
     return this.limitBegan + this.scope.timeLimit - performance.now();
@@ -261,9 +297,11 @@ export class Attempt {
 
   /**
    * Throws HandedBack after progress in a retry or a long attempt, so that the next call gets all its attempts and
-   * time. Temporal cannot reset these for an activity. Call it only while no call is open.
+   * time. Temporal cannot reset these for an activity. It also throws if the worker is stopping. Call it only while no
+   * call is open.
    */
   handBackAfterProgress(): void {
+    this.gate.leaveIfIdle();
     const { attempts, time = Infinity } = this.start.perCall ?? {};
     const isLong = performance.now() - this.began > (time * CALLS_PER_ATTEMPT) / 2;
     if (this.madeCalls?.hasAdvanced !== true || !(isLong || (attempts && this.attempt > 1))) return;
@@ -359,9 +397,7 @@ export class Attempt {
       const message = `The agent ran for ${(ran / 1000).toFixed(1)} s until its function reached the time limit, and recorded no progress`;
       return toApplicationFailure(new CadreError('OutOfTime', message));
     }
-    return toApplicationFailure(
-      new CadreError('HandedBack', 'The worker is stopping', { details: this.keptWithResults() }),
-    );
+    return toApplicationFailure(this.workerStops());
   }
 
   /** Returns `reason` with the usage of a cancelled step or ballot, so that its task counts the calls. */
@@ -395,12 +431,16 @@ export class Attempt {
     return { ...this.kept(), ...omitUndefined({ unwritten: this.start.storeRetries?.unwritten.list() }) };
   }
 
-  /** Calls `listener` when a request starts to wait for a store. Returns a function that removes it. */
+  /** Calls `listener` when a request starts to wait for a store, or a write waits for Temporal. Returns a function that removes it. */
   onStoreWait(listener: () => void): () => void {
     const removers = [this.start.storeRetries, this.scope.rowCalls?.storeWaits].map((one) =>
       one?.onWait(listener),
     );
-    return () => removers.forEach((remove) => remove?.());
+    this.waitListeners.add(listener);
+    return () => {
+      this.waitListeners.delete(listener);
+      for (const remove of removers) remove?.();
+    };
   }
 
   /**
@@ -456,6 +496,7 @@ export class Attempt {
       signal: this.signal,
       log: this.scope.log,
       cache: this.start.cache,
+      gate: this.gate,
       check: this.check,
       onOvertaken: () =>
         new CadreError('HandedBack', 'Another attempt has continued the conversation', {
@@ -526,7 +567,10 @@ export class Attempt {
       checkpoint: (value) => heartbeat.checkpoint(value),
       heartbeat: () => heartbeat.send(),
       stream: this.parts?.stream ?? (() => undefined),
-      once: (name, run, options) => tracked(() => (this.madeOnce ??= this.makeOnce())(name, run, options)),
+      once: (name, run, options) => {
+        const once = (this.madeOnce ??= this.makeOnce());
+        return tracked(() => this.gate.keepOpen(() => once(name, run, options)));
+      },
       calls,
       ...bind(() => this.context),
       call: delegation?.call ?? (start.ballot ? refuseVotersCall : refuseCall),
@@ -584,6 +628,7 @@ export class Attempt {
       signal: this.signal,
       log: this.scope.log,
       check: this.check,
+      confirm: () => this.gate.confirmWrite(),
       onSettled: () => (this.hasRecorded = true),
     });
   }

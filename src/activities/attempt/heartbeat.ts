@@ -10,6 +10,7 @@ import { DEFAULT_HEARTBEAT_TIMEOUT } from '../../core/attempt/policy';
 import { type Recorded, recordedField } from '../../core/attempt/recorded';
 import type { ModelUsage } from '../../core/budget/usage';
 import type { AttemptScope } from './scope';
+import { shareConfirmation } from './share-confirmation';
 
 const CHECKPOINT_MAXIMUM_BYTES = 4 * 1024;
 /** Two heartbeats fit into the timeout, in case one is lost. */
@@ -43,7 +44,11 @@ interface HeartbeatDetails {
 export class Heartbeat {
   /** Checkpoint of the previous attempt. */
   readonly lastCheckpoint: unknown;
+  isStopped = false;
   private details: HeartbeatDetails;
+  /** The details in the last heartbeat of {@link confirm}. */
+  private confirmed: HeartbeatDetails | undefined;
+  private sharedConfirmation: (() => Promise<void>) | undefined;
   /** True if the records have changed since the last heartbeat. */
   private hasUnsentRecords = false;
   private timer: NodeJS.Timeout | undefined;
@@ -54,7 +59,7 @@ export class Heartbeat {
    * with the regular heartbeats, because Temporal Cloud bills each additional one.
    */
   constructor(
-    private readonly scope: Pick<AttemptScope, 'heartbeatTimeout' | 'heartbeat'>,
+    private readonly scope: Pick<AttemptScope, 'heartbeatTimeout' | 'heartbeat' | 'confirmHeartbeat'>,
     last: unknown,
     begun?: number,
     private readonly groupsCalls = false,
@@ -83,6 +88,20 @@ export class Heartbeat {
     this.scope.heartbeat(Object.keys(details).length === 0 ? undefined : details);
   }
 
+  /**
+   * Resolves when Temporal has accepted a heartbeat, and rejects otherwise. The regular heartbeats continue, because the
+   * SDK does not see this one, and would end an attempt that seems silent.
+   */
+  confirm(): Promise<void> {
+    this.sharedConfirmation ??= shareConfirmation(async () => {
+      const { confirmHeartbeat } = this.scope;
+      if (confirmHeartbeat === undefined) return;
+      this.confirmed = this.details;
+      await confirmHeartbeat(this.details);
+    });
+    return this.sharedConfirmation();
+  }
+
   /** Throws CheckpointTooLarge. */
   checkpoint(value: unknown): void {
     const { checkpoint: _before, ...rest } = this.details;
@@ -99,7 +118,7 @@ export class Heartbeat {
 
   /** Reports the records up to a tool that may write. If a restore loses them, a retry must not repeat that write. */
   writeBegins(): void {
-    if (this.groupsCalls) this.sendRecords();
+    if (this.groupsCalls && this.confirmed !== this.details) this.sendRecords();
   }
 
   callRecorded(call: string, usage: readonly ModelUsage[]): void {
@@ -136,6 +155,7 @@ export class Heartbeat {
   }
 
   stop(): void {
+    this.isStopped = true;
     clearTimeout(this.budgetTimer);
     beating.delete(this);
     clearInterval(this.timer);

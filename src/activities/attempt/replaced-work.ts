@@ -62,13 +62,12 @@ function toRemainingCall(name: string, key: string, outcome: WriteOutcome): Rema
   return [outcome === 'completed' ? { name, work: 'completed', key } : { name, work: 'started' }];
 }
 
-/** Returns the calls among `entries` that may have run, each once. */
+/** Returns the calls among `entries` that may have run. */
 export async function readRemainingCalls(
   entries: readonly CallEntry[],
   readResult: (key: string) => Promise<unknown>,
 ): Promise<RemainingCall[]> {
-  const names = new Map(entries.map(({ call, name }) => [call, name]));
-  const calls = await mapConcurrently([...names], READS_AT_ONCE, async ([key, name]) =>
+  const calls = await mapConcurrently(entries, READS_AT_ONCE, async ({ call: key, name }) =>
     toRemainingCall(name, key, classifyWrite(await readResult(key))),
   );
   return calls.flat();

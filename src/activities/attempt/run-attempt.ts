@@ -28,6 +28,8 @@ import type { JobAccess } from '../job-access';
 
 /** Time in ms after which a voter reports an outage, well before the default time limit of its vote. */
 const VOTER_WAIT = 10_000;
+/** Wait for a budget or a throttle in ms, after which a step may have been cancelled, or have lost part of its grace. */
+const NOTABLE_WAIT = 250;
 
 /** Stores for the values and effects of agents. */
 export interface AgentStores {
@@ -59,8 +61,10 @@ export interface AgentDependencies extends AgentStores {
   readonly cache?: RecordCache | undefined;
   /** Absent: agents cannot start background jobs. */
   readonly jobs?: JobAccess | undefined;
-  /** Maximum lifetime of the worker in ms. Absent: no limit. */
+  /** Maximum lifetime of the worker in ms, including its grace. Absent: no limit. */
   readonly lifetime?: number | undefined;
+  /** Aborts when the worker begins to stop. Running attempts then have its grace to end. */
+  readonly stopping?: AbortSignal | undefined;
   /** True if steps wait for a store that is down. Absent: the outage fails the attempt. */
   readonly waitsForStores?: true | undefined;
   /** True if no later attempt follows, as in `callAgent`. A failure then has no note of the records. */
@@ -131,10 +135,16 @@ async function runAttempt<Output, Result>(
         { artifacts: attempt.context.artifacts, ledger },
         storeRetries?.unwritten,
       );
+    const waitBegan = performance.now();
     // 1. The budget counts the step. Each model call later reserves its own cost.
     await charge?.begin();
     // 2. The throttle comes before the breaker, which would count the wait as part of the call.
     if (throttle !== undefined) permit = await throttles?.acquire({ name, throttle }, envelope, attempt);
+    if (performance.now() - waitBegan > NOTABLE_WAIT && !scope.isLocal) {
+      // The calls of a model agent pass the gate one by one. Other agents may write at once.
+      if (!isModelAgent(agent)) await attempt.gate.confirmWrite();
+      if (dependencies.stopping?.aborted) attempt.leaveWorker();
+    }
     // 3. The tombstone comes after both, because the step may have been undone while they answered.
     await checkTombstone(envelope, isUndoable, ledger);
     // 4. The breaker admits the step, or later each call of a model agent.
@@ -182,6 +192,8 @@ function openAttempt(
   const actor = start.undoes === undefined ? agent.name : `${agent.name}/${start.undoes.agent}`;
   const storeRetries = waitsForStores && new StoreRetries(scope, start.ballot && VOTER_WAIT);
   const effects = { agent: actor, ledger: storeRetries?.ledger(ledger) ?? ledger };
+  // A compensation or a code agent would repeat its unrecorded writes, and a local activity cannot change its worker.
+  const leavesBetweenCalls = isModelAgent(agent) && envelope.kind === 'act' && !scope.isLocal;
   const attempt = new Attempt(scope, envelope, {
     ...start,
     ...limits,
@@ -192,6 +204,7 @@ function openAttempt(
     jobs,
     streams,
     lifetime,
+    stopping: leavesBetweenCalls ? dependencies.stopping : undefined,
     artifacts: storeRetries?.artifacts(artifacts) ?? artifacts,
     storeRetries,
     effects,

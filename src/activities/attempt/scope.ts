@@ -39,8 +39,8 @@ export interface AttemptScope {
   /** Details in the last heartbeat of the previous attempt. */
   readonly lastHeartbeat: unknown;
   readonly heartbeat: (details: unknown) => void;
-  /** Sends a heartbeat, and waits until the server has accepted it. Absent if no server counts the attempts. */
-  readonly confirmHeartbeat?: (details: unknown) => Promise<void>;
+  /** Sends a heartbeat, and waits until the server has accepted it. Absent in a local activity, and without a server. */
+  readonly confirmHeartbeat?: ((details: unknown) => Promise<void>) | undefined;
   /** Present in a batch row. Absent: calls are recorded in the artifact store. */
   readonly rowCalls?: RowCallRecords | undefined;
 }
@@ -83,6 +83,10 @@ export function makeActivityScope(activity: Context): AttemptScope {
   const { info, cancellationSignal: signal, log } = activity;
   const { namespace, taskQueue, activityType, activityId, attempt, isLocal, workflowExecution } = info;
   const task = workflowExecution?.workflowId ?? '';
+  const confirmHeartbeat = (details: unknown): Promise<void> =>
+    activity.client.activity.heartbeat(info.taskToken, details, {
+      serializationContext: { type: 'activity', namespace, activityId, workflowId: task, isLocal: false },
+    });
   return {
     namespace,
     taskQueue,
@@ -102,9 +106,15 @@ export function makeActivityScope(activity: Context): AttemptScope {
     heartbeatTimeout: isLocal ? undefined : info.heartbeatTimeoutMs,
     lastHeartbeat: info.heartbeatDetails,
     heartbeat: (details) => (isLocal ? undefined : activity.heartbeat(details)),
-    confirmHeartbeat: (details) =>
-      activity.client.activity.heartbeat(info.taskToken, details, {
-        serializationContext: { type: 'activity', namespace, activityId, workflowId: task, isLocal: false },
-      }),
+    confirmHeartbeat: !isLocal && hasClient(activity) ? confirmHeartbeat : undefined,
   };
+}
+
+/** Returns false in a `MockActivityEnvironment`, whose `client` throws. */
+function hasClient(activity: Context): boolean {
+  try {
+    return Boolean(activity.client);
+  } catch {
+    return false;
+  }
 }

@@ -9,6 +9,8 @@ export interface PlacedCall<Result> extends Call<Result> {
   /** If true, `run` gets its reservation only if a budget applies. */
   readonly hasOwnLimit?: true;
   readonly placed?: Placed | undefined;
+  /** Settles when a write waits for nothing else. Only then is Temporal asked whether it may begin. */
+  readonly ready?: Promise<unknown>;
   /** Absent: an aborted call of a model counts with its reservation. */
   readonly onAbort?: OnAbort;
 }
@@ -30,6 +32,9 @@ export interface Placed {
 
 /** The records of an attempt, for a conversation that continues from them. */
 export interface OpenedCalls {
-  readonly journal: Pick<CallJournal, 'begun' | 'recall' | 'entryAt' | 'countTries' | 'findEntry'>;
+  readonly journal: Pick<
+    CallJournal,
+    'begun' | 'recall' | 'entryAt' | 'countTries' | 'findEntry' | 'hasNeverBegun'
+  >;
   readonly keys: CallKeys;
 }

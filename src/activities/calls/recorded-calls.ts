@@ -8,6 +8,7 @@
  *    `unseen`, and the log has a warning.
  * 4. No call begins if the store has lost records of earlier attempts.
  * 5. An aborted call of a model is settled at once, with an estimate. The estimate is no result, so rule 3 applies.
+ * 6. A call that is stopped between its entry and its start is marked as never begun.
  */
 import { randomUUID } from 'node:crypto';
 import type { MaximumCost } from '../../core/budget/account';
@@ -28,6 +29,7 @@ import {
   reservedUsage,
 } from '../../storage/call-journal';
 import { within } from '../../util/waiting';
+import type { CallGate } from '../attempt/call-gate';
 import type { RecordCheck } from '../attempt/record-check';
 import type { AgentLog } from '../agent-log';
 import type { Call, CallProgress, RecordedCalls } from './call';
@@ -56,6 +58,8 @@ export interface CallOptions extends Pick<ConcurrentCallsOptions, 'onHeld' | 'si
   readonly charge?: Charge | undefined;
   readonly log: AgentLog;
   readonly cache?: RecordCache | undefined;
+  /** Absent: only `signal` keeps a call from beginning. */
+  readonly gate?: CallGate | undefined;
   /** Absent: a lost record counts as a call that was never made. */
   readonly check?: RecordCheck | undefined;
   /** Returns the error that ends the attempt if another one has continued its conversation. */
@@ -97,7 +101,7 @@ export class AttemptCalls implements RecordedCalls {
   private usage: readonly ModelUsage[] | undefined;
   /** True if this attempt has found no record for an unordered call that is not nested. */
   private madeUnordered = false;
-  /** Requests to models that follow the attempt's signal. Each ends with its answer, or its recorded estimate. */
+  /** Work that writes a record if it is aborted: the estimate of a model call, or the mark of a call that never began. */
   private readonly sending = new Set<Promise<unknown>>();
   private readonly by = randomUUID().slice(0, ATTEMPT_LENGTH);
 
@@ -116,6 +120,17 @@ export class AttemptCalls implements RecordedCalls {
   async run<Result>(call: PlacedCall<Result>, payer?: string): Promise<Result> {
     // The key is made before the first `await`, so that concurrent calls keep their order.
     const key = call.placed?.key ?? this.keys.next(call);
+    const { gate } = this.options;
+    if (gate === undefined) return this.recallOrMake(key, call, payer);
+    return gate.run((checkGate) => this.recallOrMake(key, call, payer, checkGate));
+  }
+
+  private async recallOrMake<Result>(
+    key: string,
+    call: PlacedCall<Result>,
+    payer: string | undefined,
+    checkGate?: () => void,
+  ): Promise<Result> {
     for (;;) {
       this.options.signal.throwIfAborted();
       await this.openAndCheck();
@@ -129,7 +144,7 @@ export class AttemptCalls implements RecordedCalls {
       this.madeUnordered ||= entry.unordered === 'direct';
       // Reserves the maximum cost, and waits if the call does not fit into a budget yet.
       const made = await this.concurrent.run(entry, call.reservesLess, (reserved) =>
-        this.make(call, reserved),
+        this.make(call, reserved, checkGate),
       );
       if (made !== undefined) return made.result as Result;
       // Another attempt has started the same call. Its result may be recorded by now.
@@ -273,13 +288,19 @@ export class AttemptCalls implements RecordedCalls {
    * Starts the call, makes it and records its result. Returns undefined if another attempt has started the
    * call.
    */
-  private async make<Result>(call: PlacedCall<Result>, entry: CallEntry): Promise<CallRecord | undefined> {
+  private async make<Result>(
+    call: PlacedCall<Result>,
+    entry: CallEntry,
+    checkGate?: () => void,
+  ): Promise<CallRecord | undefined> {
     const at = Date.now();
     const sent = call.messages && packPrompt(call.messages(), this.journal.begun);
     const shown = omitUndefined({ at, attempt: this.options.attempt, sent });
     if (!(await this.begin({ ...entry, ...shown }, call.placed))) return undefined;
     this.options.check?.callBegun(this.journal.begun.length);
-    if (isWrite(this.journal.findEntry(entry.call, entry.try) ?? entry)) this.options.onWrite?.();
+    const passing = this.passGate(call, entry, checkGate);
+    this.sending.add(passing);
+    await passing.finally(() => this.sending.delete(passing));
     const sending = this.send(call, entry);
     if (call.onAbort !== undefined) this.sending.add(sending);
     const result = await sending.finally(() => this.sending.delete(sending));
@@ -294,11 +315,29 @@ export class AttemptCalls implements RecordedCalls {
     return standing;
   }
 
+  /** Resolves when the call of `entry` may be sent. Otherwise it records that the call never began, and throws. */
+  private async passGate(
+    { ready }: Pick<PlacedCall<unknown>, 'ready'>,
+    entry: CallEntry,
+    checkGate?: () => void,
+  ): Promise<void> {
+    const { gate, signal, onWrite } = this.options;
+    try {
+      if (isWrite(this.journal.findEntry(entry.call, entry.try) ?? entry)) {
+        await ready;
+        await gate?.confirmWrite();
+        onWrite?.();
+      }
+      signal.throwIfAborted();
+      checkGate?.();
+    } catch (error) {
+      await this.markUnpaid(entry, 'neverBegun');
+      throw error;
+    }
+  }
+
   private async send<Result>(call: PlacedCall<Result>, entry: CallEntry): Promise<Result> {
     const { signal } = this.options;
-    // Nothing has been sent yet.
-    if (signal.aborted) await this.markUnpaid(entry);
-    signal.throwIfAborted();
     const began = performance.now();
     try {
       const isFree = call.hasOwnLimit && !this.charges.hasBudget(entry);
@@ -385,9 +424,9 @@ export class AttemptCalls implements RecordedCalls {
    * Records that a call cost nothing. If that fails, it is only logged, because the error of the call is more
    * important.
    */
-  private async markUnpaid(entry: CallEntry): Promise<void> {
+  private async markUnpaid(entry: CallEntry, why?: 'neverBegun'): Promise<void> {
     this.charges.settle(entry, NOTHING);
-    await this.journal.markUnpaid(entry).catch((error: unknown) => {
+    await this.journal.markUnpaid(entry, why).catch((error: unknown) => {
       this.options.log.warn('Could not record that a call cost nothing', { call: entry.call, error });
     });
   }

@@ -55,6 +55,8 @@ export interface LocalRunOptions {
   /** Waits for the key that a called task has added to the state. Absent for a row, which cannot take one. */
   readonly takeKey?: () => Promise<void>;
   readonly host: HostActivity;
+  /** Resolves when Temporal has accepted a heartbeat of the host. Absent without a server. */
+  readonly confirmHost?: (() => Promise<void>) | undefined;
   readonly team: LocalTeam;
   /** The id that agents see as `context.task`. */
   readonly task: string;

@@ -234,7 +234,7 @@ export class LocalRun {
   }
 
   private spawn(step: string, shielded: boolean, run: (work: Work) => Promise<void>): void {
-    const work = new Work(this.options.host, shielded, this.options.calls);
+    const work = new Work(this.options.host, shielded, this.options.calls, this.options.confirmHost);
     if (this.paused !== undefined) work.stop();
     this.works.set(work, step);
     this.running.add(step);

@@ -36,6 +36,7 @@ export class Work {
     private readonly host: HostActivity,
     readonly isShielded: boolean,
     private readonly calls?: RowCallRecords,
+    private readonly confirmHost?: () => Promise<void>,
   ) {}
 
   /** Ends a pause, and lets a running attempt finish. */
@@ -113,9 +114,8 @@ export class Work {
   }
 
   private makeScope({ agent, task, timeout, onHeartbeat }: AttemptInfo, signal: AbortSignal): AttemptScope {
-    const { confirmHeartbeat: _ofHost, ...host } = makeActivityScope(this.host);
     return {
-      ...host,
+      ...makeActivityScope(this.host),
       task,
       activityType: agent,
       // The request has the earlier attempts and their checkpoint.
@@ -125,8 +125,15 @@ export class Work {
       signal,
       heartbeatTimeout: undefined,
       heartbeat: onHeartbeat,
+      confirmHeartbeat: () => this.confirm(),
       rowCalls: this.calls,
     };
+  }
+
+  private async confirm(): Promise<void> {
+    // Temporal refuses each heartbeat of a cancelled host, but still waits for this work.
+    if (this.isShielded && this.host.cancellationDetails?.cancelRequested) return;
+    await this.confirmHost?.();
   }
 
   /** Returns the same facts as Temporal's `Context`, for agents that call `Context.current()` or `heartbeat`. */

@@ -8,6 +8,7 @@
  * 3. If the action was undone, no effect starts and no outcome is returned.
  * 4. If the ledger has lost the last effect of earlier attempts, no effect starts.
  * 5. An effect that a replaced agent has begun under the same name starts only if a person agrees.
+ * 6. A new effect starts only after Temporal has confirmed its step.
  */
 import { randomUUID } from 'node:crypto';
 import { CadreError } from '../../core/errors/failures';
@@ -20,6 +21,7 @@ import { readEffect } from '../../storage/read-effect';
 import { load, store } from '../../storage/stored-values';
 import type { AgentLog } from '../agent-log';
 import type { RecordCheck } from '../attempt/record-check';
+import { LATE, within } from '../../util/waiting';
 
 /** Options of {@link Once}. All fields are optional. */
 export interface OnceOptions<Result> {
@@ -58,6 +60,8 @@ export interface OnceScope
   readonly log: AgentLog;
   /** Runs before the ledger gets an intent. */
   readonly onBegin?: () => Promise<void>;
+  /** Resolves when a new effect may start. See `attempt/call-gate.ts`. */
+  readonly confirm?: (() => Promise<void>) | undefined;
   /** Absent: a lost record counts as an effect that never began. */
   readonly check?: RecordCheck | undefined;
   /** Present if the agent has taken the step over from another. */
@@ -101,6 +105,8 @@ export const refuseEffect: Once = (name) =>
   );
 
 const NAME_MAXIMUM_LENGTH = 100;
+/** Longest time in ms for which an effect keeps its intent while it waits for Temporal. */
+const CONFIRMATION_WAIT = 250;
 
 function checkEffect(name: unknown, run: unknown): void {
   if (typeof name !== 'string' || name === '' || name.length > NAME_MAXIMUM_LENGTH) {
@@ -168,15 +174,18 @@ class EffectRun<Result> {
     signal.throwIfAborted();
     const standing = await ledger.begin(this.effect, this.intent, replaces);
     let reused: Stored | undefined;
+    let late: { readonly confirmation: Promise<void> } | undefined;
     try {
       await this.last.check(this.effect.name, standing);
       if (standing.kind === 'fresh') reused = await this.scope.checkRepeat?.(this.effect.name);
+      if (standing.kind === 'fresh' && reused === undefined) late = await this.confirmQuickly();
     } catch (error) {
       if (standing.kind === 'fresh') await ledger.withdraw(this.effect, this.intent.id);
       throw error;
     }
     switch (standing.kind) {
       case 'fresh':
+        if (late !== undefined) return this.executeAfter(late.confirmation);
         this.scope.check?.effectBegun(this.effect.name);
         return this.settle(
           await (reused === undefined ? this.act() : load(artifacts, reused as Stored<Result>)),
@@ -191,6 +200,21 @@ class EffectRun<Result> {
       default:
         return assertNever(standing);
     }
+  }
+
+  /** Returns undefined if the effect may start now. */
+  private async confirmQuickly(): Promise<{ readonly confirmation: Promise<void> } | undefined> {
+    const confirmation = this.scope.confirm?.();
+    if (confirmation === undefined) return undefined;
+    return (await within(confirmation, CONFIRMATION_WAIT)) === LATE ? { confirmation } : undefined;
+  }
+
+  /** Waits without an intent. The attempt may time out in an outage, and the next one would then have to ask a person. */
+  private async executeAfter(confirmation: Promise<void>): Promise<Result> {
+    const { scope, last, effect, run, options } = this;
+    await scope.ledger.withdraw(effect, this.intent.id);
+    await confirmation;
+    return new EffectRun({ ...scope, confirm: undefined }, last, effect.name, run, options).execute();
   }
 
   private async act(): Promise<Result> {

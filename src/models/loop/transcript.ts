@@ -47,6 +47,7 @@ import { canonicalJson } from '../../core/values/json';
 import { type Answer, type Conversation, readsSteps } from './conversation-options';
 import type { StoredFolder } from '../../core/values/stored-folder';
 import type { CallEntry } from '../../storage/call-journal';
+import { listLastTries } from '../../storage/read-writes';
 
 /** A conversation with its transcript. The loop gets all that it needs in this value. */
 export type Conversing<Value> = Conversation<Value> & { readonly transcript: StepTranscript };
@@ -138,6 +139,11 @@ export class StepTranscript {
     for (const { place, call } of ofTools)
       if (place?.startsWith(`${this.id}/${this.position?.number}/`)) kept.add(call);
     return ofTools.filter(({ call }) => !kept.has(call));
+  }
+
+  /** Returns the last try of each dropped call that has begun. */
+  async listDroppedTries(): Promise<CallEntry[]> {
+    return this.stored === undefined ? [] : listLastTries(this.stored.journal, this.listDroppedCalls());
   }
 
   /** Returns the transcript for the summary of `text`. */

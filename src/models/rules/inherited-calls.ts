@@ -49,7 +49,7 @@ export async function restoreCounts(conversation: Conversing<unknown>): Promise<
       'A release before 0.5.0 began this step and did not count its calls, so `calls` and `check` cannot apply. Let such steps end before you add these options',
     );
   // The retry of a row goes back to its first undone call. Later writes without `compensate` have stayed.
-  const dropped = await readRemainingCalls(transcript.listDroppedCalls(), (key) =>
+  const dropped = await readRemainingCalls(await transcript.listDroppedTries(), (key) =>
     transcript.readResult(key),
   );
   tools.counter.addRemaining(keepLastingWrites(conversation, dropped));

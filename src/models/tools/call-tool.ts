@@ -12,6 +12,7 @@
 import { TemporalFailure } from '@temporalio/common';
 import type { AgentContext } from '../../activities/agent-context';
 import type { Call } from '../../activities/calls/call';
+import type { PlacedCall } from '../../activities/calls/placed-call';
 import { logThrown } from '../../activities/find-source';
 import type { Learning } from '../../activities/crdt/learning';
 import { partWriterOf } from '../../activities/part-writer';
@@ -147,12 +148,13 @@ function record(tools: ToolRun, running: RunningCall): Promise<Ran> {
   const { toolCallId, input } = request;
   const version = tools.workspace?.has(call.name) ? workspace : undefined;
   return withQuestions(tools, use, async (ask) => {
-    const recorded: Call<Ran> = {
+    const recorded: PlacedCall<Ran> = {
       kind: 'tool',
       name: call.name,
       // The same command has another result on another version.
       request: { input, ...omitUndefined({ version }) },
       trace: call.step === undefined && toolTrace(toolCallId, input),
+      ready: running.isApprovalNeeded,
       run: async () => {
         // An error of an approval function ends the attempt, and is not the result of the tool.
         await running.isApprovalNeeded;

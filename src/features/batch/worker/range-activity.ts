@@ -43,6 +43,7 @@ import { RangeStop } from './range-stop';
 import { RowPlanner } from './row-planner';
 import { type BatchTotals, NO_ROWS } from '../../../core/task/rows';
 import { makeActivityScope } from '../../../activities/attempt/scope';
+import { shareConfirmation } from '../../../activities/attempt/share-confirmation';
 
 const HEARTBEAT_INTERVAL = 1000;
 /** Longest time in ms for which a write of the journal waits for the store. */
@@ -183,7 +184,9 @@ class RangeAttempt {
     const planner = new RowPlanner(request.batch, this.root, agents, tasks, this.dependencies.artifacts);
     const isOver = (): boolean => this.isOver;
     const blocks = budgets && new RangeBlocks(budgets, request.atOnce, stop.signal);
+    const { confirmHeartbeat } = makeActivityScope(host);
     const shared = {
+      confirmHost: confirmHeartbeat && shareConfirmation(() => confirmHeartbeat(this.readProgress())),
       storeRetries: this.storeRetries,
       wasInterrupted: this.wasInterrupted,
       host,
@@ -301,10 +304,15 @@ class RangeAttempt {
     const { activity, rows, request } = this;
     const totals = rows && totalsOf(rows);
     if (totals) void this.counts.update({ ...totals, range: request.range });
-    const details = totals
-      ? { ...subtractTotals(totals, request.counted ?? NO_ROWS), entries: rows.countEntries() }
-      : (activity.info.heartbeatDetails as object | undefined);
+    const details = this.readProgress();
     activity.heartbeat(details && { ...details, ...handover });
+  }
+
+  /** Returns the details for a heartbeat. */
+  private readProgress(): object | undefined {
+    const { activity, rows, request } = this;
+    if (rows === undefined) return activity.info.heartbeatDetails as object | undefined;
+    return { ...subtractTotals(totalsOf(rows), request.counted ?? NO_ROWS), entries: rows.countEntries() };
   }
 
   private watchWallTime(): void {

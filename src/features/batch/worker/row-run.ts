@@ -49,6 +49,8 @@ import { CANCELLED } from '../../../core/engine/step-failure';
 /** The data and services that the rows of a range share. */
 export interface RowDependencies {
   readonly host: HostActivity;
+  /** Resolves when Temporal has accepted a heartbeat of the host. All rows share it. */
+  readonly confirmHost?: (() => Promise<void>) | undefined;
   /** Present if the range waits for a store that is down. */
   readonly storeRetries?: StoreRetries | undefined;
   /** True if the last attempt of the range has ended without a crash. */
@@ -229,13 +231,15 @@ export class RowRun {
   }
 
   private runHere(): Promise<LocalOutcome> {
-    const { host, team, request, stop } = this.dependencies;
+    const { host, confirmHost, team, request, stop } = this.dependencies;
     const { budget } = request.batch;
     const inlineMaximum = inlineMaximumBytes(this.log.state.plan as Plan);
     const batch = { budget: budget && spendingOf(budget) };
     const { log, id: task, calls } = this;
     const { wasInterrupted } = this.dependencies;
-    return stop.execute(new LocalRun(log, { host, team, task, inlineMaximum, batch, calls, wasInterrupted }));
+    return stop.execute(
+      new LocalRun(log, { host, confirmHost, team, task, inlineMaximum, batch, calls, wasInterrupted }),
+    );
   }
 
   private async settle(outcome: LocalOutcome): Promise<void> {

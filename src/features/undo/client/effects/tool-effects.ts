@@ -9,6 +9,7 @@ import {
   isWrite,
 } from '../../../../storage/call-journal';
 import type { Fate } from '../../core/effect-rows';
+import { listLastTries } from '../../../../storage/read-writes';
 
 export interface ToolEffect {
   /** Key of the call. */
@@ -26,7 +27,7 @@ export async function readToolEffects(journal: CallJournal, agent: string): Prom
     (entry) => isWrite(entry) && !(hasMemory && ['remember', 'forget'].includes(entry.name)),
   );
   const effects: ToolEffect[] = [];
-  for (const entry of new Map(writes.map((one) => [one.call, one])).values()) {
+  for (const entry of await listLastTries(journal, writes)) {
     const fate = await readFate(journal, entry);
     if (fate === undefined) continue;
     const input = await readInput(journal, entry);
