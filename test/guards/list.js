@@ -449,6 +449,53 @@ const ERASURE = [
 /** @type {Guard[]} */
 const EFFECTS = [
   {
+    title: 'the gate lets a stopping worker begin no call',
+    file: 'src/activities/attempt/attempt.ts',
+    text: 'return lifetime === undefined || this.hasRecorded;',
+    replacement: 'return false;',
+    test: {
+      file: 'test/server/deployment/call-gate.test.ts',
+      title: 'hands %s back after the open call "%s", without using an attempt',
+    },
+  },
+  {
+    title: 'the gate lets nested calls begin',
+    file: 'src/activities/attempt/call-gate.ts',
+    text: 'INSIDE.getStore() !== this',
+    replacement: 'true',
+    test: {
+      file: 'test/server/deployment/call-gate.test.ts',
+      title: 'lets an open tool make its nested calls',
+    },
+  },
+  {
+    title: 'the gate confirms a write tool',
+    file: 'src/activities/calls/recorded-calls.ts',
+    text: 'await gate?.confirmWrite();',
+    replacement: '',
+    test: {
+      file: 'test/server/deployment/call-gate.test.ts',
+      title: 'keeps a write tool from beginning, and the journal shows no write',
+    },
+  },
+  {
+    title: 'the gate marks a refused write as never begun',
+    file: 'src/activities/calls/recorded-calls.ts',
+    text: "(entry, 'neverBegun')",
+    replacement: '(entry)',
+    test: {
+      file: 'test/server/deployment/call-gate.test.ts',
+      title: 'keeps a write tool from beginning, and the journal shows no write',
+    },
+  },
+  {
+    title: 'the gate confirms an effect',
+    file: 'src/activities/attempt/attempt.ts',
+    text: 'confirm: () => this.gate.confirmWrite(),',
+    replacement: '',
+    test: { file: 'test/server/deployment/call-gate.test.ts', title: 'keeps an effect of %s from beginning' },
+  },
+  {
     title: 'early undo: a late one holds calls of the same name',
     file: 'src/core/saga/early-undo.ts',
     text: 'return isNew && mayHaveSameName(state, step, undo.entries);',
