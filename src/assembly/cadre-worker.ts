@@ -139,6 +139,9 @@ export class CadreWorker {
     const { deployment: version, ...unversioned } = options;
     const deployment = deploymentOf(version);
     const stopping = new AbortController();
+    stopping.signal.addEventListener('abort', () =>
+      budgets.beginStop((account, message) => accounts.post(account, message)),
+    );
     const settled = {
       ...unversioned,
       ...omitUndefined({ deployment }),
@@ -244,7 +247,7 @@ export class CadreWorker {
       const closing = Promise.all([
         this.breakers.settled(),
         this.throttles.close(),
-        this.budgets.settled(),
+        this.budgets.close(this.timeLeft()),
         this.streams.close(),
       ]);
       await within(closing, this.timeLeft()).finally(() => this.start.storeGate.close());

@@ -8,8 +8,14 @@ import {
   setHandler,
   workflowInfo,
 } from '@temporalio/workflow';
-import { type AccountStart, accountMemo, accountStart, readExchange } from '../core/budget/start';
-import { accountQuery, exchangeUpdate } from './messages';
+import {
+  type AccountStart,
+  accountMemo,
+  accountStart,
+  readExchange,
+  readSettlements,
+} from '../core/budget/start';
+import { accountQuery, exchangeUpdate, settleSignal } from './messages';
 import {
   type AccountExchange,
   type AccountReply,
@@ -38,6 +44,9 @@ import { patched } from './patches';
  */
 export async function budget(start: AccountStart): Promise<void> {
   const run = new BudgetRun(start);
+  setHandler(settleSignal, (message) => run.settle(message), {
+    description: 'Settles the last amounts of a worker that stops',
+  });
   setHandler(exchangeUpdate, (message) => run.exchange(message), {
     validator: (message) => run.check(message),
     description: 'Reserves amounts before calls, and settles them with the actual usage',
@@ -113,6 +122,15 @@ class BudgetRun {
   exchange(message: AccountExchange): AccountReply | Promise<AccountReply> {
     const now = (this.heard = Date.now());
     return this.loading?.then(() => this.answer(message, now)) ?? this.answer(message, now);
+  }
+
+  /** Does not count as activity. A worker of an earlier version ignores the signal, and its timers must replay. */
+  async settle(candidate: unknown): Promise<void> {
+    const message = readSettlements(candidate);
+    if (message === undefined) return;
+    const now = Date.now();
+    if (this.loading !== undefined) await this.loading;
+    this.answer(message, now);
   }
 
   private answer(message: AccountExchange, now: number): AccountReply {

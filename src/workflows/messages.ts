@@ -13,6 +13,7 @@ import {
   ANNOUNCE_SIGNAL,
   ANSWER_UPDATE,
   EXCHANGE_UPDATE,
+  SETTLE_SIGNAL,
   BATCH_STOPPED_SIGNAL,
   GOSSIP_SIGNAL,
   RETRY_FOLLOWS_SIGNAL,
@@ -103,6 +104,9 @@ export interface BreakerAnswer {
  * `InputInvalid` if the message is not valid.
  */
 export const exchangeUpdate = defineUpdate<AccountReply, [AccountExchange]>(EXCHANGE_UPDATE);
+
+/** Settles amounts in a `budget`. Unlike an update, it is stored even if no worker runs. An invalid message is ignored. */
+export const settleSignal = defineSignal<[AccountExchange]>(SETTLE_SIGNAL);
 
 /** Asks a `budget` for its account. */
 export const accountQuery = defineQuery<AccountState>('account');

@@ -8,7 +8,7 @@ import { storeIsLate } from './slow-requests';
 /** Time in ms after which an attempt fails with NoWorker because an account does not answer. */
 const ANSWER_TIME_LIMIT = 30_000;
 /** Maximum time in ms that a call, or a stopping worker, waits until the accounts have received the latest costs. */
-const SETTLING_MAXIMUM = 2000;
+export const SETTLING_MAXIMUM = 2000;
 
 /** Time in ms after which a store without an answer counts as down. */
 const STORE_TIME_LIMIT = 2000;

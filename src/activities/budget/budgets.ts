@@ -18,13 +18,15 @@ import {
 } from '../../core/budget/budget';
 import { type Envelope, idempotencyKey } from '../../core/attempt/envelope';
 import { CadreError } from '../../core/errors/failures';
-import { type Amount, NOTHING } from '../../core/budget/usage';
+import type { Amount } from '../../core/budget/usage';
 import type { Charge } from '../calls/charge';
 import type { AnyAgent } from '../define-agent';
-import { type ReadStored, answerInTime, settlesSoon } from './answer-in-time';
-import { type AccountDependencies, LocalAccount, type SendToAccount } from './local-account';
+import { type ReadStored, SETTLING_MAXIMUM, answerInTime, settlesSoon } from './answer-in-time';
+import { type AccountDependencies, LocalAccounts, type SendToAccount } from './local-account';
 import { type TenantBudget, tenantLine } from './tenant-budget';
 import { digest } from '../../util/digest';
+import { within } from '../../util/waiting';
+import { type PostToAccount, PostedCosts } from './posted-costs';
 
 /**
  * Makes the dependencies of accounts with a new worker id. An account ignores messages of a worker that
@@ -54,17 +56,21 @@ export interface Draws {
 }
 
 export class Budgets {
-  private readonly accounts = new Map<string, LocalAccount>();
+  private readonly accounts: LocalAccounts;
+  private readonly posted: PostedCosts;
   private readonly settling = new Set<Promise<unknown>>();
 
   constructor(
-    private readonly tell: SendToAccount,
+    tell: SendToAccount,
     /** Daily budget of the whole team. */
     private readonly cadre: DailyBudget | undefined,
-    private readonly dependencies: AccountDependencies = newDependencies(),
+    dependencies: AccountDependencies = newDependencies(),
     private readonly tenants?: TenantBudget,
     private readonly readStored?: ReadStored,
-  ) {}
+  ) {
+    this.accounts = new LocalAccounts(tell, dependencies);
+    this.posted = new PostedCosts(dependencies);
+  }
 
   /**
    * Returns the accounts that pay for an attempt of `agent`, in the order in which they are asked: those of
@@ -102,17 +108,15 @@ export class Budgets {
         const own = `${calls}/${id}`;
         const maximum = { ...amount, steps: 0 };
         if (draws !== undefined && (await draws.draw(all, own, maximum, signal))) return;
-        await this.reserve(all, own, maximum, signal, (asked) => {
-          void this.settle(asked, own, NOTHING);
-        });
+        await this.reserve(all, own, maximum, signal, (asked) => this.release(asked, own));
       },
       settle: async (id, used, isDeferred) => {
         const own = `${calls}/${id}`;
-        if (!draws?.use(own, toSpent(used))) await this.settle(all, own, used, isDeferred);
+        const amount = toSpent(used);
+        if (draws?.use(own, amount)) return;
+        await settlesSoon(this.settle(all, { do: 'settle', id: own, amount }, isDeferred));
       },
-      flush: () => {
-        for (const { account } of all) this.accounts.get(account)?.flush();
-      },
+      flush: () => this.accounts.flush(all.map(({ account }) => account)),
     };
   }
 
@@ -122,7 +126,7 @@ export class Budgets {
     signal: AbortSignal,
   ): Promise<boolean> {
     for (const line of lines) {
-      const answer = this.ask(line, { do: 'reserve', id, amount: size, isBlock: true });
+      const answer = this.accounts.ask(line, { do: 'reserve', id, amount: size, isBlock: true });
       if ((await answerInTime(line.account, answer, signal, this.readStored)) !== undefined) return false;
     }
     return true;
@@ -130,13 +134,25 @@ export class Budgets {
 
   /** Resolves when all accounts have settled the block. Never rejects. */
   async settleBlock({ id, lines, used, drawn }: BlockBalance): Promise<void> {
-    await this.send(lines, { do: 'settle', id, amount: used, keeps: Object.fromEntries(drawn) });
+    await this.settle(lines, { do: 'settle', id, amount: used, keeps: Object.fromEntries(drawn) });
   }
 
-  /** Resolves when the accounts have received the latest costs, or after 2 s. */
-  async settled(): Promise<void> {
-    for (const account of this.accounts.values()) account.flush();
-    await settlesSoon(Promise.all(this.settling));
+  /** Resolves when the accounts have received the latest costs, or after `timeLimit` ms. */
+  async settled(timeLimit = SETTLING_MAXIMUM): Promise<void> {
+    this.accounts.flush();
+    await within(Promise.all(this.settling), timeLimit);
+  }
+
+  /** Call this when the worker stops polling. From then on, costs also go through `post`. */
+  beginStop(post: PostToAccount): void {
+    this.posted.begin(post);
+  }
+
+  /** Call this when all attempts have ended. Takes at most `timeLeft` ms or 2 s, and then retries nothing. */
+  async close(timeLeft: number): Promise<void> {
+    const half = Math.min(timeLeft, SETTLING_MAXIMUM) / 2;
+    await this.settled(half);
+    await this.posted.close(this.accounts, half);
   }
 
   /**
@@ -153,7 +169,7 @@ export class Budgets {
     for (const [index, line] of lines.entries()) {
       const answer = answerInTime(
         line.account,
-        this.ask(line, { do: 'reserve', id, amount }),
+        this.accounts.ask(line, { do: 'reserve', id, amount }),
         signal,
         this.readStored,
       );
@@ -169,38 +185,27 @@ export class Budgets {
     }
   }
 
-  private async settle(
-    lines: readonly BudgetLine[],
-    id: string,
-    used: Amount,
-    isDeferred = false,
-  ): Promise<void> {
-    await settlesSoon(this.send(lines, { do: 'settle', id, amount: toSpent(used) }, isDeferred));
+  /** Is not posted early like a cost: the call may reserve under the same id again, so the order matters. */
+  private release(lines: readonly BudgetLine[], id: string): void {
+    for (const line of lines) void this.send(line, { do: 'settle', id, amount: NOTHING_SPENT });
   }
 
-  private send(
+  /** Resolves when each account has answered, or Temporal has stored the cost for it. Never rejects. */
+  private async settle(
     lines: readonly BudgetLine[],
-    settlement: AccountOperation,
+    cost: AccountOperation,
     isDeferred = false,
-  ): Promise<unknown> {
-    const told = Promise.allSettled(lines.map((line) => this.ask(line, settlement, isDeferred)));
+  ): Promise<void> {
+    await Promise.all(
+      lines.map((line) => this.posted.deliver(line, cost, this.send(line, cost, isDeferred))),
+    );
+  }
+
+  private send(line: BudgetLine, settlement: AccountOperation, isDeferred = false): Promise<unknown> {
+    const told = this.accounts.ask(line, settlement, isDeferred).catch(() => undefined);
     this.settling.add(told);
     void told.finally(() => this.settling.delete(told));
     return told;
-  }
-
-  private ask(
-    line: BudgetLine,
-    operation: AccountOperation,
-    isDeferred = false,
-  ): Promise<Shortfall | undefined> {
-    const { account } = line;
-    let local = this.accounts.get(account);
-    if (local === undefined) {
-      local = new LocalAccount(line, this.tell, this.dependencies, () => this.accounts.delete(account));
-      this.accounts.set(account, local);
-    }
-    return local.ask(line, operation, isDeferred);
   }
 }
 

@@ -43,9 +43,12 @@ const RETRY_MAXIMUM = 2000;
 /** Longest time in ms for which a deferred operation waits for another one. */
 const DEFERRAL = 1000;
 
-export class LocalAccount {
+class LocalAccount {
   private waiting: Waiting[] = [];
+  /** The operations of the message that has no answer yet. */
+  private sent: readonly Waiting[] = [];
   private busy = false;
+  private isClosed = false;
 
   constructor(
     private line: BudgetLine,
@@ -78,6 +81,13 @@ export class LocalAccount {
     if (!this.busy && this.waiting.length > 0) void this.exchange();
   }
 
+  /** Stops sending, and answers no more operations. Returns the settlements that the account has not confirmed. */
+  close(): { line: BudgetLine; settlements: AccountOperation[] } {
+    this.isClosed = true;
+    const operations = [...this.sent, ...this.waiting].map(({ operation }) => operation);
+    return { line: this.line, settlements: operations.filter((operation) => operation.do === 'settle') };
+  }
+
   private flushIfWaiting(operation: AccountOperation): void {
     if (this.waiting.some((one) => one.operation === operation)) this.flush();
   }
@@ -87,10 +97,11 @@ export class LocalAccount {
     this.busy = true;
     // Operations that are requested at the same time go into one message.
     await Promise.resolve();
-    while (this.waiting.length > 0) {
-      const batch = this.waiting.slice(0, OPERATIONS_MAXIMUM);
+    while (this.waiting.length > 0 && !this.isClosed) {
+      this.sent = this.waiting.slice(0, OPERATIONS_MAXIMUM);
       this.waiting = this.waiting.slice(OPERATIONS_MAXIMUM);
-      await this.send(batch);
+      await this.send(this.sent);
+      this.sent = [];
     }
     this.busy = false;
     this.idle();
@@ -101,9 +112,11 @@ export class LocalAccount {
     const { worker, turn, wait } = this.dependencies;
     const operations = batch.map(({ operation }) => operation);
     const message: AccountExchange = { worker, turn: turn(), limits, revision, operations };
-    for (let failures = 1; ; failures += 1) {
+    for (let failures = 1; !this.isClosed; failures += 1) {
       try {
         const { short } = await this.tell(account, message);
+        // The account may have ignored the message for a later one, and its answer would grant everything.
+        if (this.isClosed) return;
         for (const [index, { answer }] of batch.entries()) answer(short[index]);
         return;
       } catch (error) {
@@ -114,5 +127,36 @@ export class LocalAccount {
         await wait(backoff(failures, RETRY_INITIAL, RETRY_MAXIMUM));
       }
     }
+  }
+}
+
+/** The connections of one sender to the accounts for which it has operations. */
+export class LocalAccounts {
+  private readonly byName = new Map<string, LocalAccount>();
+
+  constructor(
+    private readonly tell: SendToAccount,
+    private readonly dependencies: AccountDependencies,
+  ) {}
+
+  /** See {@link LocalAccount.ask}. */
+  ask(line: BudgetLine, operation: AccountOperation, isDeferred = false): Promise<Shortfall | undefined> {
+    const { account } = line;
+    let local = this.byName.get(account);
+    if (local === undefined) {
+      local = new LocalAccount(line, this.tell, this.dependencies, () => this.byName.delete(account));
+      this.byName.set(account, local);
+    }
+    return local.ask(line, operation, isDeferred);
+  }
+
+  /** Sends the deferred operations of `accounts` now. Default: all. */
+  flush(accounts: Iterable<string> = this.byName.keys()): void {
+    for (const account of accounts) this.byName.get(account)?.flush();
+  }
+
+  /** See {@link LocalAccount.close}. */
+  close(): ReturnType<LocalAccount['close']>[] {
+    return [...this.byName.values()].map((local) => local.close());
   }
 }

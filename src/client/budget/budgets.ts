@@ -1,5 +1,5 @@
 /** The budget accounts of a cadre, each of which is a workflow on the server. */
-import { type Client, WithStartWorkflowOperation } from '@temporalio/client';
+import { type Client, type WorkflowStartOptions, WithStartWorkflowOperation } from '@temporalio/client';
 import {
   type AccountExchange,
   type AccountReply,
@@ -13,7 +13,13 @@ import {
 import { taskAccount } from '../../core/budget/budget';
 import { accountMemo, readAccountMemo, validAccount } from '../../core/budget/start';
 import { type AccountRow, accountRows, shortfallMessage } from '../../core/budget/format';
-import { BUDGET_WORKFLOW, EXCHANGE_UPDATE, originalId, taskQueue } from '../../core/naming/names';
+import {
+  BUDGET_WORKFLOW,
+  EXCHANGE_UPDATE,
+  SETTLE_SIGNAL,
+  originalId,
+  taskQueue,
+} from '../../core/naming/names';
 import { taskRoot } from '../../core/event-log/start-events';
 import { isNotFound, readError } from '../connection/grpc-status';
 import { readAccountHistory } from '../event-log/account-history';
@@ -113,16 +119,9 @@ export class TemporalBudgets {
     message: AccountExchange,
     by = Date.now() + ACCOUNT_TIME_LIMIT,
   ): Promise<AccountReply> {
-    const workflowId = await this.client.withDeadline(by, () => this.ids.current(validAccount(account)));
     const start = new WithStartWorkflowOperation(BUDGET_WORKFLOW, {
-      workflowId,
-      taskQueue: taskQueue(this.cadre),
-      args: [{ account }],
+      ...(await this.makeStartOptions(account, by)),
       workflowIdConflictPolicy: 'USE_EXISTING',
-      workflowIdReusePolicy: 'ALLOW_DUPLICATE',
-      workflowTaskTimeout: WORKFLOW_TASK_TIMEOUT,
-      memo: { ...accountMemo(account) },
-      staticSummary: `budget ${account}`,
     });
     try {
       return await this.client.withDeadline(by, () =>
@@ -135,6 +134,31 @@ export class TemporalBudgets {
     } catch (error) {
       throw refusedUpdate(error) ?? error;
     }
+  }
+
+  /** Stores a message that only settles, for the account's next worker. Safe to repeat with the same message. */
+  async post(account: string, message: AccountExchange): Promise<void> {
+    const by = Date.now() + ACCOUNT_TIME_LIMIT;
+    const options = await this.makeStartOptions(account, by);
+    await this.client.withDeadline(by, () =>
+      this.client.workflow.signalWithStart(BUDGET_WORKFLOW, {
+        ...options,
+        signal: SETTLE_SIGNAL,
+        signalArgs: [message],
+      }),
+    );
+  }
+
+  private async makeStartOptions(account: string, by: number): Promise<WorkflowStartOptions> {
+    return {
+      workflowId: await this.client.withDeadline(by, () => this.ids.current(validAccount(account))),
+      taskQueue: taskQueue(this.cadre),
+      args: [{ account }],
+      workflowIdReusePolicy: 'ALLOW_DUPLICATE',
+      workflowTaskTimeout: WORKFLOW_TASK_TIMEOUT,
+      memo: { ...accountMemo(account) },
+      staticSummary: `budget ${account}`,
+    };
   }
 
   /**

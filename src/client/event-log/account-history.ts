@@ -1,9 +1,9 @@
 import type { Client } from '@temporalio/client';
 import { type AccountState, current, exchange, isDaily } from '../../core/budget/account';
 import { LOAD_ACCOUNT_ACTIVITY, STORE_ACCOUNT_ACTIVITY } from '../../core/budget/closed-account';
-import { accountStart, readExchange } from '../../core/budget/start';
+import { accountStart, readExchange, readSettlements } from '../../core/budget/start';
 import { type HistoryFact, isEnd } from '../../core/event-log/history-facts';
-import { EXCHANGE_UPDATE } from '../../core/naming/names';
+import { EXCHANGE_UPDATE, SETTLE_SIGNAL } from '../../core/naming/names';
 import { accountQuery } from '../../workflows/messages';
 import { PRESENT_RUN, readFacts } from './history-reader';
 
@@ -36,6 +36,9 @@ export async function readAccountHistory(client: Client, workflowId: string): Pr
     if (fact.kind === 'workflowStarted' || fact.kind === 'workflowTaskStarted') workflowTime = fact.time;
     if (fact.kind === 'updateAccepted' && fact.name === EXCHANGE_UPDATE)
       [state] = exchange(state, readExchange(fact.input[0]), workflowTime);
+    if (fact.kind !== 'signalled' || fact.name !== SETTLE_SIGNAL) continue;
+    const settlements = readSettlements(fact.input[0]);
+    if (settlements !== undefined) [state] = exchange(state, settlements, workflowTime);
   }
   // The server's clock may be ahead. An earlier day would reset a daily account.
   return { running, state: current(state, Math.max(workflowTime, Date.now())) };

@@ -61,6 +61,16 @@ export function readExchange(candidate: unknown): AccountExchange {
   return { worker, turn, limits, revision, operations };
 }
 
+/** Returns `candidate` if it is a valid message that only settles. A reservation would need an answer. */
+export function readSettlements(candidate: unknown): AccountExchange | undefined {
+  try {
+    const message = readExchange(candidate);
+    return message.operations.every((operation) => operation.do === 'settle') ? message : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
 /** Returns true if `value` is a valid operation. */
 export function isOperation(value: unknown): value is AccountOperation {
   if (!isRecord(value)) return false;

@@ -57,6 +57,9 @@ export const BUDGET_WORKFLOW = 'budget';
 /** Update with which workers reserve and settle amounts in an account. */
 export const EXCHANGE_UPDATE = 'exchange';
 
+/** Signal with which a stopping worker settles amounts in an account. */
+export const SETTLE_SIGNAL = 'settle';
+
 /** Memo with the name of an account. */
 export const ACCOUNT_MEMO = 'account';
 

@@ -263,3 +263,56 @@ describe('if an account does not answer', () => {
     await expect(settled).resolves.toBeUndefined();
   });
 });
+
+describe('on a stopping worker whose account has no other worker', () => {
+  const USED = { tokens: 4, microUsd: 2, calls: 1 };
+  const read = (): AccountState => accounts.states.get('cadre') ?? newAccount('cadre');
+  const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+  const post = async (account: string, message: AccountExchange): Promise<void> =>
+    void accounts.states.set(account, exchange(read(), message, T)[0]);
+
+  /** Reserves the call `open`. The account then answers nothing until `resume`. */
+  async function setUp(calls: number) {
+    const budgets = budgetsOf({ calls });
+    const attempt = new AbortController();
+    const charge = budgets.openCharge({ name: 'writer' }, envelope(undefined), attempt.signal);
+    await charge?.reserve('open', ASKED);
+    let resume = (): void => undefined;
+    accounts.held.set('cadre', new Promise((resolve) => (resume = resolve)));
+    return { budgets, attempt, charge, resume };
+  }
+
+  test.each(['before', 'after'])('the cost of a call that ends %s the stop counts once', async (when) => {
+    const { budgets, charge, resume } = await setUp(1);
+    if (when === 'after') budgets.beginStop(post);
+    const settled = charge?.settle('open', USED).then(() => 'settled');
+    if (when === 'before') budgets.beginStop(post);
+    expect(await Promise.race([settled, nextTurn()])).toBe('settled');
+    expect(read()).toMatchObject({ used: USED, reserved: { calls: 0 } });
+    resume();
+    await budgets.close(Infinity);
+    expect(read()).toMatchObject({ used: USED, reserved: { calls: 0 } });
+  });
+
+  test('a posted cost lets no waiting call exceed the budget', async () => {
+    const { budgets, charge, resume } = await setUp(1);
+    budgets.beginStop(post);
+    const next = charge?.reserve('next', ASKED);
+    await charge?.settle('open', USED);
+    resume();
+    await expect(next).rejects.toMatchObject({ type: 'BudgetReached' });
+  });
+
+  test('the unanswered reservation of an aborted call does not remain', async () => {
+    const { budgets, attempt, charge, resume } = await setUp(2);
+    budgets.beginStop(post);
+    const next = charge?.reserve('next', ASKED);
+    await charge?.settle('open', USED);
+    attempt.abort(new Error('stopped'));
+    await expect(next).rejects.toThrow('stopped');
+    await budgets.close(20);
+    resume();
+    await nextTurn();
+    expect(read()).toMatchObject({ used: USED, reserved: { calls: 0 } });
+  });
+});
