@@ -38,10 +38,11 @@ services:
 
   worker:
     <<: *app
-    command: [node_modules/.bin/cadre, worker]
+    # Running calls have 120 s to finish when a worker stops.
+    command: [node_modules/.bin/cadre, worker, --grace, '120']
     deploy: { replicas: 2 }
-    # Longer than the 10 s that a worker gives its agents.
-    stop_grace_period: 30s
+    # Longer than --grace, so that Docker does not kill a worker that is still closing.
+    stop_grace_period: 130s
     # Only workers get the key of the model's provider.
     env_file: [.env, *app-file]
     environment:

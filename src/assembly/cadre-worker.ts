@@ -276,8 +276,8 @@ export class CadreWorker {
   }
 
   /**
-   * Stops polling, and resigns if this worker is the leader. {@link run} resolves when all running work is
-   * finished or handed back.
+   * Stops polling. A leader resigns when its open decisions have ended. {@link run} resolves when all running
+   * work is finished or handed back.
    */
   shutdown(): void {
     for (const member of this.members) member.shutdown();

@@ -12,7 +12,7 @@ import { ownWorkflowBundle } from './own-bundle';
 import { workflowBundle } from './workflow-bundle';
 import { versioned } from './deployment';
 import { slotOptions } from './slots/slot-options';
-import type { CadreWorkerOptions, Settled } from './worker-options';
+import { type CadreWorkerOptions, type Settled, resolveStopTimes } from './worker-options';
 
 /** The activities of a worker, by name. */
 export interface WorkerActivities {
@@ -102,7 +102,7 @@ function commonOptions(options: Settled, queue: string): Server {
     // Heartbeats also carry cancellations to the agent. By default the SDK
     // sends them only after 0.8 of the heartbeat timeout.
     maxHeartbeatThrottleInterval: HEARTBEAT_INTERVAL,
-    shutdownGraceTime: options.shutdownGrace ?? 10_000,
+    shutdownGraceTime: resolveStopTimes(options).grace,
   };
 }
 

@@ -113,14 +113,14 @@ export interface CadreWorkerOptions extends Hooks, TemporalExtensions {
    */
   readonly sweep?: boolean;
   /**
-   * Maximum lifetime of this worker in ms, such as the time limit of a serverless function. An attempt that
-   * used all of it without recording anything fails as `OutOfTime`. Otherwise it would start again forever.
+   * Time in ms after which you stop this worker, as in a serverless function. An attempt that used nearly all of it
+   * and of `shutdownGrace` without recording anything fails as `OutOfTime`. Otherwise it would start again forever.
    * Default: no limit.
    */
   readonly lifetime?: number;
   /**
    * Time in ms that agents have to finish after {@link CadreWorker.shutdown}. Unfinished steps are then
-   * handed back to Temporal for another worker. Default: 10,000.
+   * handed back to Temporal for another worker. Choose more than your longest call. Default: 10,000.
    */
   readonly shutdownGrace?: number;
   /**
@@ -149,6 +149,16 @@ export type Settled = CadreWorkerOptions & {
 };
 
 export const CONCURRENCY = 100;
+
+const DEFAULT_GRACE = 10_000;
+
+/** Returns the worker's grace, and the longest time that an attempt can have on it. Both are in ms. */
+export function resolveStopTimes({ lifetime, shutdownGrace: grace = DEFAULT_GRACE }: CadreWorkerOptions): {
+  grace: number;
+  lifetime: number | undefined;
+} {
+  return { grace, lifetime: lifetime === undefined ? undefined : lifetime + grace };
+}
 
 export function warnOfElectionPrice({ roles, leadership, term, lease }: Settled): void {
   if (!roles?.includes('leader') || leadership === 'server' || term !== undefined) return;

@@ -5,7 +5,12 @@ import { DECIDER } from '../client/deployment/queue';
 import { Candidate } from './election/candidate';
 import { LeaderWorker } from './election/leader-worker';
 import { isBusy, stopWorker } from './stop-worker';
-import { type Settled, CONCURRENCY } from './worker-options';
+import { type Settled, CONCURRENCY, resolveStopTimes } from './worker-options';
+import { omitUndefined } from '../core/values/omit-undefined';
+import { pollUntil } from '../util/waiting';
+
+/** Interval in ms in which a stopping leader checks whether its work has ended. */
+const IDLE_CHECK_INTERVAL = 50;
 
 /**
  * A part of the worker that runs until it is stopped or done: a Temporal worker, a candidate for leader, or
@@ -43,6 +48,8 @@ export async function leaderMembers(options: Settled): Promise<WorkerPart[]> {
       budgets: options.budgets,
       memory: new Memory(options.replicas),
       streams: options.streams,
+      stopping: options.stopping,
+      ...resolveStopTimes(options),
       concurrency: options.concurrency ?? CONCURRENCY,
       // An elected leader works for tasks of all versions.
       deployment: options.leadership === 'server' ? options.deployment : undefined,
@@ -50,36 +57,30 @@ export async function leaderMembers(options: Settled): Promise<WorkerPart[]> {
     },
     options.present,
   );
-  if (options.leadership === 'server') return [leaderWithoutElection(worker)];
-  if (term === undefined) {
-    return [
-      new Candidate({
-        connection,
-        client,
-        namespace,
-        cadre,
-        identity,
-        poller: worker,
-        lease: options.lease,
-        onTerm: options.onTerm,
-      }),
-      worker,
-    ];
+  if (options.leadership === 'server' || term !== undefined) {
+    const fixed = options.leadership === 'server' ? {} : omitUndefined({ term });
+    worker.lead({ ...fixed, held: () => true, over: new AbortController().signal });
+    return [worker];
   }
-  worker.lead({ term, held: () => true, over: new AbortController().signal });
-  return [worker];
+  const { lease, onTerm } = options;
+  const candidate = new Candidate({
+    connection,
+    client,
+    namespace,
+    cadre,
+    identity,
+    poller: worker,
+    lease,
+    onTerm,
+  });
+  return [resignWhenIdle(candidate, worker), worker];
 }
 
-/** Runs the leader's work without an election. At shutdown, unfinished work is handed to another worker. */
-function leaderWithoutElection(worker: LeaderWorker): WorkerPart {
-  const over = new AbortController();
-  worker.lead({ held: () => !over.signal.aborted, over: over.signal });
-  return {
-    run: () => worker.run(),
-    busy: () => worker.busy(),
-    shutdown: () => {
-      over.abort();
-      worker.shutdown();
-    },
+/** Keeps the term of a stopping leader until its work has ended. Otherwise the next leader would repeat its open calls. */
+function resignWhenIdle(candidate: Candidate, worker: LeaderWorker): WorkerPart {
+  const resign = async (): Promise<void> => {
+    await pollUntil(() => !worker.busy(), { interval: IDLE_CHECK_INTERVAL });
+    candidate.shutdown();
   };
+  return { run: () => candidate.run(), shutdown: () => void resign() };
 }

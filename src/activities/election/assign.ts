@@ -6,7 +6,7 @@ import type { Roster, RosterEntry } from '../../core/attempt/policy';
 import { type LeaderActivity, type LeaderDependencies, leaderActivity } from './leader-activity';
 import type { Role } from './role';
 import { policiesOf } from '../pin';
-import { type RosterDependencies, makeRoster, rosterAgents } from './roster';
+import { type RosterDependencies, makeRoster, readWorkload, rosterAgents } from './roster';
 
 type Choice = Omit<AssignOutcome, 'term' | 'decisions'>;
 
@@ -20,9 +20,9 @@ export function assignActivity(
 ): LeaderActivity<AssignRequest, AssignOutcome> {
   return leaderActivity(dependencies, 'name another agent', async (request: AssignRequest, leaderAgents) => {
     if (!leaderAgents.has('assigner')) return assignBySkills(request, dependencies);
-    const { gated = [], ...shown } = request;
+    const { gated = [], workload: _inRoster, ...shown } = request;
     // Cassettes contain the whole roster, so the gated agents stay in it.
-    const roster = await makeRoster(dependencies);
+    const roster = await leaderAgents.readRoster();
     // Recorded calls of a model have the failure in their key.
     const failure = omitErrorFields(request.failure);
     const role = makeAssignerRole(request, roster);
@@ -39,7 +39,9 @@ export async function assignBySkills(
   dependencies: RosterDependencies,
 ): Promise<Choice> {
   // The roster costs requests to the server.
-  const agents = hasCandidate(request, dependencies) ? (await makeRoster(dependencies)).agents : [];
+  const agents = hasCandidate(request, dependencies)
+    ? makeRoster(dependencies, await readWorkload(dependencies)).agents
+    : [];
   return withPolicy(mostSkilled(request, agents), dependencies);
 }
 

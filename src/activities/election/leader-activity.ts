@@ -5,10 +5,10 @@ import { keyFailureOf } from '../../core/errors/key-failure';
 import { FELL_BACK } from '../../core/event-log/decision';
 import { toApplicationFailure, failureInfo } from '../../core/errors/failure-info';
 import { isRecord } from '../../core/values/json';
-import { CadreError, type FailureType, isCadreError } from '../../core/errors/failures';
-import type { LeaderOutcome, LeaderRequest } from '../../core/election/leader-requests';
+import { CadreError, type FailureType, isCadreError, isHandedBack } from '../../core/errors/failures';
+import type { LeaderOutcome, LeaderRequest, Workload } from '../../core/election/leader-requests';
 import { goalFields, withoutGeneratedGoal } from '../../core/task/goal';
-import { fallbackOf } from '../../core/attempt/policy';
+import { type Roster, fallbackOf } from '../../core/attempt/policy';
 import type { LeaderWork } from '../../core/naming/names';
 import { INLINE_MAXIMUM_BYTES } from '../../core/values/stored';
 import { usageField } from '../../core/budget/usage';
@@ -28,11 +28,12 @@ import { reuseBlockedAnswer } from '../attempt/blocked-event-loop';
 import type { Task } from '../tasks/define-task';
 import type { Memory } from '../crdt/memory';
 import { orAborted } from '../../core/time/or-aborted';
-import type { LeaderAgent, RosterDependencies } from './roster';
+import { type LeaderAgent, type RosterDependencies, makeRoster, readWorkload } from './roster';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { observeAttempt } from '../telemetry/observe-attempt';
 import { observedCalls } from '../telemetry/observe-calls';
 import type { AttemptScope, ScopedActivity } from '../attempt/scope';
+import { isModelAgent } from '../model-agent-mark';
 
 /** Term in which this worker leads. */
 export interface LeaderTerm {
@@ -60,6 +61,10 @@ export interface LeaderDependencies extends RosterDependencies {
   readonly memory?: Memory | undefined;
   /** Absent: live output is not stored. */
   readonly streams?: PartWriters | undefined;
+  /** Maximum lifetime of the worker in ms, including its grace. Absent: no limit. */
+  readonly lifetime?: number | undefined;
+  /** Aborts when the worker begins to stop. A model agent then begins no new call. */
+  readonly stopping?: AbortSignal | undefined;
 }
 
 /** Activity of the leader. Its outcome contains the leader's term. */
@@ -69,6 +74,8 @@ export type LeaderActivity<Request, Outcome> = ScopedActivity<Request, Outcome>;
 export interface LeaderAgents {
   /** True if the team has this agent. */
   has(agent: LeaderAgent): boolean;
+  /** Returns the roster for the agent's input. It stays the same after a hand-back, so that no call is repeated. */
+  readRoster(): Promise<Roster>;
   /**
    * Runs the agent on `input`. If its breaker refuses the call or the agent fails for good, runs its
    * fallback. Throws AgentUnknown if there is no such agent, and otherwise the agent's own error.
@@ -103,7 +110,7 @@ export function leaderActivity<Asking extends WorkRequest, Body>(
   instruction: string,
   work: (request: Omit<Asking, 'generatedGoal'>, leaderAgents: LeaderAgents) => Promise<Body>,
 ): LeaderActivity<Asking, InTerm<Body>> {
-  const { agents, artifacts, budgets, streams } = dependencies;
+  const { agents, artifacts, budgets, streams, lifetime, stopping } = dependencies;
   const decide: LeaderActivity<Asking, InTerm<Body>> = async (scope, envelope, request) => {
     const lead = dependencies.term();
     if (lead === undefined || !lead.held()) throw notLeading();
@@ -130,6 +137,8 @@ export function leaderActivity<Asking extends WorkRequest, Body>(
         ...goalFields(request),
         instruction,
         signal: over,
+        lifetime,
+        stopping: payer !== undefined && isModelAgent(payer) ? stopping : undefined,
         charge,
         handedBack,
         streams,
@@ -137,11 +146,14 @@ export function leaderActivity<Asking extends WorkRequest, Body>(
         storeRetries,
       },
     );
+    let { workload } = request;
+    const readRoster = async (): Promise<Roster> =>
+      makeRoster(dependencies, (workload ??= await readWorkload(dependencies)));
     try {
       const openCharge = (agent: AnyAgent): Charge | undefined =>
         budgets?.openCharge(agent, envelope, signal);
       const leading = { ...request, root: envelope.root, payer, openCharge, isLeading: lead.held };
-      const leaderAgents = makeLeaderAgents(dependencies, scope, attempt, leading);
+      const leaderAgents = { ...makeLeaderAgents(dependencies, scope, attempt, leading), readRoster };
       const body = await orAborted(work(withoutGeneratedGoal(request), leaderAgents), signal);
       // A fallback may have made no calls, although earlier attempts did.
       const fellBack = attempt.decisions.some(({ type }) => type === FELL_BACK);
@@ -160,7 +172,10 @@ export function leaderActivity<Asking extends WorkRequest, Body>(
       if (!lead.held()) throw notLeading();
       return outcome;
     } catch (error) {
-      throw over.aborted ? notLeading() : await attempt.toFailure(error);
+      const failure = over.aborted ? notLeading() : await attempt.toFailure(error);
+      const info = failureInfo(failure);
+      const keepsRoster = workload !== undefined && isHandedBack(info) && attempt.calls.hasBegun;
+      throw keepsRoster ? makeHandBack(info.message, workload) : failure;
     } finally {
       await attempt.flushStream();
       attempt.stop();
@@ -179,9 +194,12 @@ const AGENT_FOR_WORK = {
 } as const satisfies Record<LeaderWork, LeaderAgent>;
 
 function notLeading(): unknown {
-  return toApplicationFailure(
-    new CadreError('HandedBack', 'This worker is no longer the leader', { details: { attemptsUsed: 0 } }),
-  );
+  return makeHandBack('This worker is no longer the leader');
+}
+
+function makeHandBack(message: string, workload?: Workload): unknown {
+  const details = { attemptsUsed: 0, ...omitUndefined({ workload }) };
+  return toApplicationFailure(new CadreError('HandedBack', message, { details }));
 }
 
 /** Request to the leader, with the accounts that pay for it. */
@@ -198,7 +216,7 @@ function makeLeaderAgents(
   scope: AttemptScope,
   attempt: Attempt,
   { root, waited, last, payer, openCharge, isLeading }: AgentCallOptions,
-): LeaderAgents {
+): Pick<LeaderAgents, 'has' | 'ask'> {
   const act = (agent: AnyAgent, input: unknown, role?: Role): Promise<unknown> => {
     const knowledge = memory?.openReadOnly(
       agent,

@@ -11,7 +11,7 @@ import {
 import { planOf } from '../tasks/define-task';
 import { queueField } from '../tasks/queue-key';
 import { taskNamed } from '../tasks/tasks-by-name';
-import { makeRoster, rosterAgents } from './roster';
+import { rosterAgents } from './roster';
 import { candidatesOf, planWithoutPlanner } from './without-planner';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { planFunction } from '../run/function-plan';
@@ -83,7 +83,7 @@ async function makePlan(
 ): Promise<{ output: unknown; by: string }> {
   if (plan !== undefined) return { output: plan, by: 'caller' };
   if (leaderAgents.has('planner')) {
-    const roster = await makeRoster(dependencies);
+    const roster = await leaderAgents.readRoster();
     const role = makePlannerRole(roster, dependencies);
     return leaderAgents.ask('planner', { goal, ...omitUndefined({ docs }), roster }, role);
   }

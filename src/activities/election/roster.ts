@@ -6,6 +6,7 @@ import { jsonSchemaOf } from '../json-schema';
 import { policiesOf } from '../pin';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { isToolAgent } from '../model-agent-mark';
+import type { Workload } from '../../core/election/leader-requests';
 
 /** Agents that make decisions for the leader. They run on the leader's worker, and plans cannot name them. */
 export const LEADER_AGENTS = ['planner', 'assigner', 'arbiter', 'aggregator'] as const;
@@ -25,21 +26,25 @@ export interface RosterDependencies {
   readonly breakers?: Breakers | undefined;
 }
 
-/** Returns the agents that can get a step, with the state of their queues and breakers. */
-export async function makeRoster({
+export async function readWorkload({
   cadre,
   agents,
   queueStatus,
   breakers,
-}: RosterDependencies): Promise<Roster> {
+}: RosterDependencies): Promise<Workload> {
   const openBreakers = (await breakers?.notClosed()) ?? [];
-  const listed = rosterAgents(agents);
-  const names = [...new Set(listed.map((agent) => agentQueue(cadre, agent)))];
-  const statuses = new Map(
-    await Promise.all(names.map(async (name) => [name, await queueStatus(name)] as const)),
-  );
+  const names = [...new Set(rosterAgents(agents).map((agent) => agentQueue(cadre, agent)))];
+  const queues = await Promise.all(names.map(async (name) => ({ name, ...(await queueStatus(name)) })));
+  return { queues, openBreakers };
+}
+
+/** Returns the agents that can get a step, with the state of their queues and breakers. */
+export function makeRoster(
+  { cadre, agents }: RosterDependencies,
+  { queues, openBreakers }: Workload,
+): Roster {
   return {
-    agents: listed.map((agent) => {
+    agents: rosterAgents(agents).map((agent) => {
       const { name, description, skills, pool } = agent;
       const queue = agentQueue(cadre, agent);
       const { key } = agent.resolvedPolicy.breaker ?? {};
@@ -50,7 +55,7 @@ export async function makeRoster({
         skills,
         ...omitUndefined({ pool }),
         ...inputOf(agent),
-        queue: { name: queue, ...statuses.get(queue) },
+        queue: { name: queue, ...queues.find((one) => one.name === queue) },
         ...omitUndefined({ breaker }),
       };
     }),

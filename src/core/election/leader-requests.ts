@@ -8,7 +8,7 @@ import { type FailureInfo, isHandedBack } from '../errors/failures';
 import { isRecord } from '../values/json';
 import type { LeaderWork } from '../naming/names';
 import type { Plan, Step } from '../task/plan';
-import type { ResolvedPolicy } from '../attempt/policy';
+import type { OpenBreaker, ResolvedPolicy, RosterEntry } from '../attempt/policy';
 import type { Stored } from '../values/stored';
 import type { ActOutcome, StepInputs } from '../task/activity-payloads';
 import type { ReturnReason, TaskEvent } from '../event-log/event';
@@ -26,6 +26,19 @@ export interface LeaderRequest {
   readonly held?: number;
   /** Present if the task will not request this work again after a failure. */
   readonly last?: true;
+  /** Present if the work was handed back after calls. Their records apply only to the same roster. */
+  readonly workload?: Workload;
+}
+
+/** The parts of a roster that change while a team runs. */
+export interface Workload {
+  readonly queues: readonly RosterEntry['queue'][];
+  readonly openBreakers: readonly OpenBreaker[];
+}
+
+/** Returns the workload in the details of a `HandedBack` failure. */
+export function findWorkload(details: unknown): Workload | undefined {
+  return isRecord(details) ? (details['workload'] as Workload | undefined) : undefined;
 }
 
 /** Second argument of the activity `plan`. */

@@ -25,6 +25,8 @@ export interface LeaderWorkerOptions extends Omit<LeaderActivitiesOptions, 'term
   readonly deployment: Deployment | undefined;
   /** Maximum number of activities at once. */
   readonly concurrency: number;
+  /** Time in ms that running work has to finish after {@link LeaderWorker.shutdown}. */
+  readonly grace: number;
   /** Present if other workers can take the leader's work. */
   readonly storeGate?: StoreGate | undefined;
 }
@@ -74,7 +76,8 @@ export class LeaderWorker implements LeaderQueuePoller {
   }
 
   busy(): boolean {
-    return isBusy(this.worker);
+    // A worker that has failed may never count its tasks as ended.
+    return this.worker.getState() !== 'FAILED' && isBusy(this.worker);
   }
 
   shutdown(): void {
@@ -84,7 +87,7 @@ export class LeaderWorker implements LeaderQueuePoller {
 }
 
 function workerOptions(
-  { connection, namespace, identity, deployment, ...work }: Omit<LeaderWorkerOptions, 'concurrency'>,
+  { connection, namespace, identity, deployment, grace, ...work }: Omit<LeaderWorkerOptions, 'concurrency'>,
   slots: GatedSlots,
   term: () => LeaderTerm | undefined,
 ): WorkerOptions {
@@ -106,7 +109,6 @@ function workerOptions(
     // a single poll.
     activityTaskPollerBehavior: { type: 'simple-maximum', maximum: 1 },
     maxHeartbeatThrottleInterval: LEASE_RENEWAL_INTERVAL,
-    // Do not wait for unfinished planning at shutdown: the next leader plans the task again.
-    shutdownGraceTime: 0,
+    shutdownGraceTime: grace,
   };
 }

@@ -19,7 +19,13 @@ import { LEASE_DURATION } from '../../core/election/election';
 import type { Envelope } from '../../core/attempt/envelope';
 import { failureDetails, failureInfo } from '../../core/errors/failure-info';
 import type { FailureInfo } from '../../core/errors/failures';
-import { type LeaderRequest, returnReason, returnedEvent } from '../../core/election/leader-requests';
+import {
+  type LeaderRequest,
+  type Workload,
+  findWorkload,
+  returnReason,
+  returnedEvent,
+} from '../../core/election/leader-requests';
 import { type LeaderWork, DECIDE_ACTIVITY, leaderQueue } from '../../core/naming/names';
 import { oneLine } from '../../core/text/one-line';
 import { SUMMARY_MAXIMUM_LENGTH } from '../../core/task/activity-payloads';
@@ -95,6 +101,7 @@ async function askLeaderQueue<Request, Outcome>(
   let returns = 0;
   let refusedFor: number | undefined;
   let held: number | undefined;
+  let workload: Workload | undefined;
   for (;;) {
     const before = task.before(call.step);
     task.record(call.requested(task.state.term));
@@ -102,7 +109,10 @@ async function askLeaderQueue<Request, Outcome>(
     let returned: boolean;
     try {
       const events = call.succeeded(
-        await schedule(task, call, makeRetryFields(refusedFor, held, failures)),
+        await schedule(task, call, {
+          ...makeRetryFields(refusedFor, held, failures),
+          ...omitUndefined({ workload }),
+        }),
         task.state,
       );
       for (const event of events) task.record(event);
@@ -123,6 +133,7 @@ async function askLeaderQueue<Request, Outcome>(
       task.record(event);
       refusedFor = event.type === 'leaderWorkReturned' ? event.retryAfter : undefined;
       if (why === 'refused') held = readRefusal(failureDetails(error)).held ?? held;
+      workload = why === 'handedBack' ? (findWorkload(failureDetails(error)) ?? workload) : undefined;
       if (!returned && (++failures >= LEADER_FAILURES_MAXIMUM || isFinal(error))) throw error;
     }
     returns = returned ? returns + 1 : 0;

@@ -200,6 +200,30 @@ async function settledAccount(task: TaskHandle) {
   return (await accountOf(task)).state;
 }
 
+test.each([agentAccount('posted'), taskAccount('posted')])(
+  'the account %s counts a posted cost once, and ignores other signals',
+  async (account) => {
+    const { temporal, artifacts } = cadre.client;
+    const accounts = new TemporalBudgets(temporal, 'cadre', artifacts);
+    const amount = { tokens: ASKED, microUsd: 0, calls: 1, steps: 0 };
+    const sender = { worker: 'stopping', limits: { calls: 5 }, revision: 0 };
+    await accounts.exchange(account, {
+      ...sender,
+      turn: 1,
+      operations: [{ do: 'reserve', id: 'a', amount }],
+    });
+    await accounts.post(account, { ...sender, turn: 2, operations: [{ do: 'reserve', id: 'b', amount }] });
+    const cost = { do: 'settle', id: 'a', amount: { ...amount, tokens: 7 } } as const;
+    for (const turn of [Number.NaN, 3, 4])
+      await accounts.post(account, { ...sender, turn, operations: [cost] });
+    const expected = { used: cost.amount, reserved: { calls: 0 } };
+    expect(await temporal.workflow.getHandle(budgetId('cadre', account)).query('account')).toMatchObject(
+      expected,
+    );
+    expect(await accounts.state(account)).toMatchObject(expected);
+  },
+);
+
 test('fifty concurrent agents never exceed the budget, not even by a token', async () => {
   const tokens = 20_030;
   const steps = Array.from({ length: 50 }, (_, index) => step(`s${index}`, { calls: 20, tokens: 70 }));

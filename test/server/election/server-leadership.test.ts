@@ -1,6 +1,8 @@
-// Decisions that Temporal gives to any worker, without an election.
+// Decisions that Temporal gives to any worker without an election, and decisions on a worker that stops.
+import { setTimeout as delay } from 'node:timers/promises';
 import { ApplicationFailure } from '@temporalio/common';
 import { NativeConnection } from '@temporalio/worker';
+import { z } from 'zod';
 import { defineTeam } from '../../../src/activities/team/define-team';
 import { resolveConfig } from '../../../src/assembly/config';
 import { CadreClient } from '../../../src/assembly/cadre-client';
@@ -16,6 +18,9 @@ import { agent, step } from '../../support/agents';
 import { until } from '../../support/cli';
 import { type DevServer, startDevServer } from '../../support/dev-server';
 import { TemporaryFolder } from '../../support/temporary-folder';
+import { modelAgent } from '../../../src/models/model-agent';
+import { modelOfFile } from '../../models/scripted';
+import { Gates } from '../../support/gates';
 
 const fails = (): never => {
   throw ApplicationFailure.nonRetryable('cannot', 'Broken');
@@ -150,4 +155,80 @@ test('a worker with a copy of a team holds an election only if the copy has a le
   } finally {
     await connection.close();
   }
+});
+
+describe('a planner whose worker stops during a model call', () => {
+  const model = modelOfFile();
+  const plan = { steps: [{ id: 'a', agent: 'yes', instruction: 'Agree' }] };
+  const planner = modelAgent({
+    name: 'planner',
+    description: 'Plans',
+    model: 'openai/gpt-6-luna',
+    instructions: 'Plan.',
+    output: z.object({
+      steps: z.array(z.object({ id: z.string(), agent: z.string(), instruction: z.string() })),
+    }),
+  });
+  let connection: NativeConnection;
+  let gates: Gates;
+  let turns: number[];
+
+  beforeEach(async () => {
+    connection = await NativeConnection.connect({ address: server.address });
+    gates = new Gates();
+    turns = [];
+    // The first plan is refused, so the planner needs two calls.
+    model.becomes(async ({ turn }) => {
+      turns.push(turn);
+      await gates.pass('model');
+      return { kind: 'answer', output: turn === 1 ? { steps: [] } : plan };
+    });
+  });
+
+  afterEach(async () => {
+    gates.openAll();
+    await connection.close();
+  });
+
+  async function startTask(cadre: string) {
+    const { artifacts, temporal } = client;
+    const own = new CadreClient(temporal, { artifacts, cadre });
+    const task = await own.start({ goal: 'a goal', budget: { calls: 5 } });
+    const team = { ...defineTeam({ cadre, agents: [planner, ...AGENTS] }), budget: { calls: 5 } };
+    const createWorker = (options: Partial<CadreWorkerOptions>): Promise<CadreWorker> =>
+      CadreWorker.create({ ...team, connection, artifacts, ledger: new MemoryLedger(), ...options });
+    return { own, task, createWorker };
+  }
+
+  test.each(['elected', 'server'] as const)(
+    'repeats no call, and is charged, with the leadership %s',
+    async (leadership) => {
+      const { own, task, createWorker } = await startTask(`stop-${leadership}`);
+      const first = await createWorker({ leadership, identity: 'first' });
+      await first.runUntil(async () => {
+        await until(() => turns.length > 0);
+        first.shutdown();
+        // Nothing may abort the call in this time.
+        await delay(300);
+        gates.openAll();
+      });
+      expect(turns).toEqual([1]);
+      const charged = { used: { calls: 1 }, reserved: { calls: 0 } };
+      expect((await own.budget('cadre')).state).toMatchObject(charged);
+      // The second worker changes the number of pollers in the roster.
+      const second = await createWorker({ leadership, identity: 'second' });
+      await second.runUntil(() => task.result());
+      expect(turns).toEqual([1, 2]);
+      expect((await own.budget('cadre')).state).toMatchObject({ ...charged, used: { calls: 2 } });
+    },
+  );
+
+  test('fails as OutOfTime if the call outlasts the lifetime and the grace', async () => {
+    const { task, createWorker } = await startTask('stop-late');
+    const worker = await createWorker({ leadership: 'server', lifetime: 1, shutdownGrace: 100 });
+    await worker.runUntil(() => until(() => turns.length > 0));
+    const { events } = await client.temporal.workflow.getHandle(task.id).fetchHistory();
+    const failures = events?.flatMap((event) => event.activityTaskFailedEventAttributes?.failure ?? []);
+    expect(failures).toMatchObject([{ applicationFailureInfo: { type: 'OutOfTime' } }]);
+  });
 });
