@@ -1,9 +1,10 @@
 /** Time limits for the answers of budget accounts. */
 import { isDaily } from '../../core/budget/account';
-import { CadreError } from '../../core/errors/failures';
+import { CadreError, isCadreError } from '../../core/errors/failures';
 import { orAborted } from '../../core/time/or-aborted';
 import { LATE, within } from '../../util/waiting';
 import { storeIsLate } from './slow-requests';
+import { isRecord } from '../../core/values/json';
 
 /** Time in ms after which an attempt fails with NoWorker because an account does not answer. */
 const ANSWER_TIME_LIMIT = 30_000;
@@ -25,6 +26,7 @@ export async function answerInTime<Answer>(
   answer: Promise<Answer>,
   signal: AbortSignal,
   readStored?: ReadStored,
+  isStopping?: () => boolean,
 ): Promise<Answer> {
   const first = await within(orAborted(answer, signal), ANSWER_TIME_LIMIT, { ref: false });
   if (first !== LATE) return first;
@@ -34,7 +36,14 @@ export async function answerInTime<Answer>(
   throw new CadreError(
     'NoWorker',
     `The budget "${account}" does not answer, because no worker runs workflows${isDaily(account) ? '' : ', or none can read the artifact store'}`,
+    isStopping?.() ? { details: { isStopping: true } } : {},
   );
+}
+
+/** True if an account has not answered a stopping worker, which may have been the last one to run workflows. */
+export function isUnansweredInStop(error: unknown): boolean {
+  if (!isCadreError(error) || error.type !== 'NoWorker') return false;
+  return isRecord(error.details) && error.details['isStopping'] === true;
 }
 
 /** Waits up to 2 s for `settling`. Returns false if it takes longer. */

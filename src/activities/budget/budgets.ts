@@ -59,6 +59,7 @@ export class Budgets {
   private readonly accounts: LocalAccounts;
   private readonly posted: PostedCosts;
   private readonly settling = new Set<Promise<unknown>>();
+  private isStopping = false;
 
   constructor(
     tell: SendToAccount,
@@ -145,6 +146,7 @@ export class Budgets {
 
   /** Call this when the worker stops polling. From then on, costs also go through `post`. */
   beginStop(post: PostToAccount): void {
+    this.isStopping = true;
     this.posted.begin(post);
   }
 
@@ -172,6 +174,7 @@ export class Budgets {
         this.accounts.ask(line, { do: 'reserve', id, amount }),
         signal,
         this.readStored,
+        () => this.isStopping,
       );
       const short = await answer.catch((error: unknown) => {
         // The account handles messages in order, so this also cancels a reservation that it has not handled

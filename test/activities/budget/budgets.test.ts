@@ -18,6 +18,7 @@ import {
 import type { Envelope } from '../../../src/core/attempt/envelope';
 import { readExchange } from '../../../src/core/budget/start';
 import { CadreError } from '../../../src/core/errors/failures';
+import { isUnansweredInStop } from '../../../src/activities/budget/answer-in-time';
 
 const T = Date.UTC(2026, 0, 31, 12);
 const ASKED = { tokens: 10, microUsd: 5, calls: 1 };
@@ -242,6 +243,7 @@ describe('if an account does not answer', () => {
     const failure = charge?.reserve('0.1', ASKED).catch((error: unknown) => error);
     await jest.advanceTimersByTimeAsync(30_000);
     expect(await failure).toMatchObject({ type: 'NoWorker', retryable: true });
+    expect(isUnansweredInStop(await failure)).toBe(false);
   });
 
   test('a cancelled call stops waiting', async () => {
