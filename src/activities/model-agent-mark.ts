@@ -1,3 +1,5 @@
+import { hasBuiltInAct } from './built-in-mark';
+
 /** A registered symbol, because the command line and the project may use different copies of Cadre. */
 const MODEL_AGENT = Symbol.for('cadre.model-agent');
 
@@ -8,6 +10,11 @@ export function markModelAgent<Agent extends object>(agent: Agent): Agent {
 /** Returns true if `modelAgent` made `agent`. Such an agent reads the history of a thread and the texts of `task.say`. */
 export function isModelAgent(agent: object): boolean {
   return MODEL_AGENT in agent;
+}
+
+/** Returns true for a model agent without a user's code around its `act`. It does all its work in recorded calls. */
+export function recordsAllWork(agent: { readonly act: object }): boolean {
+  return isModelAgent(agent) && hasBuiltInAct(agent);
 }
 
 const TOOL_AGENT = Symbol.for('cadre.tool-agent');

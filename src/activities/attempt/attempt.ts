@@ -165,6 +165,7 @@ export class Attempt {
   private readonly attempt: number;
   /** True if this attempt has recorded a call or an effect. */
   private hasRecorded = false;
+  private hasFailed = false;
 
   /** Starts to send heartbeats, until {@link stop}. */
   constructor(
@@ -231,6 +232,7 @@ export class Attempt {
       log: this.scope.log,
       heartbeat: this.heartbeat,
       mustLeave: () => this.mustLeave(),
+      hasFailed: () => this.hasFailed,
       handBack: () => this.leaveWorker(),
       onWait: () => {
         this.restartTime();
@@ -242,6 +244,8 @@ export class Attempt {
   private mustLeave(): boolean {
     const { stopping, lifetime } = this.start;
     if (stopping?.aborted !== true) return false;
+    // This is the pivot of a cancelled row, or a step after it. No other worker would continue it.
+    if (this.scope.readCancellation()?.cancelRequested) return false;
     // Each invocation of a function might stop before the step's first call, and the step would never advance.
     return lifetime === undefined || this.hasRecorded;
   }
@@ -379,6 +383,7 @@ export class Attempt {
    */
   async toFailure(error: unknown): Promise<unknown> {
     const { signal, readCancellation } = this.scope;
+    this.hasFailed = true;
     if (!signal.aborted) {
       // An agent that calls Temporal's `heartbeat` itself has replaced the number of this retry.
       if (this.start.attemptsAllowed !== undefined && this.attempt > 1) this.heartbeat.send();

@@ -19,6 +19,7 @@ export interface CallGateOptions {
   readonly heartbeat: Pick<Heartbeat, 'confirm' | 'send' | 'isStopped'>;
   /** Returns true if the attempt must not begin another outermost call. */
   readonly mustLeave: () => boolean;
+  readonly hasFailed: () => boolean;
   /** Ends the attempt, so that another worker continues it. */
   readonly handBack: () => never;
   /** Called regularly while a write waits for Temporal. */
@@ -37,12 +38,14 @@ const INSIDE = new AsyncLocalStorage<CallGate>();
 
 export class CallGate {
   private readonly open = new Set<Promise<unknown>>();
+  /** The open calls that have sent nothing yet. */
+  private readonly unsent = new Set<unknown>();
 
   constructor(private readonly options: CallGateOptions) {}
 
   /**
-   * Runs `call`, which includes the recording of its result. Throws HandedBack. If the call has waited before it sends
-   * anything, as for a budget, it must call `checkAgain`.
+   * Runs `call`, which includes the recording of its result. Throws HandedBack. The call may first wait, as for a
+   * budget, so it must call `checkAgain` just before it sends anything.
    */
   async run<Result>(call: (checkAgain: () => void) => Promise<Result>): Promise<Result> {
     const { mustLeave, handBack } = this.options;
@@ -52,11 +55,13 @@ export class CallGate {
       handBack();
     }
     const checkAgain = (): void => {
-      // The calls of one answer may wait for each other, so they begin together.
-      const isAlone = isOutermost && this.open.size === 1;
-      if (isAlone && mustLeave()) handBack();
+      // The calls of one answer may wait for each other, so all begin if one has begun.
+      const isFirst = this.unsent.size === this.open.size;
+      if (isOutermost && isFirst && mustLeave()) handBack();
+      this.unsent.delete(call);
     };
-    return this.keepOpen(() => call(checkAgain));
+    this.unsent.add(call);
+    return this.keepOpen(() => call(checkAgain).finally(() => this.unsent.delete(call)));
   }
 
   /** Runs `work`, and hands the attempt back only after its end. */
@@ -77,7 +82,7 @@ export class CallGate {
 
   /** Resolves when a write may begin. Rejects with the reason of the attempt's signal. */
   async confirmWrite(): Promise<void> {
-    const { signal, onWait } = this.options;
+    const { signal, onWait, hasFailed } = this.options;
     const timer = setInterval(onWait, WAIT_INTERVAL);
     try {
       await orAborted(this.waitForConfirmation(), signal);
@@ -85,6 +90,7 @@ export class CallGate {
       clearInterval(timer);
     }
     signal.throwIfAborted();
+    if (hasFailed()) throw new Error('The write did not begin, because its attempt has ended');
   }
 
   private async waitForConfirmation(): Promise<void> {

@@ -21,7 +21,7 @@ import type { AttemptScope } from './scope';
 import { reuseBlockedResult } from './blocked-event-loop';
 import type { RecordCache } from '../../storage/record-cache';
 import type { ThrottlePermit, Throttles } from '../throttle';
-import { isModelAgent } from '../model-agent-mark';
+import { isModelAgent, recordsAllWork } from '../model-agent-mark';
 import { hasTeamDefaults } from '../team/team-mark';
 import type { Task } from '../tasks/define-task';
 import type { JobAccess } from '../job-access';
@@ -142,7 +142,7 @@ async function runAttempt<Output, Result>(
     if (throttle !== undefined) permit = await throttles?.acquire({ name, throttle }, envelope, attempt);
     if (performance.now() - waitBegan > NOTABLE_WAIT && !scope.isLocal) {
       // The calls of a model agent pass the gate one by one. Other agents may write at once.
-      if (!isModelAgent(agent)) await attempt.gate.confirmWrite();
+      if (!recordsAllWork(agent)) await attempt.gate.confirmWrite();
       if (dependencies.stopping?.aborted) attempt.leaveWorker();
     }
     // 3. The tombstone comes after both, because the step may have been undone while they answered.
@@ -193,7 +193,7 @@ function openAttempt(
   const storeRetries = waitsForStores && new StoreRetries(scope, start.ballot && VOTER_WAIT);
   const effects = { agent: actor, ledger: storeRetries?.ledger(ledger) ?? ledger };
   // A compensation or a code agent would repeat its unrecorded writes, and a local activity cannot change its worker.
-  const leavesBetweenCalls = isModelAgent(agent) && envelope.kind === 'act' && !scope.isLocal;
+  const leavesBetweenCalls = recordsAllWork(agent) && envelope.kind === 'act' && !scope.isLocal;
   const attempt = new Attempt(scope, envelope, {
     ...start,
     ...limits,

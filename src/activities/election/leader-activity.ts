@@ -33,7 +33,7 @@ import { omitUndefined } from '../../core/values/omit-undefined';
 import { observeAttempt } from '../telemetry/observe-attempt';
 import { observedCalls } from '../telemetry/observe-calls';
 import type { AttemptScope, ScopedActivity } from '../attempt/scope';
-import { isModelAgent } from '../model-agent-mark';
+import { recordsAllWork } from '../model-agent-mark';
 
 /** Term in which this worker leads. */
 export interface LeaderTerm {
@@ -138,7 +138,7 @@ export function leaderActivity<Asking extends WorkRequest, Body>(
         instruction,
         signal: over,
         lifetime,
-        stopping: payer !== undefined && isModelAgent(payer) ? stopping : undefined,
+        stopping: payer !== undefined && recordsAllWork(payer) ? stopping : undefined,
         charge,
         handedBack,
         streams,

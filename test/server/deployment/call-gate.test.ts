@@ -186,6 +186,16 @@ describe('a stopping worker', () => {
     expect(log).toEqual(['model 1', 'ada', 'bob', 'model 1', 'copy']);
   });
 
+  test('lets the code around a model agent finish', async () => {
+    held = ['model 1'];
+    const mailer = makeMailer();
+    const act: AnyAgent['act'] = (input, context) => begin('ticket').then(() => mailer.act(input, context));
+    const stop = await startWorker({ ...mailer, act });
+    await startTask();
+    await stopDuring('model 1', stop);
+    expect(log).toEqual(['ticket', 'model 1', 'ada', 'bob', 'model 2']);
+  });
+
   test('lets a code agent and a compensation finish', async () => {
     held = ['act', 'undo'];
     const act = async (context: AgentContext) => {
@@ -295,3 +305,21 @@ test.each(['blackhole', 'cut'] as const)(
     expect(log).toEqual(['think', 'mail']);
   },
 );
+
+test('a write that waits for Temporal does not begin after its attempt has failed', async () => {
+  held = ['think', 'fail'];
+  const withdraw = jest.spyOn(ledger, 'withdraw').mockClear();
+  let writing: Promise<string> | undefined;
+  const fail = () => begin('fail').then(() => Promise.reject(new Error('No seat')));
+  await startWorker(makeCoder((context) => Promise.all([(writing = thinkAndMail(context)), fail()])));
+  const task = await startTask();
+  await begun('think');
+  proxy.set('cut');
+  gates.open('think');
+  await until(() => withdraw.mock.calls.length > 0);
+  gates.open('fail');
+  proxy.set('pass');
+  await ended(task);
+  await expect(writing).rejects.toThrow('its attempt has ended');
+  expect(log).toEqual(['think', 'fail']);
+});
