@@ -37,7 +37,7 @@ import { withAgentDefaults, withTaskDefaults } from '../activities/team/define-t
 import { hasTeamDefaults } from '../activities/team/team-mark';
 import { WorkerTelemetry } from '../workers/telemetry/worker-telemetry';
 import { type CadreWorkerOptions, warnOfElectionPrice, warnOfOptions } from '../workers/worker-options';
-import { type WorkerPart, watching, stoppable, leaderMembers } from '../workers/worker-parts';
+import { type WorkerPart, watching, stopAfter, stoppable, leaderMembers } from '../workers/worker-parts';
 import { type Server, bundles, servedPools, serverOptions } from '../workers/queue-workers';
 import { StoreGate } from '../workers/store-gate';
 import { WaitingParts } from '../workers/waiting-parts';
@@ -193,13 +193,17 @@ export class CadreWorker {
         Promise.all(servers.map(async (server) => stoppable(await threads.create(server)))),
         breakers.prepare(),
       ]);
+      // Throttles run on the queue of the breakers, and must renew the permits of agents during the grace.
+      const ofThrottles = serving[queues.indexOf(breakersQueue(cadre))];
+      const ofAgents = serving.filter((part) => part !== ofThrottles);
       start.isReady = true;
       start.onReady?.();
       return [
         telemetry,
         ...leading,
         watching(breakers),
-        ...serving,
+        ...ofAgents,
+        ...(ofThrottles === undefined ? [] : [stopAfter(ofThrottles, ofAgents)]),
         ...(sweeps ? [new StartingSweep(client, cadre)] : []),
         // Functions start too often for this check; `cadre deploy lambda` runs it.
         ...(options.lifetime === undefined && options.tasks !== undefined

@@ -9,7 +9,7 @@ import { type Settled, CONCURRENCY, resolveStopTimes } from './worker-options';
 import { omitUndefined } from '../core/values/omit-undefined';
 import { pollUntil } from '../util/waiting';
 
-/** Interval in ms in which a stopping leader checks whether its work has ended. */
+/** Interval in ms in which a stopping worker checks whether its work has ended. */
 const IDLE_CHECK_INTERVAL = 50;
 
 /**
@@ -73,14 +73,16 @@ export async function leaderMembers(options: Settled): Promise<WorkerPart[]> {
     lease,
     onTerm,
   });
-  return [resignWhenIdle(candidate, worker), worker];
+  // A stopping leader keeps its term, because the next one would repeat its open calls.
+  return [stopAfter(candidate, [worker]), worker];
 }
 
-/** Keeps the term of a stopping leader until its work has ended. Otherwise the next leader would repeat its open calls. */
-function resignWhenIdle(candidate: Candidate, worker: LeaderWorker): WorkerPart {
-  const resign = async (): Promise<void> => {
-    await pollUntil(() => !worker.busy(), { interval: IDLE_CHECK_INTERVAL });
-    candidate.shutdown();
+/** Returns `part`, which keeps running in a stop until the work of `others` has ended. */
+export function stopAfter(part: WorkerPart, others: readonly WorkerPart[]): WorkerPart {
+  const isBusyElsewhere = (): boolean => others.some((other) => other.busy?.() === true);
+  const stop = async (): Promise<void> => {
+    await pollUntil(() => !isBusyElsewhere(), { interval: IDLE_CHECK_INTERVAL });
+    part.shutdown();
   };
-  return { run: () => candidate.run(), shutdown: () => void resign() };
+  return { run: () => part.run(), shutdown: () => void stop(), busy: () => part.busy?.() === true };
 }

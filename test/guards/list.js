@@ -461,7 +461,7 @@ const EFFECTS = [
   {
     title: 'the gate lets nested calls begin',
     file: 'src/activities/attempt/call-gate.ts',
-    text: 'INSIDE.getStore() !== this',
+    text: 'this.running === 0',
     replacement: 'true',
     test: {
       file: 'test/server/deployment/call-gate.test.ts',

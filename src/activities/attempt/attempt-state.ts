@@ -16,6 +16,7 @@ import type { AnyAgent } from '../define-agent';
 import type { NoWrites, WorkReport } from '../../core/delegation/work-report';
 import type { DelegateHistory, Remembering } from '../../core/delegation/types';
 import type { CallTally, Leftovers } from '../../core/delegation/call-tally';
+import type { CallGate } from './call-gate';
 
 export interface AttemptState {
   /** Absent in a context that a test has made by hand. */
@@ -69,6 +70,8 @@ export interface StepAccess {
   readonly delegation: AgentCalls | undefined;
   readonly attempt: CallingAttempt & {
     readonly guard: CallGuard;
+    /** Absent if the worker uses an earlier copy of this package. */
+    readonly gate?: Pick<CallGate, 'confirmWrite'>;
     readonly callLimit: number | undefined;
     readonly isFirst: boolean;
     handBackAfterProgress(): void;

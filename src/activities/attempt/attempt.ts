@@ -305,10 +305,10 @@ export class Attempt {
    * call is open.
    */
   handBackAfterProgress(): void {
-    this.gate.leaveIfIdle();
     const { attempts, time = Infinity } = this.start.perCall ?? {};
     const isLong = performance.now() - this.began > (time * CALLS_PER_ATTEMPT) / 2;
-    if (this.madeCalls?.hasAdvanced !== true || !(isLong || (attempts && this.attempt > 1))) return;
+    if (this.madeCalls?.hasAdvanced !== true || !(isLong || (attempts && this.attempt > 1)))
+      return this.gate.leaveIfIdle();
     const details = { ...this.kept(), ...(attempts && { attemptsUsed: 0 }), progressed: true };
     this.end(new CadreError('HandedBack', 'The step has made progress, and continues', { details }));
     throw this.endedBy;
@@ -574,7 +574,8 @@ export class Attempt {
       stream: this.parts?.stream ?? (() => undefined),
       once: (name, run, options) => {
         const once = (this.madeOnce ??= this.makeOnce());
-        return tracked(() => this.gate.keepOpen(() => once(name, run, options)));
+        const exit = this.gate.enter();
+        return tracked(() => once(name, run, options).finally(exit));
       },
       calls,
       ...bind(() => this.context),

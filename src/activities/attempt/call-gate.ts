@@ -1,12 +1,11 @@
 /**
  * Decides whether a call of an attempt may begin.
  *
- * 1. If the attempt must leave its worker, no outermost call begins. The attempt is handed back when its open calls are
- *    recorded. A nested call still begins, because the next attempt would repeat the call around it.
+ * 1. If the attempt must leave its worker, it is handed back at the first call before which all others are recorded.
+ *    While a call is running, others still begin: it may wait for a nested call, or for a call of the same answer.
  * 2. A write begins only after Temporal has accepted a heartbeat. Otherwise it waits until Temporal accepts one, or
  *    until the attempt is aborted.
  */
-import { AsyncLocalStorage } from 'node:async_hooks';
 import { backoff } from '../../core/time/backoff';
 import { orAborted } from '../../core/time/or-aborted';
 import { pause } from '../../util/waiting';
@@ -17,7 +16,7 @@ export interface CallGateOptions {
   readonly signal: AbortSignal;
   readonly log: AgentLog;
   readonly heartbeat: Pick<Heartbeat, 'confirm' | 'send' | 'isStopped'>;
-  /** Returns true if the attempt must not begin another outermost call. */
+  /** Returns true if the attempt must continue on another worker. */
   readonly mustLeave: () => boolean;
   readonly hasFailed: () => boolean;
   /** Ends the attempt, so that another worker continues it. */
@@ -33,51 +32,23 @@ const WAIT_INTERVAL = 250;
 /** A cancellation has aborted the attempt before this number of failed heartbeats. */
 const FAILURES_BEFORE_WARNING = 6;
 
-/** The gate through which the current code has entered a call. */
-const INSIDE = new AsyncLocalStorage<CallGate>();
-
 export class CallGate {
-  private readonly open = new Set<Promise<unknown>>();
-  /** The open calls that have sent nothing yet. */
-  private readonly unsent = new Set<unknown>();
+  /** Number of calls that have begun, and are not recorded yet. */
+  private running = 0;
 
   constructor(private readonly options: CallGateOptions) {}
 
-  /**
-   * Runs `call`, which includes the recording of its result. Throws HandedBack. The call may first wait, as for a
-   * budget, so it must call `checkAgain` just before it sends anything.
-   */
-  async run<Result>(call: (checkAgain: () => void) => Promise<Result>): Promise<Result> {
-    const { mustLeave, handBack } = this.options;
-    const isOutermost = INSIDE.getStore() !== this;
-    if (isOutermost && mustLeave()) {
-      await this.waitForOpenCalls();
-      handBack();
-    }
-    const checkAgain = (): void => {
-      // The calls of one answer may wait for each other, so all begin if one has begun.
-      const isFirst = this.unsent.size === this.open.size;
-      if (isOutermost && isFirst && mustLeave()) handBack();
-      this.unsent.delete(call);
-    };
-    this.unsent.add(call);
-    return this.keepOpen(() => call(checkAgain).finally(() => this.unsent.delete(call)));
-  }
-
-  /** Runs `work`, and hands the attempt back only after its end. */
-  async keepOpen<Result>(work: () => Promise<Result>): Promise<Result> {
-    const running = INSIDE.run(this, work);
-    this.open.add(running);
-    try {
-      return await running;
-    } finally {
-      this.open.delete(running);
-    }
-  }
-
-  /** Throws HandedBack if the attempt must leave, and no call is open. */
+  /** Throws HandedBack if the attempt must leave, and no call is running. */
   leaveIfIdle(): void {
-    if (this.open.size === 0 && this.options.mustLeave()) this.options.handBack();
+    if (this.running === 0 && this.options.mustLeave()) this.options.handBack();
+  }
+
+  /** Keeps the attempt on this worker until the returned function is called. */
+  enter(): () => void {
+    this.running += 1;
+    return () => {
+      this.running -= 1;
+    };
   }
 
   /** Resolves when a write may begin. Rejects with the reason of the attempt's signal. */
@@ -108,9 +79,5 @@ export class CallGate {
       if (!heartbeat.isStopped) heartbeat.send();
       await pause(backoff(failures, ...PAUSES), signal);
     }
-  }
-
-  private async waitForOpenCalls(): Promise<void> {
-    while (this.open.size > 0) await orAborted(Promise.allSettled(this.open), this.options.signal);
   }
 }

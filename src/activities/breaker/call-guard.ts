@@ -1,7 +1,7 @@
 /** Runs each call of a model agent through a breaker, so that a long step does not count as one slow call. */
 import { isRefusal, isShortRefusal, readRefusal } from '../../core/breaker/refusal';
 import { failureInfo } from '../../core/errors/failure-info';
-import { isCadreError } from '../../core/errors/failures';
+import { isCadreError, isHandedBack } from '../../core/errors/failures';
 import type { AttemptScope } from '../attempt/scope';
 import { type Guard, type GuardedAttempt, runGuarded, withBegan } from './guard';
 import type { AttemptCalls } from '../calls/recorded-calls';
@@ -86,6 +86,7 @@ export class CallGuard {
   async classify(error: unknown): Promise<unknown> {
     const { own } = this.guards;
     if (own === undefined || this.seen.has(error) || this.scope.signal.aborted) return error;
+    if (isHandedBack(failureInfo(error))) return error;
     try {
       if (own.classify?.(error) === undefined) return error;
     } catch {

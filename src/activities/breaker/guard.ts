@@ -2,7 +2,7 @@
 import { formatReason } from '../../core/breaker/details';
 import { REFUSAL_WORDS, type Refusal, isRefusal } from '../../core/breaker/refusal';
 import { failureInfo } from '../../core/errors/failure-info';
-import { CadreError, isCadreError } from '../../core/errors/failures';
+import { CadreError, isCadreError, isHandedBack } from '../../core/errors/failures';
 import type { HandedBack } from '../../core/attempt/handed-back';
 import { type KnownOutcome, type Outcome, outcomeOf } from '../../core/errors/outcome';
 import type { Admission, LocalBreaker } from './local-breaker';
@@ -178,8 +178,8 @@ class Call {
 
 /** Classifies an error. If the agent's `classify` throws, the default table applies. */
 function classifyError(error: unknown, classify: Guard['classify']): KnownOutcome {
-  // A refusal by a budget or by the breaker of a model says nothing about this breaker's provider.
-  if (isCadreError(error) && isRefusal(error)) return 'ignored';
+  // A hand-back, or a refusal by a budget or by the breaker of a model, says nothing about this breaker's provider.
+  if (isCadreError(error) && (isRefusal(error) || isHandedBack(error))) return 'ignored';
   try {
     return classify?.(error) ?? outcomeOf(error, Date.now());
   } catch {

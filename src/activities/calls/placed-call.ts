@@ -11,6 +11,8 @@ export interface PlacedCall<Result> extends Call<Result> {
   readonly placed?: Placed | undefined;
   /** Settles when a write waits for nothing else. Only then is Temporal asked whether it may begin. */
   readonly ready?: Promise<unknown>;
+  /** True if the call only approves a tool with `compensate`. The step of that tool asks Temporal. */
+  readonly runsAsStep?: boolean;
   /** Absent: an aborted call of a model counts with its reservation. */
   readonly onAbort?: OnAbort;
 }

@@ -120,17 +120,6 @@ export class AttemptCalls implements RecordedCalls {
   async run<Result>(call: PlacedCall<Result>, payer?: string): Promise<Result> {
     // The key is made before the first `await`, so that concurrent calls keep their order.
     const key = call.placed?.key ?? this.keys.next(call);
-    const { gate } = this.options;
-    if (gate === undefined) return this.recallOrMake(key, call, payer);
-    return gate.run((checkGate) => this.recallOrMake(key, call, payer, checkGate));
-  }
-
-  private async recallOrMake<Result>(
-    key: string,
-    call: PlacedCall<Result>,
-    payer: string | undefined,
-    checkGate?: () => void,
-  ): Promise<Result> {
     for (;;) {
       this.options.signal.throwIfAborted();
       await this.openAndCheck();
@@ -138,13 +127,14 @@ export class AttemptCalls implements RecordedCalls {
       const tries = this.journal.countTries(key);
       const known = tries === 0 ? undefined : await this.recall(key);
       if (known !== undefined) return known.result as Result;
+      this.options.gate?.leaveIfIdle();
       if (tries > 0) await this.checkLastResult(call);
       if (await this.mayBePaid(key, tries)) await this.prepareRepeat(key, tries, call);
       const entry = this.makeEntry(key, call, tries + 1, payer);
       this.madeUnordered ||= entry.unordered === 'direct';
       // Reserves the maximum cost, and waits if the call does not fit into a budget yet.
       const made = await this.concurrent.run(entry, call.reservesLess, (reserved) =>
-        this.make(call, reserved, checkGate),
+        this.make(call, reserved),
       );
       if (made !== undefined) return made.result as Result;
       // Another attempt has started the same call. Its result may be recorded by now.
@@ -288,19 +278,24 @@ export class AttemptCalls implements RecordedCalls {
    * Starts the call, makes it and records its result. Returns undefined if another attempt has started the
    * call.
    */
-  private async make<Result>(
-    call: PlacedCall<Result>,
-    entry: CallEntry,
-    checkGate?: () => void,
-  ): Promise<CallRecord | undefined> {
+  private async make<Result>(call: PlacedCall<Result>, entry: CallEntry): Promise<CallRecord | undefined> {
     const at = Date.now();
     const sent = call.messages && packPrompt(call.messages(), this.journal.begun);
     const shown = omitUndefined({ at, attempt: this.options.attempt, sent });
     if (!(await this.begin({ ...entry, ...shown }, call.placed))) return undefined;
     this.options.check?.callBegun(this.journal.begun.length);
-    const passing = this.passGate(call, entry, checkGate);
+    const passing = this.passGate(call, entry);
     this.sending.add(passing);
-    await passing.finally(() => this.sending.delete(passing));
+    const exitGate = await passing.finally(() => this.sending.delete(passing));
+    return this.sendAndRecord(call, entry, at).finally(exitGate);
+  }
+
+  /** `at`: the start of the call, in ms since 1970. */
+  private async sendAndRecord<Result>(
+    call: PlacedCall<Result>,
+    entry: CallEntry,
+    at: number,
+  ): Promise<CallRecord> {
     const sending = this.send(call, entry);
     if (call.onAbort !== undefined) this.sending.add(sending);
     const result = await sending.finally(() => this.sending.delete(sending));
@@ -315,21 +310,25 @@ export class AttemptCalls implements RecordedCalls {
     return standing;
   }
 
-  /** Resolves when the call of `entry` may be sent. Otherwise it records that the call never began, and throws. */
-  private async passGate(
-    { ready }: Pick<PlacedCall<unknown>, 'ready'>,
+  /**
+   * Waits until the call may be sent, and returns the function that tells the gate of its end. Otherwise it records that
+   * the call never began, and throws.
+   */
+  private async passGate<Result>(
+    call: PlacedCall<Result>,
     entry: CallEntry,
-    checkGate?: () => void,
-  ): Promise<void> {
+  ): Promise<(() => void) | undefined> {
     const { gate, signal, onWrite } = this.options;
     try {
-      if (isWrite(this.journal.findEntry(entry.call, entry.try) ?? entry)) {
-        await ready;
+      if (mayWrite(call, this.journal.findEntry(entry.call, entry.try) ?? entry)) {
+        await call.ready;
         await gate?.confirmWrite();
         onWrite?.();
       }
       signal.throwIfAborted();
-      checkGate?.();
+      // The worker may have begun to stop while the call waited, as for its budget.
+      gate?.leaveIfIdle();
+      return gate?.enter();
     } catch (error) {
       await this.markUnpaid(entry, 'neverBegun');
       throw error;
@@ -445,6 +444,13 @@ export class AttemptCalls implements RecordedCalls {
       name,
     });
   }
+}
+
+function mayWrite<Result>({ runsAsStep, trace }: PlacedCall<Result>, entry: CallEntry): boolean {
+  if (runsAsStep || entry.kind !== 'tool') return false;
+  if (entry.use !== undefined) return entry.use.exclusive === true;
+  // A user's call can have a colon in its name, like the records of Cadre. Those have no trace.
+  return trace !== false || isWrite(entry);
 }
 
 /**

@@ -155,6 +155,7 @@ function record(tools: ToolRun, running: RunningCall): Promise<Ran> {
       request: { input, ...omitUndefined({ version }) },
       trace: call.step === undefined && toolTrace(toolCallId, input),
       ready: running.isApprovalNeeded,
+      runsAsStep: call.step !== undefined,
       run: async () => {
         // An error of an approval function ends the attempt, and is not the result of the tool.
         await running.isApprovalNeeded;
@@ -226,6 +227,8 @@ async function approveAndRun(
     if (call.browser)
       return { ...(await runInBrowser(tools, running, call.browser, context)), ...readChanges() };
     if (call.step !== undefined) return { step: true, ...readChanges() };
+    // An approved call may have waited for others since its confirmation.
+    if (await running.isApprovalNeeded) await tools.attempt.step?.attempt.gate?.confirmWrite();
     const output = await call.run({ ...context, ...omitUndefined({ workspace }) }, request.input);
     const recorded = (await call.toRecord?.(output, request.input)) ?? { output: output ?? null };
     const learned = (await learning?.settle()) ?? [];

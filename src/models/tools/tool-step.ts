@@ -23,6 +23,7 @@ import { recordOutput } from './tool-output';
 import type { AiTool, ToolRights, ToolStepInput, ToolStepOutput } from './tool-types';
 import { markBuiltIn } from '../../activities/built-in-mark';
 import { TOOL_SEPARATOR } from '../../core/naming/tool-agent';
+import { readAttemptState } from '../../activities/attempt/attempt-state';
 
 /** The undo of a tool. */
 export interface ToolCompensation<Input = unknown> {
@@ -88,6 +89,7 @@ export function makeToolAgent(
       };
       try {
         const input = await restore(given);
+        await readAttemptState(context).step?.attempt.gate?.confirmWrite();
         const output = await runInsideToolStep(() =>
           lastOf(tool.execute?.(input, options), context, toolCallId),
         );

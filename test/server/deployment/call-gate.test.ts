@@ -25,6 +25,7 @@ import { until } from '../../support/cli';
 import { type DevServer, startDevServer } from '../../support/dev-server';
 import { Gates } from '../../support/gates';
 import { TcpProxy } from '../../support/tcp-proxy';
+import { throttleId } from '../../../src/core/naming/names';
 
 const { PENDING_ACTIVITY_STATE_CANCEL_REQUESTED } = temporal.api.enums.v1.PendingActivityState;
 const ONE_ATTEMPT = { retry: { maximumAttempts: 1 } };
@@ -170,6 +171,32 @@ describe('a stopping worker', () => {
     expect(log).toEqual(['model 1', 'ada', 'bob', 'model 2']);
   });
 
+  test('keeps its throttles running until its agents have ended', async () => {
+    held = ['think'];
+    const stop = await startWorker(makeCoder(thinkAndMail, { throttle: { atOnce: 1 } }));
+    await startTask();
+    await begun('think');
+    void stop();
+    const throttle = workflowOf({ id: throttleId(client.cadre, 'coder') });
+    const countUpdates = async () => {
+      const { events } = await throttle.fetchHistory();
+      return (events ?? []).filter((event) => event.workflowExecutionUpdateCompletedEventAttributes).length;
+    };
+    const beforeRenewal = await countUpdates();
+    await until(async () => (await countUpdates()) > beforeRenewal);
+    await stopDuring('think', stop);
+    expect(log).toEqual(['think', 'mail']);
+  });
+
+  test('reports no failure to a breaker', async () => {
+    held = ['bob'];
+    const classify = jest.fn(() => 'failure' as const);
+    const stop = await startWorker(makeMailer({}, { policy: { breaker: { classify } } }));
+    await startTask();
+    await stopDuring('bob', stop);
+    expect(classify).not.toHaveBeenCalled();
+  });
+
   test('lets an open tool make its nested calls', async () => {
     held = ['bob'];
     const run = async ({ to }: { to: string }, context: ToolContext) => {
@@ -272,6 +299,18 @@ describe('a cancellation', () => {
     gates.openAll();
     await ended(batch);
     expect(log).toEqual(['think', 'mail']);
+  });
+
+  test('keeps the pivot of a row that was handed back, until its batch runs again', async () => {
+    held = ['bob'];
+    const stop = await startWorker(makeMailer());
+    const batch = await startRow(true);
+    await stopDuring('bob', stop);
+    await workflowOf(batch).cancel();
+    await startWorker(makeMailer());
+    await ended(batch);
+    await workflowOf(await startRow(true)).result();
+    expect(log).toEqual(['model 1', 'ada', 'bob', 'model 2']);
   });
 
   test('lets a compensation write', async () => {
