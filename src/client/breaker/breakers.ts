@@ -23,7 +23,8 @@ import {
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { OpenBreaker } from '../../core/attempt/policy';
 import { type BreakerAnswer, breakerQuery } from '../../workflows/messages';
-import { answerBy, queryAwake } from '../deployment/awake';
+import { answerBy } from '../deployment/awake';
+import { queryUntil } from '../deployment/query-awake';
 import { isNotFound, readError } from '../connection/grpc-status';
 import { PRESENT_RUN, readFacts } from '../event-log/history-reader';
 import { memosOf } from '../listing/listed';
@@ -125,9 +126,12 @@ export class TemporalBreakers {
       if (status.name !== 'RUNNING') {
         return this.statusOf({ key, state: newBreaker() }, { asOf, running: false });
       }
-      const to = { cadre: this.cadre, id: handle.workflowId };
-      const answer = await queryAwake(this.client, to, COMMAND_TIME_LIMIT, () =>
-        handle.query<BreakerAnswer>(breakerQuery.name),
+      const deadline = await answerBy(this.client, this.cadre, COMMAND_TIME_LIMIT);
+      const answer = await queryUntil<BreakerAnswer>(
+        this.client,
+        handle.workflowId,
+        breakerQuery.name,
+        deadline,
       );
       return this.statusOf(answer, { asOf, running: true });
     } catch (error) {

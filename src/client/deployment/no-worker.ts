@@ -12,6 +12,7 @@ import type { Client } from '@temporalio/client';
 import { CadreError, isCadreError } from '../../core/errors/failures';
 import { isServerless } from './awake';
 import { answers, isRefusedForNow } from '../connection/grpc-status';
+import { METADATA_QUERY, queryAwake } from './query-awake';
 import { livePollers } from './queue';
 import { throwIfStuck } from '../task/stuck-workflow';
 import { pollUntil } from '../../util/waiting';
@@ -126,9 +127,8 @@ async function isPolled(client: Client, { queue }: Addressee): Promise<boolean> 
   );
 }
 
-/** Sends a query that every worker of the SDK answers. It has no effect on the workflow. */
 async function isAnswered(client: Client, { id }: Addressee): Promise<boolean> {
-  const ask = (): Promise<unknown> => client.workflow.getHandle(id).query('__temporal_workflow_metadata');
+  const ask = (): Promise<unknown> => queryAwake(client, id, METADATA_QUERY);
   return client.withDeadline(Date.now() + ANSWER_TIME_LIMIT, ask).then(
     () => true,
     () => false,

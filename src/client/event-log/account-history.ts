@@ -5,6 +5,7 @@ import { accountStart, readExchange, readSettlements } from '../../core/budget/s
 import { type HistoryFact, isEnd } from '../../core/event-log/history-facts';
 import { EXCHANGE_UPDATE, SETTLE_SIGNAL } from '../../core/naming/names';
 import { accountQuery } from '../../workflows/messages';
+import { queryAwake } from '../deployment/query-awake';
 import { PRESENT_RUN, readFacts } from './history-reader';
 
 export interface AccountHistory {
@@ -29,7 +30,7 @@ export async function readAccountHistory(client: Client, workflowId: string): Pr
   // The time-skipping test server does not record the requests of updates.
   if (facts.some((fact) => fact.kind === 'updateAccepted' && fact.name === '')) {
     if (!running) return { running };
-    return { running, state: await client.workflow.getHandle(workflowId).query(accountQuery.name) };
+    return { running, state: await queryAwake<AccountState>(client, workflowId, accountQuery.name) };
   }
   let workflowTime = 0;
   for (const fact of facts) {

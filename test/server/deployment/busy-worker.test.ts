@@ -2,7 +2,7 @@
 import { defaultPayloadConverter } from '@temporalio/common';
 import { temporal } from '@temporalio/proto';
 import { connect } from '../../../src/client/connection/connection';
-import { queryAwake } from '../../../src/client/deployment/awake';
+import { queryUntil } from '../../../src/client/deployment/query-awake';
 import { startDevServer } from '../../support/dev-server';
 
 test('a query waits while the server refuses it after timeouts of workflow tasks', async () => {
@@ -36,15 +36,15 @@ test('a query waits while the server refuses it after timeouts of workflow tasks
     const options = { workflowId: 'slow', taskQueue: 'busy', workflowTaskTimeout: 1000 };
     const handle = await client.workflow.start('any', options);
     while ((await poll()).attempt < 3);
-    const query = (): Promise<unknown> =>
-      handle.query('state').catch((error: unknown) => {
+    const query = handle.query.bind(handle);
+    jest.spyOn(client.workflow, 'getHandle').mockReturnValue(handle);
+    jest.spyOn(handle, 'query').mockImplementation((name) =>
+      query(name).catch((error: unknown) => {
         refusals += 1;
         throw error;
-      });
-    const [answer] = await Promise.all([
-      queryAwake(client, { cadre: 'busy', id: 'slow' }, 60_000, query),
-      work(),
-    ]);
+      }),
+    );
+    const [answer] = await Promise.all([queryUntil(client, 'slow', 'state', Date.now() + 60_000), work()]);
     expect(answer).toBe('closed');
     expect(refusals).toBeGreaterThan(0);
   } finally {

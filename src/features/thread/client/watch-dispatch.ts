@@ -2,6 +2,7 @@
 import type { Client } from '@temporalio/client';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { hasNoWorker } from '../../../client/deployment/no-worker';
+import { METADATA_QUERY, queryAwake } from '../../../client/deployment/query-awake';
 import { type ReadOptions, readRun } from '../../../client/event-log/history-reader';
 import { CadreError } from '../../../core/errors/failures';
 import { taskQueue } from '../../../core/naming/names';
@@ -24,8 +25,7 @@ export async function confirmDispatch(
   if (outage !== undefined) throw outage;
   if (workflowId === undefined) return;
   await waitForWorker(client, async () => {
-    if (!isTurn(workflowId))
-      await client.workflow.getHandle(workflowId).query('__temporal_workflow_metadata');
+    if (!isTurn(workflowId)) await queryAwake(client, workflowId, METADATA_QUERY);
     else await waitUntilTaken(client, { workflowId, runId });
     // A deletion may have removed the workflow. The turn's handle then reports that.
   }).catch(unlessNotFound);

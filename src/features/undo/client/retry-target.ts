@@ -2,6 +2,7 @@
 import { QueryNotRegisteredError } from '@temporalio/client';
 import { TaskHandle } from '../../../assembly/task-handle';
 import { answeredByWorker } from '../../../client/deployment/no-worker';
+import { queryAwake } from '../../../client/deployment/query-awake';
 import type { SelectionSource } from '../../../client/listing/select-tasks';
 import { isCadreError } from '../../../core/errors/failures';
 import { BULK_RETRY_QUERY, taskQueue } from '../../../core/naming/names';
@@ -55,13 +56,10 @@ export async function retryTarget(
 /** Workers of 0.3.0 take a bulk retry as a single one, which lets `once` repeat an unfinished effect. */
 function isSupported({ temporal, cadre }: RetryClient, id: string): Promise<boolean> {
   return answeredByWorker(temporal, { id, queue: taskQueue(cadre) }, () =>
-    temporal.workflow
-      .getHandle(id)
-      .query<unknown>(BULK_RETRY_QUERY)
-      .then(
-        (answer) => answer === true,
-        (error: unknown) => (isUnknownQuery(error) ? false : Promise.reject(error)),
-      ),
+    queryAwake(temporal, id, BULK_RETRY_QUERY).then(
+      (answer) => answer === true,
+      (error: unknown) => (isUnknownQuery(error) ? false : Promise.reject(error)),
+    ),
   );
 }
 

@@ -13,6 +13,8 @@ import { installRuntime } from '../../../../src/workers/runtime';
 import { agent, step } from '../../../support/agents';
 import { until } from '../../../support/cli';
 import { FunctionCadre } from '../../../support/function-cadre';
+import { queryAwake } from '../../../../src/client/deployment/query-awake';
+import { BULK_RETRY_QUERY } from '../../../../src/core/naming/names';
 
 const SOURCE = `
 const agents = [
@@ -187,3 +189,17 @@ test('nothing runs while a step waits for a breaker, a retry or an approval', as
   }, 60_000);
   await task.cancel();
 }, 120_000);
+
+test('a sleeping task answers a query, takes its next update, and answers again after its end', async () => {
+  cadre = await FunctionCadre.start({ source: SOURCE });
+  const { client, emulator } = cadre;
+  const task = await client.start({ goal: 'to buy', plan: { steps: [step('buy', 'clerk')] } });
+  await until(() => asks(task, 'buy'), 60_000);
+  const { hash } = await task.question('buy');
+  await emulator.settled();
+  expect(await queryAwake(client.temporal, task.id, BULK_RETRY_QUERY)).toBe(true);
+  await task.answer('buy', 'yes', { hash });
+  expect(await task.result()).toEqual({ buy: 'yes' });
+  await emulator.settled();
+  expect(await queryAwake(client.temporal, task.id, BULK_RETRY_QUERY)).toBe(true);
+}, 180_000);
