@@ -7,7 +7,7 @@ import { CadreError } from '../../../core/errors/failures';
 import * as workerThreadTasks from '../../research/worker/worker-threads/entry';
 import { type BuiltFunction, SHELL_THREAD_FILE, WORKER_THREADS_FILE } from '../../../util/built-function';
 import type { Packages } from './copy-packages';
-import { ExternalPackages } from './external-packages';
+import { ExternalPackages, findReorderedPackages } from './external-packages';
 import { packageOf } from './installed-package';
 import { DIST } from '../../../util/package-folders';
 
@@ -22,6 +22,13 @@ export interface FunctionSource {
   readonly hasShell: boolean;
 }
 
+export interface FunctionBundle {
+  /** Packages that must be copied next to the scripts. */
+  readonly packages: Packages;
+  /** Folders of the bundled packages whose imports now run in another order. */
+  readonly reordered: readonly string[];
+}
+
 export const HANDLER_FILE = 'index.js';
 /** The SDK looks for this script next to its own code. */
 export const WORKFLOW_THREAD_FILE = 'workflow-worker-thread.js';
@@ -29,21 +36,22 @@ export const WORKFLOW_THREAD_FILE = 'workflow-worker-thread.js';
 /** The scripts are ES modules, to allow top-level `await`. Bundled CommonJS modules need these variables. */
 const COMMON_JS =
   "var require = process.getBuiltinModule('module').createRequire(import.meta.url), __filename = import.meta.filename, __dirname = import.meta.dirname;";
-const UNUSED = ['jiti', '@temporalio/testing'];
+const UNUSED = ['jiti'];
 /** Packages that just-bash loads on demand, for commands that the default sandbox cannot run. They have over 50 MB. */
 const UNUSED_BY_SHELL = ['run', 'sql.js', 'guarded-fetch', 'node-liblzma', '@mongodb-js/zstd'];
 
 /**
- * Writes the scripts to `folder`, and returns the packages that must be copied there. Throws ConfigInvalid
- * with the messages of the bundler.
+ * Writes the scripts to `folder`. The packages in the folders `alsoCopied` are not bundled. Throws
+ * ConfigInvalid with the messages of the bundler.
  */
 export async function bundleFunction(
   source: FunctionSource,
   folder: string,
   built: BuiltFunction,
-): Promise<Packages> {
+  alsoCopied: readonly string[] = [],
+): Promise<FunctionBundle> {
   const { project, local } = source;
-  const external = new ExternalPackages(local ? UNUSED : [...UNUSED, 'libsql']);
+  const external = new ExternalPackages(local ? UNUSED : [...UNUSED, 'libsql'], alsoCopied);
   const sdk = dirname(require.resolve('@temporalio/worker'));
   const tasks = join(DIST, 'features', 'research', 'worker', 'worker-threads', 'entry.js');
   const entries = {
@@ -73,16 +81,16 @@ export async function bundleFunction(
     logLevel: 'silent',
     plugins: [entryModules(entries, project), external.plugin, ...(local ? [projectPaths] : [])],
   } satisfies BuildOptions;
-  const { metafile } = await build(options).catch(rethrow);
+  let { metafile } = await build(options).catch(rethrow);
   const files = Object.keys(metafile.inputs).map((file) => resolve(project, file));
-  if (external.addFileReaders(files)) await build(options).catch(rethrow);
+  if (external.addFileReaders(files)) ({ metafile } = await build(options).catch(rethrow));
   // This script has only the SDK's code. The workflows have their own source map.
   await rm(join(folder, `${WORKFLOW_THREAD_FILE}.map`));
   if (source.hasShell) await bundleShell(options, project);
   await writeFile(join(folder, 'package.json'), '{ "type": "module" }\n');
   // SDK 1.28 resolves this path when it is loaded. The module's code is in the workflow bundle.
   await writeFile(join(folder, 'workflow-log-interceptor.js'), '');
-  return external.copied;
+  return { packages: external.copied, reordered: findReorderedPackages(metafile, project) };
 }
 
 /** Writes the script of the default sandbox. With the plugins of the handler, all of just-bash would be copied. */

@@ -11,6 +11,7 @@ import { type FunctionSource, HANDLER_FILE, WORKFLOW_THREAD_FILE } from './bundl
 import { type Packages, THIS_PLATFORM, copyPackages } from './copy-packages';
 
 const TIMEOUT_SECONDS = 60;
+const MISSING_FILE = /ENOENT|Cannot find (?:module|package)|Module not found/;
 /** AWS Lambda disables these features of Node. */
 const LAMBDA_FLAGS = ['--no-experimental-require-module', '--no-experimental-detect-module'];
 /** Loads the handler and the scripts of its worker threads. */
@@ -62,8 +63,8 @@ export async function checkFunction(
 function rethrow(error: unknown): never {
   const { killed = false, stderr = '' } = error as { killed?: boolean; stderr?: string };
   const reason = killed ? `it took more than ${TIMEOUT_SECONDS} s` : stderr.trim() || 'its process ended';
-  throw new CadreError(
-    'ConfigInvalid',
-    `The built function does not load: ${reason}\nA function contains the modules that it imports by a fixed name. Add other files with \`cadre build lambda --include PATH\``,
-  );
+  const hint = MISSING_FILE.test(reason)
+    ? 'A function contains the modules that it imports by a fixed name. Add other files with `cadre build lambda --include PATH`'
+    : 'See "What a function contains" in docs/reference/operations.md';
+  throw new CadreError('ConfigInvalid', `The built function does not load: ${reason}\n${hint}`);
 }

@@ -1,8 +1,8 @@
 /** Decides which imports stay outside of a function's bundle. */
 import { existsSync, readFileSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
-import { dirname, join, relative, sep } from 'node:path';
-import type { OnResolveArgs, OnResolveResult, Plugin, PluginBuild } from 'esbuild';
+import { dirname, join, relative, resolve, sep } from 'node:path';
+import type { Metafile, OnResolveArgs, OnResolveResult, Plugin, PluginBuild } from 'esbuild';
 import {
   type InstalledPackage,
   addonsOf,
@@ -21,6 +21,8 @@ const BUNDLED = /^(?:@grpc\/grpc-js|protobufjs)$/;
 const FILE_READERS = new Set(['piscina', 'source-map', 'unpdf']);
 const OWN_PATH =
   /\b(?:__dirname|__filename|require\.resolve|import\.meta\.(?:url|dirname|filename|resolve))\b/;
+/** Start of the path by which the bundle imports a copied package. */
+const COPIES = './node_modules';
 /** Namespace of modules whose path is their code. */
 const GENERATED = 'generated';
 /** Replaces the SDK's workflow bundler, which needs webpack. SDK 1.24 reads this export in each worker. */
@@ -31,8 +33,16 @@ export class ExternalPackages {
   readonly copied = new Map<string, string>();
   private readonly decisions = new Map<string, boolean>();
 
-  /** `unused`: packages that Cadre imports on demand, and that this function does not need. */
-  constructor(private readonly unused: readonly string[]) {}
+  /**
+   * `unused`: packages that Cadre imports on demand, and that this function does not need.
+   * `alsoCopied`: folders of packages to copy although they could be bundled.
+   */
+  constructor(
+    private readonly unused: readonly string[],
+    alsoCopied: readonly string[],
+  ) {
+    for (const folder of alsoCopied) this.decisions.set(folder, true);
+  }
 
   readonly plugin: Plugin = {
     name: 'external-packages',
@@ -90,7 +100,7 @@ export class ExternalPackages {
     const isTaken = (this.copied.get(found.name) ?? found.folder) !== found.folder;
     const name = isTaken ? `${found.name}@${manifestOf(found.folder).version}` : found.name;
     this.copied.set(name, found.folder);
-    const copy = ['.', 'node_modules', name, ...relative(found.folder, file).split(sep)].join('/');
+    const copy = [COPIES, name, ...relative(found.folder, file).split(sep)].join('/');
     if (isEsModule(file)) return { path: copy, external: true };
     // With `import`, Node finds only some of the exports of a CommonJS module.
     return { path: `module.exports = require(${JSON.stringify(copy)});`, namespace: GENERATED };
@@ -111,6 +121,31 @@ export class ExternalPackages {
     this.decisions.set(found.folder, decision);
     return decision;
   }
+}
+
+/**
+ * Returns the folders of the bundled packages that import a copied ES module, directly or through each other.
+ * Node runs that module before the whole bundle, even if the package imports a polyfill first.
+ */
+export function findReorderedPackages({ inputs }: Metafile, project: string): string[] {
+  const edges = Object.entries(inputs).flatMap(([file, { imports }]) => {
+    const importer = packageOf(resolve(project, file));
+    if (importer === undefined) return [];
+    return imports
+      .filter(({ kind }) => kind === 'import-statement')
+      .map(({ path, external }) => ({
+        importer,
+        imported: external && path.startsWith(COPIES) ? COPIES : packageOf(resolve(project, path))?.folder,
+      }));
+  });
+  const found = new Set([COPIES]);
+  // The loop also visits the folders that it adds.
+  for (const folder of found) {
+    for (const { importer, imported } of edges)
+      if (imported === folder && !found.has(importer.folder) && canCopy(importer)) found.add(importer.folder);
+  }
+  found.delete(COPIES);
+  return [...found];
 }
 
 function canCopy(found: InstalledPackage): boolean {

@@ -1,4 +1,4 @@
-/** The size of a function, and the limits of AWS Lambda. */
+/** The size of a function, and the limit of AWS Lambda. */
 import { readdirSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
@@ -15,12 +15,12 @@ export interface FunctionSize {
 
 const MB = 1024 * 1024;
 
-/** Throws ConfigInvalid if a function exceeds AWS's limits for uploading a ZIP file. */
-export function checkSize({ bytes, zippedBytes }: FunctionSize): void {
-  if (zippedBytes <= 50 * MB && bytes <= 250 * MB) return;
+/** Throws ConfigInvalid if a function is too large. AWS's limit of 50 MB zipped does not apply to uploads through S3. */
+export function checkSize({ bytes }: FunctionSize): void {
+  if (bytes <= 250 * MB) return;
   throw new CadreError(
     'ConfigInvalid',
-    `Expected a function within AWS's limits of 50 MB zipped and 250 MB unzipped, got ${megabytes(zippedBytes)} and ${megabytes(bytes)}. Remove large dependencies or files, or run their agents on a worker`,
+    `Expected a function within AWS's limit of 250 MB unzipped, got ${megabytes(bytes)}. Remove large dependencies or files, or run their agents on a worker`,
   );
 }
 

@@ -23,16 +23,20 @@ export interface FunctionBuild extends FunctionSource {
 export async function writeFunction(source: FunctionBuild, folder: string): Promise<void> {
   const { code, converters } = source.workflows;
   const model = process.env['CADRE_MODEL'] ?? '';
-  const packages = await bundleFunction({ ...source, entry: `${converters}${source.entry}` }, folder, {
-    sdk: sdkVersion(),
-    build: buildId(),
-    team: source.team,
-    model,
-  });
+  const built = { sdk: sdkVersion(), build: buildId(), team: source.team, model };
+  const scripts = { ...source, entry: `${converters}${source.entry}` };
+  let bundle = await bundleFunction(scripts, folder, built);
   await writeFile(join(folder, WORKFLOWS_FILE), code);
   await includeFiles(source.include, source.project, folder);
-  await checkFunction(source, folder, packages);
-  await copyPackages(packages, folder, source.platform);
+  try {
+    await checkFunction(source, folder, bundle.packages);
+  } catch (error) {
+    if (bundle.reordered.length === 0) throw error;
+    // Copies keep their order of imports. They are the second choice, because they are larger and load more slowly.
+    bundle = await bundleFunction(scripts, folder, built, bundle.reordered);
+    await checkFunction(source, folder, bundle.packages);
+  }
+  await copyPackages(bundle.packages, folder, source.platform);
 }
 
 /** Copies `paths` from `project` to the same place in the function's `folder`. Throws ConfigInvalid. */

@@ -1,7 +1,6 @@
 // The files that `cadre build lambda` copies, and the functions that it rejects.
 import { execFileSync } from 'node:child_process';
-import { randomBytes } from 'node:crypto';
-import { readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { readdirSync, rmSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { LOCAL_FUNCTIONS } from '../../../../src/core/naming/names';
 import { Cli } from '../../../support/cli';
@@ -83,8 +82,33 @@ test('a native addon that is not installed for the processor is rejected', async
 });
 
 test('a function that is too large is rejected', async () => {
-  writeFileSync(join(folder.path, 'large'), randomBytes(45e6));
+  truncateSync(folder.write('large', ''), 250 * 2 ** 20);
   const { code, stdout } = await build('', '--include', 'large');
-  expect(stdout).toContain("AWS's limits of 50 MB zipped");
+  expect(stdout).toContain("AWS's limit of 250 MB unzipped");
   expect(code).toBe(2);
+});
+
+test('a polyfill runs before the copied ES module that needs it', async () => {
+  const writeModule = (name: string, code: string, needs: readonly string[] = []): void => {
+    const dependencies = Object.fromEntries(needs.map((one) => [one, '*']));
+    const imports = needs.map((one) => `import '${one}';`).join('');
+    folder.write(
+      `node_modules/${name}/package.json`,
+      JSON.stringify({ type: 'module', main: 'index.js', dependencies }),
+    );
+    folder.write(`node_modules/${name}/index.js`, `${imports}${code}`);
+  };
+  writeModule('polyfill', 'globalThis.label = String;');
+  writeModule('common', 'label(import.meta.url);');
+  writeModule('core', '', ['common']);
+  writeModule('platform', '', ['polyfill', 'core']);
+  writeModule('unrelated', '');
+  folder.write('app.mjs', "import 'platform'; import 'unrelated';");
+  expect(await build(`require('./app.mjs')`)).toMatchObject({ code: 0 });
+  expect(readdirSync(join(folder.path, 'out', 'node_modules'))).not.toContain('unrelated');
+});
+
+test('a function can have a scripted model', async () => {
+  const source = `require('cadre/testing').ScriptedModel.imitate('openai/gpt-6-luna', () => 'Hello.')`;
+  expect(await build(source)).toMatchObject({ code: 0 });
 });

@@ -1,5 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { checkSize } from '../../../../src/features/lambda/worker/function-size';
+import { checkFunctionStores } from '../../../../src/features/lambda/worker/function-stores';
+import { stackSettings } from '../../../../src/features/lambda/cli/stack/stack-settings';
 import { Cli } from '../../../support/cli';
 import { TemporaryFolder } from '../../../support/temporary-folder';
 
@@ -33,9 +35,29 @@ test('a folder with other files is not changed', async () => {
   expect(readdirSync(folder.path).sort()).toEqual(['lambda.js', 'node_modules', 'workflows.js']);
 });
 
-test("a function above either of AWS's size limits is rejected", () => {
-  const [zippedBytes, bytes] = [50 * 2 ** 20, 250 * 2 ** 20];
-  expect(() => checkSize({ zippedBytes, bytes })).not.toThrow();
-  expect(() => checkSize({ zippedBytes: zippedBytes + 1, bytes })).toThrow("AWS's limits");
-  expect(() => checkSize({ zippedBytes, bytes: bytes + 1 })).toThrow("AWS's limits");
+test('only the unzipped size of a function is limited', () => {
+  const bytes = 250 * 2 ** 20;
+  expect(() => checkSize({ zippedBytes: bytes, bytes })).not.toThrow();
+  expect(() => checkSize({ zippedBytes: 1, bytes: bytes + 1 })).toThrow("AWS's limit of 250 MB");
+});
+
+describe('the stores of a function', () => {
+  const [bucket, database] = ['s3://shop/cadre', 'postgres://localhost/shop'];
+
+  test.each([
+    [{}, /loses its folders.*Set CADRE_ARTIFACTS/],
+    [{ CADRE_ARTIFACTS: bucket, CADRE_LEDGER: 'ledger.db' }, /loses its folders.*Remove CADRE_LEDGER/],
+    [{ CADRE_ARTIFACTS: database }, /not support PostgreSQL.*Set CADRE_ARTIFACTS/],
+    [{ CADRE_ARTIFACTS: bucket, CADRE_LEDGER: database }, /not support PostgreSQL.*Remove CADRE_LEDGER/],
+  ])('%j is refused with its reason and its fix', (environment, message) => {
+    expect(() => checkFunctionStores(environment)).toThrow(message);
+  });
+
+  test('one bucket serves the artifacts and the ledger', () => {
+    expect(() => checkFunctionStores({ CADRE_ARTIFACTS: bucket })).not.toThrow();
+  });
+
+  test('the build refuses a ledger in PostgreSQL for the same reason', () => {
+    expect(() => stackSettings({ env: [`CADRE_LEDGER=${database}`] }, {})).toThrow('not support PostgreSQL');
+  });
 });

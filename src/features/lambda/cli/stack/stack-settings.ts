@@ -4,6 +4,7 @@ import { CadreError, inputInvalid } from '../../../../core/errors/failures';
 import { PROVIDERS, chosenModel } from '../../../../models/providers/providers';
 import { isPostgresAddress } from '../../../../storage/postgres/address';
 import type { Environment } from '../../../../storage/folders';
+import { POSTGRES_UNSUPPORTED } from '../../worker/function-stores';
 
 export interface StackFlags {
   readonly stack?: string;
@@ -56,6 +57,11 @@ function defaultName(): string {
 function parseAssignment(assignment: string): readonly [string, string] {
   const [, name = '', value = ''] = /^([^=]*)=(.*)$/s.exec(assignment) ?? [];
   checkName('--env', 'NAME=VALUE', name);
+  if (name === 'CADRE_LEDGER' && isPostgresAddress(value))
+    throw new CadreError(
+      'InputInvalid',
+      `${POSTGRES_UNSUPPORTED}. Remove --env ${name} to use the stack's bucket`,
+    );
   if (name.startsWith('CADRE_') && isPostgresAddress(value))
     throw new CadreError(
       'InputInvalid',
