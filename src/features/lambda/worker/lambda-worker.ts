@@ -14,13 +14,10 @@ import type { CadreConfig } from '../../../activities/define-config';
 import { durationMs } from '../../../activities/policy-fields';
 import { resolveConnection, withConnectionPlugins } from '../../../client/connection/connection';
 import { CadreError } from '../../../core/errors/failures';
-import { LOCAL_FUNCTIONS } from '../../../core/naming/names';
 import type { Role } from '../../../core/team/roles';
 import { CONFIGURATIONS } from '../../../util/built-function';
 import { openArtifacts } from '../../../storage/open-artifacts';
 import { openLedger } from '../../../storage/open-ledger';
-import { S3ArtifactStore } from '../../../storage/s3-artifact-store';
-import { S3Ledger } from '../../../storage/s3-ledger';
 import { CadreWorker } from '../../../assembly/cadre-worker';
 import type { CadreWorkerOptions } from '../../../workers/worker-options';
 import { type LoadedConfig, resolveConfig, workerOptions } from '../../../assembly/config';
@@ -33,6 +30,7 @@ import { flushTraces } from '../../../workers/telemetry/tracing';
 import { FLUSH_TIME_LIMIT } from '../../../workers/telemetry/worker-telemetry';
 import { warnOfNoElection } from '../../../workers/election/warn-of-no-election';
 import { COOL_OFF, divideTimeLimit } from '../core/invocation-times';
+import { checkFunctionStores } from './function-stores';
 
 export interface LambdaWorkerOptions {
   /** Time without work after which an invocation ends. It polls for at least 2 s in any case. Default: 3 s. */
@@ -79,7 +77,7 @@ const STORE_WAIT = 30_000;
  *
  * The function needs the variables `TEMPORAL_ADDRESS`, `TEMPORAL_NAMESPACE` and `TEMPORAL_API_KEY`, and a
  * bucket for artifacts (`CADRE_ARTIFACTS=s3://BUCKET/PREFIX`). Throws ConfigInvalid if the configuration is
- * wrong or the artifacts are in a folder. The function then does not start.
+ * wrong or the artifacts are not in a bucket. The function then does not start.
  */
 export function lambdaWorker(config: CadreConfig = {}, options: LambdaWorkerOptions = {}): LambdaHandler {
   const loaded = resolveConfig(config, process.env['LAMBDA_TASK_ROOT'] ?? process.cwd());
@@ -100,15 +98,9 @@ export function lambdaWorker(config: CadreConfig = {}, options: LambdaWorkerOpti
     building.push(loaded);
     return () => Promise.reject(new Error('The function is being built'));
   }
+  checkFunctionStores();
   const artifacts = openArtifacts();
   const ledger = openLedger();
-  const isShared = artifacts instanceof S3ArtifactStore && ledger instanceof S3Ledger;
-  if (!isShared && process.env[LOCAL_FUNCTIONS] !== '1') {
-    throw new CadreError(
-      'ConfigInvalid',
-      'The artifacts and the ledger must be in a bucket, because a function loses its folders when it ends. Set CADRE_ARTIFACTS=s3://BUCKET/PREFIX',
-    );
-  }
   installRuntime('WARN', 'console');
   // Keep the worker threads, so that the next invocation in this process starts faster.
   const workerThreads = new WorkflowThreads(true);
