@@ -6,6 +6,8 @@ const { readdirSync } = require('node:fs');
 
 async function main(file, count) {
   const { handler } = await import(file);
+  // Ends each invocation after its first polls. An idle one would last for Temporal's cool-off of 2 s.
+  setInterval(() => process.emit('SIGTERM'), 50);
   for (let done = 1; done <= count; done += 1) {
     await handler({}, { functionVersion: '1', getRemainingTimeInMillis: () => 600_000 });
     if (done % 100 !== 0) continue;
