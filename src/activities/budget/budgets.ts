@@ -4,7 +4,6 @@ import {
   type AccountOperation,
   type MaximumCost,
   NOTHING_SPENT,
-  type Shortfall,
   type Spent,
 } from '../../core/budget/account';
 import type { BlockBalance } from '../../core/budget/block-notes';

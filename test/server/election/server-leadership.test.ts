@@ -194,7 +194,11 @@ describe('a planner whose worker stops during a model call', () => {
     const { artifacts, temporal } = client;
     const own = new CadreClient(temporal, { artifacts, cadre });
     const task = await own.start({ goal: 'a goal', budget: { calls: 5 } });
-    const team = { ...defineTeam({ cadre, agents: [planner, ...AGENTS] }), budget: { calls: 5 } };
+    const { lease: _lease, ...team } = defineTeam({
+      cadre,
+      agents: [planner, ...AGENTS],
+      budget: { calls: 5 },
+    });
     const createWorker = (options: Partial<CadreWorkerOptions>): Promise<CadreWorker> =>
       CadreWorker.create({ ...team, connection, artifacts, ledger: new MemoryLedger(), ...options });
     return { own, task, createWorker };
