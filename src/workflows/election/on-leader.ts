@@ -133,7 +133,8 @@ async function askLeaderQueue<Request, Outcome>(
       task.record(event);
       refusedFor = event.type === 'leaderWorkReturned' ? event.retryAfter : undefined;
       if (why === 'refused') held = readRefusal(failureDetails(error)).held ?? held;
-      workload = why === 'handedBack' ? (findWorkload(failureDetails(error)) ?? workload) : undefined;
+      const isInterrupted = why === 'handedBack' || why === 'heartbeatLost';
+      workload = isInterrupted ? (findWorkload(failureDetails(error)) ?? workload) : undefined;
       if (!returned && (++failures >= LEADER_FAILURES_MAXIMUM || isFinal(error))) throw error;
     }
     returns = returned ? returns + 1 : 0;

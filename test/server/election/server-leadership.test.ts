@@ -19,7 +19,7 @@ import { until } from '../../support/cli';
 import { type DevServer, startDevServer } from '../../support/dev-server';
 import { TemporaryFolder } from '../../support/temporary-folder';
 import { modelAgent } from '../../../src/models/model-agent';
-import { modelOfFile } from '../../models/scripted';
+import { callScripted, modelOfFile } from '../../models/scripted';
 import { Gates } from '../../support/gates';
 
 const fails = (): never => {
@@ -173,6 +173,9 @@ describe('a planner whose worker stops during a model call', () => {
   let gates: Gates;
   let turns: number[];
 
+  // The first call loads the provider, which can block a busy machine for longer than a leader's heartbeat allows.
+  beforeAll(() => callScripted(model, planner, 'a goal', () => ({ kind: 'answer', output: plan })));
+
   beforeEach(async () => {
     connection = await NativeConnection.connect({ address: server.address });
     gates = new Gates();
@@ -222,6 +225,8 @@ describe('a planner whose worker stops during a model call', () => {
       // The second worker changes the number of pollers in the roster.
       const second = await createWorker({ leadership, identity: 'second' });
       await second.runUntil(() => task.result());
+      const returned = (await eventsOf(task)).filter(({ type }) => type === 'leaderWorkReturned');
+      expect(returned).toMatchObject([{ why: 'handedBack' }]);
       expect(turns).toEqual([1, 2]);
       expect((await own.budget('cadre')).state).toMatchObject({ ...charged, used: { calls: 2 } });
     },
