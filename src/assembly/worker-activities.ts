@@ -37,7 +37,7 @@ import { passActivity } from '../activities/run/pass-activity';
 import { showTurnMessages } from '../features/thread/http/show-turn-messages';
 import { turnHookActivities } from '../features/thread/worker/turn-hook-activity';
 import { hookActivities } from '../activities/hook-activities';
-import type { Settled } from '../workers/worker-options';
+import { type Settled, resolveStopTimes } from '../workers/worker-options';
 import type { Bundled, WorkerActivities } from '../workers/queue-workers';
 import type { PassRequest } from '../core/delegation/pass';
 import { retryOnlyOutages } from '../activities/retry-only-outages';
@@ -61,7 +61,7 @@ export function assembleActivities(options: Settled & Bundled, serve: readonly s
   const cache = new RecordCache();
   const tasks = tasksByName(options.tasks ?? []);
   const team = { agents: agentsByName(agents), tasks };
-  const lifetime = options.lifetime && options.lifetime + (options.shutdownGrace ?? 10_000);
+  const { lifetime } = resolveStopTimes(options);
   const activities = createActivities({
     agents,
     tasks,

@@ -13,6 +13,56 @@
 /** @type {Guard[]} */
 const MONEY = [
   {
+    title: 'stop: a leader agent runs out of time',
+    file: 'src/workers/worker-parts.ts',
+    text: '...resolveStopTimes(options),',
+    replacement: 'grace: resolveStopTimes(options).grace,',
+    test: {
+      file: 'test/server/election/server-leadership.test.ts',
+      title: 'fails as OutOfTime if the call outlasts the lifetime and the grace',
+    },
+  },
+  {
+    title: 'stop: a planner keeps its roster',
+    file: 'src/activities/election/leader-activity.ts',
+    text: 'workload ??= await',
+    replacement: 'workload = await',
+    test: {
+      file: 'test/server/election/server-leadership.test.ts',
+      title: 'repeats no call, and is charged, with the leadership %s',
+    },
+  },
+  {
+    title: 'stop: a leader keeps its term for its open calls',
+    file: 'src/workers/worker-parts.ts',
+    text: '() => !worker.busy()',
+    replacement: '() => Boolean(worker)',
+    test: {
+      file: 'test/server/election/server-leadership.test.ts',
+      title: 'repeats no call, and is charged, with the leadership %s',
+    },
+  },
+  {
+    title: 'stop: the last worker posts its costs',
+    file: 'src/assembly/cadre-worker.ts',
+    text: 'accounts.post(account, message)',
+    replacement: 'Promise.resolve(void [account, message])',
+    test: {
+      file: 'test/server/election/server-leadership.test.ts',
+      title: 'repeats no call, and is charged, with the leadership %s',
+    },
+  },
+  {
+    title: 'stop: a posted cost skips no reservation',
+    file: 'src/activities/budget/posted-costs.ts',
+    text: '}.posted`',
+    replacement: '}`',
+    test: {
+      file: 'test/activities/budget/budgets.test.ts',
+      title: 'a posted cost lets no waiting call exceed the budget',
+    },
+  },
+  {
     title: 'the workbench starts a task with its budget',
     file: 'src/features/workbench/server/team-api.ts',
     text: 'const options = omitUndefined({ budget });',

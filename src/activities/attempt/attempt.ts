@@ -64,6 +64,7 @@ import { LATE, within } from '../../util/waiting';
 import { makeRepeatCheck } from './replaced-work';
 import { isWait } from './is-wait';
 import { CallGate } from './call-gate';
+import { isUnansweredInStop } from '../budget/answer-in-time';
 
 const withSignal = makeGetterAdder('signal');
 
@@ -421,6 +422,7 @@ export class Attempt {
 
   /** Returns the failure with which the work waits, if `error` is not the agent's fault. */
   private deferIfNotAtFault(error: unknown): Error | undefined {
+    if (isUnansweredInStop(error)) return this.workerStops();
     const { storeRetries, ballot } = this.start;
     const denied = storeRetries && toDeniedFailure(error);
     // A voter and the leader's agents have no step to park, so they wait as in an outage.

@@ -15,8 +15,10 @@ import type { Plan } from '../../../src/core/task/plan';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { agent, step } from '../../support/agents';
 import { TemporaryFolder } from '../../support/temporary-folder';
+import { Budgets } from '../../../src/activities/budget/budgets';
 
 const TERM = 7;
+const ONE_CALL = { tokens: 1, microUsd: 0, calls: 1 };
 const folder = new TemporaryFolder();
 const artifacts = new FileArtifactStore(folder.path);
 
@@ -37,6 +39,7 @@ interface Desk {
   readonly backlogs?: Readonly<Record<string, { pollers: number; backlog?: number }>>;
   readonly environment?: MockActivityEnvironment;
   readonly breakers?: LeaderDependencies['breakers'];
+  readonly budgets?: Budgets;
 }
 
 /** Runs the activity. Returns its outcome or the error that it throws. */
@@ -50,6 +53,7 @@ async function end(work: LeaderWork, request: object, desk: Desk = {}): Promise<
     queueStatus: async (queue) => backlogs[queue] ?? {},
     term: () => lead,
     breakers: desk.breakers,
+    budgets: desk.budgets,
   });
   const envelope: Envelope = { root: 'task-1/run-1', step: work, kind: work, term: seen, version: 1 };
   const activity = activities[work] as (of: Envelope, request: object) => Promise<unknown>;
@@ -89,6 +93,21 @@ describe('a leader', () => {
     for (const seen of [TERM - 1, TERM, TERM + 5])
       await end('plan', { plan }, { agents: [echo], lead, seen });
     expect(higher).toEqual([TERM + 5]);
+  });
+
+  test('whose budget does not answer during the grace hands the work back', async () => {
+    const budgets = new Budgets(() => {
+      jest.advanceTimersByTime(30_000);
+      return new Promise(() => undefined);
+    }, ONE_CALL);
+    budgets.beginStop(() => Promise.resolve());
+    const call = { kind: 'model', name: 'model', request: 'unanswered', reserves: ONE_CALL } as const;
+    const planner = agent('planner', (_input, { calls }) => {
+      jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask', 'performance'] });
+      return calls.run({ ...call, run: () => Promise.resolve(plan) }).finally(() => jest.useRealTimers());
+    });
+    const failure = (await end('plan', {}, { agents: [planner, echo], budgets })) as ApplicationFailure;
+    expect([failure.type, failure.details?.[0]]).toMatchObject(['HandedBack', { attemptsUsed: 0 }]);
   });
 
   test('that was paused beyond its lease while it planned hands the work back', async () => {

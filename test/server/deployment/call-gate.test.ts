@@ -13,6 +13,7 @@ import { CadreClient } from '../../../src/assembly/cadre-client';
 import { CadreWorker } from '../../../src/assembly/cadre-worker';
 import { connect } from '../../../src/client/connection/connection';
 import { openJournalOf } from '../../../src/client/task/effects';
+import type { Step } from '../../../src/core/task/plan';
 import { modelAgent } from '../../../src/models/model-agent';
 import type { ToolContext } from '../../../src/models/tools/tool-types';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
@@ -271,7 +272,7 @@ describe('a cancellation', () => {
 
     expect(log).toEqual(['model 1', 'approval', 'approval']);
     const { state } = await task.describe();
-    const journal = await openJournalOf(state, state.plan!.steps.at(-1)!, artifacts);
+    const journal = await openJournalOf(state, state.plan?.steps.at(-1) as Step, artifacts);
     expect(journal.begun.map(({ name }) => name)).toContain('mail');
     expect(await readWrites(journal, 'mailer')).toEqual([]);
   });
