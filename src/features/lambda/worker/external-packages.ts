@@ -39,7 +39,7 @@ export class ExternalPackages {
    */
   constructor(
     private readonly unused: readonly string[],
-    alsoCopied: readonly string[],
+    alsoCopied: readonly string[] = [],
   ) {
     for (const folder of alsoCopied) this.decisions.set(folder, true);
   }
