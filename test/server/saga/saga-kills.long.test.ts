@@ -234,6 +234,7 @@ test('an action that was frozen until it was undone has no effect when it wakes 
   ]);
   process.kill(Number(read(`frozen-${id}`)), 'SIGCONT');
   await until(() => existsSync(join(folder.path, `late-${id}`)) && read(`late-${id}`) !== '');
-  expect(read(`late-${id}`)).toBe('ActionUndone');
+  // The overdue heartbeat may abort the attempt before `once` reads the tombstone.
+  expect(['ActionUndone', 'CancelledFailure']).toContain(read(`late-${id}`));
   expect(ledgerOf(id)).toEqual(before);
 });
