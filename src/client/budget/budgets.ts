@@ -136,7 +136,7 @@ export class TemporalBudgets {
     }
   }
 
-  /** Stores a message that only settles, for the account's next worker. Safe to repeat with the same message. */
+  /** @internal Stores a message that only settles, for the account's next worker. Safe to repeat with the same message. */
   async post(account: string, message: AccountExchange): Promise<void> {
     const by = Date.now() + ACCOUNT_TIME_LIMIT;
     const options = await this.makeStartOptions(account, by);
