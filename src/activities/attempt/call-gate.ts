@@ -1,7 +1,7 @@
 /**
  * Decides whether a call of an attempt may begin.
  *
- * 1. If the attempt must leave its worker, it is handed back at the first call before which all others are recorded.
+ * 1. If the attempt must leave its worker, it is handed back before its next call.
  *    While a call is running, others still begin: it may wait for a nested call, or for a call of the same answer.
  * 2. A write begins only after Temporal has accepted a heartbeat. Otherwise it waits until Temporal accepts one, or
  *    until the attempt is aborted.
