@@ -1,4 +1,5 @@
 /** The worker of the random teams. The agents get their scripts from the world, and report to it what they are given. */
+import { subscribe } from 'node:diagnostics_channel';
 import {
   type AgentContext,
   type AnyAgent,
@@ -11,7 +12,7 @@ import {
 } from 'cadre';
 import { z } from 'zod';
 import { CAST, CHOICES, MAX_STEPS, type Member, OUTPUTS, VOTERS, findProblem } from './cast';
-import { type Actor, type Given, type Report, formatReceipt } from './ledger';
+import { type Actor, type Entry, type Given, type Report, WORKER_HEADER, formatReceipt } from './ledger';
 import { type Call, type Move, type Script, isRacer } from './team';
 
 const place = z.object({ id: z.string() });
@@ -22,6 +23,14 @@ const MODEL = 'openai/scripted';
 /** A default breaker needs more calls to open than a step makes. */
 const BREAKER = { minimumCalls: 2 };
 
+/** A service that ignores keys cannot find a mail either, so `once` gets no `reconcile`. */
+const IGNORES_KEYS = process.env['WORLD_IGNORES_KEYS'] === '1';
+
+subscribe('undici:request:create', (message) => {
+  const { request } = message as { request: { addHeader(name: string, value: string): void } };
+  request.addHeader(WORKER_HEADER, `${process.pid}`);
+});
+
 const agents = new Map<string, AnyAgent>();
 
 function findAgent(name: string): AnyAgent {
@@ -30,9 +39,11 @@ function findAgent(name: string): AnyAgent {
   return agent;
 }
 
-async function report<Reply>(task: string, sent: Report): Promise<Reply> {
-  const url = `${process.env['WORLD_URL']}/${task}`;
-  const response = await fetch(url, { method: 'POST', body: JSON.stringify(sent) });
+async function report<Reply>(task: string, sent: Report | Entry, signal?: AbortSignal): Promise<Reply> {
+  const url = `${process.env['WORLD_URL']}/${encodeURIComponent(task)}`;
+  // An aborted request may arrive after its undo. Only the tests of stops need that risk, to see a write cut off.
+  const abortable = IGNORES_KEYS && signal && { signal };
+  const response = await fetch(url, { method: 'POST', body: JSON.stringify(sent), ...abortable });
   if (!response.ok) throw new Error(`The world returned ${response.status}: ${await response.text()}`);
   return (await response.json()) as Reply;
 }
@@ -41,12 +52,19 @@ function describeActor(agent: string, { id }: Place, { task, step, caller }: Con
   return { task, step, agent, move: id, caller: caller ?? 'run' };
 }
 
+/** The message of a chat is the name of the world, and the id of the move. */
+async function describeTurn(agent: string, message: string, context: Context): Promise<string> {
+  const [world = '', id = ''] = message.split(' ');
+  await report(context.task, { type: 'enter', world });
+  return JSON.stringify(describeActor(agent, { id }, context));
+}
+
 function fail(message: string): never {
   throw ApplicationFailure.nonRetryable(message, 'Scripted');
 }
 
-async function cancel({ action }: { readonly action: string }, { task }: Context): Promise<void> {
-  const isCancelled = await report<boolean>(task, { type: 'cancel', key: action });
+async function cancel({ action }: { readonly action: string }, { task, signal }: Context): Promise<void> {
+  const isCancelled = await report<boolean>(task, { type: 'cancel', key: action }, signal);
   if (!isCancelled) fail('The undo was rejected');
 }
 
@@ -100,19 +118,23 @@ async function playRound(
   index: number,
   context: AgentContext,
 ): Promise<void> {
-  const { task, idempotencyKey } = context;
+  const { task, idempotencyKey, attempt, signal } = context;
   const by = formatReceipt(actor);
   const [move] = round;
   if (move?.kind === 'note') await note(actor.agent, move.id, context);
-  if (move?.kind === 'book') await report(task, { type: 'book', by, owner: by, key: idempotencyKey });
+  if (move?.kind === 'book')
+    await report(task, { type: 'book', by, owner: by, key: idempotencyKey, attempt }, signal);
   if (move?.kind === 'mail') {
     const mail = { by, id: move.id, channel: `once ${move.id}`, key: `${idempotencyKey}/${move.id}` };
-    await context.once(move.id, () => report(task, { type: 'mail', ...mail }), {
-      async reconcile() {
-        const isSent = await report<boolean>(task, { type: 'findMail', key: mail.key });
-        return isSent ? { done: true, result: 'sent' } : { done: false };
-      },
-    });
+    const reconcile = async () => {
+      const isSent = await report<boolean>(task, { type: 'findMail', key: mail.key });
+      return isSent ? ({ done: true, result: 'sent' } as const) : ({ done: false } as const);
+    };
+    await context.once(
+      move.id,
+      () => report(task, { type: 'mail', ...mail }, signal),
+      IGNORES_KEYS ? {} : { reconcile },
+    );
   }
   if (move?.kind !== 'call') return;
   const given = await Promise.all((round as Call[]).map((one) => makeCall(one, context.call)));
@@ -146,9 +168,13 @@ function makeTools(agent: string, approvals: readonly string[]) {
     mail: {
       ...write,
       approval: approvals.includes('mail'),
-      async run({ id, losesReply }: Input, { task, step, idempotencyKey: key }: Context) {
+      async run({ id, losesReply }: Input, { task, step, idempotencyKey: key, signal }: Context) {
         const by = formatReceipt({ step, agent });
-        const sent = await report<string>(task, { type: 'mail', by, id, channel: 'tool', key, losesReply });
+        const sent = await report<string>(
+          task,
+          { type: 'mail', by, id, channel: 'tool', key, losesReply },
+          signal,
+        );
         if (losesReply) throw new Error('The reply was lost');
         return sent;
       },
@@ -156,10 +182,10 @@ function makeTools(agent: string, approvals: readonly string[]) {
     book: {
       ...write,
       approval: approvals.includes('book'),
-      async run({ losesReply }: Input, { task, step, caller = '', idempotencyKey: key }: Context) {
+      async run({ losesReply }: Input, { task, step, caller = '', idempotencyKey: key, signal }: Context) {
         const by = formatReceipt({ step, agent: 'book' });
         const owner = formatReceipt({ step: caller, agent });
-        await report(task, { type: 'book', by, owner, key, losesReply });
+        await report(task, { type: 'book', by, owner, key, losesReply }, signal);
         return losesReply ? fail('The reply was lost') : by;
       },
       compensate: cancel,
@@ -169,16 +195,22 @@ function makeTools(agent: string, approvals: readonly string[]) {
 
 function defineModel(name: string, member: Member, common: object): AnyAgent {
   const { output, fallback, delegates = {}, handoffs = [], calls, checks, approvals = [] } = member;
+  const schema: z.ZodType<Place | string> = member.chats ? z.string() : place;
   return modelAgent({
     ...common,
     name,
     description: name,
     model: MODEL,
-    input: place,
+    input: schema,
     ...(output && { output: OUTPUTS[output] }),
-    instructions: (input: Place, context: Context) => JSON.stringify(describeActor(name, input, context)),
+    instructions: (input: Place | string, context: Context) =>
+      typeof input === 'string'
+        ? describeTurn(name, input, context)
+        : JSON.stringify(describeActor(name, input, context)),
     // An outage of one step must not open the breaker of another.
-    ...(fallback && { prepare: ({ id }: Place, { task }: Context) => ({ breaker: `${task}-${id}` }) }),
+    ...(fallback && {
+      prepare: (input: Place | string, { task }: Context) => ({ breaker: `${task}-${(input as Place).id}` }),
+    }),
     maxSteps: MAX_STEPS,
     tools: makeTools(name, approvals),
     agents: Object.entries(delegates).map(([one, onFailure]) => ({
@@ -247,19 +279,51 @@ function race(calls: readonly Call[], { call }: RunContext, finishers: Given[]):
   return Promise.any(running).catch(() => []);
 }
 
+async function playScript({ rounds, ending }: Script, context: RunContext): Promise<Given[]> {
+  const finishers: Given[] = [];
+  for (const [round, moves] of rounds.entries()) {
+    const given = moves.every(isRacer)
+      ? await race(moves, context, finishers)
+      : await Promise.all(moves.map((move) => makeMove(move, context)));
+    await context.call(witness, { round, given });
+  }
+  return ending === 'fails' ? fail('The task gives up') : [...finishers];
+}
+
 const job = defineTask({
   name: 'job',
   description: 'Plays the script of a team',
   input: z.custom<Script>(),
-  async run({ rounds, ending }, context) {
-    const finishers: Given[] = [];
-    for (const [round, moves] of rounds.entries()) {
-      const given = moves.every(isRacer)
-        ? await race(moves, context, finishers)
-        : await Promise.all(moves.map((move) => makeMove(move, context)));
-      await context.call(witness, { round, given });
-    }
-    return ending === 'fails' ? fail('The task gives up') : [...finishers];
+  run: playScript,
+});
+
+const usher = defineAgent({
+  name: 'usher',
+  description: 'Reports the world of a row',
+  input: z.string(),
+  output: z.null(),
+  act: (world, { task }) => report<null>(task, { type: 'enter', world }),
+});
+
+const rowInput = z.custom<{ world: string; script: Script }>();
+
+const row = defineTask({
+  name: 'row',
+  description: 'Plays the script of a team in a batch',
+  input: rowInput,
+  async run({ world, script }, context) {
+    await context.call(usher, world);
+    return playScript(script, context);
+  },
+});
+
+const mapped = defineTask({
+  name: 'mapped',
+  description: 'Runs one row',
+  input: rowInput,
+  async run(input, { map }) {
+    const { failed } = await map(row, [input]);
+    return failed > 0 ? fail('The row has failed') : [];
   },
 });
 
@@ -282,7 +346,7 @@ const read = defineTask({
 });
 
 export default defineTeam({
-  agents: [...agents.values(), ...voters, witness, reader],
-  tasks: [job, read],
+  agents: [...agents.values(), ...voters, witness, usher, reader],
+  tasks: [job, row, mapped, read],
   onQuestion: (event) => report(event.task, { type: 'question', event }),
 });

@@ -19,6 +19,8 @@ export interface Member {
   readonly approvals?: readonly string[];
   /** The delegates that remember their earlier calls. */
   readonly remembers?: readonly string[];
+  /** Only a model: it answers in a thread. */
+  readonly chats?: true;
 }
 
 export interface Range {
@@ -120,6 +122,8 @@ export const CAST: Readonly<Record<string, Member>> = {
     delegates: { expert: 'return', clerk: 'return', north: 'return' },
     remembers: ['expert', 'clerk'],
   },
+  mailer: { kind: 'model', delegates: { poster: 'return', expert: 'return' } },
+  concierge: { kind: 'model', delegates: { poster: 'return', expert: 'return' }, chats: true },
   senior: { kind: 'model', skill: 'refund' },
   junior: { kind: 'model', skill: 'refund' },
   rookie: { kind: 'model', fallback: 'senior' },

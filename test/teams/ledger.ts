@@ -72,6 +72,8 @@ interface Effect {
 export interface Booking extends Effect {
   /** The receipt of the actor, also if its tool has booked. */
   readonly owner: string;
+  /** Only for code. A step that is handed back keeps its number. */
+  readonly attempt?: number;
 }
 
 export interface PlacedBooking extends Booking {
@@ -130,19 +132,29 @@ export type Report =
   | { readonly type: 'given'; readonly by: string; readonly round: number; readonly given: readonly Given[] }
   | { readonly type: 'question'; readonly event: QuestionEvent };
 
+/** The first request of a row or a turn, whose task id the stage does not choose. */
+export interface Entry {
+  readonly type: 'enter';
+  readonly world: string;
+}
+
+/** The header in which a worker sends the id of its process. */
+export const WORKER_HEADER = 'x-worker';
+
 export class Ledger {
   readonly actors = new Map<string, Played>();
   /** All requests, also those whose key the service already knew. */
   readonly bookings: Booking[] = [];
   readonly mails: Mail[] = [];
   readonly cancelled = new Set<string>();
-  readonly cancelledAgain = new Set<string>();
   /** The history of the bookings, without the requests that their key has made ineffective. */
   readonly changes: Change[] = [];
   /** The moves for whose results `run` has waited. The losers of races are missing. */
   readonly awaited = new Set<string>();
   readonly notes: Note[] = [];
   readonly answers: Answer[] = [];
+  /** The steps that have waited for an operator. No script leads to that. */
+  readonly parked: Pick<Answer, 'step' | 'text'>[] = [];
   readonly modelCalls: Actor[] = [];
   /** The model calls that got an error, which is free. */
   modelErrors = 0;
@@ -202,8 +214,7 @@ export class Ledger {
       this.changes.push({ ...last, type: 'undo failed' });
       return false;
     }
-    if (this.cancelled.has(key)) this.cancelledAgain.add(key);
-    else if (last !== undefined) this.changes.push({ ...last, type: 'undone' });
+    if (last !== undefined && !this.cancelled.has(key)) this.changes.push({ ...last, type: 'undone' });
     this.cancelled.add(key);
     return true;
   }

@@ -3,6 +3,7 @@ import type { TaskHandle } from '../../src/assembly/task-handle';
 import { findMember } from './cast';
 import { type Given, type Ledger, type Mail, type Played, RECEIPT } from './ledger';
 import type { Team } from './team';
+import type { TimedRequest } from './traffic';
 
 export interface Outcome {
   readonly team: Team;
@@ -10,6 +11,7 @@ export interface Outcome {
   /** The type and the message of the task's failure, or `Hung`. Absent if it has completed. */
   readonly failure: string | undefined;
   readonly ledger: Ledger;
+  readonly requests: readonly TimedRequest[];
   /** The calls that the account of the task's budget still reserves. */
   readonly reserved: number;
   /** The task's part of the team's knowledge, as a later task sees it. */

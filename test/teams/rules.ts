@@ -21,8 +21,9 @@ import {
   listSubtree,
   listWrites,
 } from './outcome';
+import { checkQuestions, checkRepeats } from './stop-rules';
 import { type Vote, listMoves } from './team';
-import { checkCustomers, checkRepeatedUndos } from './undo-rules';
+import { checkCustomers } from './undo-rules';
 
 type Rule = (outcome: Outcome) => string[] | Promise<string[]>;
 
@@ -30,7 +31,8 @@ export const RULES: Readonly<Record<string, Rule>> = {
   'a task ends, and fails only for a reason in its script': checkEnd,
   'bookings remain exactly for the work on which a completed task relies': checkBookings,
   'after a completed task, the world is as if the discarded bookings had never been made': checkCustomers,
-  'only a crash repeats a finished undo': checkRepeatedUndos,
+  'only a crash or a scripted error repeats a model call, a write or an undo': checkRepeats,
+  'a person is asked only for an approval, by a replacement, or after a failed undo': checkQuestions,
   'no agent runs without the approval that its caller needs for it': checkApprovals,
   'a delegate remembers its completed calls, and no undone booking of a failed one': checkMemory,
   'no retry repeats a write, and each call of a model is a new write': checkRetries,

@@ -1,18 +1,17 @@
-/** The Temporal server, the worker process and the store on which all teams play. */
+/** The Temporal server, the workers and the store on which all teams play. */
 import { join } from 'node:path';
-import { json } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import { CadreClient } from '../../src/assembly/cadre-client';
+import { taskAccount } from '../../src/core/budget/budget';
+import { taskRoot } from '../../src/core/event-log/start-events';
 import { openArtifacts } from '../../src/storage/open-artifacts';
-import { addressOf, listen } from '../../src/testing/loopback';
-import { ScriptedModel } from '../../src/testing/scripted-model';
-import { Cli } from '../support/cli';
-import { startDevServer } from '../support/dev-server';
 import { PostgresServer } from '../support/postgres-server';
 import { TemporaryFolder } from '../support/temporary-folder';
-import type { Actor, Given, Report } from './ledger';
+import { startGateway } from './gateway';
 import type { Outcome } from './outcome';
-import type { Team } from './team';
+import { type Team, findFirstCall } from './team';
+import type { TimedRequest } from './traffic';
+import type { Workers } from './workers';
 import { World } from './world';
 
 /** Time in ms after which a task counts as hung. */
@@ -20,65 +19,60 @@ const PATIENCE = Number(process.env['CADRE_TEST_PATIENCE'] ?? 300_000);
 const SETTLE_PATIENCE = 60_000;
 
 export interface Stage {
+  readonly client: CadreClient;
   /** Runs the task of a team to its end. */
   play(team: Team): Promise<Outcome>;
+  countRunning(): number;
+  /** Returns the model calls and writes of all tasks so far. */
+  listRequests(): TimedRequest[];
   close(): Promise<void>;
 }
 
-export async function startStage(usesPostgres: boolean): Promise<Stage> {
+export interface StageOptions {
+  readonly usesPostgres?: boolean;
+  /** The service sends a mail for each request, whatever its idempotency key is. */
+  readonly ignoresKeys?: boolean;
+}
+
+export async function startStage(
+  workers: Workers,
+  { usesPostgres = false, ignoresKeys = false }: StageOptions,
+): Promise<Stage> {
   const worlds = new Map<string, World>();
   const running = new Set<World>();
-  const findWorld = (task: string): World => worlds.get(task) as World;
-
-  const service = await listen();
-  service.keepAliveTimeout = 0;
-  service.on('request', (request, response) => {
-    void json(request)
-      .then((report) => findWorld(request.url?.slice(1) ?? '').serve(report as Report))
-      .then(
-        (reply) => response.end(JSON.stringify(reply)),
-        (error: Error) => response.writeHead(500).end(error.message),
-      );
-  });
-  const model = await ScriptedModel.start((request) => {
-    const actor = JSON.parse(request.system.split('\n')[0] ?? '') as Actor;
-    return findWorld(actor.task).answerModel(actor, request);
-  });
-
+  const gateway = await startGateway(worlds);
   const folder = new TemporaryFolder();
-  const server = await startDevServer();
+  const server = await workers.startServer();
   const postgres = usesPostgres ? await PostgresServer.start() : undefined;
   const store = { CADRE_ARTIFACTS: (await postgres?.createDatabase()) ?? join(folder.path, 'store') };
   const client = await CadreClient.connect({ address: server.address, artifacts: openArtifacts(store) });
-  const cli = new Cli(folder, {
+  const environment = {
     ...store,
+    ...gateway.environment,
     ...(postgres && { CADRE_LEDGER: store.CADRE_ARTIFACTS }),
+    ...(ignoresKeys && { WORLD_IGNORES_KEYS: '1' }),
     TEMPORAL_ADDRESS: server.address,
-    WORLD_URL: addressOf(service),
-    OPENAI_BASE_URL: model.url,
-    OPENAI_API_KEY: 'scripted-key',
+  };
+  await workers.start({ folder, environment, temporal: client.temporal }).catch(async (error: unknown) => {
+    await close();
+    throw error;
   });
-  const startWorker = (): Promise<unknown> => cli.worker('--config', join(__dirname, 'cadre.config.ts'));
-  let ready = startWorker();
 
   async function killWorker(): Promise<void> {
-    for (const { ledger } of running) ledger.hasCrashed = true;
-    const stopped = ready.then(() => cli.stop());
-    ready = stopped.then(startWorker);
-    await stopped;
+    const affected = [...running];
+    await workers.crash();
+    for (const { ledger } of [...affected, ...running]) ledger.hasCrashed = true;
   }
 
   async function play(team: Team): Promise<Outcome> {
-    await ready;
     const id = `seed${team.seed}-${worlds.size}`;
-    const world = new World(team, client, killWorker);
+    const world = new World(team, client, killWorker, ignoresKeys);
     worlds.set(id, world);
     running.add(world);
-    const budget = team.budget === undefined ? {} : { budget: { calls: team.budget } };
-    const task = await client.start('job', team.script, { id, ...budget });
+    const task = await startTask(client, team, id);
     const ended = task.result().then(
-      (finishers) => {
-        world.recordLosers(finishers as Given[]);
+      (result) => {
+        world.recordResult(result);
         return undefined;
       },
       (error: Error & { type?: string }) => `${error.type ?? error.name}: ${error.message}`,
@@ -87,16 +81,22 @@ export async function startStage(usesPostgres: boolean): Promise<Stage> {
     running.delete(world);
     const { ledger } = world;
     const saved = ledger.notes.length === 0 ? { set: [], register: [] } : await readKnowledge(id);
-    const hasAccount = team.budget !== undefined && ledger.modelCalls.length > 0 && !ledger.hasCrashed;
-    return { team, task, failure, ledger, saved, reserved: hasAccount ? await readReserved(id) : 0 };
+    // The account of a chat belongs to its thread. The lives of a chat check it.
+    const hasAccount =
+      team.budget !== undefined && team.host !== 'chat' && ledger.modelCalls.length > 0 && !ledger.hasCrashed;
+    const reserved = hasAccount ? await readReserved(id) : 0;
+    return { team, task, failure, ledger, requests: world.traffic.requests, saved, reserved };
   }
 
   /** Waits for the last reports of the worker to arrive. */
   async function readReserved(id: string): Promise<number> {
+    const { raw } = await client.temporal.workflow.getHandle(id).describe();
+    const name = taskAccount(taskRoot(id, raw.workflowExecutionInfo?.firstRunId ?? ''));
     const deadline = Date.now() + SETTLE_PATIENCE;
     for (;;) {
-      const account = (await client.budgets.list()).find(({ task }) => task?.id === id);
-      const calls = account?.rows.find(({ unit }) => unit === 'calls');
+      const account = await client.budgets.read(name);
+      const calls =
+        account.state.revision < 0 ? undefined : account.rows.find(({ unit }) => unit === 'calls');
       // The reservations of an ended task count as unseen.
       const reserved = calls && calls.reserved + calls.unseen;
       if (reserved === 0) return 0;
@@ -112,13 +112,38 @@ export async function startStage(usesPostgres: boolean): Promise<Stage> {
   }
 
   async function close(): Promise<void> {
-    await ready.catch(() => undefined);
-    await cli.stop();
-    service.close().closeAllConnections();
-    await Promise.all([client.close(), model.close()]);
+    await workers.close();
+    await Promise.all([client.close(), gateway.close()]);
     await Promise.all([server.stop(), postgres?.close()]);
     folder.remove();
   }
 
-  return { play, close };
+  return {
+    client,
+    play,
+    close,
+    countRunning: () => running.size,
+    listRequests: () => [...worlds.values()].flatMap(({ traffic }) => traffic.requests),
+  };
+}
+
+async function startTask(
+  client: CadreClient,
+  { script, host, budget: calls }: Team,
+  id: string,
+): Promise<Outcome['task']> {
+  const budget = calls === undefined ? {} : { budget: { calls } };
+  if (host === 'map') return client.start('mapped', { world: id, script }, { id, ...budget });
+  if (host !== 'chat') return client.start('job', script, { id, ...budget });
+  const { agent, id: move } = findFirstCall(script);
+  const thread = client.thread(id, { agent, ...budget });
+  const deadline = Date.now() + PATIENCE;
+  for (;;) {
+    try {
+      return await thread.send(`${id} ${move}`, { id });
+    } catch (error) {
+      // On a busy machine, a restart can take longer than `send` waits. The id makes the repeat safe.
+      if ((error as { type?: string }).type !== 'NoWorker' || Date.now() > deadline) throw error;
+    }
+  }
 }

@@ -9,6 +9,10 @@ export interface Team {
   readonly budget?: number;
   /** The worker is killed during this request to the world, counted from 1. */
   readonly killAt?: number;
+  /** Model calls and writes take up to 4 s. With `mixed`, most are much shorter. Default: they take no time. */
+  readonly pace?: 'mixed' | 'slow';
+  /** `map` runs the script as a row. `chat` runs its only call as a turn. Default: `task`. */
+  readonly host?: 'task' | 'map' | 'chat';
 }
 
 export interface Script {
@@ -89,4 +93,10 @@ export function listMoves({ rounds }: Pick<Script, 'rounds'>): Move[] {
   return rounds
     .flat()
     .flatMap((move) => [move, ...(isCall(move) ? Object.values(move.scripts).flatMap(listMoves) : [])]);
+}
+
+export function findFirstCall({ rounds }: Script): Call {
+  const call = rounds.flat().find(isCall);
+  if (call === undefined) throw new Error('Expected a script with a call');
+  return call;
 }

@@ -10,6 +10,7 @@ import { SOAK, rounds } from '../support/size';
 import { readSeeds, splitSeeds } from '../support/seeds';
 import { drawTeam } from './draw';
 import type { Outcome } from './outcome';
+import { Processes } from './processes';
 import { findViolations, formatViolation, shrink } from './shrink';
 import { SITUATIONS } from './situations';
 import { type Stage, startStage } from './stage';
@@ -29,7 +30,7 @@ const outcomes: Outcome[] = [];
 
 let stage: Stage;
 beforeAll(async () => {
-  stage = await startStage(CADRE_TEST_STORE === 'postgres');
+  stage = await startStage(new Processes(), { usesPostgres: CADRE_TEST_STORE === 'postgres' });
 });
 afterAll(() => stage.close());
 

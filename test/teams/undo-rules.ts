@@ -26,10 +26,6 @@ export function checkCustomers({ ledger, failure }: Outcome): string[] {
   });
 }
 
-export function checkRepeatedUndos({ ledger }: Outcome): string[] {
-  return ledger.hasCrashed ? [] : [...ledger.cancelledAgain].map((key) => `${key} was cancelled again`);
-}
-
 export function listRivals(ledger: Ledger): Rivals[] {
   const bookings = ledger.changes.filter(({ type }) => type === 'booked').map(({ booking }) => booking);
   return bookings

@@ -8,9 +8,18 @@ import type { ScriptedReply, ScriptedRequest, ScriptedToolCall } from '../../src
 import { digest } from '../../src/util/digest';
 import { VOTERS, findMember } from './cast';
 import { isComplete, listCounts } from './counts';
-import { type Actor, type AskedCall, type Given, Ledger, type Played, type Report } from './ledger';
+import {
+  type Actor,
+  type AskedCall,
+  type Given,
+  Ledger,
+  type Played,
+  type Report,
+  formatReceipt,
+} from './ledger';
 import { listPath, listWrites } from './outcome';
-import { type Move, type Team, type Vote, isCall, listMoves, nameCallee } from './team';
+import { type Move, type Team, type Vote, findFirstCall, isCall, listMoves, nameCallee } from './team';
+import { type Request, Traffic } from './traffic';
 
 /** Time in ms in which a call that does not wait for a failed undo would overtake it. */
 const RETRY_DELAY = 1000;
@@ -19,6 +28,7 @@ const OUTAGE_LENGTH = 20_000;
 
 export class World {
   readonly ledger: Ledger;
+  readonly traffic: Traffic;
   private readonly questions = new Set<string>();
   private readonly stumbled = new Set<Played>();
   private readonly progress = new EventEmitter();
@@ -29,29 +39,44 @@ export class World {
     private readonly team: Team,
     private readonly client: CadreClient,
     private readonly killWorker: () => Promise<void>,
+    private readonly ignoresKeys: boolean,
   ) {
     this.ledger = new Ledger(team.script);
+    this.traffic = new Traffic(team);
   }
 
   /** Handles a request of the worker. */
-  async serve(report: Report): Promise<unknown> {
+  async serve(report: Report, worker: number): Promise<unknown> {
     const reply = this.record(report);
+    const write = this.describeWrite(report);
+    if (write !== undefined) await this.traffic.hold({ ...write, worker });
     await this.countRequest();
     return reply ?? null;
   }
 
-  async answerModel(actor: Actor, request: ScriptedRequest): Promise<ScriptedReply> {
+  async answerModel(actor: Actor, request: ScriptedRequest, worker: number): Promise<ScriptedReply> {
     this.ledger.modelCalls.push(actor);
     const reply = VOTERS.includes(actor.agent)
       ? this.vote(actor)
       : this.play(this.ledger.meet(actor), request);
-    if (typeof reply !== 'string' && reply.kind === 'error') this.ledger.modelErrors += 1;
+    const status = typeof reply !== 'string' && reply.kind === 'error' ? reply.status : 200;
+    if (status !== 200) this.ledger.modelErrors += 1;
+    const name = `${formatReceipt(actor)} ${actor.move} after ${request.messages.length} messages`;
+    // An empty answer is dropped, so its repair has the same messages.
+    await this.traffic.hold({ kind: 'model', name, worker, mayRepeat: status === 503 || reply === '' });
     await this.countRequest();
     return reply;
   }
 
+  /** Records the result of a completed task or turn. */
+  recordResult(result: unknown): void {
+    if (this.team.host !== 'chat') return this.recordLosers(result as Given[]);
+    const { id, agent } = findFirstCall(this.team.script);
+    this.recordRound('run', 0, [{ move: id, called: agent, value: result }]);
+  }
+
   /** Records the losers of races that have completed, and so keep their effects. `finishers`: those that `run` has seen. */
-  recordLosers(finishers: readonly Given[]): void {
+  private recordLosers(finishers: readonly Given[]): void {
     const { ledger } = this;
     const losers = [...ledger.actors.values()].filter(
       ({ call }) => call.races && !ledger.awaited.has(call.id),
@@ -73,6 +98,22 @@ export class World {
     if (this.requests === this.team.killAt) await this.killWorker();
   }
 
+  private describeWrite(report: Report): Omit<Request, 'worker'> | undefined {
+    if (report.type === 'cancel')
+      return { kind: 'undo', name: report.key, mayRepeat: !this.ledger.cancelled.has(report.key) };
+    if (report.type === 'mail') {
+      const { channel, by, id, key } = report;
+      return { kind: channel === 'tool' ? 'mail' : 'once', name: `${by} ${id} ${key}`, mayRepeat: false };
+    }
+    if (report.type !== 'book') return undefined;
+    const { by, attempt = 1 } = report;
+    // Code books without `once`. It starts again after its calls of delegates, and after a wait for its breaker.
+    const script = this.ledger.actors.get(by)?.script;
+    const mayRepeat =
+      script !== undefined && (script.ending === 'outage' || script.rounds.flat().some(isCall));
+    return { kind: 'book', name: `${by} in attempt ${attempt}`, mayRepeat };
+  }
+
   private record(report: Report): unknown {
     const { ledger } = this;
     switch (report.type) {
@@ -84,6 +125,7 @@ export class World {
         return ledger.cancel(report.key);
       case 'mail':
         ledger.mails.push(report);
+        if (this.ignoresKeys) return `mail #${ledger.mails.length - 1}`;
         return `mail #${ledger.mails.findIndex(({ key }) => key === report.key)}`;
       case 'findMail':
         return ledger.mails.some(({ key }) => key === report.key);
@@ -203,7 +245,10 @@ export class World {
     if (this.questions.has(idempotencyKey)) return;
     this.questions.add(idempotencyKey);
     if (question.kind === 'parked' && question.undoing) return this.retryUndo(task, step);
-    if (question.kind === 'parked') throw new Error(`The step ${step} is parked: ${question.text}`);
+    if (question.kind === 'parked') {
+      this.ledger.parked.push({ step, text: question.text });
+      return this.client.task(task).cancel();
+    }
     const { kind, text, about, hash, options = [] } = question;
     const { input = about } = (about ?? {}) as { input?: unknown };
     const draw = Buffer.from(digest(`${this.team.seed} ${JSON.stringify(input ?? text)}`, 8)).reduce(

@@ -1,0 +1,63 @@
+/** The HTTP server through which the workers reach the worlds. It also relays their model calls, to see who sends them. */
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { json } from 'node:stream/consumers';
+import { addressOf, listen } from '../../src/testing/loopback';
+import { ScriptedModel } from '../../src/testing/scripted-model';
+import { type Actor, type Entry, type Report, WORKER_HEADER } from './ledger';
+import type { World } from './world';
+
+export interface Gateway {
+  readonly environment: Readonly<Record<string, string>>;
+  close(): Promise<void>;
+}
+
+export async function startGateway(worlds: ReadonlyMap<string, World>): Promise<Gateway> {
+  /** The world of each row and turn. */
+  const entries = new Map<string, string>();
+  const findWorld = (task: string): World => worlds.get(entries.get(task) ?? task) as World;
+
+  const model = await ScriptedModel.start((request) => {
+    const actor = JSON.parse(request.system.split('\n')[0] ?? '') as Actor;
+    return findWorld(actor.task).answerModel(actor, request, Number(request.body['user']));
+  });
+
+  async function serve(task: string, report: Report | Entry, worker: number): Promise<unknown> {
+    if (report.type !== 'enter') return findWorld(task).serve(report, worker);
+    entries.set(task, report.world);
+    return null;
+  }
+
+  async function answer(request: IncomingMessage, response: ServerResponse): Promise<unknown> {
+    const { method, url = '', headers } = request;
+    if (method !== 'POST') return response.writeHead(404).end();
+    const worker = Number(headers[WORKER_HEADER]);
+    const sent = await json(request);
+    if (url.startsWith('/tasks/')) {
+      const task = decodeURIComponent(url.slice('/tasks/'.length));
+      return response.end(JSON.stringify(await serve(task, sent as Report | Entry, worker)));
+    }
+    const body = JSON.stringify({ ...(sent as object), user: `${worker}` });
+    const reply = await fetch(new URL(url, model.url), { method, body });
+    const text = await reply.text();
+    return response
+      .writeHead(reply.status, { 'content-type': reply.headers.get('content-type') ?? '' })
+      .end(text);
+  }
+
+  const server = await listen();
+  server.keepAliveTimeout = 0;
+  server.on('request', (request, response) => {
+    answer(request, response).catch((error: Error) => response.writeHead(500).end(error.message));
+  });
+  return {
+    environment: {
+      WORLD_URL: `${addressOf(server)}/tasks`,
+      OPENAI_BASE_URL: `${addressOf(server)}/v1`,
+      OPENAI_API_KEY: 'scripted-key',
+    },
+    async close() {
+      server.close().closeAllConnections();
+      await model.close();
+    },
+  };
+}

@@ -1,0 +1,28 @@
+/** The rules that a planned stop must not break. They also hold without a stop. `rules.ts` lists them. */
+import { findMember } from './cast';
+import type { Outcome } from './outcome';
+import type { TimedRequest } from './traffic';
+
+export function checkRepeats({ ledger, requests }: Outcome): string[] {
+  if (ledger.hasCrashed) return [];
+  return requests.flatMap((first, index) => {
+    const { kind, name, mayRepeat } = first;
+    const repeat = requests.slice(index + 1).find((one) => one.kind === kind && one.name === name);
+    if (mayRepeat || repeat === undefined) return [];
+    return `${kind} ${name} ran ${formatRun(first)}, and again ${formatRun(repeat)}`;
+  });
+}
+
+function formatRun({ worker, began, ends }: TimedRequest): string {
+  return `on worker ${worker} at ${new Date(began).toISOString()} for ${Math.round(ends - began)} ms`;
+}
+
+export function checkQuestions({ ledger }: Outcome): string[] {
+  const askers = [...ledger.actors.values()].filter(
+    ({ agent, replaces }) => replaces.length > 0 || findMember(agent).approvals,
+  );
+  const unexpected = ledger.answers.filter(
+    ({ step }) => !askers.some((asker) => `${step}.`.startsWith(`${asker.step}.`)),
+  );
+  return [...ledger.parked, ...unexpected].map(({ step, text }) => `${step} asked: ${text}`);
+}
