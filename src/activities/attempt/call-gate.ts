@@ -6,6 +6,7 @@
  * 2. A write begins only after Temporal has accepted a heartbeat. Otherwise it waits until Temporal accepts one, or
  *    until the attempt is aborted.
  */
+import { setImmediate } from 'node:timers/promises';
 import { backoff } from '../../core/time/backoff';
 import { orAborted } from '../../core/time/or-aborted';
 import { pause } from '../../util/waiting';
@@ -35,6 +36,7 @@ const FAILURES_BEFORE_WARNING = 6;
 export class CallGate {
   /** Number of calls that have begun, and are not recorded yet. */
   private running = 0;
+  private readonly confirming = new Set<Promise<void>>();
 
   constructor(private readonly options: CallGateOptions) {}
 
@@ -55,13 +57,23 @@ export class CallGate {
   async confirmWrite(): Promise<void> {
     const { signal, onWait, hasFailed } = this.options;
     const timer = setInterval(onWait, WAIT_INTERVAL);
+    const confirmation = orAborted(this.waitForConfirmation(), signal);
+    this.confirming.add(confirmation);
     try {
-      await orAborted(this.waitForConfirmation(), signal);
+      await confirmation;
     } finally {
+      this.confirming.delete(confirmation);
       clearInterval(timer);
     }
     signal.throwIfAborted();
     if (hasFailed()) throw new Error('The write did not begin, because its attempt has ended');
+  }
+
+  /** Lets the waiting writes begin first, so that the calls of an answer keep their order. */
+  async waitForWrites(): Promise<void> {
+    if (this.confirming.size === 0) return;
+    await Promise.allSettled(this.confirming);
+    await setImmediate();
   }
 
   private async waitForConfirmation(): Promise<void> {

@@ -324,7 +324,7 @@ export class AttemptCalls implements RecordedCalls {
         await call.ready;
         await gate?.confirmWrite();
         onWrite?.();
-      }
+      } else await gate?.waitForWrites();
       signal.throwIfAborted();
       // The worker may have begun to stop while the call waited, as for its budget.
       gate?.leaveIfIdle();

@@ -363,3 +363,18 @@ test('a write that waits for Temporal does not begin after its attempt has faile
   await expect(writing).rejects.toThrow('its attempt has ended');
   expect(log).toEqual(['think', 'fail']);
 });
+
+// The proxy stays slow, so this test comes last.
+test('a read does not overtake a write that waits for Temporal', async () => {
+  const tool = { description: 'Uses the cart', input: z.object({}), trusted: true };
+  const add = { ...tool, run: () => begin('add') };
+  const show = { ...tool, effect: 'read', run: () => begin('show') };
+  model.becomes(({ turn }) => {
+    proxy.slow(100);
+    const toolCalls = ['add', 'show'].map((name) => ({ name, input: {} }));
+    return turn === 1 ? { kind: 'answer', toolCalls } : 'Done.';
+  });
+  await startWorker(makeMailer({}, { tools: { add, show } }));
+  await (await startTask()).result();
+  expect(log).toEqual(['add', 'show']);
+});
