@@ -35,8 +35,8 @@ const MONEY = [
   {
     title: 'stop: a leader keeps its term for its open calls',
     file: 'src/workers/worker-parts.ts',
-    text: '() => !worker.busy()',
-    replacement: '() => Boolean(worker)',
+    text: 'stopAfter(candidate, [worker])',
+    replacement: 'candidate',
     test: {
       file: 'test/server/election/server-leadership.test.ts',
       title: 'repeats no call, and is charged, with the leadership %s',
@@ -575,7 +575,7 @@ const EFFECTS = [
   {
     title: 'a model agent reports its records before a write',
     file: 'src/activities/attempt/heartbeat.ts',
-    text: 'if (this.groupsCalls) this.sendRecords();',
+    text: 'if (this.groupsCalls && this.confirmed !== this.details) this.sendRecords();',
     replacement: '',
     test: {
       file: 'test/activities/calls/agent-calls.test.ts',
