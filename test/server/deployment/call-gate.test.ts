@@ -53,8 +53,8 @@ beforeAll(async () => {
   proxy = await TcpProxy.listen(server.address);
   connection = await NativeConnection.connect({ address: proxy.address });
   folder = await mkdtemp(join(tmpdir(), 'cadre-call-gate-'));
-  artifacts = new FileArtifactStore(folder);
-  ledger = openLedger();
+  artifacts = new FileArtifactStore(join(folder, 'artifacts'));
+  ledger = openLedger({ CADRE_LEDGER: join(folder, 'ledger.db') });
 });
 
 afterAll(async () => {
