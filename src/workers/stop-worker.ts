@@ -7,6 +7,8 @@ export function stopWorker(worker: Worker): void {
 
 /** True while the worker runs a task. */
 export function isBusy(worker: Worker): boolean {
+  // A worker that has failed may never count its tasks as ended.
+  if (worker.getState() === 'FAILED') return false;
   const { numInFlightActivities, numInFlightWorkflowActivations } = worker.getStatus();
   return numInFlightActivities + numInFlightWorkflowActivations > 0;
 }

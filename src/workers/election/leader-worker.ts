@@ -76,8 +76,7 @@ export class LeaderWorker implements LeaderQueuePoller {
   }
 
   busy(): boolean {
-    // A worker that has failed may never count its tasks as ended.
-    return this.worker.getState() !== 'FAILED' && isBusy(this.worker);
+    return isBusy(this.worker);
   }
 
   shutdown(): void {
