@@ -77,7 +77,7 @@ test.concurrent('a failure that a handler catches after the end does not fail th
   const handle = await start('caughtInHandler');
   await handle.signal('more');
   await until(() => handle.gates.has('optional'));
-  await until(async () => (await stateOf(handle)).steps['a']?.kind === 'completed');
+  await until(async () => (await toldOf(handle)).steps['a']?.kind === 'completed');
   handle.gates.get('optional')?.();
   expect(await endOf(handle)).toEqual({ status: 'COMPLETED', result: 'done' });
 });
@@ -88,7 +88,7 @@ test.concurrent.each([false, true])(
     const handle = await start('goesOnInHandler', { pause });
     await handle.signal('more');
     await until(() => handle.gates.has('x'));
-    await until(async () => (await stateOf(handle)).steps['a']?.kind === 'completed');
+    await until(async () => (await toldOf(handle)).steps['a']?.kind === 'completed');
     handle.gates.get('x')?.();
     expect(await endOf(handle)).toMatchObject({ status: 'COMPLETED' });
     expect(handle.world).toContain('do y');
@@ -368,7 +368,8 @@ test.concurrent.each([false, true])(
 test.concurrent('a saga does not continue as new while a step runs', async () => {
   const handle = await start('continuing', {});
   await until(() => handle.gates.has('running'));
-  await until(async () => (await stateOf(handle)).steps['a']?.kind === 'completed');
+  // The history shows the end of a step before the workflow has seen it, so ask the workflow.
+  await until(async () => (await toldOf(handle)).steps['a']?.kind === 'completed');
   handle.gates.get('running')?.();
   expect(await endOf(handle)).toMatchObject({
     message: 'Steps are still running (running): await them before continueAsNew',
