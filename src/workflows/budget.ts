@@ -36,6 +36,7 @@ import type { Resume } from '../core/task/resume-input';
 import { maybeGetActivator } from './sdk-activator';
 import { sleepOrUntil } from './sleep-or-until';
 import { patched } from './patches';
+import { isHistoryLong } from './history-bound';
 
 /**
  * A budget account that all workers of a cadre share. Workers reserve an amount before a call and report the
@@ -57,11 +58,6 @@ export async function budget(start: AccountStart): Promise<void> {
   await run.execute();
 }
 
-/**
- * History length at which a run continues as new. Replaying 1,000 events takes 0.3 to 0.4 s, after every
- * cache eviction.
- */
-const HISTORY_MAXIMUM_EVENTS = 1000;
 const HOUR = 60 * 60 * 1000;
 const DAY = 24 * HOUR;
 /** Time in ms without a message after which a task's account may close. */
@@ -189,7 +185,7 @@ class BudgetRun {
   }
 
   private isLong(): boolean {
-    return workflowInfo().historyLength >= HISTORY_MAXIMUM_EVENTS;
+    return isHistoryLong('budget');
   }
 
   private continueAsNew(): Promise<never> {

@@ -74,6 +74,10 @@ const PATCHES = {
   /** A stopped turn blocks its thread until all its compensations have ended. */
   'stopped-turn-leaves': '0.5.0',
 
+  /** A breaker that continues as new forgets its running probes. Only such runs record this patch. */
+  'keeps-permits': 'unreleased',
+  /** A shared workflow continues as new only after 250 to 5,000 events. */
+  'short-histories': 'unreleased',
   /** Failed work is undone only when the task ends. */
   'undoes-early': 'unreleased',
 } as const satisfies Record<string, Release>;

@@ -128,13 +128,13 @@ export function newBreaker(settings: BreakerSettings = BREAKER_DEFAULTS): Breake
 }
 
 /**
- * Restores a state from JSON, or returns undefined if it is invalid. A half-open breaker becomes open and can
- * be probed at once. The workers with the old permits may be gone.
+ * Restores a state from JSON, or returns undefined if it is invalid. Unless `keepsPermits` returns true, a
+ * half-open breaker becomes open and can be probed at once.
  */
-export function restoreBreaker(value: unknown): BreakerState | undefined {
+export function restoreBreaker(value: unknown, keepsPermits?: () => boolean): BreakerState | undefined {
   if (!isBreakerState(value)) return undefined;
   const { phase } = value;
-  if (phase.kind !== 'halfOpen') return value;
+  if (phase.kind !== 'halfOpen' || keepsPermits?.()) return value;
   const { since, failedProbes, why } = phase;
   return { ...value, phase: { kind: 'open', since, until: since, failedProbes, why } };
 }

@@ -22,11 +22,13 @@ export interface BreakerMemo {
 }
 
 /** Returns the initial state of a run. Throws InputInvalid. */
-export function breakerStart(start: unknown): KeyedBreaker {
+export function breakerStart(start: unknown, isPatched: () => boolean = () => true): KeyedBreaker {
   const snapshot = isRecord(start) && isRecord(start['snapshot']) ? start['snapshot'] : undefined;
   const key = validKey('breaker', (snapshot ?? (isRecord(start) ? start : {}))['key']);
   if (snapshot === undefined) return { key, state: newBreaker() };
-  const state = restoreBreaker(snapshot['state']);
+  // Runs of earlier releases passed no permits on.
+  const keepsPermits = (): boolean => isRecord(start) && start['keepsPermits'] === true && isPatched();
+  const state = restoreBreaker(snapshot['state'], keepsPermits);
   if (state !== undefined) return { key, state };
   throw inputInvalid('`snapshot.state`', "a breaker's state", snapshot['state']);
 }

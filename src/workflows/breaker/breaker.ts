@@ -29,6 +29,8 @@ import {
 import { withApplicationFailure } from '../../core/errors/failure-info';
 import type { Resume } from '../../core/task/resume-input';
 import { sleepOrUntil } from '../sleep-or-until';
+import { isHistoryLong } from '../history-bound';
+import { patched } from '../patches';
 
 /**
  * The circuit breaker that all workers of a cadre share for one key. Workers report how their calls went,
@@ -50,15 +52,6 @@ export async function breaker(start: BreakerStart): Promise<void> {
   await run.execute();
 }
 
-/**
- * History length at which a run continues as new. Replaying 1,000 events takes 0.3 to 0.4 s, after every
- * cache eviction.
- */
-const HISTORY_MAXIMUM_EVENTS = 1000;
-/**
- * At this length a run ends even if probes are in flight. Their permits are lost, and probing starts again.
- */
-const HISTORY_LIMIT_EVENTS = 5 * HISTORY_MAXIMUM_EVENTS;
 /** A closed breaker ends after this time without a report, in ms. */
 const QUIET = 10 * 60 * 1000;
 
@@ -67,14 +60,14 @@ const QUIET = 10 * 60 * 1000;
  * the reports.
  *
  * 1. No timer changes the state: each request checks whether the cooldown or a probe has expired.
- * 2. A run does not end while probes are in flight, so that no permit is granted twice.
+ * 2. The next run takes over the permits of running probes, so that no permit is granted twice.
  */
 class BreakerRun {
   private current: KeyedBreaker;
   private heard = Date.now();
 
   constructor(start: unknown) {
-    this.current = withApplicationFailure(() => breakerStart(start));
+    this.current = withApplicationFailure(() => breakerStart(start, () => patched('keeps-permits')));
     this.show();
   }
 
@@ -128,14 +121,14 @@ class BreakerRun {
   }
 
   private isLong(): boolean {
-    const { historyLength } = workflowInfo();
     const probing = this.current.state.phase.kind === 'halfOpen';
-    return historyLength >= (probing ? HISTORY_LIMIT_EVENTS : HISTORY_MAXIMUM_EVENTS);
+    return isHistoryLong(probing ? 'probingBreaker' : 'breaker');
   }
 
   private continueAsNew(): Promise<never> {
     const { workflowId, runId } = workflowInfo();
-    const resume: Resume<KeyedBreaker> = {
+    const resume: Resume<KeyedBreaker> & { keepsPermits: true } = {
+      keepsPermits: true,
       snapshot: this.current,
       origin: { kind: 'continuedAsNew', workflowId, runId },
       overrides: {},

@@ -55,13 +55,8 @@ import { gossipSignal } from '../messages';
 import { showDetails } from '../show-details';
 import { sleepOrUntil } from '../sleep-or-until';
 import { patched } from '../patches';
+import { isHistoryLong } from '../history-bound';
 
-/**
- * History length at which a run continues as new. Replaying 1,000 events takes 0.3 to 0.4 s, after every
- * cache eviction. Under heavy traffic a run ends later than this: if a signal arrives before the server
- * accepts the continue-as-new, the workflow task is repeated.
- */
-const HISTORY_MAXIMUM_EVENTS = 300;
 const HISTORY_MAXIMUM_BYTES = 4 * 1024 * 1024;
 
 type EnsureAgentActivities = { [ENSURE_AGENT_ACTIVITY](member: Member): Promise<'started' | 'unknown'> };
@@ -188,12 +183,8 @@ export class AgentRun {
   }
 
   private isLong(): boolean {
-    const { historyLength, historySize, continueAsNewSuggested } = workflowInfo();
-    return (
-      historyLength >= HISTORY_MAXIMUM_EVENTS ||
-      historySize >= HISTORY_MAXIMUM_BYTES ||
-      continueAsNewSuggested
-    );
+    const { historySize, continueAsNewSuggested } = workflowInfo();
+    return isHistoryLong('replica') || historySize >= HISTORY_MAXIMUM_BYTES || continueAsNewSuggested;
   }
 
   /** Sends large messages one after the other, because the response to a workflow task is limited to 4 MB. */

@@ -33,6 +33,7 @@ import { LEAD_ACTIVITY, candidatesQueue } from '../../core/naming/names';
 import type { Resume } from '../../core/task/resume-input';
 import { taskRoot } from '../../core/event-log/start-events';
 import { patched } from '../patches';
+import { isHistoryLong } from '../history-bound';
 
 /**
  * Grants the leadership of a cadre, one term after the other, forever. A term is an activity on the
@@ -51,12 +52,6 @@ export async function election(start?: ElectionStart): Promise<never> {
   });
   return run.execute();
 }
-
-/**
- * History length at which a run continues as new. Replaying 1,000 events takes 0.3 to 0.4 s, at every
- * failover.
- */
-const HISTORY_MAXIMUM_EVENTS = 1000;
 
 type LeadActivities = { lead(envelope: Envelope): Promise<void> };
 
@@ -91,7 +86,7 @@ class ElectionRun {
       this.asked = undefined;
       const pause = pauseBeforeTerm(this.current);
       if (pause > 0) await sleep(pause, { summary: 'a term failed at once' });
-      if (workflowInfo().historyLength >= HISTORY_MAXIMUM_EVENTS) await this.continueAsNew();
+      if (isHistoryLong('election')) await this.continueAsNew();
     }
   }
 

@@ -7,7 +7,6 @@ import {
   getExternalWorkflowHandle,
   setHandler,
   upsertMemo,
-  workflowInfo,
 } from '@temporalio/workflow';
 import { JOIN_SIGNAL, LEAVE_SIGNAL, QUEUE_SIGNAL } from '../../../core/naming/names';
 import type { QueueEntry, QueueNotice } from '../../../core/task/queue';
@@ -15,10 +14,9 @@ import { patched } from '../../../workflows/patches';
 import { sleepOrUntil } from '../../../workflows/sleep-or-until';
 import { followCurrentVersion } from '../../../workflows/versions';
 import { HOLDER_MEMO, Line, type Place } from '../core/line';
-import { watchHolder } from './watch-holder';
+import { type Watch, watchHolder } from './watch-holder';
+import { isHistoryLong } from '../../../workflows/history-bound';
 
-/** History length at which a busy queue continues as new. */
-const HISTORY_MAXIMUM_EVENTS = 500;
 const NOTICES_AT_ONCE = 200;
 
 const joinSignal = defineSignal<[unknown]>(JOIN_SIGNAL);
@@ -28,7 +26,8 @@ const leaveSignal = defineSignal<[unknown]>(LEAVE_SIGNAL);
  * Gives the tasks of one key their turns. It ends as soon as it is empty. The next task starts it
  * again. A cancellation has no effect, because the tasks still need their turns.
  */
-export function cadreQueue(places: unknown[] = []): Promise<void> {
+export function cadreQueue(places: unknown[] = [], earlierWatch: unknown = {}): Promise<void> {
+  const watch = earlierWatch as Watch;
   const hasTimers = patched('queue-timers');
   const line = new Line(places as Place[], hasTimers);
   setHandler(joinSignal, (entry) => line.join(entry, Date.now()), {
@@ -36,12 +35,12 @@ export function cadreQueue(places: unknown[] = []): Promise<void> {
   });
   setHandler(leaveSignal, (member) => line.leave(member), { description: 'Removes a task from the queue' });
   return CancellationScope.nonCancellable(() =>
-    hasTimers ? Promise.race([serve(line), watchHolder(line)]) : serve(line),
+    hasTimers ? Promise.race([serve(line, watch), watchHolder(line, watch)]) : serve(line, watch),
   );
 }
 
-async function serve(line: Line): Promise<void> {
-  const isLong = (): boolean => workflowInfo().historyLength >= HISTORY_MAXIMUM_EVENTS;
+async function serve(line: Line, watch: Watch): Promise<void> {
+  const isLong = (): boolean => isHistoryLong('queue');
   const hasWork = (): boolean => line.places.length === 0 || line.hasNotices(Date.now());
   const hasDelay = (): boolean => line.delayAt(Date.now()) > 0;
   let shown: QueueEntry | undefined;
@@ -59,7 +58,7 @@ async function serve(line: Line): Promise<void> {
     if (delay > 0) await sleepOrUntil(delay, 'wait for older tasks', hasChanged);
     else await condition(() => allHandlersFinished() && hasChanged());
     if (line.places.length === 0) return;
-    if (isLong()) await continueAsNew<typeof cadreQueue>(line.places);
+    if (isLong()) await continueAsNew<typeof cadreQueue>(line.places, watch);
   }
 }
 

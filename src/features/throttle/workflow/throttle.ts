@@ -22,9 +22,8 @@ import {
   wakeSleepers,
 } from '../core/throttle';
 import type { OfTenant } from '../core/turns';
+import { isHistoryLong } from '../../../workflows/history-bound';
 
-/** After a crash, a busy worker must replay the history within the 2 s of one workflow task. */
-const HISTORY_MAXIMUM_EVENTS = 250;
 /** Time in ms without a report after which the throttle ends. It exceeds the lease and the longest window of a rate. */
 const QUIET = 120_000;
 
@@ -35,8 +34,7 @@ export async function cadreThrottle(state: ThrottleState = IDLE_THROTTLE): Promi
   let heard = Date.now();
   let checkAt = Infinity;
   let signalsUnderWay = 0;
-  const isLong = (): boolean =>
-    workflowInfo().historyLength >= HISTORY_MAXIMUM_EVENTS || workflowInfo().continueAsNewSuggested;
+  const isLong = (): boolean => isHistoryLong('throttle') || workflowInfo().continueAsNewSuggested;
   const tenants = new Set<string | undefined>();
   // A run with a single tenant records no patch, so that workers of 0.3.0 can replay it.
   const noteTenants = (steps: readonly OfTenant[]): void => {

@@ -1,0 +1,31 @@
+/**
+ * Bounds the history of each shared workflow: budgets, replicas, breakers, throttles, queues and the election.
+ *
+ * After a restart, a worker must replay the present run within one workflow task, or it begins again. That takes up to
+ * one turn of its event loop per event. A longer timeout would delay the recovery from a kill, so runs are short.
+ */
+import { workflowInfo } from '@temporalio/workflow';
+import { patched } from './patches';
+
+const MAXIMUM_EVENTS = 100;
+
+/** The lengths at which runs without the patch have continued as new. */
+const UNPATCHED_MAXIMUM_EVENTS = {
+  budget: 1000,
+  breaker: 1000,
+  probingBreaker: 5000,
+  election: 1000,
+  queue: 500,
+  replica: 300,
+  throttle: 250,
+} as const;
+
+/**
+ * Returns true if the run should continue as new. The patch is recorded only then, so that workers of earlier
+ * releases can replay an open run.
+ */
+export function isHistoryLong(workflow: keyof typeof UNPATCHED_MAXIMUM_EVENTS): boolean {
+  const { historyLength } = workflowInfo();
+  if (historyLength >= UNPATCHED_MAXIMUM_EVENTS[workflow]) return true;
+  return historyLength >= MAXIMUM_EVENTS && patched('short-histories');
+}
