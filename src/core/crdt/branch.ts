@@ -5,6 +5,7 @@
  */
 import type { Json } from '../values/json';
 import { type CausalContext, type ReplicaId, addAll } from './causal-context';
+import { setEntry } from './entries';
 import { type Knowledge, type Place, eachKey, entriesAt, join, noKnowledge } from './knowledge';
 import type { Entries, Sibling } from './sibling';
 
@@ -97,8 +98,7 @@ function replace(
 ): void {
   const named = knowledge.crdts.get(type) ?? new Map<string, Entries>();
   const entries = named.get(name) ?? new Map<string, readonly Sibling[]>();
-  if (siblings.length > 0) entries.set(key, siblings);
-  else entries.delete(key);
+  setEntry(entries, key, siblings.length > 0 ? siblings : undefined);
   if (entries.size > 0) named.set(name, entries);
   else named.delete(name);
   if (named.size > 0) knowledge.crdts.set(type, named);

@@ -4,7 +4,8 @@ import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils';
 import { type FieldProblem, type Json, canonicalJson, isRecord, jsonBytes } from '../values/json';
 import type { Dot } from './causal-context';
 import { type Effect, NO_SIBLINGS, type Writing } from './crdt-type';
-import { type Entries, type Sibling, isSameDot, newest, byTime, inOrder } from './sibling';
+import { listOldest } from './entries';
+import { type Entries, isSameDot } from './sibling';
 
 /** Maximum size of a value, in bytes of JSON. */
 export const VALUE_MAXIMUM_BYTES = 8 * 1024;
@@ -39,7 +40,7 @@ export function put(
 ): Effect {
   const replaced = entries.get(write.key);
   const tooMany = entries.size + (replaced === undefined ? 1 : 0) - maxEntries;
-  const dropped = tooMany > 0 ? oldest(entries, write.key, tooMany) : [];
+  const dropped = tooMany > 0 ? listOldest(entries, tooMany, write.key) : [];
   return { write, replaces: [...dropped, [write.key, replaced ?? NO_SIBLINGS]] };
 }
 
@@ -128,20 +129,4 @@ export function isJson(value: unknown, levels = VALUE_MAXIMUM_DEPTH): value is J
 function isPlainObject(value: object): boolean {
   const prototype: unknown = Object.getPrototypeOf(value);
   return !('toJSON' in value) && (prototype === null || Object.getPrototypeOf(prototype) === null);
-}
-
-/** Returns the `count` oldest entries, without `key`. */
-function oldest(entries: Entries, key: string, count: number): (readonly [string, readonly Sibling[]])[] {
-  if (count > 1) {
-    return inOrder(entries)
-      .filter(([other]) => other !== key)
-      .slice(0, count);
-  }
-  // Every write to a full collection gets here, so use a single pass without a copy.
-  let first: readonly [string, readonly Sibling[]] | undefined;
-  for (const one of entries) {
-    const isOlder = first === undefined || byTime(newest(one[1]), newest(first[1])) < 0;
-    if (isOlder && one[0] !== key) first = one;
-  }
-  return first === undefined ? [] : [first];
 }

@@ -22,6 +22,7 @@ import {
   without,
 } from './causal-context';
 import type { Effect } from './crdt-type';
+import { setEntry } from './entries';
 import { type HybridTime } from './hybrid-clock';
 import { type Entries, type Sibling, byDot, dotOf, isSameDot } from './sibling';
 import type { CrdtName } from './types';
@@ -163,8 +164,7 @@ function joinKey(
   changes.removed.push(...removed);
   const kept = removed.length === 0 ? before : before.filter((one) => !removed.includes(one));
   const after = added.length === 0 ? kept : [...kept, ...added].sort(byDot);
-  if (after.length > 0 || into.reach === 'keys') mine.set(key, after);
-  else mine.delete(key);
+  setEntry(mine, key, after.length > 0 || into.reach === 'keys' ? after : undefined);
 }
 
 /** Removes siblings that `from` has replaced or removed, under keys that `from` does not list. */
@@ -176,8 +176,7 @@ function dropRemoved(into: Knowledge, from: Knowledge, changes: Changes): void {
     changes.removed.push(...removed);
     const entries = makeEntries(into, place);
     const kept = siblings.filter((one) => !removed.includes(one));
-    if (kept.length > 0 || into.reach === 'keys') entries.set(key, kept);
-    else entries.delete(key);
+    setEntry(entries, key, kept.length > 0 || into.reach === 'keys' ? kept : undefined);
     if (entries.size === 0) dropEntries(into, place);
   }
 }
