@@ -141,7 +141,7 @@ export class CadreClient extends DeprecatedMethods {
   /** The agents that remember tasks. */
   readonly agents: MethodGroup<Agents, 'list', 'read' | 'decisions' | 'leave'>;
   /** The knowledge that the agents share. */
-  readonly knowledge: MethodGroup<SharedKnowledge, 'read', 'watch' | 'check' | 'exchange'> & {
+  readonly knowledge: MethodGroup<SharedKnowledge, 'read', 'watch' | 'check' | 'exchange' | 'clear'> & {
     /** Returns the knowledge of the user whose `id` tasks have in this `field` of their context. Throws InputInvalid. */
     per(
       field: string,
@@ -169,7 +169,14 @@ export class CadreClient extends DeprecatedMethods {
     this.breakers = methodGroup(new TemporalBreakers(temporal, cadre), 'list', 'read', 'watch', 'operate');
     this.budgets = methodGroup(new TemporalBudgets(temporal, cadre, this.artifacts), 'list', 'read');
     this.agents = methodGroup(new Agents(temporal, cadre), 'list', 'read', 'decisions', 'leave');
-    const shared = methodGroup(new SharedKnowledge(temporal, cadre), 'read', 'watch', 'check', 'exchange');
+    const shared = methodGroup(
+      new SharedKnowledge(temporal, cadre),
+      'read',
+      'watch',
+      'check',
+      'exchange',
+      'clear',
+    );
     const per: CadreClient['knowledge']['per'] = (field, id, given = {}) => {
       if (!isRecord(given) || Object.keys(given).some((option) => option !== 'tenant'))
         throw inputInvalid('the options of `knowledge.per`', '{ tenant }', given);

@@ -45,6 +45,7 @@ import { assembleActivities } from './worker-activities';
 import { withOwners } from '../storage/copies/owned-store';
 import { findRunningOwner } from '../workers/running-owner';
 import { within } from '../util/waiting';
+import { createKnowledgeWarning } from './knowledge-warning';
 
 interface WorkerStart {
   readonly storeGate: StoreGate;
@@ -133,6 +134,7 @@ export class CadreWorker {
       (account) => new ClosedAccounts(artifacts, namespace, cadre).read(account),
     );
     const replicas = new TemporalReplicas(client, cadre, membersOf(options.agents));
+    replicas.onSave = createKnowledgeWarning((message) => Runtime.instance().logger.warn(message, { cadre }));
     const streams = new PartWriters(openStreams(artifacts), (message, error) =>
       Runtime.instance().logger.warn(message, { cadre, error }),
     );

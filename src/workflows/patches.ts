@@ -76,6 +76,8 @@ const PATCHES = {
 
   /** A breaker that continues as new forgets its running probes. Only such runs record this patch. */
   'keeps-permits': 'unreleased',
+  /** A full replica refuses a merge whose result would fit. Only runs with such a merge record this patch. */
+  'measures-merges': 'unreleased',
   /** A shared workflow continues as new only after 250 to 5,000 events. */
   'short-histories': 'unreleased',
   /** Failed work is undone only when the task ends. */

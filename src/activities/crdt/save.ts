@@ -4,6 +4,7 @@
  * 1. A replica applies a message whole or refuses it. The save lasts until the replica has done one or the other.
  * 2. A user's receipt is written before the changes, because their records do not keep the values that they replace.
  */
+import { log } from '@temporalio/activity';
 import {
   MESSAGE_VERSION,
   type Remember,
@@ -22,7 +23,8 @@ import { omitUndefined } from '../../core/values/omit-undefined';
 import { firstCharacters } from '../../core/text/one-line';
 import { outageOf } from '../../core/errors/store-outage';
 import type { Save } from '../../core/crdt/saving/save-state';
-import { userTarget } from '../../core/crdt/saving/saves';
+import { isVoteCopy } from '../../core/crdt/saving/memory';
+import { isKnowledgeFull, userTarget } from '../../core/crdt/saving/saves';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { type Receipt, readReceipt, receiptName, writeReceipt } from '../../storage/knowledge/receipts';
 import { UserStore } from '../../storage/knowledge/user-store';
@@ -109,7 +111,10 @@ export function joinParts(parts: readonly OfRow<Learned>[]): Learned {
   };
 }
 
-/** A replica counts each id once, so a message that it has refused gets a new id in each retry. */
+/**
+ * A replica counts each id once, so a message that it has refused gets a new id in each retry. If the replica is full,
+ * the retries leave out the copies of votes, and the first of them needs no person.
+ */
 async function sendChanges(
   dependencies: SaveDependencies,
   { name: target, member }: { readonly name: string; readonly member: Member },
@@ -117,8 +122,10 @@ async function sendChanges(
   authors: readonly OfRow<Pick<Learned, 'operations'>>[],
   { root, retries = 0, isSent = false }: SaveOptions,
 ): Promise<SaveResult> {
+  let { operations } = first;
+  let lastRetry = retries;
   for (let retry = 0; ; retry += 1) {
-    const message = retry === 0 ? first : { ...first, id: `${first.id}@${retry}`, decisions: [] };
+    const message = retry === 0 ? first : { ...first, id: `${first.id}@${retry}`, decisions: [], operations };
     const name = receiptName(root, target, message.id);
     const receipt = await deliver(
       dependencies,
@@ -130,7 +137,16 @@ async function sendChanges(
     if (receipt === 'waits') return { target, saves: [], waits: true };
     if ('type' in receipt) return { target, saves: [], failure: receipt };
     if (receipt.refusal === undefined) return { target, saves: listSaves(target, name, receipt) };
-    if (retry >= retries) return { target, saves: [], failure: receipt.refusal, isRefused: true };
+    const required = operations.filter((operation) => !isVoteCopy(operation));
+    if (isKnowledgeFull(receipt.refusal) && required.length < operations.length) {
+      log.warn(`The copy of a vote was not saved in the team's knowledge. ${receipt.refusal.message}`, {
+        task: first.task,
+      });
+      if (required.length === 0) return { target, saves: [] };
+      operations = required;
+      lastRetry += 1;
+    }
+    if (retry >= lastRetry) return { target, saves: [], failure: receipt.refusal, isRefused: true };
   }
 }
 

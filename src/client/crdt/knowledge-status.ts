@@ -3,6 +3,7 @@ import { type Member, knownPlaces, writerOf } from '../../core/crdt/replicas/mem
 import { type VersionVector, versionVector } from '../../core/crdt/causal-context';
 import { type Knowledge, entriesAt } from '../../core/crdt/knowledge';
 import { decodeContext, decodeKnowledge } from '../../core/crdt/knowledge-json';
+import { type KnowledgeSize, measureKnowledge } from '../../core/crdt/knowledge-size';
 import { type Sibling, byTime, termOf, valueOf, winner } from '../../core/crdt/sibling';
 import { CRDT_TYPES, type CrdtName } from '../../core/crdt/types';
 import type { Json } from '../../core/values/json';
@@ -12,6 +13,8 @@ export interface KnowledgeStatus {
   readonly member: Member;
   readonly versionVector: VersionVector;
   readonly crdts: readonly CrdtStatus[];
+  /** The size and its limit. `client.knowledge` always sets it. */
+  readonly size?: KnowledgeSize;
 }
 
 export interface CrdtStatus {
@@ -41,10 +44,12 @@ export interface Written {
 
 /** Returns the decoded knowledge of a replica, without the list of its members. */
 export function knowledgeStatus(member: Member, part: KnowledgePart): KnowledgeStatus {
+  const knowledge = decodeKnowledge(part.delta, 'the knowledge');
   return {
     member,
     versionVector: versionVector(decodeContext(part.seen, '`seen`')),
-    crdts: listCrdts(decodeKnowledge(part.delta, 'the knowledge')),
+    crdts: listCrdts(knowledge),
+    size: measureKnowledge(knowledge),
   };
 }
 

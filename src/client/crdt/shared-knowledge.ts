@@ -11,6 +11,8 @@ import { type KnowledgeCheck, checkKnowledge, countBeyond } from './knowledge-ch
 import { type KnowledgeStatus, knowledgeStatus } from './knowledge-status';
 import { TemporalReplicas, agentNotFound, agentOf } from './temporal-replicas';
 import { type WatchOptions, watchChanges } from '../watch';
+import type { CollectionSize } from '../../core/crdt/knowledge-size';
+import { type ClearOptions, clearCollection } from './clear-collection';
 
 /** Result of an exchange with a replica outside the cadre. */
 export interface Exchange {
@@ -71,6 +73,15 @@ export class SharedKnowledge {
     return checkKnowledge(
       parts.flatMap(({ member, part }) => (part === undefined ? [] : [{ member, part }])),
     );
+  }
+
+  /**
+   * Empties the set, map, log, counter or register `name`, and resolves when the replicas have done so. It cannot be
+   * undone. Concurrent writes stay. Returns the size of the removed entries, or undefined if there are none. Throws
+   * InputInvalid, ServerUnreachable. Throws NoWorker after 20 s, and the removal then takes effect when a worker runs.
+   */
+  clear(name: string, options: ClearOptions = {}): Promise<CollectionSize | undefined> {
+    return clearCollection(this.replicas, name, options);
   }
 
   /**

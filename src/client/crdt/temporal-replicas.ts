@@ -32,6 +32,7 @@ import {
   type TeamKnowledge,
 } from '../../core/crdt/replicas/replicas';
 import type { Dot } from '../../core/crdt/causal-context';
+import type { Knowledge } from '../../core/crdt/knowledge';
 import type { ContextJson, KnowledgeJson } from '../../core/crdt/knowledge-json';
 import { CadreError, isCadreError } from '../../core/errors/failures';
 import {
@@ -73,6 +74,8 @@ const CATCH_UP = '@worker';
 
 /** Reads the replicas of one cadre, and sends them messages. */
 export class TemporalReplicas implements Replicas {
+  /** Receives the knowledge of a replica that has applied or refused a save. It must not change it. */
+  onSave: ((knowledge: Knowledge) => void) | undefined;
   private readonly signals: PacedSignals;
   /** Callers must not change these projections. */
   private readonly projections = new FreshReads((member) => this.projectRun(member, PRESENT_RUN));
@@ -171,7 +174,15 @@ export class TemporalReplicas implements Replicas {
    * run.
    */
   async tell(member: Member, from: string, seen: ContextJson, delta: KnowledgeJson): Promise<void> {
-    const gossip: Gossip = { version: MESSAGE_VERSION, cadre: this.cadre, from, seen, delta, asks: false };
+    const gossip: Gossip = {
+      version: MESSAGE_VERSION,
+      cadre: this.cadre,
+      from,
+      seen,
+      delta,
+      asks: false,
+      measures: true,
+    };
     try {
       await this.handle(member).signal(GOSSIP_SIGNAL, gossip);
     } catch (error) {
@@ -259,6 +270,7 @@ export class TemporalReplicas implements Replicas {
     if (projection?.state === undefined) return undefined;
     if (!hasCounted(projection.state, id))
       return projection.hasEnded ? undefined : projection.fromTasks.get(id);
+    this.onSave?.(projection.state.replica.knowledge);
     while (projection?.state !== undefined && hasCounted(projection.state, id)) {
       const outcome = projection.fromTasks.get(id);
       if (typeof outcome === 'object') return outcome;

@@ -284,7 +284,7 @@ export const FAILURES = {
   },
   KnowledgeFull: {
     retryable: false,
-    fix: 'Remove entries that are not needed (`cadre knowledge` lists them), or store large values as artifacts and only their references here.',
+    fix: 'Empty a collection of the team with `cadre knowledge --clear NAME`, or remove facts of a user with `cadre knowledge --per FIELD=ID --forget TEXT`. Store large values as artifacts.',
   },
   HistoryFileInvalid: {
     retryable: false,

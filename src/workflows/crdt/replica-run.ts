@@ -248,7 +248,7 @@ export class AgentRun {
   }
 
   private record(event: AgentEvent): Evolved {
-    const evolved = evolveAgent(this.current, event, () => patched('refuse-conflicting-writes'));
+    const evolved = evolveAgent(this.current, event, patched);
     this.take(evolved);
     return evolved;
   }

@@ -1,20 +1,13 @@
-// Unit tests for the choice of a replica for a task, and for the check of its free space.
+// Unit tests for the choice of a replica for a task, and for its reads.
 import { Memory } from '../../../src/activities/crdt/memory';
 import { memberFor } from '../../../src/core/crdt/replicas/members';
-import {
-  OPERATION_OVERHEAD_BYTES,
-  REPLICA_MAXIMUM_BYTES,
-} from '../../../src/core/crdt/replicas/replica-state';
 import { ReplicaState } from '../../../src/core/crdt/replica';
-import { jsonBytes } from '../../../src/core/values/json';
 import { withSharedReads } from '../../../src/features/batch/worker/range-knowledge';
 import { agent } from '../../support/agents';
 import { NotingReplicas } from './replicas';
 
 const LIMITS = { signal: new AbortController().signal, readCancellation: () => undefined };
 const research = agent('research', () => null);
-const add = [{ type: 'orSet', name: 'facts', add: 'yes' }] as const;
-const removal = [{ type: 'orSet', name: 'facts', remove: '"yes"', dots: [] }] as const;
 
 beforeEach(() => {
   jest.useFakeTimers({ doNotFake: ['setTimeout', 'setImmediate', 'nextTick', 'queueMicrotask'] });
@@ -23,16 +16,8 @@ afterEach(() => {
   jest.useRealTimers();
 });
 
-/** Resolves when all requests are answered. */
-async function answered(): Promise<void> {
-  await new Promise((resolve) => {
-    setImmediate(resolve);
-  });
-}
-
-function memoryOf(bytes: number | undefined): { memory: Memory; replicas: NotingReplicas } {
+function memoryOf(): { memory: Memory; replicas: NotingReplicas } {
   const replicas = new NotingReplicas();
-  replicas.bytes = bytes;
   return { memory: new Memory(replicas), replicas };
 }
 
@@ -54,7 +39,7 @@ describe('the replica of a task', () => {
   });
 
   test('is the one that an attempt reads', async () => {
-    const { memory, replicas } = memoryOf(0);
+    const { memory, replicas } = memoryOf();
     await memory.read(research, 'order-42/run', LIMITS);
     expect(replicas.asked).toEqual(['research']);
   });
@@ -74,7 +59,7 @@ describe('a read of a replica', () => {
   }
 
   test('that is quick succeeds after an abort, so that the agent can clean up', async () => {
-    const reading = memoryOf(0).memory.read(research, 'a/run', aborted(true));
+    const reading = memoryOf().memory.read(research, 'a/run', aborted(true));
     await expect(reading).resolves.toBeInstanceOf(ReplicaState);
   });
 
@@ -102,57 +87,5 @@ describe('a read of a replica', () => {
       ['research', { timeLimit: 20_000 }],
       ['research', { timeLimit: 1500 }],
     ]);
-  });
-});
-
-describe('room in a replica', () => {
-  /** Maximum number of bytes that `add` adds to a replica. */
-  const growth = jsonBytes(add[0]) + OPERATION_OVERHEAD_BYTES;
-  const full = REPLICA_MAXIMUM_BYTES - growth + 1;
-
-  test('is missing if the replica is too full for the changes, even at the first check', async () => {
-    await expect(memoryOf(full).memory.checkRoom(research, 'a/run', add)).rejects.toMatchObject({
-      type: 'KnowledgeFull',
-      message: `The replica "research" has ${full} of at most 1048576 bytes, and no room for ${growth} more: remove entries first`,
-    });
-    await expect(memoryOf(full - 1).memory.checkRoom(research, 'a/run', add)).resolves.toBeUndefined();
-  });
-
-  test('is available again as soon as something was removed', async () => {
-    const { memory, replicas } = memoryOf(full);
-    await expect(memory.checkRoom(research, 'a/run', add)).rejects.toThrow('no room');
-    replicas.bytes = full - 1;
-    await expect(memory.checkRoom(research, 'a/run', add)).resolves.toBeUndefined();
-  });
-
-  test('is always available for removals and for no changes, without a request', async () => {
-    const { memory, replicas } = memoryOf(full);
-    await memory.checkRoom(research, 'a/run', removal);
-    await memory.checkRoom(research, 'a/run', []);
-    expect(replicas.asked).toEqual([]);
-  });
-
-  test('is checked every 10 s in the background for a small replica, and each time for a large one', async () => {
-    const { memory, replicas } = memoryOf(REPLICA_MAXIMUM_BYTES / 2 - 1);
-    await memory.checkRoom(research, 'a/run', add);
-    await memory.checkRoom(research, 'b/run', add);
-    expect(replicas.asked).toHaveLength(1);
-    replicas.bytes = full;
-    jest.setSystemTime(Date.now() + 10_001);
-    await expect(memory.checkRoom(research, 'a/run', add)).resolves.toBeUndefined();
-    await answered();
-    expect(replicas.asked).toHaveLength(2);
-    await expect(memory.checkRoom(research, 'a/run', add)).rejects.toThrow('no room');
-    await expect(memory.checkRoom(research, 'a/run', add)).rejects.toThrow('no room');
-    expect(replicas.asked).toHaveLength(4);
-  });
-
-  test('counts as available if the replica does not exist or does not answer', async () => {
-    for (const fails of [undefined, new Error('nobody')]) {
-      const { memory, replicas } = memoryOf(undefined);
-      replicas.fails = fails;
-      await expect(memory.checkRoom(research, 'a/run', add)).resolves.toBeUndefined();
-      expect(replicas.asked).toHaveLength(1);
-    }
   });
 });

@@ -265,7 +265,7 @@ describe('a full replica', () => {
     expect(await cadre.failedWorkflowTasks('dov')).toEqual([]);
   });
 
-  test('makes an attempt fail that would add to it, with the reason', async () => {
+  test('makes a task fail that would add to it, with the reason', async () => {
     const additions = [`one more ${'z'.repeat(500)}`];
     const steps = [{ id: 'learn', agent: 'dov', instruction: 'learn', input: { additions } }];
     const task = await cadre.client.startSaga({ name: 'learn', steps });

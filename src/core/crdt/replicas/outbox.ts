@@ -398,6 +398,7 @@ export class Outbox {
       from: member,
       replica: replica.id,
       seen: encodeContext(replica.context),
+      measures: true,
       ...(pending.size === 0 ? {} : { pending: encodeContext(pending) }),
     };
   }

@@ -63,6 +63,11 @@ export interface Gossip {
   readonly news?: readonly NewsJson[];
   /** Whether the sender requests changes that it lacks. */
   readonly asks: boolean;
+  /**
+   * Present if a full recipient measures the result of the merge, and so accepts removals and replacements. Without
+   * it, the whole message counts as growth, as in earlier releases.
+   */
+  readonly measures?: true;
 }
 
 /** A change that is being sent to all replicas. */
@@ -87,6 +92,7 @@ export interface ReceivedGossip {
   readonly delta?: Knowledge;
   readonly news: readonly News[];
   readonly asks: boolean;
+  readonly measures?: true;
 }
 
 /** A {@link NewsJson} after decoding, or a change made by this replica. */
@@ -176,7 +182,7 @@ function decisionOf(candidate: unknown): RememberedDecision {
 }
 
 function gossipOf(message: Record<string, unknown>): ReceivedGossip {
-  const { cadre, from, replica, seen, pending, delta, news = [], asks } = message;
+  const { cadre, from, replica, seen, pending, delta, news = [], asks, measures } = message;
   if (typeof cadre !== 'string') throw inputInvalid('`cadre`', "a cadre's name", cadre);
   if (typeof from !== 'string' || from === '') throw inputInvalid('`from`', 'a text', from);
   if (replica !== undefined && typeof replica !== 'string')
@@ -190,6 +196,7 @@ function gossipOf(message: Record<string, unknown>): ReceivedGossip {
     seen: decodeContext(seen, '`seen`'),
     news: news.map(newsOf),
     ...omitUndefined({ replica }),
+    ...(measures === true && { measures }),
     ...(pending === undefined ? {} : { pending: decodeContext(pending, '`pending`') }),
     ...(delta === undefined ? {} : { delta: decodeKnowledge(delta, '`delta`') }),
   };

@@ -151,6 +151,9 @@ export interface Applied {
   readonly refusal?: FailureInfo;
 }
 
+/** Returns false in the replay of a run that has merged without this rule. See `workflows/patches.ts`. */
+type IsPatched = (id: 'refuse-conflicting-writes' | 'measures-merges') => boolean;
+
 export function newAgent(cadre: string, member: Member, replicaId: string): AgentState {
   return {
     version: 1,
@@ -197,16 +200,19 @@ export function cohortOf(state: AgentState): Member[] {
 
 /**
  * Returns the state after an event. Do not use `state` afterwards, because its replica is changed in place.
- * `refusesConflict` returns false in the replay of a run that has merged two different writes with the same dot.
  */
-export function evolveAgent(state: AgentState, event: AgentEvent, refusesConflict?: () => boolean): Evolved {
+export function evolveAgent(
+  state: AgentState,
+  event: AgentEvent,
+  isPatched: IsPatched = () => true,
+): Evolved {
   switch (event.type) {
     case 'joined':
       return write(state, [{ ...MEMBERS, set: state.member, value: { since: event.at } }], event.at);
     case 'remembered':
       return remember(state, event);
     case 'heard':
-      return receiveGossip(state, event, refusesConflict);
+      return receiveGossip(state, event, isPatched);
     case 'memberGone':
       return write(state, removalOf(state, event.member), event.at);
     case 'left':
@@ -280,16 +286,16 @@ function mayOverflow(replica: ReplicaState, operations: readonly Operation[]): b
 }
 
 /** Returns the maximum number of bytes that `operations` can add to a replica. */
-export function growthOf(operations: readonly Operation[]): number {
+function growthOf(operations: readonly Operation[]): number {
   return operations
     .filter((operation) => !('remove' in operation))
     .reduce((sum, operation) => sum + jsonBytes(operation) + OPERATION_OVERHEAD_BYTES, 0);
 }
 
-export function replicaFull(member: Member, bytes: number, growth: number): CadreError {
+function replicaFull(member: Member, bytes: number, growth: number): CadreError {
   return new CadreError(
     'KnowledgeFull',
-    `The replica "${member}" has ${bytes} of at most ${REPLICA_MAXIMUM_BYTES} bytes, and no room for ${growth} more: remove entries first`,
+    `The replica "${member}" has ${bytes} of at most ${REPLICA_MAXIMUM_BYTES} bytes, and no room for ${growth} more. \`cadre knowledge\` names the largest collections, and \`cadre knowledge --clear NAME\` empties one`,
   );
 }
 
@@ -321,11 +327,11 @@ function reverse(
 function receiveGossip(
   state: AgentState,
   { read, message, at }: AgentEvent & { type: 'heard' },
-  refusesConflict: (() => boolean) | undefined,
+  isPatched: IsPatched,
 ): Evolved {
   if (read.kind === 'unknown') return keepUnread(state, { at, kind: 'gossip', message });
   if (read.kind === 'malformed') return refuse(state, { at, from: '', why: read.why });
-  const { cadre, from, delta, news } = read.message;
+  const { cadre, from, delta, news, measures = false } = read.message;
   if (cadre !== state.cadre) {
     return refuse(state, {
       at,
@@ -336,8 +342,9 @@ function receiveGossip(
   const bytes = { delta: jsonBytes((message as Gossip).delta), news: jsonBytes((message as Gossip).news) };
   const wasMember = isMember(state);
   const parts = delta === undefined ? [] : [{ delta }];
-  const evolved = andThen(merge(state, { at, from, bytes: bytes.delta }, parts, refusesConflict), (current) =>
-    merge(current, { at, from, bytes: bytes.news }, news, refusesConflict),
+  const evolved = andThen(
+    merge(state, { at, from, bytes: bytes.delta, measures }, parts, isPatched),
+    (current) => merge(current, { at, from, bytes: bytes.news, measures }, news, isPatched),
   );
   // Another replica reported this one as gone, so join again.
   return wasMember && !isMember(evolved.state) && !state.left
@@ -351,20 +358,22 @@ function receiveGossip(
  */
 function merge(
   state: AgentState,
-  { at, from, bytes }: { at: number; from: string; bytes: number },
+  { at, from, bytes, measures }: { at: number; from: string; bytes: number; measures: boolean },
   parts: readonly News[],
-  refusesConflict: (() => boolean) | undefined,
+  isPatched: IsPatched,
 ): Evolved {
   const measured = measure(state, bytes, MERGED_MAXIMUM_BYTES);
   const isNews = parts.some(({ delta }) => exceeds(delta.context, state.replica.context));
   if (isNews && measured + bytes > MERGED_MAXIMUM_BYTES) {
-    return refuse(state, { at, from, why: `The replica would be too large with ${bytes} more bytes` });
+    const fits = measures && fitsAfterMerge(state.replica, parts, at) && isPatched('measures-merges');
+    if (!fits)
+      return refuse(state, { at, from, why: `The replica would be too large with ${bytes} more bytes` });
   }
   let evolved: Evolved = { state: { ...state, bytesBound: isNews ? measured + bytes : measured } };
   for (const part of parts) {
     evolved = andThen(evolved, (current) => {
       try {
-        const isNew = current.replica.merge(part.delta, at, refusesConflict);
+        const isNew = current.replica.merge(part.delta, at, () => isPatched('refuse-conflicting-writes'));
         // Forward the change even if an earlier answer already contained it.
         if (part.delta.reach === 'keys') return { state: current, news: [part] };
         return isNew ? { state: current, caughtUp: true } : { state: current };
@@ -374,6 +383,17 @@ function merge(
     });
   }
   return evolved;
+}
+
+/** Tries a merge on a copy. Returns true if the result is within the limit, or not larger than the replica. */
+function fitsAfterMerge(replica: ReplicaState, parts: readonly News[], at: number): boolean {
+  const trial = replica.copy(replica.id);
+  try {
+    for (const { delta } of parts) trial.merge(delta, at);
+  } catch {
+    return false;
+  }
+  return knowledgeBytes(trial.knowledge) <= Math.max(knowledgeBytes(replica.knowledge), MERGED_MAXIMUM_BYTES);
 }
 
 /** Runs `next` on the state in `evolved` and combines both results. */
@@ -446,7 +466,7 @@ function withNews(state: AgentState, news: Knowledge, pause: Pause | undefined, 
  */
 const MEASURES_MAXIMUM = 10;
 /** Size of the metadata that an operation adds to its value: a replica id, times and a key. */
-export const OPERATION_OVERHEAD_BYTES = 200;
+const OPERATION_OVERHEAD_BYTES = 200;
 
 /**
  * Returns an upper bound of the replica's size. Measures the actual size only if `more` bytes could exceed

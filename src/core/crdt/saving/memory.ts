@@ -226,6 +226,15 @@ function voteOperation(task: string, step: string, output: Stored): Operation | 
   return { ...VOTES, set: `${task}/${step}`, value: { choice: choice as Json, by, term }, term };
 }
 
+/** Returns true if `operation` is Cadre's copy of a vote. */
+export function isVoteCopy(operation: Operation): boolean {
+  if (operation.type !== VOTES.type || operation.name !== VOTES.name || !('set' in operation)) return false;
+  // Agents can write to the same map.
+  const { set: key, value, term } = operation;
+  const isOutcome = isRecord(value) && (value['by'] === 'quorum' || value['by'] === 'leader');
+  return key.includes('/') && isOutcome && term !== undefined && value['term'] === term;
+}
+
 /** Returns the workflow id in a root. */
 function taskOf(root: string): string {
   const end = root.lastIndexOf('/');

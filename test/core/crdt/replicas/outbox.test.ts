@@ -72,6 +72,7 @@ class Correspondent {
       seen: encodeContext(other.state.replica.context),
       delta: encodeKnowledge(other.state.replica.knowledge),
       asks: false,
+      measures: true,
     };
     this.take(gossipEvent(gossip, this.now));
   }

@@ -305,6 +305,20 @@ describe('a replica of 1 MiB', () => {
     expect(facts(after)).toContain('y'.repeat(6000));
   });
 
+  test('merges a large change that shrinks it, except in the histories of earlier releases', () => {
+    const place = { type: 'orSet', name: 'facts' } as const;
+    const other = full.replica.copy('other');
+    for (const key of full.replica.entries(place).keys())
+      other.apply({ ...place, remove: key, dots: dotsAt(other.entries(place), key) }, T);
+    for (let index = 0; index < 60; index += 1) other.apply(found(`${index}${'z'.repeat(7000)}`), T);
+    const message = gossip(other, { measures: true });
+    expect(facts(heard(continuedAsNew(full), message))).toHaveLength(60);
+
+    const fromEarlierRelease = heard(continuedAsNew(full), gossip(other));
+    const replayed = evolveAgent(continuedAsNew(full), gossipEvent(message, T), () => false).state;
+    expect([fromEarlierRelease.refused, replayed.refused]).toEqual([2, 2]);
+  });
+
   test('merges up to a quarter more from others, and rejects the rest', () => {
     const other = (count: number, name: string): ReplicaState => {
       const replica = ReplicaState.create(name);
@@ -315,7 +329,7 @@ describe('a replica of 1 MiB', () => {
     const merged = heard(continuedAsNew(full), gossip(other(25, 'small')));
     expect(merged.refused).toBe(1);
     expect((facts(merged) as string[]).filter((fact) => fact.startsWith('small'))).toHaveLength(25);
-    const refused = heard(merged, gossip(other(60, 'more')));
+    const refused = heard(merged, gossip(other(60, 'more'), { measures: true }));
     expect(refused.refused).toBe(2);
     expect(why(refused)).toMatch(/^The replica would be too large with \d+ more bytes$/);
     expect(facts(refused)).toEqual(facts(merged));
