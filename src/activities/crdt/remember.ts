@@ -40,9 +40,9 @@ export type RememberActivity = (
 export type EnsureAgentActivity = (member: string) => Promise<'started' | 'unknown'>;
 
 /** Number of checks after which a replica that processes nothing needs a person. They take about 20 minutes. */
-const CHECKS_MAXIMUM = 30;
+const CHECKS_MAXIMUM = 110;
 /** The same after a person has chosen `skip`. They take about half a minute. */
-const LAST_CHECKS_MAXIMUM = 8;
+const LAST_CHECKS_MAXIMUM = 16;
 const STUCK: FailureInfo = { type: 'NoWorker' satisfies FailureType, message: REPLICA_STUCK };
 /** Time in ms after which an undo of many saves returns its progress. */
 const SLICE_TIME = 10_000;

@@ -1,7 +1,6 @@
 /** Saves the knowledge of a task that ends, and takes saves back. `core/crdt/saving/saves.ts` has the rules. */
 import { CancelledFailure } from '@temporalio/common';
 import { CancellationScope, proxyLocalActivities, sleep } from '@temporalio/workflow';
-import { backoff } from '../../core/time/backoff';
 import { failureInfo } from '../../core/errors/failure-info';
 import { CadreError, type FailureInfo } from '../../core/errors/failures';
 import { REMEMBER_ACTIVITY } from '../../core/naming/names';
@@ -27,8 +26,11 @@ type RememberActivities = { [REMEMBER_ACTIVITY](request: object): Promise<object
 
 const TEN_ATTEMPTS = { maximumAttempts: 10, maximumInterval: '1 second' } as const;
 const UNTIL_SAVED = { maximumInterval: '30 seconds' } as const;
-/** First and longest time in ms between two checks of a replica that has not processed a save. */
-const CHECK_INTERVALS = [100, 60_000] as const;
+/**
+ * Time in ms between two checks of a replica that has not processed a save. It grows slowly, so that a task ends soon
+ * after the replica recovers: it is 5 s after a minute, and 22 s after 20 minutes.
+ */
+const CHECK_INTERVAL = { first: 100, increase: 200 };
 /** The Web UI truncates summaries at 200 bytes. */
 const SUMMARY_MAXIMUM_LENGTH = 180;
 
@@ -130,8 +132,9 @@ async function callUntilFinished<Outcome>(
   for (let checks = 1, from = 0; 'isUnfinished' in outcome; checks += 1) {
     const { from: reached = 0 } = outcome;
     if (reached > from) [checks, from] = [1, reached];
+    const interval = CHECK_INTERVAL.first + (checks - 1) * CHECK_INTERVAL.increase;
     // The timer frees this workflow's slot, which the replica may be waiting for.
-    await sleep(backoff(checks, ...CHECK_INTERVALS), { summary: 'wait for the replica' });
+    await sleep(interval, { summary: 'wait for the replica' });
     outcome = await call({ ...request, checks, from });
   }
   return outcome as Outcome;

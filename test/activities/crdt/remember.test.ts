@@ -104,7 +104,7 @@ describe('remember', () => {
     const confirm = jest.spyOn(replicas, 'confirm').mockResolvedValue('waits');
     for (const checks of [0, 1])
       expect(await remember({ ...saving, checks })).toEqual({ isUnfinished: true });
-    expect(await remember({ ...saving, checks: 30 })).toMatchObject({
+    expect(await remember({ ...saving, checks: 110 })).toMatchObject({
       failed: { failure: { type: 'NoWorker' } },
     });
     confirm.mockRestore();
