@@ -5,9 +5,8 @@
  * one turn of its event loop per event. A longer timeout would delay the recovery from a kill, so runs are short.
  */
 import { workflowInfo } from '@temporalio/workflow';
+import { RUN_MAXIMUM_EVENTS } from '../core/naming/names';
 import { patched } from './patches';
-
-const MAXIMUM_EVENTS = 100;
 
 /** The lengths at which runs without the patch have continued as new. */
 const UNPATCHED_MAXIMUM_EVENTS = {
@@ -27,5 +26,5 @@ const UNPATCHED_MAXIMUM_EVENTS = {
 export function isHistoryLong(workflow: keyof typeof UNPATCHED_MAXIMUM_EVENTS): boolean {
   const { historyLength } = workflowInfo();
   if (historyLength >= UNPATCHED_MAXIMUM_EVENTS[workflow]) return true;
-  return historyLength >= MAXIMUM_EVENTS && patched('short-histories');
+  return historyLength >= RUN_MAXIMUM_EVENTS && patched('short-histories');
 }

@@ -116,7 +116,7 @@ async function runBefore(client: Client, execution: { workflowId: string; runId:
 }
 
 /** Replaces references to the converter's external storage by their payloads. */
-async function retrieveExternal(
+export async function retrieveExternal(
   client: Client,
   page: temporal.api.workflowservice.v1.IGetWorkflowExecutionHistoryResponse,
 ): Promise<void> {

@@ -177,6 +177,10 @@ export const ENSURE_AGENT_ACTIVITY = 'ensureAgent';
 export const MEMBER_MEMO = 'member';
 /** Memo with the dot of a replica's last write. A reader that has this write needs nothing from the replica. */
 export const LAST_WRITE_MEMO = 'lastWrite';
+/** Memo that is true while a replica only records decisions, and takes no part in the gossip. */
+export const STANDBY_MEMO = 'standby';
+/** Query for the latest events of a replica's earlier runs. */
+export const JOURNAL_QUERY = 'journal';
 
 /** Memo with a breaker's key and state. */
 export const BREAKER_MEMO = 'breaker';
@@ -273,6 +277,8 @@ export function validName(what: string, name: unknown): string {
  * Timeout of workflow tasks if a worker may have to replay thousands of events. This is Temporal's default.
  */
 export const LONG_WORKFLOW_TASK_TIMEOUT = '10s';
+/** Number of events after which a shared workflow continues as new. See `workflows/history-bound.ts`. */
+export const RUN_MAXIMUM_EVENTS = 100;
 
 /** Returns the task queue for a cadre's workflows and its agents without a pool. */
 export function taskQueue(cadre: string): string {
