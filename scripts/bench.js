@@ -17,6 +17,7 @@ const BENCHMARKS = {
   'real-work': ['15 minutes', '90 seconds'],
   'batch-growth': ['ten minutes', 'one minute'],
   run: ['five minutes', 'half a minute'],
+  scale: ['ten minutes', 'six minutes'],
   streams: ['five minutes', 'two minutes'],
   election: ['15 minutes', 'two minutes'],
   'start-up': ['two minutes', 'half a minute'],

@@ -22,6 +22,7 @@ import {
   type AccountState,
   current,
   exchange,
+  forgetSenders,
   isDaily,
 } from '../core/budget/account';
 import {
@@ -37,6 +38,7 @@ import { maybeGetActivator } from './sdk-activator';
 import { sleepOrUntil } from './sleep-or-until';
 import { patched } from './patches';
 import { isHistoryLong } from './history-bound';
+import { withTicket } from '../core/task/tickets';
 
 /**
  * A budget account that all workers of a cadre share. Workers reserve an amount before a call and report the
@@ -48,7 +50,7 @@ export async function budget(start: AccountStart): Promise<void> {
   setHandler(settleSignal, (message) => run.settle(message), {
     description: 'Settles the last amounts of a worker that stops',
   });
-  setHandler(exchangeUpdate, (message) => run.exchange(message), {
+  setHandler(exchangeUpdate, (message, ticket) => run.exchange(message, ticket), {
     validator: (message) => run.check(message),
     description: 'Reserves amounts before calls, and settles them with the actual usage',
   });
@@ -115,9 +117,10 @@ class BudgetRun {
     withApplicationFailure(() => readExchange(candidate));
   }
 
-  exchange(message: AccountExchange): AccountReply | Promise<AccountReply> {
+  exchange(message: AccountExchange, ticket?: string): AccountReply | Promise<AccountReply> {
     const now = (this.heard = Date.now());
-    return this.loading?.then(() => this.answer(message, now)) ?? this.answer(message, now);
+    const answer = (): AccountReply => withTicket(this.answer(message, now), ticket);
+    return this.loading?.then(answer) ?? answer();
   }
 
   /** Does not count as activity. A worker of an earlier version ignores the signal, and its timers must replay. */
@@ -162,7 +165,9 @@ class BudgetRun {
       if (!isCancelled && Date.now() - this.heard < IDLE) continue;
       isCancelled = false;
       const state = this.account;
-      const isStored = await storeAccount({ at: Date.now(), state }).catch(() => false);
+      const isStored = await storeAccount({ at: Date.now(), state: forgetSenders(state, Date.now()) }).catch(
+        () => false,
+      );
       // A message may have arrived during the write.
       if (isStored && state === this.account && allHandlersFinished()) return;
       wait = isStored ? CHECK_INTERVAL : Math.min(2 * wait, DAY);
@@ -191,7 +196,7 @@ class BudgetRun {
   private continueAsNew(): Promise<never> {
     const { workflowId, runId } = workflowInfo();
     const resume: Resume<AccountState> = {
-      snapshot: this.state,
+      snapshot: forgetSenders(this.state, Date.now()),
       origin: { kind: 'continuedAsNew', workflowId, runId },
       overrides: {},
     };

@@ -8,6 +8,9 @@ import { workflowInfo } from '@temporalio/workflow';
 import { RUN_MAXIMUM_EVENTS } from '../core/naming/names';
 import { patched } from './patches';
 
+/** In ms. Temporal delays a workflow that begins more than one run per second. */
+const MINIMUM_AGE = 1000;
+
 /** The lengths at which runs without the patch have continued as new. */
 const UNPATCHED_MAXIMUM_EVENTS = {
   budget: 1000,
@@ -24,7 +27,8 @@ const UNPATCHED_MAXIMUM_EVENTS = {
  * releases can replay an open run.
  */
 export function isHistoryLong(workflow: keyof typeof UNPATCHED_MAXIMUM_EVENTS): boolean {
-  const { historyLength } = workflowInfo();
+  const { historyLength, runStartTime } = workflowInfo();
   if (historyLength >= UNPATCHED_MAXIMUM_EVENTS[workflow]) return true;
-  return historyLength >= RUN_MAXIMUM_EVENTS && patched('short-histories');
+  if (historyLength < RUN_MAXIMUM_EVENTS) return false;
+  return Date.now() - runStartTime.getTime() >= MINIMUM_AGE && patched('short-histories');
 }

@@ -82,7 +82,9 @@ export const announceSignal = defineSignal<[Announcement]>(ANNOUNCE_SIGNAL);
 export const resignUpdate = defineUpdate<Announcement, [Resignation]>(RESIGN_UPDATE);
 
 /** Reports the results of calls to a `breaker` and requests probes. Returns the breaker's state. */
-export const reportUpdate = defineUpdate<BreakerReply, [BreakerReport]>(REPORT_UPDATE);
+export const reportUpdate = defineUpdate<BreakerReply, [report: BreakerReport, ticket?: string]>(
+  REPORT_UPDATE,
+);
 
 /**
  * Trips, resets, isolates or releases a `breaker`. Returns its state. Rejected as `InputInvalid` if the
@@ -103,7 +105,9 @@ export interface BreakerAnswer {
  * Reserves and settles amounts in a `budget`. Returns the reservations that exceed a limit. Rejected as
  * `InputInvalid` if the message is not valid.
  */
-export const exchangeUpdate = defineUpdate<AccountReply, [AccountExchange]>(EXCHANGE_UPDATE);
+export const exchangeUpdate = defineUpdate<AccountReply, [message: AccountExchange, ticket?: string]>(
+  EXCHANGE_UPDATE,
+);
 
 /** Settles amounts in a `budget`. Unlike an update, it is stored even if no worker runs. An invalid message is ignored. */
 export const settleSignal = defineSignal<[AccountExchange]>(SETTLE_SIGNAL);

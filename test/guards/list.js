@@ -53,6 +53,26 @@ const MONEY = [
     },
   },
   {
+    title: 'shared budget: a sender accepts only its own reply',
+    file: 'src/client/connection/shared-update.ts',
+    text: 'reply.ticket === this.ticket',
+    replacement: "reply.ticket !== ''",
+    test: {
+      file: 'test/server/budgets/budgets.test.ts',
+      title: 'thirty senders at once each get their own answer, and exactly the budget is granted',
+    },
+  },
+  {
+    title: 'shared budget: a cost outlasts its message',
+    file: 'src/activities/budget/local-account.ts',
+    text: 'this.waiting.unshift(',
+    replacement: '[...batch].unshift(',
+    test: {
+      file: 'test/activities/budget/budgets.test.ts',
+      title: 'a message is not repeated after a minute, and its cost still counts once',
+    },
+  },
+  {
     title: 'stop: a posted cost skips no reservation',
     file: 'src/activities/budget/posted-costs.ts',
     text: '}.posted`',

@@ -23,7 +23,7 @@ import type { HandedBack } from '../../core/attempt/handed-back';
 import type { AgentContext } from '../agent-context';
 import { type Ask, makeAsk, refuseQuestion } from '../ask';
 import { StepAnswers } from '../step-answers';
-import { deferForBudget, nextRetryDelay } from '../budget/waiting';
+import { deferForBudget, deferForBusy, hasWaitedEnough, nextRetryDelay } from '../budget/waiting';
 import { deferForKey, deferForStore, deferUndo } from './defer';
 import type { StoreRetries } from './store-retries';
 import type { Charge } from '../calls/charge';
@@ -538,6 +538,14 @@ export class Attempt {
     if (refused !== undefined) this.end(refused);
     if (wait !== undefined) this.heartbeat.noteBudgetWait(wait);
     return wait;
+  }
+
+  /** Ends the attempt without using it up, if a call has waited too long for a busy account. Returns that failure. */
+  leaveBusyAccount(account: string, waited: number): Error | undefined {
+    if (!hasWaitedEnough(waited, this.scope.isLocal ? 0 : this.timeLeft)) return undefined;
+    const failure = deferForBusy(account, this.keptWithResults(), this.envelope.kind === 'undo');
+    this.end(failure);
+    return failure;
   }
 
   private makeContext(): AgentContext {

@@ -7,7 +7,7 @@ import { Attempt, type AttemptStart } from './attempt';
 import type { PartWriters } from '../part-writers';
 import type { OpenModelAccess } from './attempt-models';
 import type { Breakers } from '../breaker/breakers';
-import type { Budgets } from '../budget/budgets';
+import type { Budgets, OnBusy } from '../budget/budgets';
 import { confirmRetry } from './confirm-retry';
 import { runGuarded } from '../breaker/guard';
 import type { AnyAgent } from '../define-agent';
@@ -95,7 +95,8 @@ async function runAttempt<Output, Result>(
   // A compensation starts again without a pause, and only a limited number of times.
   const storeGate = envelope.kind === 'act' ? dependencies.storeGate : undefined;
   const { name, throttle } = agent;
-  const charge = budgets?.openCharge(agent, envelope, scope.signal, scope.rowCalls?.draws);
+  const onBusy: OnBusy = (account, waited) => attempt.leaveBusyAccount(account, waited);
+  const charge = budgets?.openCharge(agent, envelope, scope.signal, scope.rowCalls?.draws, onBusy);
   // A compensation does not ask the breaker.
   const guard = envelope.kind === 'act' ? breakers?.findGuard(agent) : undefined;
   const callGuard = isModelAgent(agent) ? guard : undefined;

@@ -4,6 +4,7 @@ import {
   type AccountOperation,
   type MaximumCost,
   NOTHING_SPENT,
+  type Shortfall,
   type Spent,
 } from '../../core/budget/account';
 import type { BlockBalance } from '../../core/budget/block-notes';
@@ -16,7 +17,7 @@ import {
   dailyLine,
 } from '../../core/budget/budget';
 import { type Envelope, idempotencyKey } from '../../core/attempt/envelope';
-import { CadreError } from '../../core/errors/failures';
+import { CadreError, isCadreError } from '../../core/errors/failures';
 import type { Amount } from '../../core/budget/usage';
 import type { Charge } from '../calls/charge';
 import type { AnyAgent } from '../define-agent';
@@ -26,6 +27,7 @@ import { type TenantBudget, tenantLine } from './tenant-budget';
 import { digest } from '../../util/digest';
 import { within } from '../../util/waiting';
 import { type PostToAccount, PostedCosts } from './posted-costs';
+import { WorkflowBusy } from '../../core/task/tickets';
 
 /**
  * Makes the dependencies of accounts with a new worker id. An account ignores messages of a worker that
@@ -53,6 +55,9 @@ export interface Draws {
   /** Replaces a draw with the cost of its call. Returns false if no open block has the draw. */
   use(call: string, amount: Spent): boolean;
 }
+
+/** Called while an account has no room for a reservation, which has `waited` ms. Returns the failure that ends the wait. */
+export type OnBusy = (account: string, waited: number) => Error | undefined;
 
 export class Budgets {
   private readonly accounts: LocalAccounts;
@@ -83,6 +88,7 @@ export class Budgets {
     envelope: Envelope,
     signal: AbortSignal,
     draws?: Draws,
+    onBusy?: OnBusy,
   ): StepCharge | undefined {
     const { lines = [] } = envelope.kind === 'undo' ? {} : (envelope.budget ?? {});
     const tenant = envelope.kind === 'undo' ? undefined : tenantLine(this.tenants, envelope.tenant);
@@ -100,7 +106,13 @@ export class Budgets {
         if (envelope.kind !== 'act') return;
         const counting = all.filter(({ limits }) => limits.steps !== undefined);
         // This is never given back, because another attempt of the same step may be under way.
-        await this.reserve(counting, `${step}/step`, { ...NOTHING_SPENT, steps: 1 }, signal, () => undefined);
+        await this.reserve(
+          counting,
+          `${step}/step`,
+          { ...NOTHING_SPENT, steps: 1 },
+          { signal, onBusy },
+          () => undefined,
+        );
       },
       reserve: async (id, { unpriced, ...amount }: MaximumCost, name = 'its model') => {
         const limiting = unpriced ? all.find(({ limits }) => limits.microUsd !== undefined) : undefined;
@@ -108,7 +120,7 @@ export class Budgets {
         const own = `${calls}/${id}`;
         const maximum = { ...amount, steps: 0 };
         if (draws !== undefined && (await draws.draw(all, own, maximum, signal))) return;
-        await this.reserve(all, own, maximum, signal, (asked) => this.release(asked, own));
+        await this.reserve(all, own, maximum, { signal, onBusy }, (asked) => this.release(asked, own));
       },
       settle: async (id, used, isDeferred) => {
         const own = `${calls}/${id}`;
@@ -126,8 +138,10 @@ export class Budgets {
     signal: AbortSignal,
   ): Promise<boolean> {
     for (const line of lines) {
-      const answer = this.accounts.ask(line, { do: 'reserve', id, amount: size, isBlock: true });
-      if ((await answerInTime(line.account, answer, signal, this.readStored)) !== undefined) return false;
+      const block: AccountOperation = { do: 'reserve', id, amount: size, isBlock: true };
+      // If the account is busy, the rows ask for themselves, because they know how long they can wait.
+      const short = await this.askInTime(line, block, signal, (account) => new WorkflowBusy(account));
+      if (short !== undefined) return false;
     }
     return true;
   }
@@ -164,17 +178,11 @@ export class Budgets {
     lines: readonly BudgetLine[],
     id: string,
     amount: Spent,
-    signal: AbortSignal,
+    { signal, onBusy }: { readonly signal: AbortSignal; readonly onBusy: OnBusy | undefined },
     giveBack: (lines: readonly BudgetLine[]) => void,
   ): Promise<void> {
     for (const [index, line] of lines.entries()) {
-      const answer = answerInTime(
-        line.account,
-        this.accounts.ask(line, { do: 'reserve', id, amount }),
-        signal,
-        this.readStored,
-        () => this.isStopping,
-      );
+      const answer = this.askInTime(line, { do: 'reserve', id, amount }, signal, onBusy);
       const short = await answer.catch((error: unknown) => {
         // The account handles messages in order, so this also cancels a reservation that it has not handled
         // yet.
@@ -184,6 +192,37 @@ export class Budgets {
       if (short === undefined) continue;
       giveBack(lines.slice(0, index));
       throw budgetReached(short);
+    }
+  }
+
+  private async askInTime(
+    line: BudgetLine,
+    operation: AccountOperation,
+    signal: AbortSignal,
+    onBusy: OnBusy | undefined,
+  ): Promise<Shortfall | undefined> {
+    const { account } = line;
+    const began = performance.now();
+    let wasBusy = false;
+    let isWaiting = true;
+    const findBusyFailure = (): Error | undefined => onBusy?.(account, performance.now() - began);
+    const answer = new Promise<Shortfall | undefined>((resolve, reject) => {
+      const noteBusy = (): void => {
+        wasBusy = true;
+        const failure = isWaiting ? findBusyFailure() : undefined;
+        if (failure !== undefined) reject(failure);
+      };
+      this.accounts.ask(line, operation, { onBusy: noteBusy }).then(resolve, reject);
+    });
+    try {
+      return await answerInTime(account, answer, signal, this.readStored, () => this.isStopping);
+    } catch (error) {
+      const isLate = isCadreError(error) && error.type === 'NoWorker';
+      // The account has answered others during this wait, so it has a worker.
+      if (isLate && wasBusy) throw findBusyFailure() ?? error;
+      throw error;
+    } finally {
+      isWaiting = false;
     }
   }
 
@@ -204,7 +243,7 @@ export class Budgets {
   }
 
   private send(line: BudgetLine, settlement: AccountOperation, isDeferred = false): Promise<unknown> {
-    const told = this.accounts.ask(line, settlement, isDeferred).catch(() => undefined);
+    const told = this.accounts.ask(line, settlement, { isDeferred }).catch(() => undefined);
     this.settling.add(told);
     void told.finally(() => this.settling.delete(told));
     return told;

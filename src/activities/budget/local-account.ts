@@ -1,6 +1,6 @@
 /**
  * Connection of one worker to one budget account. It sends one message at a time, with all operations since
- * the last one. It repeats a message unchanged until the account answers.
+ * the last one. It repeats a message unchanged for a minute. Its settlements then go into the next message.
  */
 import { backoff } from '../../core/time/backoff';
 import {
@@ -8,12 +8,14 @@ import {
   type AccountOperation,
   type AccountReply,
   OPERATIONS_MAXIMUM,
+  RESEND_MAXIMUM,
   type Shortfall,
   settlesBlock,
 } from '../../core/budget/account';
 import type { BudgetLine } from '../../core/budget/budget';
 import { isOperation } from '../../core/budget/start';
-import { inputInvalid, isCadreError } from '../../core/errors/failures';
+import { CadreError, inputInvalid, isCadreError } from '../../core/errors/failures';
+import { WorkflowBusy } from '../../core/task/tickets';
 
 /**
  * Sends a message to an account. Rejects if there is no answer in time, and with InputInvalid if the account
@@ -31,7 +33,14 @@ export interface AccountDependencies {
   readonly wait: (milliseconds: number) => Promise<void>;
 }
 
-interface Waiting {
+interface AskOptions {
+  /** Makes the operation wait briefly, to share the message of a later one. */
+  readonly isDeferred?: boolean;
+  /** Called each time that the account has had no room for this worker. */
+  readonly onBusy?: (() => void) | undefined;
+}
+
+interface Waiting extends Pick<AskOptions, 'onBusy'> {
   readonly operation: AccountOperation;
   readonly answer: (short: Shortfall | undefined) => void;
   readonly fail: (error: unknown) => void;
@@ -60,16 +69,20 @@ class LocalAccount {
 
   /**
    * Resolves to undefined when the operation is done, or to the shortfall if the amount does not fit. Rejects
-   * if the account rejects the message. A deferred operation waits briefly to share the message of a later one.
+   * if the account rejects the message.
    */
-  ask(line: BudgetLine, operation: AccountOperation, isDeferred = false): Promise<Shortfall | undefined> {
+  ask(
+    line: BudgetLine,
+    operation: AccountOperation,
+    { isDeferred, onBusy }: AskOptions,
+  ): Promise<Shortfall | undefined> {
     // The account would reject the whole message, including operations of other tasks.
     if (!isOperation(operation)) {
       return Promise.reject(inputInvalid('the charged amounts', 'whole numbers, 0 or more', operation));
     }
     if (line.revision >= this.line.revision && !settlesBlock(operation)) this.line = line;
     const answered = new Promise<Shortfall | undefined>((answer, fail) => {
-      this.waiting.push({ operation, answer, fail });
+      this.waiting.push({ operation, answer, fail, onBusy });
     });
     if (isDeferred) void this.dependencies.wait(DEFERRAL).then(() => this.flushIfWaiting(operation));
     else this.flush();
@@ -112,7 +125,9 @@ class LocalAccount {
     const { worker, turn, wait } = this.dependencies;
     const operations = batch.map(({ operation }) => operation);
     const message: AccountExchange = { worker, turn: turn(), limits, revision, operations };
+    const until = Date.now() + RESEND_MAXIMUM;
     for (let failures = 1; !this.isClosed; failures += 1) {
+      if (Date.now() > until) return this.giveUp(batch);
       try {
         const { short } = await this.tell(account, message);
         // The account may have ignored the message for a later one, and its answer would grant everything.
@@ -124,9 +139,20 @@ class LocalAccount {
           for (const { fail } of batch) fail(error);
           return;
         }
+        if (error instanceof WorkflowBusy) for (const { onBusy } of [...batch, ...this.waiting]) onBusy?.();
         await wait(backoff(failures, RETRY_INITIAL, RETRY_MAXIMUM));
       }
     }
+  }
+
+  /** Ends a message before the account may forget its sender. A settlement counts once by its id, in any message. */
+  private giveUp(batch: readonly Waiting[]): void {
+    const error = new CadreError(
+      'NoWorker',
+      `The budget "${this.line.account}" has not answered for a minute`,
+    );
+    for (const { operation, fail } of batch) if (operation.do === 'reserve') fail(error);
+    this.waiting.unshift(...batch.filter(({ operation }) => operation.do === 'settle'));
   }
 }
 
@@ -140,14 +166,18 @@ export class LocalAccounts {
   ) {}
 
   /** See {@link LocalAccount.ask}. */
-  ask(line: BudgetLine, operation: AccountOperation, isDeferred = false): Promise<Shortfall | undefined> {
+  ask(
+    line: BudgetLine,
+    operation: AccountOperation,
+    options: AskOptions = {},
+  ): Promise<Shortfall | undefined> {
     const { account } = line;
     let local = this.byName.get(account);
     if (local === undefined) {
       local = new LocalAccount(line, this.tell, this.dependencies, () => this.byName.delete(account));
       this.byName.set(account, local);
     }
-    return local.ask(line, operation, isDeferred);
+    return local.ask(line, operation, options);
   }
 
   /** Sends the deferred operations of `accounts` now. Default: all. */

@@ -4,7 +4,7 @@
  * runs again from its start.
  */
 import { readShortfall } from '../../core/budget/account';
-import type { Refusal } from '../../core/breaker/refusal';
+import { type Refusal, busyRefusal, whyWaiting } from '../../core/breaker/refusal';
 import { CadreError } from '../../core/errors/failures';
 import type { HandedBack } from '../../core/attempt/handed-back';
 
@@ -52,4 +52,24 @@ export function deferForBudget(
   const details: Refusal = { breaker, why: 'setAside', retryAfter, ...kept, held, began: true };
   const message = `${reached.message}; next try in ${retryAfter / 1000} s`;
   return new CadreError('Paced', message, { details, cause: reached });
+}
+
+/** Longest wait of a call for a busy account within its attempt, and the mean wait of its step after that, in ms. */
+const BUSY_WAIT_MAXIMUM = 20_000;
+const BUSY_STEP_WAIT = 10_000;
+
+/** Returns true if a call has waited too long for a busy account. See {@link nextRetryDelay} for the times. */
+export function hasWaitedEnough(waited: number, left: number): boolean {
+  return waited >= Math.min(BUSY_WAIT_MAXIMUM, (left + waited) * SHARE_OF_ATTEMPT);
+}
+
+/** Returns the failure with which work waits for a busy account. It uses up no attempt. */
+export function deferForBusy(account: string, kept: HandedBack, isUndo: boolean): CadreError {
+  const cause = busyRefusal(account);
+  const message = `The budget "${account}" is busy: ${whyWaiting(cause)}`;
+  // A compensation has no timer, so it starts again at once.
+  if (isUndo) return new CadreError('HandedBack', message, { details: kept });
+  const retryAfter = Math.round(BUSY_STEP_WAIT * (0.5 + Math.random()));
+  const details: Refusal = { ...cause, retryAfter, ...kept, began: true };
+  return new CadreError('Paced', `${message}; next try in ${Math.ceil(retryAfter / 1000)} s`, { details });
 }

@@ -13,6 +13,7 @@ export interface Charge {
    * - BudgetReached if the cost does not fit into an account.
    * - PriceUnknown if an account limits money and the price is unknown.
    * - NoWorker (retryable) if an account does not answer.
+   * - a wait, which ends the attempt, if an account stays busy.
    * - InputInvalid if an amount is not a whole number.
    * - the reason of the abort if the attempt has ended.
    */

@@ -20,7 +20,7 @@ import { giveRole } from '../attempt/attempt-state';
 import type { StepInputs } from '../../core/task/activity-payloads';
 import type { Role } from './role';
 import type { PartWriters } from '../part-writers';
-import type { Budgets } from '../budget/budgets';
+import type { Budgets, OnBusy } from '../budget/budgets';
 import type { Charge } from '../calls/charge';
 import { runGuarded } from '../breaker/guard';
 import type { AnyAgent } from '../define-agent';
@@ -121,7 +121,8 @@ export function leaderActivity<Asking extends WorkRequest, Body>(
     }
     const payer = agents.get(AGENT_FOR_WORK[envelope.kind as LeaderWork]);
     const signal = AbortSignal.any([scope.signal, over]);
-    const charge = payer && budgets?.openCharge(payer, envelope, signal);
+    const onBusy: OnBusy = (account, waited) => attempt.leaveBusyAccount(account, waited);
+    const charge = payer && budgets?.openCharge(payer, envelope, signal, undefined, onBusy);
     const { waited, held, voted } = request;
     const handedBack = {
       attemptsUsed: 0,
@@ -151,7 +152,7 @@ export function leaderActivity<Asking extends WorkRequest, Body>(
       makeRoster(dependencies, (workload ??= await readWorkload(dependencies)));
     try {
       const openCharge = (agent: AnyAgent): Charge | undefined =>
-        budgets?.openCharge(agent, envelope, signal);
+        budgets?.openCharge(agent, envelope, signal, undefined, onBusy);
       const leading = { ...request, root: envelope.root, payer, openCharge, isLeading: lead.held };
       const leaderAgents = { ...makeLeaderAgents(dependencies, scope, attempt, leading), readRoster };
       const body = await orAborted(work(withoutGeneratedGoal(request), leaderAgents), signal);

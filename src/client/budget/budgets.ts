@@ -1,5 +1,5 @@
 /** The budget accounts of a cadre, each of which is a workflow on the server. */
-import { type Client, type WorkflowStartOptions, WithStartWorkflowOperation } from '@temporalio/client';
+import type { Client, WorkflowStartOptions } from '@temporalio/client';
 import {
   type AccountExchange,
   type AccountReply,
@@ -30,6 +30,7 @@ import { omitUndefined } from '../../core/values/omit-undefined';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { ClosedAccounts } from '../../storage/closed-accounts';
 import { AccountIds } from './account-ids';
+import { sendSharedUpdate } from '../connection/shared-update';
 
 /** Time limit in ms for the answer of an account. */
 export const ACCOUNT_TIME_LIMIT = 5000;
@@ -119,18 +120,10 @@ export class TemporalBudgets {
     message: AccountExchange,
     by = Date.now() + ACCOUNT_TIME_LIMIT,
   ): Promise<AccountReply> {
-    const start = new WithStartWorkflowOperation(BUDGET_WORKFLOW, {
-      ...(await this.makeStartOptions(account, by)),
-      workflowIdConflictPolicy: 'USE_EXISTING',
-    });
+    const start = await this.makeStartOptions(account, by);
+    const update = { workflowType: BUDGET_WORKFLOW, start, name: EXCHANGE_UPDATE, message, by };
     try {
-      return await this.client.withDeadline(by, () =>
-        this.client.workflow.executeUpdateWithStart<never, AccountReply, [AccountExchange]>(EXCHANGE_UPDATE, {
-          args: [message],
-          updateId: `${message.worker}/${message.turn}`,
-          startWorkflowOperation: start as WithStartWorkflowOperation<never>,
-        }),
-      );
+      return await sendSharedUpdate<AccountReply>(this.client, update);
     } catch (error) {
       throw refusedUpdate(error) ?? error;
     }

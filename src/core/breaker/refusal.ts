@@ -42,6 +42,23 @@ export function isThrottle({ breaker, why }: Pick<Refusal, 'breaker' | 'why'>): 
   return (why === 'paced' || why === 'failing') && breaker.startsWith(THROTTLE);
 }
 
+export const BUSY_WORDS = 'it gets more requests than it can answer';
+const BUSY = 'busy budget ';
+
+/** Returns the cause of a wait for an account that has no room. It too reuses a cause of breakers. */
+export function busyRefusal(account: string): Pick<Refusal, 'breaker' | 'why'> {
+  return { breaker: `${BUSY}${account}`, why: 'paced' };
+}
+
+export function isBusyBudget({ breaker, why }: Pick<Refusal, 'breaker' | 'why'>): boolean {
+  return why === 'paced' && breaker.startsWith(BUSY);
+}
+
+/** Returns true if the field `breaker` names another part than a breaker, together with its kind. */
+function namesOtherPart(refusal: Pick<Refusal, 'breaker' | 'why'>): boolean {
+  return isStore(refusal) || isThrottle(refusal) || isBusyBudget(refusal);
+}
+
 /** Longest wait in ms of a step that its throttle does not wake. Released versions recorded no longer one. */
 export const THROTTLE_POLL_MAXIMUM = 30_000;
 
@@ -122,6 +139,7 @@ export function isStore({ breaker, why }: Pick<Refusal, 'breaker' | 'why'>): boo
 /** Returns the text that explains why a call waits. */
 export function whyWaiting({ breaker, why }: Pick<Refusal, 'breaker' | 'why'>): string {
   if (isStore({ breaker, why })) return 'it is down or full';
+  if (isBusyBudget({ breaker, why })) return BUSY_WORDS;
   if (isThrottle({ breaker, why })) return why === 'paced' ? 'its limit is reached' : 'it does not answer';
   return breaker === MISSING_KEY ? 'the worker does not have it, or cannot get it' : REFUSAL_WORDS[why];
 }
@@ -129,13 +147,12 @@ export function whyWaiting({ breaker, why }: Pick<Refusal, 'breaker' | 'why'>): 
 /** Returns the name of the breaker, throttle or budget that a refused call waits for. */
 export function waitsFor({ breaker, why }: Pick<Refusal, 'breaker' | 'why'>): string {
   if (breaker === MISSING_KEY) return `an ${MISSING_KEY}`;
-  if (isStore({ breaker, why }) || isThrottle({ breaker, why })) return `the ${breaker}`;
+  if (namesOtherPart({ breaker, why })) return `the ${breaker}`;
   return `the ${why === 'setAside' ? 'budget' : 'breaker'} ${breaker}`;
 }
 
 /** Returns the summary of the timer for a refused step. */
 export function refusalTimer(step: string, { breaker, why }: Pick<Refusal, 'breaker' | 'why'>): string {
-  if (breaker === MISSING_KEY || isStore({ breaker, why }) || isThrottle({ breaker, why }))
-    return `${step}: ${breaker}`;
+  if (breaker === MISSING_KEY || namesOtherPart({ breaker, why })) return `${step}: ${breaker}`;
   return `${step}: ${why === 'setAside' ? 'budget' : 'breaker'} ${breaker}`;
 }

@@ -6,7 +6,7 @@
  *    it.
  * 2. Reservations and settlements with the same id count once, however often they are sent.
  * 3. A reservation that is never settled counts in full. After a day, it is listed as `unseen`.
- * 4. A worker's message counts once, even if it is repeated within a day. It is ignored if a later message
+ * 4. A worker's message counts once, even if it is repeated for minutes. It is ignored if a later message
  *    from the worker has arrived.
  * 5. The account of an agent or a cadre is for one day (UTC). It starts each day with nothing used.
  *    Reservations belong to the day on which they were made.
@@ -282,8 +282,18 @@ const NOTHING_YET = {
   reservations: {},
 } as const;
 
-function recent(workers: AccountState['workers'], now: number): AccountState['workers'] {
-  return Object.fromEntries(Object.entries(workers).filter(([, { at }]) => at > now - DAY));
+/** Time in ms for which a worker repeats a message. */
+export const RESEND_MAXIMUM = 60_000;
+/** Time in ms for which an account keeps a sender. The margin is for the retries of the sender's connection. */
+const SENDER_MEMORY = 5 * RESEND_MAXIMUM;
+
+/** Returns the account without the senders that can repeat no message. Each invocation of a function is a new sender. */
+export function forgetSenders(state: AccountState, now: number): AccountState {
+  return { ...state, workers: recent(state.workers, now, SENDER_MEMORY) };
+}
+
+function recent(workers: AccountState['workers'], now: number, age = DAY): AccountState['workers'] {
+  return Object.fromEntries(Object.entries(workers).filter(([, { at }]) => at > now - age));
 }
 
 /**

@@ -1,4 +1,4 @@
-import { MISSING_KEY, type Refusal, isStore, isThrottle } from '../breaker/refusal';
+import { MISSING_KEY, type Refusal, isBusyBudget, isStore, isThrottle } from '../breaker/refusal';
 
 /** The reason why a turn does not continue. */
 export type WaitReason = 'operator' | 'provider' | 'breaker' | 'budget' | 'worker';
@@ -17,7 +17,7 @@ export function isWaitReason(value: unknown): value is WaitReason {
 }
 
 export function classifyRefusal(refusal: Pick<Refusal, 'breaker' | 'why'>): WaitReason {
-  if (refusal.why === 'setAside') return 'budget';
+  if (refusal.why === 'setAside' || isBusyBudget(refusal)) return 'budget';
   // The step needs a worker that has its key and reaches its stores.
   if (refusal.breaker === MISSING_KEY || isStore(refusal)) return 'worker';
   return refusal.why === 'paced' || isThrottle(refusal) ? 'provider' : 'breaker';

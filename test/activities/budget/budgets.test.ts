@@ -246,6 +246,25 @@ describe('if an account does not answer', () => {
     expect(isUnansweredInStop(await failure)).toBe(false);
   });
 
+  test('a message is not repeated after a minute, and its cost still counts once', async () => {
+    const charge = new Budgets(accounts.tell, { calls: 5 }).openCharge(
+      { name: 'writer' },
+      envelope(undefined),
+      signal,
+    );
+    await charge?.reserve('0.1', ASKED);
+    accounts.lost = Infinity;
+    void charge?.settle('0.1', ASKED);
+    const failure = charge?.reserve('0.2', ASKED).catch((error: unknown) => error);
+    await jest.advanceTimersByTimeAsync(65_000);
+    expect(await failure).toMatchObject({ type: 'NoWorker' });
+    accounts.told.length = 0;
+    accounts.lost = 0;
+    await jest.advanceTimersByTimeAsync(5000);
+    expect(accounts.operations.map(([, kind]) => kind)).toEqual(['settle', 'settle']);
+    expect(accounts.states.get('cadre')).toMatchObject({ used: ASKED, reserved: { calls: 0 } });
+  });
+
   test('a cancelled call stops waiting', async () => {
     const stop = new AbortController();
     const charge = new Budgets(silent, { calls: 1 }).openCharge(

@@ -11,6 +11,8 @@ import { agent } from '../../support/agents';
 import { breakerOrUndefined, waitForAnswers } from '../../support/breaker-answers';
 import { until } from '../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
+import { BREAKER_DEFAULTS } from '../../../src/core/breaker/settings';
+import { breakerId } from '../../../src/core/naming/names';
 
 /** Provider of the agents that share a breaker. */
 class Provider {
@@ -361,4 +363,18 @@ test.concurrent('a new task starts after a reset by hand, however long the break
   expect(await cadre.client.operateBreaker('patient', 'reset')).toMatchObject({ kind: 'closed' });
   const task = await startUntil('patient', 'taskCompleted');
   expect(await task.result()).toEqual({ one: 'answered' });
+});
+
+test('a breaker that continues as new grants no running probe again', async () => {
+  const { temporal } = cadre.client;
+  const settings = { ...BREAKER_DEFAULTS, cooldown: 100, maxProbeTime: 600_000 };
+  await new TemporalBreakers(temporal, 'cadre').operate('probed', { how: 'trip', note: '', settings });
+  const handle = temporal.workflow.getHandle(breakerId('cadre', 'probed'));
+  const report = { settings, calls: [], probes: [], refused: 0, wanted: 100 };
+  const ask = async () =>
+    (await handle.executeUpdate<{ permits: string[] }, [unknown]>('report', { args: [report] })).permits;
+  await until(async () => (await ask()).length > 0);
+  const { runId } = await handle.describe();
+  while ((await handle.describe()).runId === runId) expect(await ask()).toEqual([]);
+  expect(await ask()).toEqual([]);
 });

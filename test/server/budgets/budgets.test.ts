@@ -1,11 +1,12 @@
 // Tests charges and refusals of budgets on a real server, because the time-skipping server handles updates
 // differently.
 import { randomUUID } from 'node:crypto';
+import { Client } from '@temporalio/client';
 import { NativeConnection } from '@temporalio/worker';
 import type { AgentContext } from '../../../src/activities/agent-context';
 import { TemporalBudgets } from '../../../src/client/budget/budgets';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
-import type { Spent } from '../../../src/core/budget/account';
+import { type Spent, newAccount } from '../../../src/core/budget/account';
 import { type Budget, agentAccount, taskAccount } from '../../../src/core/budget/budget';
 import { budgetId } from '../../../src/core/naming/names';
 import type { AgentStep } from '../../../src/core/task/plan';
@@ -14,6 +15,9 @@ import { CadreWorker } from '../../../src/assembly/cadre-worker';
 import { agent } from '../../support/agents';
 import { until } from '../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
+import { logOf } from '../../support/team-processes';
+import { Budgets } from '../../../src/activities/budget/budgets';
+import { WorkflowBusy } from '../../../src/core/task/tickets';
 
 const MODEL = 'scripted/model';
 /** Tokens that a call reserves. */
@@ -116,6 +120,10 @@ beforeAll(async () => {
     // A quarter of its time limit is too short for a wait.
     agent('hasty', waitsAtGate, { policy: { startToClose: 3000, retry: { maximumAttempts: 1 } } }),
     agent('frugal', makeCalls, { budget: { calls: 2 }, policy: { retry: { maximumAttempts: 1 } } }),
+    agent('jostled', makeCalls, {
+      budget: { calls: 2 },
+      policy: { startToClose: 12_000, retry: { maximumAttempts: 1 } },
+    }),
     agent('lingering', (input, context) =>
       makeCalls(input, context).catch(async (error: unknown) => {
         await gates.get('lingering');
@@ -223,6 +231,67 @@ test.each([agentAccount('posted'), taskAccount('posted')])(
     expect(await accounts.state(account)).toMatchObject(expected);
   },
 );
+
+test('thirty senders at once each get their own answer, and exactly the budget is granted', async () => {
+  const accounts = new TemporalBudgets(new Client({ connection }), 'cadre', cadre.client.artifacts);
+  const payer = { name: 'crowded', budget: { calls: 20 } };
+  const reserve = async (root: string): Promise<unknown> => {
+    const budgets = new Budgets((account, message) => accounts.exchange(account, message), undefined);
+    const envelope = { root, step: 'one', kind: 'act', term: 1, version: 1 } as const;
+    const charge = budgets.openCharge(payer, envelope, new AbortController().signal);
+    return charge?.reserve('call', { tokens: 1, microUsd: 0, calls: 1 }).then(
+      () => 'granted',
+      (error: { type?: string }) => error.type,
+    );
+  };
+  const answers = await Promise.all(Array.from({ length: 30 }, (_, index) => reserve(`task-${index}`)));
+  expect(answers.filter((answer) => answer === 'granted')).toHaveLength(20);
+  expect(answers.filter((answer) => answer === 'BudgetReached')).toHaveLength(10);
+  expect(await accounts.state(agentAccount('crowded'))).toMatchObject({ reserved: { calls: 20 } });
+});
+
+test('the rejection of a message reaches only its sender', async () => {
+  const accounts = new TemporalBudgets(cadre.client.temporal, 'cadre', cadre.client.artifacts);
+  const turns = [-1, -1, -1, -1, 1, 1];
+  const by = Date.now() + 60_000;
+  const send = (turn: number) =>
+    accounts.exchange(
+      agentAccount('picky'),
+      { worker: randomUUID(), turn, limits: {}, revision: 0, operations: [] },
+      by,
+    );
+  const outcomes = await Promise.allSettled(turns.map(send));
+  expect(outcomes).toMatchObject(
+    turns.map((turn) => (turn < 0 ? { reason: { type: 'InputInvalid' } } : { value: { short: {} } })),
+  );
+});
+
+test('a step waits for a busy account, and uses up no attempt', async () => {
+  const { exchange } = TemporalBudgets.prototype;
+  const busy = jest.spyOn(TemporalBudgets.prototype, 'exchange').mockImplementation(function (
+    this: TemporalBudgets,
+    account,
+    message,
+  ) {
+    return account === agentAccount('jostled')
+      ? Promise.reject(new WorkflowBusy(account))
+      : exchange.call(this, account, message);
+  });
+  const task = await start(undefined, step('one', { calls: 1, tokens: 7 }, 'jostled'));
+  try {
+    await until(async () => (await task.describe()).state.steps['one']?.kind === 'refused');
+  } finally {
+    busy.mockRestore();
+  }
+  await task.result();
+  expect(await logOf(task)).toContainEqual(
+    expect.objectContaining({ type: 'stepRefused', breaker: 'busy budget agent.jostled' }),
+  );
+  expect(paid.calls).toBe(1);
+  const stateOf = async () => (await cadre.client.budget(agentAccount('jostled'))).state;
+  await until(async () => (await stateOf()).reserved.calls === 0);
+  expect((await stateOf()).used).toMatchObject({ calls: 1, tokens: 7 });
+}, 120_000);
 
 test('fifty concurrent agents never exceed the budget, not even by a token', async () => {
   const tokens = 20_030;
@@ -450,33 +519,37 @@ test('a task without a budget asks no account', async () => {
   for (const { data } of inputs) expect(Buffer.from(data ?? []).toString()).not.toContain('"budget"');
 });
 
-test('an account keeps its state in a new run', async () => {
+test('an account keeps its state in a new run, apart from senders that are long gone', async () => {
   const account = 'task.00000000000000aa';
-  const budgets = new TemporalBudgets(cadre.client.temporal, cadre.client.cadre, cadre.client.artifacts);
-  const worker = randomUUID();
+  const { temporal, artifacts } = cadre.client;
+  const budgets = new TemporalBudgets(temporal, 'cadre', artifacts);
+  const workers = {
+    gone: { turn: 1, at: Date.now() - 6 * 60_000 },
+    recent: { turn: 1, at: Date.now() - 60_000 },
+  };
+  const handle = await temporal.workflow.start('budget', {
+    workflowId: budgetId('cadre', account),
+    taskQueue: 'cadre',
+    args: [{ snapshot: { ...newAccount(account), workers } }],
+  });
   const amount: Spent = { tokens: 1, microUsd: 0, calls: 1, steps: 0 };
   const tell = (turn: number) =>
-    budgets.exchange(account, {
-      worker,
-      turn,
-      limits: { calls: 249 },
-      revision: 0,
-      operations: [{ do: 'reserve', id: String(turn), amount }],
-    });
-  for (let turn = 1; turn <= 249; turn += 1) expect(await tell(turn)).toEqual({ short: {} });
-  expect((await tell(250)).short).toMatchObject({ 0: { limit: 'calls', reserved: 249 } });
-  const { runId } = await cadre.client.temporal.workflow.getHandle(budgetId('cadre', account)).describe();
-  const [first] = await runsOf(budgetId('cadre', account));
-  expect(first).not.toBe(runId);
+    budgets.exchange(
+      account,
+      {
+        worker: 'busy',
+        turn,
+        limits: { calls: 150 },
+        revision: 0,
+        operations: [{ do: 'reserve', id: String(turn), amount }],
+      },
+      Date.now() + 60_000,
+    );
+  for (let turn = 1; turn <= 150; turn += 1) expect(await tell(turn)).toEqual({ short: {} });
+  expect((await tell(151)).short).toMatchObject({ 0: { limit: 'calls', reserved: 150 } });
+  expect((await handle.describe()).runId).not.toBe(handle.firstExecutionRunId);
+  expect(Object.keys((await budgets.state(account)).workers)).toEqual(['recent', 'busy']);
 }, 120_000);
-
-/** Returns the runs of a workflow, oldest first. */
-async function runsOf(id: string): Promise<string[]> {
-  const runs: { runId: string; startTime: Date }[] = [];
-  for await (const run of cadre.client.temporal.workflow.list({ query: `WorkflowId = "${id}"` }))
-    runs.push(run);
-  return runs.sort((a, b) => a.startTime.getTime() - b.startTime.getTime()).map(({ runId }) => runId);
-}
 
 async function holdStep(): Promise<TaskHandle> {
   let open = (): void => undefined;

@@ -2,7 +2,7 @@
 // with the start of each run.
 import { TemporalBreakers } from '../../../src/client/breaker/breakers';
 import { readFacts } from '../../../src/client/event-log/history-reader';
-import { restoreBreaker, viewOf } from '../../../src/core/breaker/breaker';
+import { viewOf } from '../../../src/core/breaker/breaker';
 import { BreakerProjection } from '../../../src/core/breaker/breaker-projection';
 import type { BreakerCommandKind, BreakerReport } from '../../../src/core/breaker/report';
 import { BREAKER_DEFAULTS, type BreakerSettings } from '../../../src/core/breaker/settings';
@@ -128,10 +128,7 @@ test('each run starts with the final state of the previous one', () => {
     projection.next(fact);
     if (fact.kind !== 'workflowStarted' || before === undefined) continue;
     runs += 1;
-    expect([seed, projection.keyed]).toEqual([
-      seed,
-      { key: KEY, state: restoreBreaker(JSON.parse(JSON.stringify(before.state))) },
-    ]);
+    expect([seed, projection.keyed]).toEqual([seed, { key: KEY, state: before.state }]);
   }
   expect(runs).toBeGreaterThan(0);
 });

@@ -1,4 +1,5 @@
-import { type Client, WithStartWorkflowOperation } from '@temporalio/client';
+import type { Client, WorkflowStartOptions } from '@temporalio/client';
+import { sendSharedUpdate } from '../../../client/connection/shared-update';
 import { REPORT_UPDATE, THROTTLE_WORKFLOW, breakersQueue, throttleId } from '../../../core/naming/names';
 import type { ThrottleReply, ThrottleReport } from '../core/throttle';
 
@@ -13,17 +14,18 @@ export function reportToThrottle(
   key: string,
   report: ThrottleReport,
 ): Promise<ThrottleReply> {
-  const start = new WithStartWorkflowOperation(THROTTLE_WORKFLOW, {
+  const start: WorkflowStartOptions = {
     workflowId: throttleId(cadre, key),
     taskQueue: breakersQueue(cadre),
-    workflowIdConflictPolicy: 'USE_EXISTING',
     workflowIdReusePolicy: 'ALLOW_DUPLICATE',
     workflowTaskTimeout: WORKFLOW_TASK_TIMEOUT,
+  };
+  const by = Date.now() + REPORT_TIME_LIMIT;
+  return sendSharedUpdate(client, {
+    workflowType: THROTTLE_WORKFLOW,
+    start,
+    name: REPORT_UPDATE,
+    message: report,
+    by,
   });
-  return client.withDeadline(Date.now() + REPORT_TIME_LIMIT, () =>
-    client.workflow.executeUpdateWithStart<never, ThrottleReply, [ThrottleReport]>(REPORT_UPDATE, {
-      args: [report],
-      startWorkflowOperation: start as WithStartWorkflowOperation<never>,
-    }),
-  );
 }

@@ -6,6 +6,7 @@
  */
 import type { ThrottlePermit, ThrottledAttempt } from '../../../activities/throttle';
 import {
+  BUSY_WORDS,
   type Refusal,
   isWakeable,
   throttleRefusal,
@@ -31,6 +32,8 @@ export class AttemptClaim implements ThrottlePermit {
   readonly admitted: Promise<void>;
   readonly askedAt = performance.now();
   isWaiting = true;
+  /** True if the throttle had no room for the last report that failed. */
+  isThrottleBusy = false;
   private beganAt: number | undefined;
   private endedAt: number | undefined;
   private calledAt: number | undefined;
@@ -134,7 +137,8 @@ export class AttemptClaim implements ThrottlePermit {
       ...began,
       throttled: (this.fields.throttled ?? 0) + 1,
     };
-    const reason = `waits for ${waitsFor(details)}: ${whyWaiting(details)}`;
+    const cause = why === 'unanswered' && this.isThrottleBusy ? BUSY_WORDS : whyWaiting(details);
+    const reason = `waits for ${waitsFor(details)}: ${cause}`;
     if (this.fields.undoes) {
       // A compensation has no timer, so it starts again at once. The task's log has no event for that.
       const message = `The compensation ${reason}`;

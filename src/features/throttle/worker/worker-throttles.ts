@@ -16,6 +16,7 @@ import type { StepAddress } from '../core/backlog';
 import { LEASE, type ThrottleReply, type ThrottleReport } from '../core/throttle';
 import { AttemptClaim } from './attempt-claim';
 import { checkThrottles, throttleKey } from './throttle-keys';
+import { WorkflowBusy } from '../../../core/task/tickets';
 
 /** Times in ms between two reports: while attempts run, while one is in line, and after a report has failed. */
 const RENEW_INTERVAL = LEASE / 4;
@@ -105,9 +106,14 @@ export class WorkerThrottles implements Throttles {
         // The throttle has already removed the claims that it refused.
         for (const { claim, reported } of sent) if (reported.id in reply.refused) claims.all.delete(claim);
       } catch (error) {
+        const isBusy = error instanceof WorkflowBusy;
+        for (const claim of claims.all) claim.isThrottleBusy = isBusy;
         // A single report may fail while the workflow continues as new.
         if ((failures += 1) === 2)
-          this.warn(`The throttle "${key}" does not answer, so its steps wait`, error);
+          this.warn(
+            `The throttle "${key}" ${isBusy ? 'is busy' : 'does not answer'}, so its steps wait`,
+            error,
+          );
       }
       if (failures === 0 || performance.now() > answeredAt + LEASE)
         for (const { claim, reported } of sent) if (reported.ended) claims.all.delete(claim);

@@ -23,11 +23,12 @@ import {
 } from '../core/throttle';
 import type { OfTenant } from '../core/turns';
 import { isHistoryLong } from '../../../workflows/history-bound';
+import { withTicket } from '../../../core/task/tickets';
 
 /** Time in ms without a report after which the throttle ends. It exceeds the lease and the longest window of a rate. */
 const QUIET = 120_000;
 
-const reportUpdate = defineUpdate<ThrottleReply, [ThrottleReport]>(REPORT_UPDATE);
+const reportUpdate = defineUpdate<ThrottleReply, [report: ThrottleReport, ticket?: string]>(REPORT_UPDATE);
 
 /** The permits of one key for all workers of a team. It ends when it is idle, and the next report starts it again. */
 export async function cadreThrottle(state: ThrottleState = IDLE_THROTTLE): Promise<void> {
@@ -61,13 +62,13 @@ export async function cadreThrottle(state: ThrottleState = IDLE_THROTTLE): Promi
   };
   setHandler(
     reportUpdate,
-    (report) => {
+    (report, ticket) => {
       heard = Date.now();
       noteTenants(report.claims);
       const [after, reply] = answerReport(state, report, heard, Math.random);
       state = after;
       wake();
-      return reply;
+      return withTicket(reply, ticket);
     },
     {
       validator: (report) => withApplicationFailure(() => checkReport(report)),

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
 import { defineTask, step } from '../../../../src';
 import type { TaskHandle } from '../../../../src/assembly/task-handle';
-import { QUEUE_SIGNAL } from '../../../../src/core/naming/names';
+import { LEAVE_SIGNAL, QUEUE_SIGNAL } from '../../../../src/core/naming/names';
 import { opaqueName } from '../../../../src/core/naming/opaque-names';
 import { queueId } from '../../../../src/core/task/queue';
 import type { TaskState } from '../../../../src/core/event-log/state';
@@ -13,6 +13,7 @@ import { until } from '../../../support/cli';
 import { Gates } from '../../../support/gates';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
 import { logOf } from '../../../support/team-processes';
+import { unlessNotFound } from '../../../../src/client/connection/grpc-status';
 
 let log: string[];
 let key: string;
@@ -273,6 +274,21 @@ test('a terminated holder with nothing to undo frees its key', async () => {
   const b = await join('b');
   await workflowOf(a).terminate();
   expect(await end(b)).toBe('b');
+});
+
+test('a queue that keeps continuing as new still checks its holder', async () => {
+  const a = await join('a', {}, {}, 'idle');
+  const b = await join('b');
+  await workflowOf(a).terminate();
+  const runs = new Set<string>();
+  await until(async () => {
+    const noise = Array.from({ length: 5 }, () => queueOf().signal(LEAVE_SIGNAL, null).catch(unlessNotFound));
+    await Promise.all(noise);
+    runs.add((await queueOf().describe()).runId);
+    return log.includes('b');
+  });
+  expect(await end(b)).toBe('b');
+  expect(runs.size).toBeGreaterThan(1);
 });
 
 test('a task without a valid key fails before its first step', async () => {
