@@ -16,6 +16,7 @@ import { METADATA_QUERY, queryAwake } from './query-awake';
 import { livePollers } from './queue';
 import { throwIfStuck } from '../task/stuck-workflow';
 import { pollUntil } from '../../util/waiting';
+import { WorkflowBusy } from '../../core/task/tickets';
 
 /** Interval between two checks for workers, in ms. */
 const LOOK_INTERVAL = 1000;
@@ -146,6 +147,8 @@ export async function noAnswerError(
   more = '',
 ): Promise<unknown> {
   if (isCadreError(error)) return error;
+  if (error instanceof WorkflowBusy)
+    return new CadreError('ServerUnreachable', `${error.message}: try again in a moment`, { cause: error });
   if (!(await answers(client))) {
     return new CadreError('ServerUnreachable', 'Lost the Temporal server', { cause: error });
   }

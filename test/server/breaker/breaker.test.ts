@@ -368,7 +368,7 @@ test.concurrent('a new task starts after a reset by hand, however long the break
 test('a breaker that continues as new grants no running probe again', async () => {
   const { temporal } = cadre.client;
   const settings = { ...BREAKER_DEFAULTS, cooldown: 100, maxProbeTime: 600_000 };
-  await new TemporalBreakers(temporal, 'cadre').operate('probed', { how: 'trip', note: '', settings });
+  await new TemporalBreakers(temporal, 'cadre').operate('probed', 'trip', { settings });
   const handle = temporal.workflow.getHandle(breakerId('cadre', 'probed'));
   const report = { settings, calls: [], probes: [], refused: 0, wanted: 100 };
   const ask = async () =>
