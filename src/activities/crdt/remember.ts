@@ -1,6 +1,7 @@
 /** The activities that save a task's decisions and knowledge, take saves back, and start replicas. */
-import { memberOf, readMember } from '../../core/crdt/replicas/members';
+import { memberFor, memberOf, readMember } from '../../core/crdt/replicas/members';
 import type { Replicas } from '../../core/crdt/replicas/replicas';
+import { addressOf } from '../../core/crdt/reversal';
 import { toApplicationFailure } from '../../core/errors/failure-info';
 import type { FailureInfo, FailureType } from '../../core/errors/failures';
 import type {
@@ -20,13 +21,14 @@ import { READS_AT_ONCE } from './learned-steps';
 import {
   REPLICA_STUCK,
   type SaveDependencies,
+  type SaveOptions,
   type SaveResult,
   saveForAgent,
   saveForUser,
   unlessOutage,
 } from './save';
 import { groupSaves, takeBackGroup } from './take-back';
-import { type TaskKnowledge, loadTaskKnowledge } from './task-knowledge';
+import { type Learned, type TaskKnowledge, loadTaskKnowledge } from './task-knowledge';
 
 /** Local activity at the end of a task. It throws only what a retry can fix, and returns other failures. */
 export type RememberActivity = (
@@ -79,11 +81,7 @@ export async function saveTask(
   if (failures.length > 0 && !isLast) return toOutcome(request, [], failures);
   const options = { root, task, id: root, ...saving, isSent: checks > 0 };
   const isOpen = (target: string): boolean => saving?.done.includes(target) !== true;
-  const ofAgents = await mapConcurrently(
-    [...learned.agents].filter(([name]) => isOpen(name)),
-    dependencies.agentsAtOnce ?? READS_AT_ONCE,
-    ([name, part]) => saveForAgent(dependencies, name, [part], options),
-  );
+  const ofAgents = await saveForTeam(dependencies, learned.agents, isOpen, options);
   if (
     ofAgents.some(({ waits }) => waits) &&
     checks < (saving?.isSkipped ? LAST_CHECKS_MAXIMUM : CHECKS_MAXIMUM)
@@ -100,6 +98,35 @@ export async function saveTask(
     ),
   );
   return toOutcome(request, [...ofAgents, ...ofUsers], failures);
+}
+
+/** Saves the part of each open agent. A full replica gets a second try if another part may have made room. */
+async function saveForTeam(
+  dependencies: SaveDependencies,
+  parts: TaskKnowledge['agents'],
+  isOpen: (name: string) => boolean,
+  options: SaveOptions,
+): Promise<SaveResult[]> {
+  const { agents, replicas, agentsAtOnce = READS_AT_ONCE } = dependencies;
+  const { retries = 0 } = options;
+  const save = (name: string, allowed: number): Promise<SaveResult> =>
+    saveForAgent(dependencies, name, [parts.get(name) as Learned], { ...options, retries: allowed });
+  const results = await mapConcurrently([...parts.keys()].filter(isOpen), agentsAtOnce, (name) =>
+    save(name, retries),
+  );
+  if (results.some(({ waits }) => waits)) return results;
+  return mapConcurrently(results, agentsAtOnce, async (result) => {
+    const { target: name, failure } = result;
+    const isFull = failure !== undefined && isKnowledgeFull(failure);
+    if (!isFull || ![...parts].some(([other, part]) => other !== name && mayMakeRoom(part))) return result;
+    await replicas.catchUp(memberFor({ name, replicas: agents.get(name)?.replicas ?? 1 }, options.id));
+    return save(name, retries + 1);
+  });
+}
+
+/** Returns true if a change removes a value, or can replace one. */
+function mayMakeRoom({ operations }: Learned): boolean {
+  return operations.some((operation) => addressOf(operation) !== undefined);
 }
 
 function listUsers({ users }: TaskKnowledge): string[] {

@@ -72,6 +72,27 @@ describe('remember', () => {
     ]);
   });
 
+  test('saves once into the room that another agent of the task has made', async () => {
+    const { replicas, remember } = stage();
+    const catchUp = jest.spyOn(replicas, 'catchUp');
+    jest.spyOn(replicas, 'confirm').mockImplementation(async (member, id) => {
+      const isFull = member === 'writer' && !catchUp.mock.calls.some(([caughtUp]) => caughtUp === member);
+      return { id, reversals: [], ...(isFull && { refusal: { type: 'KnowledgeFull', message: 'No room' } }) };
+    });
+    const removal = { type: 'orSet', name: 'facts', remove: '1', dots: [['cleaner:1', 2]] } as const;
+    const both: RememberRequest = {
+      ...request([]),
+      agents: [
+        { agent: 'cleaner', steps: [{ step: 'a', knowledge: { value: [removal] } }] },
+        { agent: 'writer', steps: [{ step: 'b', knowledge: { value: [counted(1)] } }] },
+      ],
+    };
+    await expect(remember(both)).resolves.toEqual({ agents: ['cleaner', 'writer'] });
+    await expect(remember(both)).resolves.toEqual({ agents: ['cleaner', 'writer'] });
+    const sent = replicas.told.filter(({ member }) => member === 'writer');
+    expect(sent.map(({ message }) => message.id)).toEqual(['order-42/run', 'order-42/run@1']);
+  });
+
   test('loads values from the artifact store', async () => {
     const { replicas, artifacts, remember } = stage();
     const stored = await artifacts.put(Buffer.from(JSON.stringify([counted(7)])));

@@ -22,7 +22,7 @@ export class NotingReplicas implements Replicas {
     return this.told.some(({ message }) => message.id === id) ? { id, reversals: [] } : undefined;
   }
 
-  async catchUp(): Promise<void> {}
+  async catchUp(_member: string): Promise<void> {}
 
   async ensure(member: string): Promise<void> {
     this.ensured.push(member);
