@@ -215,7 +215,7 @@ const GROUPS: Readonly<Record<string, Commands>> = {
   'Shared knowledge:': {
     knowledge: {
       usage: '[options] [name]',
-      description: "show the knowledge of the agents, or show, correct and delete a user's",
+      description: "show and clear the team's knowledge, or show, correct and delete a user's",
       load: async () => (await import('./crdt/knowledge.js')).knowledgeCommand,
     },
     agents: {

@@ -24,13 +24,16 @@ import { type Session, openSession } from '../session';
 import { instant, watchUntilInterrupted } from '../watch';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { pause } from '../../util/waiting';
+import { KNOWLEDGE_REPAIR, formatKnowledgeSize } from '../../format/knowledge-size';
+import { type ClearFlags, runClear } from './clear-collection';
+import { checkFlags } from './check-flags';
 import { crdtRows } from './crdt-rows';
-import { type UserFlags, checkUserFlags, runForUser, withUserOptions } from './user-knowledge';
+import { type UserFlags, runForUser, withUserOptions } from './user-knowledge';
 
 /** Interval in ms between checks for a first replica. */
 const BEGIN_INTERVAL = 500;
 
-interface KnowledgeFlags extends UserFlags {
+interface KnowledgeFlags extends UserFlags, ClearFlags {
   readonly agent?: string;
   readonly check?: boolean;
   readonly watch?: boolean;
@@ -44,6 +47,11 @@ export function knowledgeCommand(program: Command, execute: Execute): void {
     .option('--all', 'show all entries of sets, maps, logs and counters, not only the newest')
     .option('--check', 'check whether all replicas agree (exits with 1 if not), and show what each one lacks')
     .option('--watch', 'keep running and print a line for each change, until Ctrl-C')
+    .option('--clear <name>', "empty the team's set, map, log, counter or register with this name")
+    .option(
+      '--type <kind>',
+      'kind of the collection for --clear, such as appendLog, if several have the name',
+    )
     .helpCommand(false);
   withCommonOptions(withUserOptions(knowledge)).action((name: string | undefined, flags: KnowledgeFlags) =>
     execute(flags, (output) => dispatch(name, flags, output)),
@@ -60,7 +68,8 @@ export function knowledgeCommand(program: Command, execute: Execute): void {
 }
 
 async function dispatch(name: string | undefined, flags: KnowledgeFlags, output: Output): Promise<number> {
-  checkUserFlags(name, flags);
+  checkFlags(name, flags);
+  if (flags.clear !== undefined) return runClear(flags.clear, flags, output);
   if (flags.per !== undefined) return runForUser(flags.per, flags, output);
   if (name !== undefined && flags.agent !== undefined) {
     throw inputInvalid('--agent', 'left out if the name is given', flags.agent);
@@ -113,7 +122,7 @@ function noKnowledgeText(cadre: string): string {
 }
 
 function write(
-  { member, crdts }: KnowledgeStatus,
+  { member, crdts, size }: KnowledgeStatus,
   { link, all }: { link: string | undefined; all: boolean },
   output: Output,
 ): void {
@@ -131,6 +140,8 @@ function write(
   );
   if (link !== undefined) output.line(`  Web UI  ${link}`);
   if (crdts.length === 0) return;
+  if (size?.isNearlyFull) output.warn(`The knowledge is ${formatKnowledgeSize(size)}. ${KNOWLEDGE_REPAIR}`);
+  else if (size !== undefined) output.line(`  Size    ${formatKnowledgeSize(size)}`);
   output.table([
     ['KIND', 'NAME', 'VALUE', 'BY', 'AT (UTC)'],
     ...crdts.flatMap((crdt) => crdtRows(crdt, all)),

@@ -29,23 +29,6 @@ export interface UserFlags extends CommonFlags {
   readonly all?: boolean;
 }
 
-type Flag = keyof UserFlags | 'agent' | 'check' | 'watch';
-
-const NEEDS: readonly (readonly [Flag, Flag])[] = [
-  ['tenant', 'per'],
-  ['remember', 'per'],
-  ['forget', 'per'],
-  ['delete', 'per'],
-  ['in', 'forget'],
-  ['yes', 'delete'],
-];
-const EXCLUDES: readonly (readonly [Flag, readonly Flag[]])[] = [
-  ['per', ['agent', 'check', 'watch']],
-  ['delete', ['remember', 'forget', 'all']],
-  ['remember', ['in', 'all']],
-  ['forget', ['all']],
-];
-
 const COPIES = [
   'Copies stay in the tasks and threads that have read or written a value, such as in prompts and transcripts.',
   'Remove them with `cadre delete ID` or `cadre prune`. `cadre list --owner OWNER` lists the threads of an owner.',
@@ -63,26 +46,7 @@ export function withUserOptions(command: Command): Command {
     .option('--forget <text>', 'remove a fact about the user; can be repeated', collect)
     .option('--in <name>', 'make --forget remove a value of this set, or a key of this map')
     .option('--delete', 'delete all knowledge of the user')
-    .option('--yes', 'confirm --delete (default: only list what would be deleted)');
-}
-
-/** Throws InputInvalid if a flag would have no effect. `name`: the command's argument. */
-export function checkUserFlags(
-  name: string | undefined,
-  flags: Partial<Record<Flag, unknown>> & UserFlags,
-): void {
-  const has = (flag: Flag): boolean => flags[flag] !== undefined;
-  for (const [flag, needed] of NEEDS)
-    if (has(flag) && !has(needed)) throw new CadreError('InputInvalid', `--${flag} needs --${needed}`);
-  for (const [flag, excluded] of EXCLUDES) {
-    const other = excluded.find(has);
-    if (has(flag) && other !== undefined)
-      throw new CadreError('InputInvalid', `--${flag} cannot be combined with --${other}`);
-  }
-  if (has('per') && name !== undefined)
-    throw inputInvalid('--per', 'given without the name of an agent', name);
-  for (const text of flags.remember ?? [])
-    if (text.trim() === '') throw inputInvalid('--remember', 'a text that is not empty', text);
+    .option('--yes', 'confirm --delete or --clear (default: only list what would be removed)');
 }
 
 export async function runForUser(per: string, flags: UserFlags, output: Output): Promise<number> {

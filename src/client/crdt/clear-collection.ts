@@ -25,6 +25,8 @@ type Replicas = Pick<TemporalReplicas, 'members' | 'part' | 'report' | 'tell'>;
 const REPLICAS_AT_ONCE = 16;
 /** Time in ms between two checks of a replica. */
 const CHECK_INTERVAL = 200;
+/** Time in ms in which the server lists the first replica of a new team. */
+const LISTING_TIME_LIMIT = 2000;
 
 /** Returns the size of the removed entries, or undefined if there is no such collection. */
 export async function clearCollection(
@@ -63,7 +65,11 @@ async function readReplicas(replicas: Replicas): Promise<Map<Member, Knowledge>>
     copies.set(member, knowledge);
     return [...(entriesAt(knowledge, MEMBERS)?.keys() ?? [])];
   };
-  const listed = await replicas.members();
+  const listed = await pollFor(
+    () => replicas.members(),
+    (members) => members.length > 0,
+    { interval: CHECK_INTERVAL, timeLimit: LISTING_TIME_LIMIT },
+  );
   const known = new Set((await mapConcurrently(listed, REPLICAS_AT_ONCE, read)).flat());
   const unlisted = [...known].filter((member) => !listed.includes(member));
   await mapConcurrently(unlisted, REPLICAS_AT_ONCE, read);

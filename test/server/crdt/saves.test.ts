@@ -1,9 +1,11 @@
 // Saves that fail, and undos of saves, on a real server. test/guarantees has the other paths and the crashes.
 import { randomUUID } from 'node:crypto';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { Runtime } from '@temporalio/worker';
 import { z } from 'zod';
 import { type AgentContext, ApplicationFailure, defineTask, defineTeam, modelAgent } from '../../../src';
 import { TemporalReplicas } from '../../../src/client/crdt/temporal-replicas';
+import { Replica } from '../../../src/knowledge';
 import { userKey } from '../../../src/storage/knowledge/user-key';
 import { modelOfFile } from '../../models/scripted';
 import { agent } from '../../support/agents';
@@ -12,6 +14,9 @@ import { storedText } from '../../support/encryption';
 import { playing } from '../../support/folders';
 import { Gates } from '../../support/gates';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
+import { HostedCli } from '../../support/hosted-cli';
+import { TemporaryFolder } from '../../support/temporary-folder';
+import { checkKnowledgeSize } from '../../../src/cli/commands/doctor/knowledge';
 
 type Act = (context: AgentContext) => unknown;
 type Steps = [agent: keyof typeof agents, act: Act][];
@@ -57,10 +62,20 @@ const mapping = defineTask({
     call(agents.reader, last)
   ),
 });
+const voting = defineTask({
+  name: 'voting',
+  description: 'Votes, and runs a last step',
+  input: z.object({ ballot: z.number(), last: z.number() }),
+  async run({ ballot, last }, { call }) {
+    const { choice } = await call([agents.writer, agents.reader], ballot, { choices: ['yes', 'no'] });
+    await call(agents.writer, last);
+    return choice;
+  },
+});
 
 let cadre: ServerCadre;
 beforeAll(async () => {
-  const team = defineTeam({ agents: [...Object.values(agents), chat], tasks: [work, mapping] });
+  const team = defineTeam({ agents: [...Object.values(agents), chat], tasks: [work, mapping, voting] });
   cadre = await startServerCadre(team.agents ?? [], { tasks: team.tasks ?? [] });
 });
 afterAll(() => (gates.openAll(), cadre.close()));
@@ -333,6 +348,7 @@ describe('if a replica becomes full after the steps', () => {
     () => (gates.open(`at ${gate}`), gates.pass(gate));
 
   test('the task fails and is undone, one past its pivot waits, and only the large row of a batch fails', async () => {
+    const warn = jest.spyOn(Runtime.instance().logger, 'warn');
     const failing = await start('jo', [
       ['booker', adds('lost', 8)],
       ['writer', counts('jo')],
@@ -394,5 +410,68 @@ describe('if a replica becomes full after the steps', () => {
     await pivoted.resolve('knowledge', 'retry');
     await pivoted.result();
     expect(await sizeOf('late')).toBe(8);
+    expect(
+      warn.mock.calls.map(([message]) => message).filter((message) => message.includes('% full')),
+    ).toEqual([
+      expect.stringMatching(/^The team's knowledge is \d\d% full .* "filler \d+" \(orSet, .*--clear NAME/),
+    ]);
+  }, 120_000);
+
+  test('votes and shorter values pass, and only a confirmed --clear empties a log', async () => {
+    const { knowledge: shared, temporal, cadre: team } = cadre.client;
+    const warn = jest.spyOn(Runtime.instance().logger, 'warn');
+    const laptop = Replica.create('laptop');
+    laptop.knowledge.register('tickets').assign('a'.repeat(7000));
+    // A merge may exceed the limit, which leaves no room even after a shorter value.
+    const { bytes = 0, maxBytes = 0 } = (await shared.read('writer')).size ?? {};
+    const entries = Math.ceil((maxBytes - bytes) / 7000) + 9;
+    for (let entry = 0; entry < entries; entry += 1) laptop.knowledge.log('tickets').append('t'.repeat(7000));
+    // Unlike `exchange`, a signal has no time limit. The replica processes it before the next save.
+    await new TemporalReplicas(temporal, team).tell('writer', laptop.id, laptop.seen, laptop.delta());
+
+    const vote = async (last: Act) =>
+      (
+        await cadre.client.start('voting', { ballot: acts.push(() => 'yes') - 1, last: acts.push(last) - 1 })
+      ).result();
+    const shorter = 'b'.repeat(6990);
+    expect(await vote(() => null)).toBe('yes');
+    expect(await vote(({ knowledge }) => knowledge.register('tickets').assign(shorter))).toBe('yes');
+    expect(warn).toHaveBeenCalledWith(
+      expect.stringContaining('copy of a vote was not saved'),
+      expect.anything(),
+    );
+    await expect(
+      vote(({ knowledge }) => knowledge.lastWriteMap('votes').set('own/key', 1)),
+    ).rejects.toMatchObject({
+      type: 'KnowledgeFull',
+      message: expect.stringContaining('cadre knowledge --clear NAME'),
+    });
+    await until(async () => (await shared.check()).agree);
+    const addFinding = jest.fn();
+    await checkKnowledgeSize(temporal, team, addFinding);
+    expect(addFinding.mock.calls).toMatchObject([
+      [{ kind: 'warning', message: expect.stringContaining('collections: "tickets" (appendLog') }],
+    ]);
+
+    await expect(shared.clear('tickets')).rejects.toThrow('appendLog, lwwRegister');
+    expect(await shared.clear('@members')).toBeUndefined();
+    const home = new TemporaryFolder();
+    const cli = new HostedCli(home, { TEMPORAL_ADDRESS: cadre.server.address });
+    try {
+      const command = ['knowledge', '--clear', 'tickets', '--type', 'appendLog'];
+      expect(await cli.json(command)).toMatchObject({ name: 'tickets', entries, cleared: false });
+      expect(await cli.json([...command, '--yes'])).toMatchObject({ entries, cleared: true });
+    } finally {
+      await cli.stop();
+      home.remove();
+    }
+    await shared.exchange(laptop, { agent: 'reader' });
+    expect(laptop.knowledge.log('tickets').values()).toEqual([]);
+    await run('nobody', [['booker', ({ knowledge }) => knowledge.log('tickets').append('new')]]);
+    expect(
+      await read(({ knowledge }) =>
+        Promise.all([knowledge.log('tickets').values(), knowledge.register('tickets').value()]),
+      ),
+    ).toEqual([['new'], shorter]);
   }, 120_000);
 });

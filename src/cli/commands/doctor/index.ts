@@ -12,6 +12,7 @@ import { checkAddresses } from './database';
 import { checkEncryption } from './encryption';
 import { type Finding, attempt, ok } from './finding';
 import { checkBundle, checkNode, checkTemporalSdk } from './installation';
+import { checkKnowledgeSize } from './knowledge';
 import { checkAgentModels, checkModel, checkPrices, checkRetiredModels } from './model';
 import { checkNativeConnection } from './native-connection';
 import { checkOtherTeams } from './other-teams';
@@ -74,6 +75,7 @@ async function doctor(flags: CommonFlags, output: Output): Promise<number> {
     const extended = await attempt('extensions', add, () => extendClient(client, config, config.cadre));
     await checkCadre(extended ?? client, config, at, add);
     await checkSchedules(extended ?? client, config, add);
+    await checkKnowledgeSize(extended ?? client, config.cadre, add);
     if (!findings.some(({ check, kind }) => check === 'artifacts' && kind === 'failed')) {
       const temporal = extended ?? client;
       const artifacts = encryptArtifacts(openArtifacts(), keyringOf(temporal));

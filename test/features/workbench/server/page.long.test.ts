@@ -555,6 +555,7 @@ browserTest('the team view resets a breaker, and shows budgets and conflicts of 
   await section('Budgets').getByText('costly').first().waitFor();
   await section('Cost by model').getByText('p/m').waitFor();
   await section('Shared knowledge').getByText('1 open conflict').waitFor();
+  await section('Shared knowledge').getByText('0% full').waitFor();
   const breakers = section('Circuit breakers');
   await breakers.locator('.badge', { hasText: 'open' }).waitFor();
   await checkAccessible(page);

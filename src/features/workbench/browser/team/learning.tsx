@@ -1,8 +1,10 @@
 /** The knowledge that agents share. */
 import type { JSX } from 'preact';
 import type { CrdtStatus, Written } from '../../../../client/crdt/knowledge-status';
+import type { KnowledgeSize } from '../../../../core/crdt/knowledge-size';
 import { countOf } from '../../../../core/text/count-of';
 import { agreementLine, formatBy, conflictsOf, formatCrdt, isCollection } from '../../../../format/agent';
+import { formatKnowledgeSize } from '../../../../format/knowledge-size';
 import { call } from '../data/call';
 import { localTime } from '../data/local-time';
 import { usePolled } from '../data/use-polled';
@@ -18,6 +20,7 @@ const SHOWN = 20;
 export function Knowledge(): JSX.Element {
   const { value: report, error } = usePolled(() => call('knowledge'), 'knowledge', INTERVAL);
   const crdts = report?.knowledge?.crdts ?? [];
+  const size = report?.knowledge?.size;
   return (
     <Section title="Shared knowledge">
       {error !== undefined && <Failure failure={error} />}
@@ -25,10 +28,34 @@ export function Knowledge(): JSX.Element {
       {report !== undefined && crdts.length === 0 && (
         <p class="faint">The agents have not learnt anything yet.</p>
       )}
+      {size !== undefined && crdts.length > 0 && <Fullness size={size} />}
       {crdts.map((crdt) => (
         <Known key={`${crdt.type} ${crdt.name}`} crdt={crdt} />
       ))}
     </Section>
+  );
+}
+
+function Fullness({ size }: { readonly size: KnowledgeSize }): JSX.Element {
+  const { bytes, maxBytes, isNearlyFull } = size;
+  return (
+    <div class="meter">
+      <meter
+        min={0}
+        max={maxBytes}
+        high={isNearlyFull ? 0 : maxBytes}
+        optimum={0}
+        value={bytes}
+        aria-label="Size of the knowledge"
+      />
+      <span class="faint">{formatKnowledgeSize(size)}</span>
+      {isNearlyFull && (
+        <p class="warning">
+          At the limit, tasks that add knowledge fail. Empty a collection with{' '}
+          <code>cadre knowledge --clear NAME</code>.
+        </p>
+      )}
+    </div>
   );
 }
 
