@@ -5,7 +5,7 @@
  */
 import type { Json } from '../values/json';
 import { type CausalContext, type ReplicaId, addAll } from './causal-context';
-import { setEntry } from './entries';
+import { setEntry } from './entry-index';
 import { type Knowledge, type Place, eachKey, entriesAt, join, noKnowledge } from './knowledge';
 import type { Entries, Sibling } from './sibling';
 

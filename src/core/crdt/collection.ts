@@ -4,7 +4,7 @@ import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils';
 import { type FieldProblem, type Json, canonicalJson, isRecord, jsonBytes } from '../values/json';
 import type { Dot } from './causal-context';
 import { type Effect, NO_SIBLINGS, type Writing } from './crdt-type';
-import { listOldest } from './entries';
+import { listOldest } from './entry-index';
 import { type Entries, isSameDot } from './sibling';
 
 /** Maximum size of a value, in bytes of JSON. */

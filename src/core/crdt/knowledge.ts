@@ -22,7 +22,7 @@ import {
   without,
 } from './causal-context';
 import type { Effect } from './crdt-type';
-import { setEntry } from './entries';
+import { setEntry } from './entry-index';
 import { type HybridTime } from './hybrid-clock';
 import { type Entries, type Sibling, byDot, dotOf, isSameDot } from './sibling';
 import type { CrdtName } from './types';

@@ -1,4 +1,4 @@
-import { ENTRY_BYTES, measureEntries } from '../entries';
+import { ENTRY_BYTES, measureEntries } from '../entry-index';
 import { encodeContext } from '../knowledge-json';
 import type { Knowledge } from '../knowledge';
 import type { Entries } from '../sibling';

@@ -1,7 +1,7 @@
 // Compares the cached order and size of entries with those of a full scan.
 import fc from 'fast-check';
 import { separateBranch } from '../../../src/core/crdt/branch';
-import { listOldest, measureEntries, setEntry } from '../../../src/core/crdt/entries';
+import { listOldest, measureEntries, setEntry } from '../../../src/core/crdt/entry-index';
 import { dotsAt } from '../../../src/core/crdt/handles';
 import { ReplicaState } from '../../../src/core/crdt/replica';
 import { knowledgeBytes } from '../../../src/core/crdt/replicas/knowledge-bytes';
@@ -12,15 +12,18 @@ import { cases } from '../../support/size';
 const PLACE = { type: 'orMap', name: 'notes' } as const;
 const anyKey = fc.constantFrom('a', 'b', 'c', 'd', 'e', 'ü');
 
-function expectSameAsScan(entries: Entries, count: number, exceptKey: string): void {
+function readIndex(entries: Entries, count: number, exceptKey: string) {
+  return { oldest: listOldest(entries, count, exceptKey), bytes: measureEntries(entries) };
+}
+
+function scanEntries(entries: Entries, count: number, exceptKey: string) {
   const others = inOrder(entries).filter(([key]) => key !== exceptKey);
-  expect(listOldest(entries, count, exceptKey)).toEqual(others.slice(0, count));
   // Recorded histories depend on this exact size.
   const sizes = [...entries].flatMap(([key, siblings]) => [
     jsonBytes(key) + 5,
     ...siblings.map((one) => jsonBytes(one) + 1),
   ]);
-  expect(measureEntries(entries)).toBe(sizes.reduce((sum, size) => sum + size, 0));
+  return { oldest: others.slice(0, count), bytes: sizes.reduce((sum, size) => sum + size, 0) };
 }
 
 test('the oldest entries and the size equal those of a scan after any writes, merges and restores', () => {
@@ -44,7 +47,8 @@ test('the oldest entries and the size equal those of a scan after any writes, me
           branch: () => separateBranch(own.knowledge, { replica: other.id, after: maxEntries, counters: [] }),
         };
         actions[action]();
-        expectSameAsScan(own.entries(PLACE), maxEntries, key);
+        const entries = own.entries(PLACE);
+        expect(readIndex(entries, maxEntries, key)).toEqual(scanEntries(entries, maxEntries, key));
       }
     }),
     cases(100, 3000),
@@ -57,7 +61,7 @@ test('keys with the same write keep the order of a scan', () => {
       const entries: Entries = new Map();
       for (const [key, time] of changes) {
         setEntry(entries, key, time === 0 ? undefined : [['writer', 1, time, 0, null]]);
-        expectSameAsScan(entries, 6, '');
+        expect(readIndex(entries, 6, '')).toEqual(scanEntries(entries, 6, ''));
       }
     }),
     cases(50, 1000),
