@@ -1,7 +1,6 @@
 /** The paths that return a `TaskHandle`. */
 import { randomUUID } from 'node:crypto';
 import { stringify } from 'yaml';
-import { isCadreError } from '../../../src/core/errors/failures';
 import type { FailureInfo } from '../../../src';
 import { readSagaFile } from '../../../src/client/saga/saga-file';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
@@ -49,13 +48,7 @@ export function turn(given: PathContext): Start {
     // An edit reuses the id of its message, as `useChat` does.
     const id = 'message';
     const send = async (sent: readonly JobStep[], replacing = {}): Promise<Run> => {
-      const submit = () => thread.send(JSON.stringify({ cell, steps: sent }), { id, ...replacing });
-      const task = await submit().catch((error: unknown) => {
-        if (!isCadreError(error) || error.type !== 'NoWorker') throw error;
-        // On a busy machine, a new worker with 30 cells can take longer than `send` waits.
-        process.stderr.write(`No worker has taken the turn of ${cell}. Sending it again.\n`);
-        return submit();
-      });
+      const task = await thread.send(JSON.stringify({ cell, steps: sent }), { id, ...replacing });
       return {
         ...(await follow(task, context, sent === steps ? answers : {})),
         cost: async () => (await thread.cost()).total,

@@ -84,10 +84,7 @@ export class Stage {
       clearTimeout(timer);
       await waves.fault();
       // A frozen worker alone delays a step for about as long as a cell may take.
-      const isFrozen = stall === 'frozen worker';
-      // On a busy machine, a replica's replay times out repeatedly, and a save then checks it only once per minute.
-      const waitsForReplica = needsSharing === true;
-      timer = setTimeout(giveUpIfStuck, (isFrozen || waitsForReplica ? 3 : 1) * PATIENCE);
+      timer = setTimeout(giveUpIfStuck, (stall === 'frozen worker' ? 3 : 1) * PATIENCE);
     };
     try {
       const sandboxes = new Sandboxes(this.folder, cell, path === 'call');
