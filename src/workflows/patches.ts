@@ -78,6 +78,8 @@ const PATCHES = {
   'keeps-permits': 'unreleased',
   /** A full replica refuses a merge whose result would fit. Only runs with such a merge record this patch. */
   'measures-merges': 'unreleased',
+  /** A replica on standby keeps that mark in its memo when it joins the gossip. */
+  'leaves-standby': 'unreleased',
   /** A shared workflow continues as new only after 250 to 5,000 events. */
   'short-histories': 'unreleased',
   /** Failed work is undone only when the task ends. */

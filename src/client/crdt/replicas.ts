@@ -84,6 +84,7 @@ export class Agents {
    */
   async leave(name: string): Promise<string[]> {
     const members = await this.membersOf(name);
+    await this.replicas.replace(members);
     const asked = await Promise.allSettled(members.map((member) => this.replicas.leave(member)));
     const left = members.filter((_member, index) => asked[index]?.status === 'fulfilled');
     // A replica that has ended in the meantime has also left.

@@ -13,6 +13,7 @@ import { TemporalReplicas, agentNotFound, agentOf } from './temporal-replicas';
 import { type WatchOptions, watchChanges } from '../watch';
 import type { CollectionSize } from '../../core/crdt/knowledge-size';
 import { type ClearOptions, clearCollection } from './clear-collection';
+import { pollFor } from '../../util/waiting';
 
 /** Result of an exchange with a replica outside the cadre. */
 export interface Exchange {
@@ -29,6 +30,8 @@ export interface Exchange {
 /** Time limit in ms for a replica to process the operations of an exchange. */
 const EXCHANGE_TIME_LIMIT = 5000;
 const EXCHANGE_INTERVAL = 200;
+/** Time in ms in which the server lists a new replica, and the interval between two checks. */
+const LISTING_WAIT = { timeLimit: 2000, interval: 100 };
 
 /** The knowledge that the agents of one cadre share. */
 export class SharedKnowledge {
@@ -39,11 +42,18 @@ export class SharedKnowledge {
   }
 
   /**
-   * Returns the knowledge of the agent `name`, or of the first agent if there is no `name`. Throws
-   * AgentNotFound, ServerUnreachable.
+   * Returns the knowledge of the agent `name`, or of the first agent if there is no `name`. Like a step's read,
+   * it includes the saves that gossip has not brought to that agent yet. Throws AgentNotFound, ServerUnreachable.
    */
   async read(name?: string): Promise<KnowledgeStatus> {
     if (name !== undefined) validName('agent', name);
+    // The task that has just completed may have started the team's first replica.
+    else
+      await pollFor(
+        () => this.replicas.members(),
+        (listed) => listed.length > 0,
+        LISTING_WAIT,
+      );
     return this.readMember(await this.anyMember(name), name);
   }
 
@@ -63,16 +73,23 @@ export class SharedKnowledge {
   /**
    * Checks whether all replicas have the same knowledge, and what each one lacks. The server's list of
    * replicas is about a second behind. `members` adds replicas that may not be listed yet, such as
-   * `research`. Throws ServerUnreachable.
+   * `research`. A replica that only records decisions needs no knowledge, so it lacks nothing. Throws ServerUnreachable.
    */
   async check({ members: also = [] }: { members?: readonly string[] } = {}): Promise<KnowledgeCheck> {
     const members = [...new Set([...(await this.replicas.members()), ...also])].sort();
-    const parts = await Promise.all(
-      members.map(async (member) => ({ member, part: await this.replicas.part(member) })),
+    const found = await Promise.all(
+      members.map(async (member) => {
+        const part = await this.replicas.part(member);
+        return part === undefined ? [] : [{ member, part, isStandby: await this.replicas.isStandby(member) }];
+      }),
     );
-    return checkKnowledge(
-      parts.flatMap(({ member, part }) => (part === undefined ? [] : [{ member, part }])),
-    );
+    const gossiping = found.flat().filter(({ isStandby }) => !isStandby);
+    const standbys = found.flat().filter(({ isStandby }) => isStandby);
+    const checks = [checkKnowledge(gossiping), ...standbys.map((one) => checkKnowledge([one]))];
+    return {
+      agree: checks.every(({ agree }) => agree),
+      replicas: checks.flatMap(({ replicas }) => replicas).sort((a, b) => (a.member < b.member ? -1 : 1)),
+    };
   }
 
   /**
@@ -96,6 +113,10 @@ export class SharedKnowledge {
     if (typeof replica?.delta !== 'function') {
       throw inputInvalid('the replica', 'a Replica of cadre/knowledge', replica);
     }
+    if ((await this.replicas.report(member)) === undefined) throw agentNotFound(agent ?? member);
+    const team = await this.replicas.members();
+    await this.replicas.catchUp(member, team);
+    await this.replicas.awaitMessages(member, EXCHANGE_TIME_LIMIT);
     const writers = await this.writers(member);
     replica.separateLost(writers);
     const part = await this.replicas.part(member, replica.seen);
@@ -107,6 +128,8 @@ export class SharedKnowledge {
     const received = countBeyond(there, before);
     const sent = countBeyond(before, there);
     if (sent > 0) await this.send(replica, member, part.seen);
+    // Another replica may have joined at the same time.
+    await this.replicas.join(member, team);
     return { member, sent, received };
   }
 
@@ -152,8 +175,8 @@ export class SharedKnowledge {
   }
 
   private async readMember(member: Member, name?: string): Promise<KnowledgeStatus> {
-    const part = await this.replicas.part(member);
-    if (part === undefined) throw agentNotFound(name);
+    const part = await this.replicas.readMerged(member);
+    if (!part.isRunning) throw agentNotFound(name);
     return knowledgeStatus(member, part);
   }
 

@@ -23,33 +23,40 @@ import {
 } from '../../core/crdt/replicas/replica-report';
 import type { WriterReport } from '../../core/crdt/replicas/pauses';
 import type { NewAgent } from '../../core/crdt/replicas/replica-start';
-import { type AgentState, type Applied, hasCounted, membersIn } from '../../core/crdt/replicas/replica-state';
-import { type Member, readMember } from '../../core/crdt/replicas/members';
+import {
+  type AgentState,
+  type Applied,
+  hasCounted,
+  membersIn,
+  newAgent,
+} from '../../core/crdt/replicas/replica-state';
+import { type Member, hasJoined, readMember } from '../../core/crdt/replicas/members';
 import {
   READ_WAIT_MAXIMUM,
   type ReadWait,
   type Replicas,
   type TeamKnowledge,
 } from '../../core/crdt/replicas/replicas';
-import type { Dot } from '../../core/crdt/causal-context';
 import type { Knowledge } from '../../core/crdt/knowledge';
-import type { ContextJson, KnowledgeJson } from '../../core/crdt/knowledge-json';
-import { CadreError, isCadreError } from '../../core/errors/failures';
+import { type ContextJson, type KnowledgeJson, encodeContext } from '../../core/crdt/knowledge-json';
+import { CadreError } from '../../core/errors/failures';
 import {
   AGENT_WORKFLOW,
   GOSSIP_SIGNAL,
-  LAST_WRITE_MEMO,
   LEAVE_SIGNAL,
   LONG_WORKFLOW_TASK_TIMEOUT,
   MEMBER_MEMO,
   REMEMBER_SIGNAL,
+  STANDBY_MEMO,
   agentId,
   taskQueue,
 } from '../../core/naming/names';
-import { answers, isNotFound, unlessNotFound } from '../connection/grpc-status';
-import { PRESENT_RUN, readFacts } from '../event-log/history-reader';
+import { isNotFound, readError } from '../connection/grpc-status';
+import { readFacts } from '../event-log/history-reader';
 import { listed, runningOf } from '../listing/listed';
 import { listRunning } from '../listing/list-running';
+import { FollowedReplica } from './followed-replica';
+import { Membership, type RunningReplica } from './membership';
 import { FreshReads } from './fresh-reads';
 import { mapConcurrently } from '../../util/map-concurrently';
 import { PacedSignals } from './paced-signals';
@@ -69,6 +76,8 @@ const STEP_INTERVAL = 100;
 /** Pauses in ms before the checks of a message. They are short, because the caller holds the slot of a workflow task. */
 const CONFIRMING_PAUSES = [15, 35, 70, 130, 250];
 const READS_AT_ONCE = 16;
+/** Number of replicas whose state stays in memory. */
+const FOLLOWED_MAXIMUM = 64;
 /** The sender of {@link TemporalReplicas.catchUp}. No member has this name, so the replica does not answer. */
 const CATCH_UP = '@worker';
 
@@ -77,17 +86,23 @@ export class TemporalReplicas implements Replicas {
   /** Receives the knowledge of a replica that has applied or refused a save. It must not change it. */
   onSave: ((knowledge: Knowledge) => void) | undefined;
   private readonly signals: PacedSignals;
-  /** Callers must not change these projections. */
-  private readonly projections = new FreshReads((member) => this.projectRun(member, PRESENT_RUN));
-  private readonly lastWrites = new FreshReads((member) => this.readLastWrite(member));
+  private readonly membership: Membership;
+  /** The replica that was read last is last. */
+  private readonly followed = new Map<Member, FollowedReplica>();
+  private readonly views = new FreshReads((member) => this.unlessMissing(this.follow(member).read()));
 
-  /** `seeds`: replicas that a new replica asks for other replicas. */
+  /** `seeds`: the replicas that the team may have. */
   constructor(
     private readonly client: Client,
     private readonly cadre: string,
     private readonly seeds: readonly Member[] = [],
   ) {
     this.signals = new PacedSignals(client);
+    this.membership = new Membership(
+      client,
+      cadre,
+      async (member) => toFound(await this.project(member))?.state,
+    );
   }
 
   get team(): { readonly namespace: string; readonly cadre: string } {
@@ -95,42 +110,88 @@ export class TemporalReplicas implements Replicas {
   }
 
   async remember(member: Member, message: Remember): Promise<void> {
+    const hasChanges = message.operations.length > 0 || message.reversals !== undefined;
+    const hasOthers = this.seeds.some((seed) => seed !== member);
+    if (hasChanges && hasOthers) await this.join(member, this.seeds);
     const options = {
-      ...this.startOptions(member),
+      ...this.startOptions(member, { isStandby: !hasChanges }),
       signal: REMEMBER_SIGNAL,
       signalArgs: [encodeRemember(message)],
     };
+    let runId = '';
     await this.signals.send(options.workflowId, async () => {
-      await this.client.workflow.signalWithStart(AGENT_WORKFLOW, options);
+      runId = (await this.client.workflow.signalWithStart(AGENT_WORKFLOW, options)).signaledRunId;
     });
+    if (!hasChanges && hasOthers) await this.membership.offerStandby(member, runId, [...this.seeds, member]);
   }
 
   async confirm(member: Member, id: string): Promise<Applied | 'waits' | undefined> {
+    let bufferingTask: string | undefined;
     for (const pause of CONFIRMING_PAUSES) {
       await delay(pause);
-      const outcome = await this.findOutcome(member, id);
-      if (outcome !== 'waits') return outcome;
+      const view = await this.views.read(member);
+      if (view?.projection.state === undefined) return undefined;
+      const { projection, runningTask } = view;
+      const { state } = view.projection;
+      if (hasCounted(state, id)) {
+        this.onSave?.(state.replica.knowledge);
+        if (!projection.hasEnded) await this.membership.connect(state, this.seeds);
+        return this.findOutcome(member, projection, id);
+      }
+      if (projection.hasEnded) return undefined;
+      if (projection.fromTasks.has(id)) continue;
+      // The history has every accepted signal, except those that arrived during the workflow task in progress.
+      bufferingTask ??= runningTask;
+      if (runningTask === undefined || runningTask !== bufferingTask) return undefined;
     }
     return 'waits';
   }
 
-  async catchUp(member: Member): Promise<void> {
-    const found = toFound(await this.project(member)) ?? (await this.start(member));
-    const complete = await this.withOthers(found.state);
-    if (complete === found.state) return;
-    const { seen, delta } = knowledgePart(complete, knowledgePart(found.state).seen);
+  /** `team`: the replicas that may run. */
+  async catchUp(member: Member, team = this.seeds): Promise<void> {
+    const own = await this.join(member, team);
+    const complete = await this.withOthers(own, team);
+    if (complete === own) return;
+    const { seen, delta } = knowledgePart(complete, encodeContext(own.replica.context));
     await this.signals.send(agentId(this.cadre, member), () => this.tell(member, CATCH_UP, seen, delta));
   }
 
   async ensure(member: Member): Promise<void> {
-    try {
-      await this.client.workflow.start(AGENT_WORKFLOW, {
-        ...this.startOptions(member),
-        workflowIdConflictPolicy: 'USE_EXISTING',
-      });
-    } catch (error) {
-      if (!(error instanceof WorkflowExecutionAlreadyStartedError)) throw error;
-    }
+    await this.startWorkflow(member);
+    const found = toFound(await this.project(member));
+    if (found !== undefined) await this.membership.connect(found.state, this.seeds);
+  }
+
+  /**
+   * Makes `member` gossip with the replicas in `team`, and starts it if necessary. Waits up to 2 s until it has their
+   * knowledge, and returns its state.
+   */
+  async join(member: Member, team: readonly Member[]): Promise<AgentState> {
+    const { state } = toFound(await this.project(member)) ?? (await this.start(member));
+    if (!(await this.membership.connect(state, team))) return state;
+    const joined = await pollFor(
+      async () => toFound(await this.project(member))?.state,
+      (now) => now === undefined || membersIn(now).length > 1,
+      { interval: JOINING_INTERVAL, timeLimit: JOINING_TIME_LIMIT },
+    );
+    return joined ?? state;
+  }
+
+  /** Waits up to `timeLimit` ms until `member` has processed the messages that were sent so far. */
+  async awaitMessages(member: Member, timeLimit: number): Promise<void> {
+    await this.projectAfterEarlierMessages(member, { timeLimit });
+  }
+
+  /** Lets replicas on standby take over the knowledge if too few others would keep it without `leaving`. */
+  async replace(leaving: readonly Member[]): Promise<void> {
+    await this.membership.keepCopies(await this.members(), leaving);
+  }
+
+  /** Returns true if `member` only records decisions, and has no copy of the knowledge. */
+  async isStandby(member: Member): Promise<boolean> {
+    const [running] = await this.membership.findRunning([member]);
+    const state = running?.isStandby ? (await this.project(member))?.state : undefined;
+    return state !== undefined && !hasJoined(state.replica);
   }
 
   async hasLeft(member: Member): Promise<boolean> {
@@ -149,18 +210,35 @@ export class TemporalReplicas implements Replicas {
     // A replica that was started again by another one has no knowledge at first.
     const isReady = found !== undefined && !found.state.left && !found.run.searching;
     const { state } = isReady ? found : await this.start(member);
-    return { ...knowledgePart(await this.withOthers(state)), ...(isBehind && { isBehind }) };
+    await this.membership.connect(state, this.seeds);
+    const part = copyJson(knowledgePart(await this.withOthers(state, this.seeds)));
+    return { ...part, ...(isBehind && { isBehind }) };
+  }
+
+  /**
+   * Returns the same knowledge as {@link read}, but starts and changes no replica. `isRunning` is false if `member`
+   * does not run. The knowledge is then that of the others.
+   */
+  async readMerged(member: Member): Promise<KnowledgePart & { readonly isRunning: boolean }> {
+    const found = await this.look(member);
+    const running = await this.membership.findRunning([member, ...(await this.members())]);
+    // The server's list may lack a new replica. Before its first save, that one has contacted this replica.
+    const contact = running.find(({ isStandby }) => !isStandby) ?? running[0];
+    const { state, senders = [] } = (contact && (await this.project(contact.member))) ?? {};
+    const team = [...running.map((one) => one.member), ...senders, ...(state ? membersIn(state) : [])];
+    const merged = await this.withOthers(found?.state ?? newAgent(this.cadre, member, member), team);
+    return { ...copyJson(knowledgePart(merged)), isRunning: found !== undefined };
   }
 
   async report(member: Member): Promise<AgentReport | undefined> {
     const found = await this.look(member);
-    return found && agentReport(found.state, found.run);
+    return found && copyJson(agentReport(found.state, found.run));
   }
 
   /** Returns the knowledge of `member` that is not in `seen`, or undefined if the replica does not run. */
   async part(member: Member, seen?: ContextJson): Promise<FoundPart | undefined> {
     const found = await this.look(member);
-    return found && { ...knowledgePart(found.state, seen), busy: found.busy, at: found.at };
+    return found && { ...copyJson(knowledgePart(found.state, seen)), busy: found.busy, at: found.at };
   }
 
   /** Returns the report of `member` on its own writes, or undefined if the replica does not run. */
@@ -223,13 +301,13 @@ export class TemporalReplicas implements Replicas {
   }
 
   /**
-   * Starts `member` if it does not run. Waits up to 2 s until it has received knowledge from another replica, or has
-   * found that there is no other.
+   * Starts `member` if it does not run. If an earlier release has started it, waits up to 2 s until it has ended its
+   * search for other replicas.
    */
   private async start(member: Member): Promise<Found> {
-    await this.ensure(member);
+    await this.startWorkflow(member);
     const found = await pollFor(
-      () => this.look(member),
+      async () => toFound(await this.project(member)),
       (one) => one?.run.searching === false,
       { interval: JOINING_INTERVAL, timeLimit: JOINING_TIME_LIMIT },
     );
@@ -237,45 +315,42 @@ export class TemporalReplicas implements Replicas {
     throw agentNotFound(member);
   }
 
-  /** Returns `own` with the knowledge of all replicas whose last save it lacks. Returns `own` itself if there are none. */
-  private async withOthers(own: AgentState): Promise<AgentState> {
-    const known = membersIn(own);
-    // Gossip can bring a later write first, so only the writes before the first gap count.
-    const { versionVector } = own.replica;
-    const others = [...new Set([...this.seeds, ...known])].filter((member) => member !== own.member);
-    const ahead = await mapConcurrently(others, READS_AT_ONCE, async (member) => {
-      const last = await this.lastWrites.read(member);
-      if (last === 'absent') return undefined;
-      const isKnown = last === undefined ? known.includes(member) : (versionVector[last[0]] ?? 0) >= last[1];
-      return isKnown ? undefined : (await this.project(member))?.state;
-    });
-    if (ahead.every((state) => state === undefined)) return own;
-    const replica = own.replica.copy(own.replica.id);
-    // Those replicas have accepted their entries, so the entries are not checked again.
-    for (const state of ahead)
-      if (state !== undefined) replica.merge(state.replica.knowledge, Infinity, () => false);
-    return { ...own, replica };
+  private async startWorkflow(member: Member): Promise<void> {
+    try {
+      await this.client.workflow.start(AGENT_WORKFLOW, {
+        ...this.startOptions(member, { isStandby: false }),
+        workflowIdConflictPolicy: 'USE_EXISTING',
+      });
+    } catch (error) {
+      if (!(error instanceof WorkflowExecutionAlreadyStartedError)) throw error;
+    }
   }
 
-  /** Returns undefined if `member` has not saved anything since it began to show its last write. */
-  private async readLastWrite(member: Member): Promise<Dot | 'absent' | undefined> {
-    const found = await this.handle(member).describe().catch(unlessNotFound);
-    const runs = found?.status.name === 'RUNNING' || found?.status.name === 'CONTINUED_AS_NEW';
-    return runs ? (found.memo?.[LAST_WRITE_MEMO] as Dot | undefined) : 'absent';
+  /** Returns `own` with the knowledge of all replicas whose last save it lacks. Returns `own` itself if there are none. */
+  private async withOthers(own: AgentState, team: readonly Member[]): Promise<AgentState> {
+    const others = [...team, ...membersIn(own)].filter((member) => member !== own.member);
+    const [first, ...rest] = selectAhead(await this.membership.findRunning(others), own);
+    if (first === undefined) return own;
+    const merged = { ...own, replica: own.replica.copy(own.replica.id) };
+    const merge = async ({ member }: RunningReplica): Promise<void> => {
+      const state = (await this.project(member))?.state;
+      // That replica has accepted its entries, so they are not checked again.
+      if (state !== undefined) merged.replica.merge(state.replica.knowledge, Infinity, () => false);
+    };
+    // One replica often has the saves of all others.
+    await merge(first);
+    await mapConcurrently(selectAhead(rest, merged), READS_AT_ONCE, merge);
+    return merged;
   }
 
   /** Searches the runs of `member`, from the present one back to the one that has processed the message. */
-  private async findOutcome(member: Member, id: string): Promise<Applied | 'waits' | undefined> {
-    let projection = await this.project(member);
-    if (projection?.state === undefined) return undefined;
-    if (!hasCounted(projection.state, id))
-      return projection.hasEnded ? undefined : projection.fromTasks.get(id);
-    this.onSave?.(projection.state.replica.knowledge);
+  private async findOutcome(member: Member, present: AgentProjection, id: string): Promise<Applied> {
+    let projection: AgentProjection | undefined = present;
     while (projection?.state !== undefined && hasCounted(projection.state, id)) {
       const outcome = projection.fromTasks.get(id);
       if (typeof outcome === 'object') return outcome;
       const { earlierRun }: AgentProjection = projection;
-      projection = earlierRun ? await this.projectRun(member, earlierRun) : undefined;
+      projection = earlierRun ? await this.unlessMissing(this.projectRun(member, earlierRun)) : undefined;
     }
     // A worker of an earlier release has sent the message, or its run has expired.
     return { id, reversals: [] };
@@ -285,15 +360,18 @@ export class TemporalReplicas implements Replicas {
     return this.client.workflow.getHandle(agentId(this.cadre, member));
   }
 
-  private startOptions(member: Member): WorkflowStartOptions & { args: [NewAgent] } {
+  private startOptions(
+    member: Member,
+    { isStandby }: { isStandby: boolean },
+  ): WorkflowStartOptions & { args: [NewAgent] } {
     return {
       workflowId: agentId(this.cadre, member),
       taskQueue: taskQueue(this.cadre),
-      args: [{ cadre: this.cadre, member, seeds: this.seeds.filter((seed) => seed !== member) }],
+      args: [{ cadre: this.cadre, member, seeds: [] }],
       workflowIdReusePolicy: 'ALLOW_DUPLICATE',
       // A replay that times out starts again, so a shorter limit can stop a replica on a busy worker.
       workflowTaskTimeout: LONG_WORKFLOW_TASK_TIMEOUT,
-      memo: { [MEMBER_MEMO]: member },
+      memo: { [MEMBER_MEMO]: member, ...(isStandby && { [STANDBY_MEMO]: true }) },
       staticSummary: `agent ${member}`,
     };
   }
@@ -331,23 +409,53 @@ export class TemporalReplicas implements Replicas {
   }
 
   /** Reads the current run, which starts with the state of the earlier runs. */
-  private project(member: Member): Promise<AgentProjection | undefined> {
-    return this.projections.read(member);
+  private async project(member: Member): Promise<AgentProjection | undefined> {
+    return (await this.views.read(member))?.projection;
   }
 
-  private async projectRun(member: Member, run: string): Promise<AgentProjection | undefined> {
+  private follow(member: Member): FollowedReplica {
+    const followed =
+      this.followed.get(member) ?? new FollowedReplica(this.client, agentId(this.cadre, member));
+    this.followed.delete(member);
+    this.followed.set(member, followed);
+    const [oldest = member] = this.followed.keys();
+    if (this.followed.size > FOLLOWED_MAXIMUM) this.followed.delete(oldest);
+    return followed;
+  }
+
+  private async projectRun(member: Member, runId: string): Promise<AgentProjection> {
     const projection = new AgentProjection();
-    const from = { firstRunId: run, ...(run !== PRESENT_RUN && { lastRunId: run }) };
+    const run = { firstRunId: runId, lastRunId: runId };
+    for await (const fact of readFacts(this.client, agentId(this.cadre, member), run)) projection.next(fact);
+    return projection;
+  }
+
+  /** Returns undefined if the workflow or run does not exist. Throws ServerUnreachable. */
+  private async unlessMissing<Value>(reading: Promise<Value>): Promise<Value | undefined> {
     try {
-      for await (const fact of readFacts(this.client, agentId(this.cadre, member), from))
-        projection.next(fact);
-      return projection;
+      return await reading;
     } catch (error) {
       if (isNotFound(error)) return undefined;
-      if (isCadreError(error) || (await answers(this.client))) throw error;
-      throw new CadreError('ServerUnreachable', 'Lost the Temporal server', { cause: error });
+      throw await readError(error, this.client);
     }
   }
+}
+
+/** Returns the replicas that may have a save that `state` lacks. */
+function selectAhead(replicas: readonly RunningReplica[], state: AgentState): RunningReplica[] {
+  const known = membersIn(state);
+  // Gossip can bring a later write first, so only the writes before the first gap count.
+  const { versionVector } = state.replica;
+  return replicas.filter(({ member, isStandby, lastWrite }) =>
+    lastWrite === undefined
+      ? !isStandby && !known.includes(member)
+      : (versionVector[lastWrite[0]] ?? 0) < lastWrite[1],
+  );
+}
+
+/** Later reads use the same projection, so callers must not get its objects. */
+function copyJson<Value>(value: Value): Value {
+  return JSON.parse(JSON.stringify(value)) as Value;
 }
 
 /** State of a replica, read from its history. */

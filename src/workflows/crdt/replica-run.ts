@@ -40,7 +40,8 @@ import {
   rereadAgent,
   snapshotOf,
 } from '../../core/crdt/replicas/replica-state';
-import type { Member } from '../../core/crdt/replicas/members';
+import { Journal, type MissedEvents, needsJournal } from '../../core/crdt/replicas/journal';
+import { type Member, hasJoined } from '../../core/crdt/replicas/members';
 import { type OutgoingMessage, Outbox } from '../../core/crdt/replicas/outbox';
 import { withApplicationFailure } from '../../core/errors/failure-info';
 import { canonicalJson, jsonBytes } from '../../core/values/json';
@@ -48,6 +49,7 @@ import {
   ENSURE_AGENT_ACTIVITY,
   LAST_WRITE_MEMO,
   LONG_WORKFLOW_TASK_TIMEOUT,
+  STANDBY_MEMO,
   agentId,
 } from '../../core/naming/names';
 import type { Resume } from '../../core/task/resume-input';
@@ -64,6 +66,7 @@ type EnsureAgentActivities = { [ENSURE_AGENT_ACTIVITY](member: Member): Promise<
 export class AgentRun {
   private current: AgentState;
   private readonly outbox: Outbox;
+  private readonly journal: Journal;
   private readonly answers: OutgoingMessage[] = [];
   /** Messages for members that are being started. */
   private readonly starting = new Map<Member, OutgoingMessage>();
@@ -75,6 +78,11 @@ export class AgentRun {
     const { taskQueue, firstExecutionRunId } = workflowInfo();
     const beginning = withApplicationFailure(() => agentBeginning(start, taskQueue, firstExecutionRunId));
     this.current = beginning.state;
+    this.journal = new Journal(
+      this.current,
+      Date.now(),
+      beginning.kind === 'new' ? undefined : beginning.journal,
+    );
     if (beginning.kind === 'new') {
       this.outbox = new Outbox();
       this.seeds = beginning.seeds;
@@ -130,6 +138,10 @@ export class AgentRun {
     return withApplicationFailure(() => knowledgePart(this.current, seen));
   }
 
+  listMissed(after: number): MissedEvents | undefined {
+    return this.journal.listMissed(after, workflowInfo().continuedFromExecutionRunId);
+  }
+
   /**
    * Gossips until the replica has left. Continues as new before the history grows long. A cancellation makes
    * the replica leave.
@@ -145,8 +157,8 @@ export class AgentRun {
     await Promise.resolve();
     await this.findOthers();
     for (;;) {
-      await condition(() => this.mustSend() || this.current.left || this.isLong());
-      if (this.isLong()) await this.continueAsNew();
+      await condition(() => this.mustSend() || this.current.left || this.isLong() || this.leavesStandby());
+      if (this.isLong() || this.leavesStandby()) await this.continueAsNew();
       await this.send(this.answers.splice(0));
       if (!this.outbox.isDirty) {
         if (this.current.left && this.outbox.mayLeave(this.current)) break;
@@ -164,6 +176,7 @@ export class AgentRun {
    * Looks for other replicas. First greets the members whose names sort before this one, one at a time, until
    * one is running. That member sends the list of the others. If none is running, greets all members that
    * sort after this one. So when several replicas start at once, the first by name finds the others.
+   * Only earlier releases pass seeds. See `client/crdt/membership.ts`.
    */
   private async findOthers(): Promise<void> {
     for (const [index, seed] of this.seeds.entries()) {
@@ -185,6 +198,16 @@ export class AgentRun {
   private isLong(): boolean {
     const { historySize, continueAsNewSuggested } = workflowInfo();
     return isHistoryLong('replica') || historySize >= HISTORY_MAXIMUM_BYTES || continueAsNewSuggested;
+  }
+
+  /**
+   * Returns true if readers would skip this replica although it has knowledge. A continue-as-new corrects the memo,
+   * because workers of earlier releases could not replay an open run that updates it.
+   */
+  private leavesStandby(): boolean {
+    const { memo = {} } = workflowInfo();
+    const showsStandby = memo[STANDBY_MEMO] === true && memo[LAST_WRITE_MEMO] === undefined;
+    return showsStandby && !this.current.left && hasJoined(this.current.replica) && patched('leaves-standby');
   }
 
   /** Sends large messages one after the other, because the response to a workflow task is limited to 4 MB. */
@@ -236,19 +259,25 @@ export class AgentRun {
     for (const message of this.starting.values()) this.outbox.failed(message);
     const { workflowId, runId, memo } = workflowInfo();
     const resume: Resume<AgentHandover> = {
-      snapshot: { agent: snapshotOf(this.current), outbox: this.outbox.toJSON() },
+      snapshot: {
+        agent: snapshotOf(this.current),
+        outbox: this.outbox.toJSON(),
+        ...(needsJournal(this.current) && { journal: this.journal.toJSON() }),
+      },
       origin: { kind: 'continuedAsNew', workflowId, runId },
       overrides: {},
     };
+    const isJoining = memo?.[STANDBY_MEMO] === true && hasJoined(this.current.replica);
     // A replica that an earlier version has started would keep its shorter timeout.
     return makeContinueAsNewFunc<(start: AgentStart) => Promise<void>>({
       workflowTaskTimeout: LONG_WORKFLOW_TASK_TIMEOUT,
-      ...(memo && { memo }),
+      ...(memo && { memo: isJoining ? { ...memo, [STANDBY_MEMO]: false } : memo }),
     })(resume);
   }
 
   private record(event: AgentEvent): Evolved {
     const evolved = evolveAgent(this.current, event, patched);
+    this.journal.add(event);
     this.take(evolved);
     return evolved;
   }

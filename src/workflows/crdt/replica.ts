@@ -1,8 +1,12 @@
 // Histories fix the name `agent` of this workflow. It holds a CRDT replica, and agents themselves run as activities.
-import { setDefaultSignalHandler, setHandler } from '@temporalio/workflow';
+import { defineQuery, setDefaultSignalHandler, setHandler } from '@temporalio/workflow';
 import type { AgentStart } from '../../core/crdt/replicas/replica-start';
 import { AgentRun } from './replica-run';
 import { agentQuery, gossipSignal, knowledgeQuery, leaveSignal, rememberSignal } from '../messages';
+import type { MissedEvents } from '../../core/crdt/replicas/journal';
+import { JOURNAL_QUERY } from '../../core/naming/names';
+
+const journalQuery = defineQuery<MissedEvents | undefined, [after: number]>(JOURNAL_QUERY);
 
 /**
  * One replica of an agent's state: the agent's decisions and the knowledge that all agents share. Runs until
@@ -28,6 +32,9 @@ export async function agent(start: AgentStart): Promise<void> {
   });
   setHandler(knowledgeQuery, (seen) => run.knowledge(seen), {
     description: "The agent's knowledge: everything, or only what is newer than a given context",
+  });
+  setHandler(journalQuery, (after) => run.listMissed(after), {
+    description: 'The messages of earlier runs after a given time, if they are still kept',
   });
   await run.execute();
 }

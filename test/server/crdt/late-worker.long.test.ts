@@ -23,7 +23,7 @@ test("a step's read waits until the replica has processed the changes of an earl
   worker.child.kill('SIGKILL');
 });
 
-test("a step's read gives up on a replica without a worker, and reads its history only a few times", async () => {
+test("a step's read gives up on a replica without a worker, and checks it only a few times", async () => {
   const worker = await team.worker(['workflows', 'agents']);
   await team.replicas.ensure('archivist');
   await team.report('archivist');
@@ -31,7 +31,7 @@ test("a step's read gives up on a replica without a worker, and reads its histor
   const changes = rememberOf('second', [{ type: 'appendLog', name: 'facts', append: 'unseen' }]);
   await team.replicas.remember('archivist', changes);
 
-  const reads = jest.spyOn(team.client.temporal.workflowService, 'getWorkflowExecutionHistory');
+  const reads = jest.spyOn(team.client.temporal.workflowService, 'describeWorkflowExecution');
   expect(JSON.stringify((await team.replicas.read('archivist')).delta)).not.toContain('unseen');
   // A slow machine makes fewer reads. One every 100 ms would be 200.
   expect(reads.mock.calls.length).toBeGreaterThan(1);

@@ -326,7 +326,8 @@ test('a save finds its outcome after the replica has continued as new', async ()
   for (let more = 0; (await handle.describe()).runId === runId; more += 1)
     await replicas.remember('writer', message(`more ${more}`));
   expect(await replicas.confirm('writer', 'first')).toMatchObject({ reversals: [{ key: '"first"' }] });
-  expect(await replicas.confirm('writer', 'never sent')).toBeUndefined();
+  // During a workflow task, the message could still be in the server's buffer.
+  await until(async () => (await replicas.confirm('writer', 'never sent')) === undefined);
   expect((await handle.describe()).memo).toMatchObject({ member: 'writer', lastWrite: expect.any(Array) });
 });
 

@@ -2,6 +2,7 @@
 import type { Knowledge, Place } from '../knowledge';
 import { places } from '../knowledge-json';
 import type { ReplicaId } from '../causal-context';
+import type { ReplicaState } from '../replica';
 
 /** Name of an agent's replica: the agent's name for the first one, `<agent>.<index>` for the others. */
 export type Member = string;
@@ -12,6 +13,11 @@ export const MEMBERS = { type: 'lwwMap', name: '@members' } as const satisfies P
 /** Returns the places that contain knowledge, without the map of members. */
 export function knownPlaces(knowledge: Knowledge): Place[] {
   return places(knowledge).filter(({ name }) => name !== MEMBERS.name);
+}
+
+/** Returns true if an agent's replica has more than its first write, which is its own entry in the map of members. */
+export function hasJoined({ context, lastWrite }: ReplicaState): boolean {
+  return context.size > 1 || lastWrite > 1;
 }
 
 export const REPLICAS_MAXIMUM = 100;

@@ -23,12 +23,16 @@ import {
   rereadAgent,
 } from './replica-state';
 import { type Member, readMember } from './members';
+import { type MissedEvents, decodeEntry, makeFingerprint } from './journal';
 
 /**
  * Creates an event when the next workflow task processes it. `at`: start of that task, which is the
  * workflow's time.
  */
 type Pending = (at: number) => AgentEvent | 'reread';
+
+/** Number of outcomes that a projection keeps from earlier runs. Older ones are read from their run. */
+const OUTCOMES_KEPT = 100;
 
 export class AgentProjection {
   /**
@@ -41,6 +45,11 @@ export class AgentProjection {
    * @internal
    */
   earlierRun: string | undefined;
+  /**
+   * The replicas that have sent gossip. A new one appears here before it is a member.
+   * @internal
+   */
+  readonly senders = new Set<Member>();
   private current: AgentState | undefined;
   /** Signals are kept apart from activity results, because a workflow task processes the signals first. */
   private messages: Pending[] = [];
@@ -111,8 +120,11 @@ export class AgentProjection {
       case 'signalled': {
         const event = eventOf(fact.name, fact.input[0]);
         if (event !== undefined) this.messages.push(event);
-        const id = fact.name === REMEMBER_SIGNAL && isRecord(fact.input[0]) ? fact.input[0]['id'] : undefined;
-        if (typeof id === 'string' && !this.fromTasks.has(id)) this.fromTasks.set(id, 'waits');
+        const { id, from } = isRecord(fact.input[0]) ? fact.input[0] : {};
+        if (fact.name === REMEMBER_SIGNAL && typeof id === 'string' && !this.fromTasks.has(id))
+          this.fromTasks.set(id, 'waits');
+        if (fact.name === GOSSIP_SIGNAL && typeof from === 'string' && readMember(from))
+          this.senders.add(from);
         return [];
       }
       case 'signalDelivered':
@@ -147,6 +159,27 @@ export class AgentProjection {
       default:
         return [];
     }
+  }
+
+  /**
+   * Returns a new projection after the first event of a later run. Returns undefined if the missed events do not lead
+   * to that run's state.
+   * @internal
+   */
+  continueWith({ entries, fingerprint, earlierRun }: MissedEvents): AgentProjection | undefined {
+    if (this.current === undefined) return undefined;
+    const next = new AgentProjection();
+    const { replica } = this.current;
+    next.current = { ...this.current, replica: replica.copy(replica.id) };
+    for (const [id, outcome] of [...this.fromTasks].slice(-OUTCOMES_KEPT))
+      if (outcome !== 'waits') next.fromTasks.set(id, outcome);
+    next.messages = entries.map((entry) => () => decodeEntry(entry));
+    next.lastTaken = next.taskBegan = entries.at(-1)?.at ?? this.lastTaken;
+    next.take(next.lastTaken);
+    next.messages.push(() => 'reread');
+    next.earlierRun = earlierRun;
+    next.length = 1;
+    return makeFingerprint(next.current) === fingerprint ? next : undefined;
   }
 
   private begin({ workflowId, firstRunId, input }: HistoryFact & { kind: 'workflowStarted' }): void {

@@ -5,6 +5,7 @@ import type { Resume } from '../../task/resume-input';
 import { type AgentSnapshot, type AgentState, newAgent, restoreAgent } from './replica-state';
 import { type Member, readMember, replicaIdOf } from './members';
 import type { OutboxJson } from './outbox';
+import type { JournalJson } from './journal';
 
 /** Input for a new replica: its name and the replicas that it can ask for the other members. */
 export interface NewAgent {
@@ -21,6 +22,11 @@ export interface NewAgent {
 export interface AgentHandover {
   readonly agent: AgentSnapshot;
   readonly outbox: OutboxJson;
+  /**
+   * Absent if the state is small, or if an earlier release has passed it.
+   * @internal
+   */
+  readonly journal?: JournalJson;
 }
 
 export type AgentStart = NewAgent | Resume<AgentHandover>;
@@ -29,7 +35,12 @@ export type AgentStart = NewAgent | Resume<AgentHandover>;
 export type AgentBeginning =
   /** `seeds` are sorted by name. */
   | { readonly kind: 'new'; readonly state: AgentState; readonly seeds: readonly Member[] }
-  | { readonly kind: 'resumed'; readonly state: AgentState; readonly outbox: OutboxJson };
+  | {
+      readonly kind: 'resumed';
+      readonly state: AgentState;
+      readonly outbox: OutboxJson;
+      readonly journal: JournalJson | undefined;
+    };
 
 /**
  * Reads the input of a run. Throws InputInvalid. `queue`: the task queue. `firstRunId`: id of the first run
@@ -43,6 +54,7 @@ export function agentBeginning(start: unknown, queue: string, firstRunId: string
       kind: 'resumed',
       state: restoreAgent(snapshot['agent']),
       outbox: snapshot['outbox'] as OutboxJson,
+      journal: snapshot['journal'] as JournalJson | undefined,
     };
   }
   const { cadre = queue, member, seeds = [] } = given;

@@ -27,16 +27,17 @@ export type TeamKnowledge = KnowledgePart & { readonly isBehind?: true };
 export interface Replicas {
   /** Identifies the team in a store that several teams share. */
   readonly team?: { readonly namespace: string; readonly cadre: string };
-  /** Sends a message to `member`. Starts `member` if it does not exist. */
+  /** Sends a message to `member`, and starts it if necessary. A message with changes makes it join the gossip. */
   remember(member: Member, message: Remember): Promise<void>;
   /**
    * Returns the outcome of the message `id`, which has `whole` or `reversals`. Returns `waits` if `member` does not
-   * process it within half a second, and undefined if `member` has not received it.
+   * process it within half a second, or if the server may still buffer it. Returns undefined only if the message must be
+   * sent: no run has accepted it, or that run has ended and the present one does not have it.
    */
   confirm(member: Member, id: string): Promise<Applied | 'waits' | undefined>;
   /** Sends `member` the saves that only other replicas have, so that its next operations can replace them. */
   catchUp(member: Member): Promise<void>;
-  /** Starts `member` if it does not exist. */
+  /** Starts `member` if it does not exist, and makes it join the gossip. */
   ensure(member: Member): Promise<void>;
   /** Returns true if `member` has left the cadre and has received no message since. */
   hasLeft(member: Member): Promise<boolean>;

@@ -127,10 +127,10 @@ function openKnowledge(
     learned: listLatestLearned(task.state, envelope.step) && [],
     artifacts: withoutWrites(withRealClock(task.artifacts)),
     async readTeam() {
-      // Unlike `read`, `part` starts no replica.
-      const part = await new TemporalReplicas(temporal, cadre).part(memberFor(agent, envelope.root));
+      // Unlike `read`, `readMerged` starts no replica.
+      const part = await new TemporalReplicas(temporal, cadre).readMerged(memberFor(agent, envelope.root));
       const replica = ReplicaState.create(UNSAVED);
-      if (part !== undefined) replica.merge(decodeKnowledge(part.delta, 'the knowledge'), Infinity);
+      replica.merge(decodeKnowledge(part.delta, 'the knowledge'), Infinity);
       return replica;
     },
   });
