@@ -1,7 +1,7 @@
 // A worker process of knowledge.js. Arguments: address of the server, name of the team, folder of the artifacts.
 // It answers each message with the number of bytes that it has read from replicas. `{ lateBy }` delays its event loop.
 const { NativeConnection } = require('@temporalio/worker');
-const { FileArtifactStore, connect } = require('../../dist/client');
+const { FileArtifactStore } = require('../../dist/client');
 const { CadreWorker } = require('../../dist/workers');
 const { installRuntime } = require('../../dist/workers/runtime');
 const team = require('./knowledge.config');
@@ -30,11 +30,10 @@ function stayLate(ms) {
 
 async function main([address, cadre, folder]) {
   installRuntime('ERROR');
-  const client = await connect({ address, namespace: 'default', configured: true });
-  countReads(client);
   const connection = await NativeConnection.connect({ address });
+  countReads(connection);
   const artifacts = new FileArtifactStore(folder);
-  const worker = await CadreWorker.create({ ...team, cadre, connection, client, artifacts });
+  const worker = await CadreWorker.create({ ...team, cadre, connection, artifacts });
   process.on('disconnect', () => process.exit());
   process.on('message', ({ lateBy }) => {
     if (lateBy !== undefined) stayLate(lateBy);

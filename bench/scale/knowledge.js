@@ -12,7 +12,8 @@ const { within } = require('../../dist/util/waiting');
 /** Time in ms in which a replica that still gossips has a new event. */
 const QUIET = 1500;
 const SAVE_TIME_LIMIT = 150_000;
-const COUNTED_TASKS = 3;
+/** These fill about one run of the replica, so that each count includes a continue-as-new. */
+const COUNTED_TASKS = 6;
 /** Reads are counted over whole runs of the replica, because each run begins with a snapshot. */
 const COUNTED_RUNS = 2;
 const FACTS_PER_TASK = 350;
@@ -38,12 +39,11 @@ async function measureKnowledge(address) {
 async function measureEvents(team, agents) {
   for (let agent = 0; agent < agents; agent += 1) await team.run({ agent });
   const before = await team.countEvents();
-  let after = before;
   for (let task = 0; task < COUNTED_TASKS; task += 1) {
     await team.run({});
-    after = await team.countEvents();
+    await delay(QUIET);
   }
-  return Math.round((after - before) / COUNTED_TASKS);
+  return Math.round(((await team.countEvents()) - before) / COUNTED_TASKS);
 }
 
 /**
