@@ -1,9 +1,9 @@
 /**
  * Decides which replicas take part in the gossip, and introduces them to each other.
  *
- * 1. A replica starts without knowing any other. If it starts for decisions, it is on *standby* and gets no gossip.
+ * 1. A replica that starts for decisions is on *standby*: it greets no other replica, and none greets it.
  * 2. A replica that is used is introduced to the first gossiping one by name. The first one is introduced to all
- *    others. Of two replicas that join at the same time, at least one sees the other, so all become connected.
+ *    others. If two replicas join at the same time, at least one sees the other, so all become connected.
  * 3. If only one replica gossips, one on standby joins it, so that each save has a second copy.
  */
 import type { Client } from '@temporalio/client';

@@ -301,8 +301,8 @@ export class TemporalReplicas implements Replicas {
   }
 
   /**
-   * Starts `member` if it does not run. If an earlier release has started it, waits up to 2 s until it has ended its
-   * search for other replicas.
+   * Starts `member` if it does not run. Waits up to 2 s until it has received knowledge from another replica, or has
+   * found that there is no other.
    */
   private async start(member: Member): Promise<Found> {
     await this.startWorkflow(member);
@@ -315,10 +315,16 @@ export class TemporalReplicas implements Replicas {
     throw agentNotFound(member);
   }
 
+  /**
+   * The new replica greets the gossiping ones until one answers. A single introduction is not enough, because a replica
+   * does not answer a member while it restarts that member.
+   */
   private async startWorkflow(member: Member): Promise<void> {
+    const running = await this.membership.findRunning(this.seeds.filter((seed) => seed !== member));
+    const seeds = running.filter(({ isStandby }) => !isStandby).map((one) => one.member);
     try {
       await this.client.workflow.start(AGENT_WORKFLOW, {
-        ...this.startOptions(member, { isStandby: false }),
+        ...this.startOptions(member, { seeds }),
         workflowIdConflictPolicy: 'USE_EXISTING',
       });
     } catch (error) {
@@ -334,7 +340,7 @@ export class TemporalReplicas implements Replicas {
     const merged = { ...own, replica: own.replica.copy(own.replica.id) };
     const merge = async ({ member }: RunningReplica): Promise<void> => {
       const state = (await this.project(member))?.state;
-      // That replica has accepted its entries, so they are not checked again.
+      // Entries that a replica has accepted are not checked again.
       if (state !== undefined) merged.replica.merge(state.replica.knowledge, Infinity, () => false);
     };
     // One replica often has the saves of all others.
@@ -362,12 +368,12 @@ export class TemporalReplicas implements Replicas {
 
   private startOptions(
     member: Member,
-    { isStandby }: { isStandby: boolean },
+    { isStandby = false, seeds = [] }: { isStandby?: boolean; seeds?: readonly Member[] },
   ): WorkflowStartOptions & { args: [NewAgent] } {
     return {
       workflowId: agentId(this.cadre, member),
       taskQueue: taskQueue(this.cadre),
-      args: [{ cadre: this.cadre, member, seeds: [] }],
+      args: [{ cadre: this.cadre, member, seeds }],
       workflowIdReusePolicy: 'ALLOW_DUPLICATE',
       // A replay that times out starts again, so a shorter limit can stop a replica on a busy worker.
       workflowTaskTimeout: LONG_WORKFLOW_TASK_TIMEOUT,

@@ -176,7 +176,6 @@ export class AgentRun {
    * Looks for other replicas. First greets the members whose names sort before this one, one at a time, until
    * one is running. That member sends the list of the others. If none is running, greets all members that
    * sort after this one. So when several replicas start at once, the first by name finds the others.
-   * Only earlier releases pass seeds. See `client/crdt/membership.ts`.
    */
   private async findOthers(): Promise<void> {
     for (const [index, seed] of this.seeds.entries()) {

@@ -110,10 +110,11 @@ describe('after some tasks', () => {
     await client.start({ goal: 'two', plan: { steps: [judges] } }, { id: 'two' });
     await client.task('two').result();
     // The run id of a task determines which replica of an agent receives its messages. This test needs both
-    // replicas.
+    // replicas, with the knowledge.
     const replicas = new TemporalReplicas(client.temporal, 'cadre', ['judge']);
     const decision = { type: 'chosen', rationale: 'by \u001b[31mhand', task: 'three', step: 'c' };
     for (const member of ['scout', 'scout.1']) {
+      await replicas.ensure(member);
       await replicas.remember(member, {
         version: MESSAGE_VERSION,
         id: member,
