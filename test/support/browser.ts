@@ -58,8 +58,9 @@ export function useBrowser(): OpenPage {
   });
   afterAll(() => browser?.close());
   afterEach(async () => {
+    const isOpen = page.url() !== 'about:blank';
     // A poll between these two lines would have no token, and report an error.
-    await page.evaluate('fetch = () => new Promise(() => {}); localStorage.clear()');
+    if (isOpen) await page.evaluate('fetch = () => new Promise(() => {}); localStorage.clear()');
     await page.goto('about:blank');
     const found = problems;
     problems = [];

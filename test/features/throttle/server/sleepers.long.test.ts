@@ -22,7 +22,7 @@ const task = defineTask({
   run: (length, { call }) => Promise.all(Array.from({ length }, (_, n) => call(crm, n))),
 });
 
-test.concurrent('sleeping steps are woken in later runs of their task', async () => {
+test('sleeping steps are woken in later runs of their task', async () => {
   const settings = [{ key: 'limit.historyCount.suggestContinueAsNew', value: 60 }];
   const cadre = await startServerCadre([crm], { tasks: [task], settings });
   try {
@@ -42,7 +42,7 @@ test.concurrent('sleeping steps are woken in later runs of their task', async ()
   }
 });
 
-test.concurrent('a signal to one task does not wake the step of another task on that worker', async () => {
+test('a signal to one task does not wake the step of another task on that worker', async () => {
   const held = new Gates();
   const slow = defineAgent({
     ...fields,
@@ -79,7 +79,7 @@ test.concurrent('a signal to one task does not wake the step of another task on 
   }
 });
 
-test.concurrent('a sleeping step is woken when a permit is free, also behind a cancelled one', async () => {
+test('a sleeping step is woken when a permit is free, also behind a cancelled one', async () => {
   const held = new Gates();
   const seen: number[] = [];
   const slow = defineAgent({
