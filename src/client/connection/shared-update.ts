@@ -15,6 +15,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import {
   type Client,
   WithStartWorkflowOperation,
+  WorkflowNotFoundError,
   type WorkflowStartOptions,
   WorkflowUpdateFailedError,
   WorkflowUpdateRPCTimeoutOrCancelledError,
@@ -31,6 +32,9 @@ const WAITS = [400, 1600] as const;
 const REQUEST_TIME = 1000;
 /** Time in ms after the deadline at which a sender gives up. A worker's connection repeats requests beyond it. */
 const OVERTIME = 1000;
+/** First and longest time in ms between two looks at a run that has not answered. */
+const LOOK_INTERVALS = [250, 1000] as const;
+const LAST_REPLY_WAIT = 50;
 const TICKETLESS_MAXIMUM = 1000;
 
 /** Workflows whose last reply had no ticket, because a worker of an earlier release runs them. */
@@ -129,6 +133,25 @@ class Sending<Reply> {
   /** Names the run, so that the seats of an ended run take no room in the next one. */
   private async send({ updateId, runId }: Seat): Promise<Ticketed<Reply>> {
     if (runId === undefined) return this.sendWithStart(updateId);
+    const abandoned = new AbortController();
+    const sending = this.sendToRun(updateId, runId, abandoned.signal);
+    // The server may call an ended run busy, and the connection would repeat that request for seconds.
+    for (let looks = 1; ; looks += 1) {
+      const reply = await within(sending, backoff(looks, ...LOOK_INTERVALS));
+      if (reply !== LATE) return reply;
+      // If the look fails, the request still has its outcome.
+      const present = await this.chooseSeat().catch(() => undefined);
+      if (present === undefined) return sending;
+      if (present.runId !== runId) break;
+    }
+    abandoned.abort();
+    // The run may have answered in its last workflow task.
+    const last = await within(sending, LAST_REPLY_WAIT).catch((): typeof LATE => LATE);
+    if (last === LATE) throw new WorkflowNotFoundError('The run has ended', this.workflowId, runId);
+    return last;
+  }
+
+  private async sendToRun(updateId: string, runId: string, abandoned: AbortSignal): Promise<Ticketed<Reply>> {
     const { name, message, by } = this.update;
     const run = this.client.workflow.getHandle(this.workflowId, runId);
     const deadline = Math.min(by, Date.now() + REQUEST_TIME);
@@ -141,6 +164,7 @@ class Sending<Reply> {
       );
     } catch (error) {
       if (deadline === by || !(error instanceof WorkflowUpdateRPCTimeoutOrCancelledError)) throw error;
+      abandoned.throwIfAborted();
       return run.getUpdateHandle<Ticketed<Reply>>(updateId).result();
     }
   }

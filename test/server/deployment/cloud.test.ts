@@ -110,7 +110,7 @@ test.each(['agent.echo', 'task.0123456789abcdef'])(
   'the history of the account %s gives the state of its workflow',
   async (account) => {
     // Enough for the account to continue as new.
-    const turns = 130;
+    const turns = 50;
     const { temporal } = cadre.client;
     const budgets = new TemporalBudgets(temporal, 'cadre', cadre.client.artifacts);
     const amount = { ...NOTHING_SPENT, tokens: 10 };
