@@ -7,6 +7,7 @@ import { knowledgeStatus } from '../../../src/client/crdt/knowledge-status';
 import { AGENT_WORKFLOW, agentId } from '../../../src/core/naming/names';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import type { TemporalExtensions } from '../../../src/storage/temporal-extensions';
+import type { CadreWorkerOptions } from '../../../src/workers/worker-options';
 import { TemporalReplicas } from '../../../src/client/crdt/temporal-replicas';
 import { type KnowledgeJson, Replica } from '../../../src/knowledge';
 import type { Plan } from '../../../src/core/task/plan';
@@ -63,7 +64,7 @@ async function withTeam(
 ): Promise<void> {
   const folder = new TemporaryFolder();
   const options = { cadre: name, artifacts: new FileArtifactStore(folder.path), ...extensions };
-  const team = defineTeam({ agents: [agent('ada', () => null)] });
+  const team: Pick<CadreWorkerOptions, 'agents'> = defineTeam({ agents: [agent('ada', () => null)] });
   const worker = await CadreWorker.create({ ...team, ...options, connection: cadre.connection });
   await worker
     .runUntil(() => work(new CadreClient(cadre.client.temporal, options)))
