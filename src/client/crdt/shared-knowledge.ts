@@ -14,6 +14,7 @@ import { type WatchOptions, watchChanges } from '../watch';
 import type { CollectionSize } from '../../core/crdt/knowledge-size';
 import { type ClearOptions, clearCollection } from './clear-collection';
 import { pollFor } from '../../util/waiting';
+import type { AgentReport } from '../../core/crdt/replicas/replica-report';
 
 /** Result of an exchange with a replica outside the cadre. */
 export interface Exchange {
@@ -30,6 +31,8 @@ export interface Exchange {
 /** Time limit in ms for a replica to process the operations of an exchange. */
 const EXCHANGE_TIME_LIMIT = 5000;
 const EXCHANGE_INTERVAL = 200;
+/** Time limit in ms for a worker to confirm a large merge. It may have to replay the replica first. */
+const CONFIRMING_TIME_LIMIT = 20_000;
 /** Time in ms in which the server lists a new replica, and the interval between two checks. */
 const LISTING_WAIT = { timeLimit: 2000, interval: 100 };
 
@@ -152,20 +155,24 @@ export class SharedKnowledge {
         `The changes for the replica "${member}" have ${bytes} bytes; the limit is ${MERGED_MAXIMUM_BYTES}`,
       );
     }
-    const refusedBefore = (await this.replicas.report(member))?.refused ?? 0;
+    const before = await this.replicas.report(member);
+    const throwIfRefused = (report: AgentReport | undefined): void => {
+      if (report === undefined || report.refused <= (before?.refused ?? 0)) return;
+      const refusal = report.refusals.findLast(({ from }) => from === replica.id);
+      if (refusal === undefined) return;
+      throw new CadreError('ExchangeRefused', `The replica "${member}" rejected the changes: ${refusal.why}`);
+    };
     await this.replicas.tell(member, replica.id, replica.seen, delta);
     const deadline = Date.now() + EXCHANGE_TIME_LIMIT;
     while (Date.now() < deadline) {
       const report = await this.replicas.report(member);
       const now = await this.replicas.part(member, replica.seen);
-      if (now !== undefined && isCovered(replica.seen, now.seen)) return;
-      const refusal = report?.refusals.findLast(({ from }) => from === replica.id);
-      if (report !== undefined && report.refused > refusedBefore && refusal !== undefined) {
-        throw new CadreError(
-          'ExchangeRefused',
-          `The replica "${member}" rejected the changes: ${refusal.why}`,
-        );
+      if (now !== undefined && isCovered(replica.seen, now.seen)) {
+        const fitsForAnyWorker = (before?.bytes ?? 0) + bytes <= MERGED_MAXIMUM_BYTES;
+        if (!fitsForAnyWorker) throwIfRefused(await this.replicas.queryReport(member, Date.now() + CONFIRMING_TIME_LIMIT));
+        return;
       }
+      throwIfRefused(report);
       await new Promise((resolve) => setTimeout(resolve, EXCHANGE_INTERVAL));
     }
     throw new CadreError(

@@ -61,6 +61,9 @@ import { FreshReads } from './fresh-reads';
 import { mapConcurrently } from '../../util/map-concurrently';
 import { PacedSignals } from './paced-signals';
 import { pollFor } from '../../util/waiting';
+import { ListedTeam } from './listed-team';
+import { agentQuery } from '../../workflows/messages';
+import { queryAwake } from '../deployment/query-awake';
 
 /**
  * Time in ms for which a read waits for a replica to process its messages, and the interval between two
@@ -87,6 +90,7 @@ export class TemporalReplicas implements Replicas {
   onSave: ((knowledge: Knowledge) => void) | undefined;
   private readonly signals: PacedSignals;
   private readonly membership: Membership;
+  private readonly listedTeam: ListedTeam;
   /** The replica that was read last is last. */
   private readonly followed = new Map<Member, FollowedReplica>();
   private readonly views = new FreshReads((member) => this.unlessMissing(this.follow(member).read()));
@@ -98,6 +102,7 @@ export class TemporalReplicas implements Replicas {
     private readonly seeds: readonly Member[] = [],
   ) {
     this.signals = new PacedSignals(client);
+    this.listedTeam = new ListedTeam(seeds, () => this.listMembers());
     this.membership = new Membership(
       client,
       cadre,
@@ -112,7 +117,7 @@ export class TemporalReplicas implements Replicas {
   async remember(member: Member, message: Remember): Promise<void> {
     const hasChanges = message.operations.length > 0 || message.reversals !== undefined;
     const hasOthers = this.seeds.some((seed) => seed !== member);
-    if (hasChanges && hasOthers) await this.join(member, this.seeds);
+    if (hasChanges && hasOthers) await this.join(member, await this.listedTeam.read());
     const options = {
       ...this.startOptions(member, { isStandby: !hasChanges }),
       signal: REMEMBER_SIGNAL,
@@ -135,7 +140,7 @@ export class TemporalReplicas implements Replicas {
       const { state } = view.projection;
       if (hasCounted(state, id)) {
         this.onSave?.(state.replica.knowledge);
-        if (!projection.hasEnded) await this.membership.connect(state, this.seeds);
+        if (!projection.hasEnded) await this.membership.connect(state, await this.listedTeam.read());
         return this.findOutcome(member, projection, id);
       }
       if (projection.hasEnded) return undefined;
@@ -147,8 +152,9 @@ export class TemporalReplicas implements Replicas {
     return 'waits';
   }
 
-  /** `team`: the replicas that may run. */
-  async catchUp(member: Member, team = this.seeds): Promise<void> {
+  /** `members`: the replicas that may run. */
+  async catchUp(member: Member, members?: readonly Member[]): Promise<void> {
+    const team = members ?? (await this.listedTeam.read());
     const own = await this.join(member, team);
     const complete = await this.withOthers(own, team);
     if (complete === own) return;
@@ -210,8 +216,9 @@ export class TemporalReplicas implements Replicas {
     // A replica that was started again by another one has no knowledge at first.
     const isReady = found !== undefined && !found.state.left && !found.run.searching;
     const { state } = isReady ? found : await this.start(member);
-    await this.membership.connect(state, this.seeds);
-    const part = copyJson(knowledgePart(await this.withOthers(state, this.seeds)));
+    const team = await this.listedTeam.read();
+    await this.membership.connect(state, team);
+    const part = copyJson(knowledgePart(await this.withOthers(state, team)));
     return { ...part, ...(isBehind && { isBehind }) };
   }
 
@@ -233,6 +240,11 @@ export class TemporalReplicas implements Replicas {
   async report(member: Member): Promise<AgentReport | undefined> {
     const found = await this.look(member);
     return found && copyJson(agentReport(found.state, found.run));
+  }
+
+  /** Like {@link report}, but asks a worker. One of an earlier release refuses some merges that the history shows as done. */
+  queryReport(member: Member, by: number): Promise<AgentReport> {
+    return this.client.withDeadline(by, () => queryAwake<AgentReport>(this.client, agentId(this.cadre, member), agentQuery.name));
   }
 
   /** Returns the knowledge of `member` that is not in `seen`, or undefined if the replica does not run. */
@@ -279,7 +291,10 @@ export class TemporalReplicas implements Replicas {
   /** Returns the running replicas by name. About a second behind. Needs no worker. */
   async members(): Promise<Member[]> {
     const { executions, whole } = await listRunning(this.client, this.cadre);
-    if (whole) return membersOf(executions);
+    return whole ? membersOf(executions) : this.listMembers();
+  }
+
+  private async listMembers(): Promise<Member[]> {
     const found: WorkflowExecutionInfo[] = [];
     for await (const one of runningOf(this.client, AGENT_WORKFLOW, taskQueue(this.cadre))) found.push(one);
     return membersOf(found);

@@ -261,7 +261,7 @@ export class AgentRun {
       snapshot: {
         agent: snapshotOf(this.current),
         outbox: this.outbox.toJSON(),
-        ...(needsJournal(this.current) && { journal: this.journal.toJSON() }),
+        ...(needsJournal(this.current) && { journal: this.journal.handOver(Date.now()) }),
       },
       origin: { kind: 'continuedAsNew', workflowId, runId },
       overrides: {},

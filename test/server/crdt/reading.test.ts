@@ -133,6 +133,18 @@ test(
   120_000,
 );
 
+test('a team keeps the knowledge that only its removed agents have', () =>
+  withTeam('renamed', {}, async (client) => {
+    const before = new TemporalReplicas(client.temporal, client.cadre, ['ada', 'ben', 'zoe']);
+    await save(before, 'ada', 'first fact');
+    await save(before, 'ben', 'second fact');
+    await before.remember('zoe', rememberOf('decided', []));
+    await until(async () => (await before.members()).length === 3, PATIENCE);
+    const after = new TemporalReplicas(client.temporal, client.cadre, ['cyd', 'zoe']);
+    expect(knowledgeStatus('cyd', await after.read('cyd')).crdts).toMatchObject([{ value: ['first fact', 'second fact'] }]);
+    await until(async () => String(await factsOf('cyd', client)) === 'first fact,second fact', PATIENCE);
+  }));
+
 test('a save must be sent again only if the run that accepted it has ended', async () => {
   const { workflow, workflowService, options } = cadre.client.temporal;
   const replicas = new TemporalReplicas(cadre.client.temporal, 'stalled');

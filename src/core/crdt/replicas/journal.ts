@@ -27,6 +27,8 @@ export interface MissedEvents {
 
 /** Size as JSON. It fits into one payload together with the largest state. See `MERGED_MAXIMUM_BYTES`. */
 const JOURNAL_MAXIMUM_BYTES = 48 * 1024;
+/** In ms. */
+const ENTRY_MAXIMUM_AGE = 10 * 60_000;
 /** A smaller snapshot is cheaper to download than to avoid, because Temporal Cloud bills each query. */
 const SNAPSHOT_MINIMUM_BYTES = 16 * 1024;
 /** A deeper message could make the input of the next run too deep to serialize. */
@@ -60,8 +62,12 @@ export class Journal {
     return { entries: inherited.entries.filter(({ at }) => at > after), fingerprint, earlierRun };
   }
 
-  toJSON(): JournalJson {
-    return { after: this.after, entries: this.kept.map(({ entry }) => entry) };
+  /** Returns the journal for the next run. It omits old events, so that a removed value is not copied from run to run. */
+  handOver(now: number): JournalJson {
+    const all = this.kept.map(({ entry }) => entry);
+    const lastOld = all.findLast(({ at }) => at < now - ENTRY_MAXIMUM_AGE);
+    const after = Math.max(this.after, lastOld?.at ?? 0);
+    return { after, entries: all.filter(({ at }) => at > after) };
   }
 
   private keep(entry: JournalEntry): void {

@@ -31,7 +31,7 @@ function continueAfter(facts: readonly string[]) {
     state = evolveAgent(state, event).state;
     journal.add(event);
   }
-  return { reader, state, next: new Journal(state, facts.length + 1, journal.toJSON()) };
+  return { reader, state, next: new Journal(state, facts.length + 1, journal.handOver(facts.length)) };
 }
 
 test("the journal gives a reader the next run's state, and the outcomes of the saves that it has missed", () => {
@@ -51,4 +51,10 @@ test('a full journal drops its oldest events, and has no answer for a reader tha
   const { next } = continueAfter(Array.from({ length: 10 }, (_, index) => `${index}`.repeat(7000)));
   expect(next.listMissed(3, '1')).toBeUndefined();
   expect(next.listMissed(4, '1')?.entries).toHaveLength(6);
+});
+
+test('a run passes on no old event', () => {
+  const journal = new Journal(newAgent('cadre', 'ada', 'ada'), 0);
+  for (const at of [1, 600_000]) journal.add({ type: 'joined', at });
+  expect(journal.handOver(700_000)).toEqual({ after: 1, entries: [{ type: 'joined', at: 600_000 }] });
 });
