@@ -31,7 +31,7 @@ export interface ExchangeListener<Asker> {
   readonly unanswered: (askers: readonly Asker[]) => void;
 }
 
-/** Wait in ms before an unanswered report is sent again. It doubles after each failure, up to the maximum. */
+/** Shortest wait in ms before an unanswered report is sent again. It doubles after each failure, up to the maximum. */
 const RETRY_MINIMUM = 1000;
 const RETRY_MAXIMUM = 30_000;
 
@@ -93,12 +93,14 @@ export class FleetExchange<Asker> {
   private resend(): void {
     const turn = Symbol('resend');
     this.resending = turn;
+    // Reports that have failed together at a busy breaker must not return together.
+    const spread = 1 + this.dependencies.random() / 2;
     this.dependencies.later(
       () => {
         // If a call has asked for admission in the meantime, the report has already been sent.
         if (this.resending === turn) this.send();
       },
-      backoff(this.failures, RETRY_MINIMUM, RETRY_MAXIMUM),
+      spread * backoff(this.failures, RETRY_MINIMUM, RETRY_MAXIMUM),
     );
   }
 

@@ -1,5 +1,5 @@
 /** The breakers of a cadre, each of which is a workflow on the server. */
-import { type Client, type WorkflowStartOptions, WithStartWorkflowOperation } from '@temporalio/client';
+import { type Client, WithStartWorkflowOperation } from '@temporalio/client';
 import { type BreakerPhase, type BreakerState, evolveBreaker, newBreaker } from '../../core/breaker/breaker';
 import { BreakerProjection } from '../../core/breaker/breaker-projection';
 import { nextProbeAt, formatWhy } from '../../core/breaker/details';
@@ -32,10 +32,12 @@ import { noAnswerError } from '../deployment/no-worker';
 import { refusedUpdate } from '../task/refused-update';
 import { listRunning } from '../listing/list-running';
 import { type WatchOptions, watchChanges } from '../watch';
-import { sendSharedUpdate } from '../connection/shared-update';
+import { LATE, within } from '../../util/waiting';
 
-/** Time limit in ms for a report to a breaker. A model call waits this long at most. */
+/** Time limit in ms for a report to a breaker. */
 const REPORT_TIME_LIMIT = 500;
+/** A model call waits this many ms at most. A worker's connection repeats a refused request beyond its deadline. */
+const BUSY_TIME_LIMIT = 2000;
 /** Time limit in ms for a command or a query. */
 const COMMAND_TIME_LIMIT = 5000;
 /**
@@ -87,16 +89,13 @@ export class TemporalBreakers {
 
   /**
    * Sends a report to the breaker of `key`. Starts the breaker if it does not run. Rejects if there is no
-   * answer within 500 ms.
+   * answer within 500 ms, or within 2 s if the server is busy.
    */
-  report(key: string, report: BreakerReport): Promise<BreakerReply> {
-    return sendSharedUpdate(this.client, {
-      workflowType: BREAKER_WORKFLOW,
-      start: this.makeStartOptions(key),
-      name: REPORT_UPDATE,
-      message: report,
-      by: Date.now() + REPORT_TIME_LIMIT,
-    });
+  async report(key: string, report: BreakerReport): Promise<BreakerReply> {
+    const sending = this.update<BreakerReply>(REPORT_UPDATE, key, report, Date.now() + REPORT_TIME_LIMIT);
+    const reply = await within(sending, BUSY_TIME_LIMIT, { ref: false });
+    if (reply === LATE) throw new Error(`The breaker "${key}" or its server is busy`);
+    return reply;
   }
 
   /**
@@ -116,7 +115,7 @@ export class TemporalBreakers {
     const asOf = Date.now();
     try {
       const by = await answerBy(this.client, this.cadre, COMMAND_TIME_LIMIT);
-      const state = await this.sendCommand(key, command, by);
+      const state = await this.update<BreakerState>(OPERATE_UPDATE, key, command, by);
       return this.statusOf({ key, state }, { asOf, running: true });
     } catch (error) {
       const more = '; the command may still take effect once one does';
@@ -222,30 +221,29 @@ export class TemporalBreakers {
     }
   }
 
-  /** A command is not safe to repeat, so it is not sent like a report. */
-  private sendCommand(key: string, command: BreakerCommand, by: number): Promise<BreakerState> {
+  private update<Answer>(
+    name: string,
+    key: string,
+    message: BreakerReport | BreakerCommand,
+    by: number,
+  ): Promise<Answer> {
+    const workflowId = breakerId(this.cadre, validKey('breaker', key));
     const start = new WithStartWorkflowOperation(BREAKER_WORKFLOW, {
-      ...this.makeStartOptions(key),
-      workflowIdConflictPolicy: 'USE_EXISTING',
-    });
-    return this.client.withDeadline(by, () =>
-      this.client.workflow.executeUpdateWithStart<never, BreakerState, [BreakerCommand]>(OPERATE_UPDATE, {
-        args: [command],
-        startWorkflowOperation: start as WithStartWorkflowOperation<never>,
-      }),
-    );
-  }
-
-  private makeStartOptions(key: string): WorkflowStartOptions {
-    return {
-      workflowId: breakerId(this.cadre, validKey('breaker', key)),
+      workflowId,
       taskQueue: breakersQueue(this.cadre),
       args: [{ key }],
+      workflowIdConflictPolicy: 'USE_EXISTING',
       workflowIdReusePolicy: 'ALLOW_DUPLICATE',
       workflowTaskTimeout: WORKFLOW_TASK_TIMEOUT,
       memo: { ...breakerMemo({ key, state: newBreaker() }) },
       staticSummary: `breaker ${key}`,
-    };
+    });
+    return this.client.withDeadline(by, () =>
+      this.client.workflow.executeUpdateWithStart<never, Answer, [BreakerReport | BreakerCommand]>(name, {
+        args: [message],
+        startWorkflowOperation: start as WithStartWorkflowOperation<never>,
+      }),
+    );
   }
 
   private statusOf(

@@ -1,5 +1,6 @@
 /**
- * Sends an update to a workflow that many workers share: a budget account, a throttle or a breaker.
+ * Sends an update to a workflow that many workers share: a budget account or a throttle. Breakers do not use this,
+ * because their reports are not safe to repeat, and have too little time to wait for a seat.
  *
  * Temporal allows ten updates in flight per workflow. An eleventh aborts those ten. The server then repeats all of
  * them, so they abort each other until their deadlines. Senders must stay below the limit without knowing each other.

@@ -31,7 +31,6 @@ import type { Resume } from '../../core/task/resume-input';
 import { sleepOrUntil } from '../sleep-or-until';
 import { isHistoryLong } from '../history-bound';
 import { patched } from '../patches';
-import { withTicket } from '../../core/task/tickets';
 
 /**
  * The circuit breaker that all workers of a cadre share for one key. Workers report how their calls went,
@@ -41,7 +40,7 @@ import { withTicket } from '../../core/task/tickets';
  */
 export async function breaker(start: BreakerStart): Promise<void> {
   const run = new BreakerRun(start);
-  setHandler(reportUpdate, (report, ticket) => withTicket(run.report(report), ticket), {
+  setHandler(reportUpdate, (report) => run.report(report), {
     validator: (report) => run.checkReport(report),
     description: 'Results of the calls of a worker, and the number of calls that it asks permission for',
   });

@@ -32,15 +32,16 @@ test('terms follow the clock, even if there is less than one per second', async 
     await workflows.runUntil(
       candidates.runUntil(async () => {
         const workflowId = electionId(cadre);
-        await client.workflow.start(ELECTION_WORKFLOW, {
+        const { firstExecutionRunId } = await client.workflow.start(ELECTION_WORKFLOW, {
           workflowId,
           taskQueue: taskQueue(cadre),
           args: [{}],
         });
         // Terms that fail immediately are up to 5 s apart.
         await environment.sleep('1 minute');
-        const { events } = await client.workflow.getHandle(workflowId).fetchHistory();
-        expect((events ?? []).filter((event) => event.markerRecordedEventAttributes)).toHaveLength(1);
+        const { events } = await client.workflow.getHandle(workflowId, firstExecutionRunId).fetchHistory();
+        // One marker is for the clock, and one for the end of the run.
+        expect((events ?? []).filter((event) => event.markerRecordedEventAttributes)).toHaveLength(2);
         await client.workflow.getHandle(workflowId).terminate();
       }),
     );

@@ -15,6 +15,7 @@ import { Cli, until } from '../../../support/cli';
 import { Gates } from '../../../support/gates';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
 import { TemporaryFolder } from '../../../support/temporary-folder';
+import { readFacts } from '../../../../src/client/event-log/history-reader';
 
 const PATIENCE = 60_000;
 const provider = modelOfFile();
@@ -131,16 +132,12 @@ test('a step returns its permit while it waits for a person or a delegate', asyn
 
 /** Resolves when the throttle has received a report, or has sent a reply, that contains `text`. */
 function untilReported(key: string, text: string): Promise<void> {
-  const handle = cadre.client.temporal.workflow.getHandle(throttleId(cadre.client.cadre, key));
   return until(async () => {
-    const { events } = await handle.fetchHistory();
-    const reports = (events ?? []).flatMap(
-      (event) =>
-        event.workflowExecutionUpdateAcceptedEventAttributes?.acceptedRequest?.input?.args?.payloads ??
-        event.workflowExecutionUpdateCompletedEventAttributes?.outcome?.success?.payloads ??
-        [],
-    );
-    return reports.some(({ data }) => Buffer.from(data ?? []).includes(text));
+    for await (const fact of readFacts(cadre.client.temporal, throttleId(cadre.client.cadre, key))) {
+      if (fact.kind === 'updateAccepted' && JSON.stringify(fact.input).includes(text)) return true;
+      if (fact.kind === 'updateCompleted' && JSON.stringify([fact.result]).includes(text)) return true;
+    }
+    return false;
   }, PATIENCE);
 }
 
