@@ -51,7 +51,7 @@ export async function budget(start: AccountStart): Promise<void> {
     description: 'Settles the last amounts of a worker that stops',
   });
   setHandler(exchangeUpdate, (message, ticket) => run.exchange(message, ticket), {
-    validator: (message) => run.check(message),
+    validator: (message, _ticket) => run.check(message),
     description: 'Reserves amounts before calls, and settles them with the actual usage',
   });
   setHandler(accountQuery, () => run.state, {

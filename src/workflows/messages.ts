@@ -82,9 +82,7 @@ export const announceSignal = defineSignal<[Announcement]>(ANNOUNCE_SIGNAL);
 export const resignUpdate = defineUpdate<Announcement, [Resignation]>(RESIGN_UPDATE);
 
 /** Reports the results of calls to a `breaker` and requests probes. Returns the breaker's state. */
-export const reportUpdate = defineUpdate<BreakerReply, [BreakerReport]>(
-  REPORT_UPDATE,
-);
+export const reportUpdate = defineUpdate<BreakerReply, [BreakerReport]>(REPORT_UPDATE);
 
 /**
  * Trips, resets, isolates or releases a `breaker`. Returns its state. Rejected as `InputInvalid` if the

@@ -437,6 +437,26 @@ const ENCRYPTION = [
 /** @type {Guard[]} */
 const ERASURE = [
   {
+    title: 'knowledge: the preview of --clear removes nothing',
+    file: 'src/client/crdt/clear-collection.ts',
+    text: 'if (options.dryRun !== true) await',
+    replacement: 'await',
+    test: {
+      file: 'test/client/crdt/clear-collection.test.ts',
+      title: 'a dry run counts the entries of all replicas, and removes nothing',
+    },
+  },
+  {
+    title: 'knowledge: cleared entries do not return from another replica',
+    file: 'src/core/crdt/clearing.ts',
+    text: 'replicas.flatMap(',
+    replacement: 'replicas.slice(0, 1).flatMap(',
+    test: {
+      file: 'test/core/crdt/clearing.test.ts',
+      title: 'a cleared %s stays empty after merges with old replicas, and keeps new writes',
+    },
+  },
+  {
     title: 'a delegate that remembers keeps its conversation out of the history',
     file: 'src/models/delegation/earlier-calls.ts',
     text: 'calls, 0, ',

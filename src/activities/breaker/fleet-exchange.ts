@@ -100,7 +100,7 @@ export class FleetExchange<Asker> {
         // If a call has asked for admission in the meantime, the report has already been sent.
         if (this.resending === turn) this.send();
       },
-      spread * backoff(this.failures, RETRY_MINIMUM, RETRY_MAXIMUM),
+      backoff(this.failures, spread * RETRY_MINIMUM, RETRY_MAXIMUM),
     );
   }
 

@@ -169,7 +169,8 @@ export class SharedKnowledge {
       const now = await this.replicas.part(member, replica.seen);
       if (now !== undefined && isCovered(replica.seen, now.seen)) {
         const fitsForAnyWorker = (before?.bytes ?? 0) + bytes <= MERGED_MAXIMUM_BYTES;
-        if (!fitsForAnyWorker) throwIfRefused(await this.replicas.queryReport(member, Date.now() + CONFIRMING_TIME_LIMIT));
+        if (!fitsForAnyWorker)
+          throwIfRefused(await this.replicas.queryReport(member, Date.now() + CONFIRMING_TIME_LIMIT));
         return;
       }
       throwIfRefused(report);

@@ -244,7 +244,9 @@ export class TemporalReplicas implements Replicas {
 
   /** Like {@link report}, but asks a worker. One of an earlier release refuses some merges that the history shows as done. */
   queryReport(member: Member, by: number): Promise<AgentReport> {
-    return this.client.withDeadline(by, () => queryAwake<AgentReport>(this.client, agentId(this.cadre, member), agentQuery.name));
+    return this.client.withDeadline(by, () =>
+      queryAwake<AgentReport>(this.client, agentId(this.cadre, member), agentQuery.name),
+    );
   }
 
   /** Returns the knowledge of `member` that is not in `seen`, or undefined if the replica does not run. */

@@ -141,7 +141,9 @@ test('a team keeps the knowledge that only its removed agents have', () =>
     await before.remember('zoe', rememberOf('decided', []));
     await until(async () => (await before.members()).length === 3, PATIENCE);
     const after = new TemporalReplicas(client.temporal, client.cadre, ['cyd', 'zoe']);
-    expect(knowledgeStatus('cyd', await after.read('cyd')).crdts).toMatchObject([{ value: ['first fact', 'second fact'] }]);
+    expect(knowledgeStatus('cyd', await after.read('cyd')).crdts).toMatchObject([
+      { value: ['first fact', 'second fact'] },
+    ]);
     await until(async () => String(await factsOf('cyd', client)) === 'first fact,second fact', PATIENCE);
   }));
 

@@ -71,7 +71,7 @@ export async function cadreThrottle(state: ThrottleState = IDLE_THROTTLE): Promi
       return withTicket(reply, ticket);
     },
     {
-      validator: (report) => withApplicationFailure(() => checkReport(report)),
+      validator: (report, _ticket) => withApplicationFailure(() => checkReport(report)),
       description: 'The attempts of a worker that have a permit or wait for one',
     },
   );
