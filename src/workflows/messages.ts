@@ -103,9 +103,10 @@ export interface BreakerAnswer {
  * Reserves and settles amounts in a `budget`. Returns the reservations that exceed a limit. Rejected as
  * `InputInvalid` if the message is not valid.
  */
-export const exchangeUpdate = defineUpdate<AccountReply, [message: AccountExchange, ticket?: string]>(
-  EXCHANGE_UPDATE,
-);
+export const exchangeUpdate = defineUpdate<
+  AccountReply,
+  [message: AccountExchange, ticket: string | undefined]
+>(EXCHANGE_UPDATE);
 
 /** Settles amounts in a `budget`. Unlike an update, it is stored even if no worker runs. An invalid message is ignored. */
 export const settleSignal = defineSignal<[AccountExchange]>(SETTLE_SIGNAL);

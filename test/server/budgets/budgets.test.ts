@@ -267,6 +267,7 @@ test('the rejection of a message reaches only its sender', async () => {
 });
 
 test('a step waits for a busy account, and uses up no attempt', async () => {
+  // oxlint-disable-next-line typescript/unbound-method -- The spy calls it with its own `this`.
   const { exchange } = TemporalBudgets.prototype;
   const busy = jest.spyOn(TemporalBudgets.prototype, 'exchange').mockImplementation(function (
     this: TemporalBudgets,

@@ -28,7 +28,9 @@ import { withTicket } from '../../../core/task/tickets';
 /** Time in ms without a report after which the throttle ends. It exceeds the lease and the longest window of a rate. */
 const QUIET = 120_000;
 
-const reportUpdate = defineUpdate<ThrottleReply, [report: ThrottleReport, ticket?: string]>(REPORT_UPDATE);
+const reportUpdate = defineUpdate<ThrottleReply, [report: ThrottleReport, ticket: string | undefined]>(
+  REPORT_UPDATE,
+);
 
 /** The permits of one key for all workers of a team. It ends when it is idle, and the next report starts it again. */
 export async function cadreThrottle(state: ThrottleState = IDLE_THROTTLE): Promise<void> {
