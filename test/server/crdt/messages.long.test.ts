@@ -363,8 +363,10 @@ async function removals(
   count: number,
 ): Promise<Operation[]> {
   const { crdts } = await of.client.knowledge(member);
-  const entries = crdts.find(({ name }) => name === 'big')?.entries.slice(from, from + count) ?? [];
   const dots = await of.dotsOf(member, big(0));
+  // A client's read also has the entries of other replicas.
+  const own = crdts.find(({ name }) => name === 'big')?.entries.filter(({ key }) => dots.has(key)) ?? [];
+  const entries = own.slice(from, from + count);
   return entries.map(({ key }) => ({ type: 'orSet', name: 'big', remove: key, dots: dots.get(key) ?? [] }));
 }
 
