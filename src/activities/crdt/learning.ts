@@ -89,6 +89,11 @@ export class Learning {
     );
   }
 
+  /** Returns the team's knowledge without the changes of this attempt or call. */
+  openTeam(): Promise<View> {
+    return this.source.open(undefined);
+  }
+
   /** Returns the knowledge for a tool call. Its changes count only after {@link add}. */
   branch(): Learning {
     const source: KnowledgeSource = {

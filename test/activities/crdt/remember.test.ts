@@ -93,6 +93,18 @@ describe('remember', () => {
     expect(sent.map(({ message }) => message.id)).toEqual(['order-42/run', 'order-42/run@1']);
   });
 
+  test("does not skip an agent's own entry among the votes if the replica is full", async () => {
+    const { replicas, remember } = stage();
+    const refusal = { type: 'KnowledgeFull', message: 'No room' };
+    jest
+      .spyOn(replicas, 'confirm')
+      .mockImplementation(async (_member, id) => ({ id, reversals: [], refusal }));
+    const own = { type: 'lwwMap', name: 'votes', set: 'own/key', value: 1 } as const;
+    expect(await remember(request([{ step: 'a', knowledge: { value: [own] } }]))).toMatchObject({
+      failed: { failure: { type: 'KnowledgeFull' } },
+    });
+  });
+
   test('loads values from the artifact store', async () => {
     const { replicas, artifacts, remember } = stage();
     const stored = await artifacts.put(Buffer.from(JSON.stringify([counted(7)])));

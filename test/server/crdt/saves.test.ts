@@ -444,8 +444,7 @@ describe('if a replica becomes full after the steps', () => {
     await expect(
       vote(({ knowledge }) => knowledge.lastWriteMap('votes').set('own/key', 1)),
     ).rejects.toMatchObject({
-      type: 'KnowledgeFull',
-      message: expect.stringContaining('cadre knowledge --clear NAME'),
+      message: expect.stringMatching(/no room .*cadre knowledge --clear NAME/),
     });
     await until(async () => (await shared.check()).agree);
     const addFinding = jest.fn();

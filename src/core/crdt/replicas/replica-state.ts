@@ -286,13 +286,13 @@ function mayOverflow(replica: ReplicaState, operations: readonly Operation[]): b
 }
 
 /** Returns the maximum number of bytes that `operations` can add to a replica. */
-function growthOf(operations: readonly Operation[]): number {
+export function growthOf(operations: readonly Operation[]): number {
   return operations
     .filter((operation) => !('remove' in operation))
     .reduce((sum, operation) => sum + jsonBytes(operation) + OPERATION_OVERHEAD_BYTES, 0);
 }
 
-function replicaFull(member: Member, bytes: number, growth: number): CadreError {
+export function replicaFull(member: Member, bytes: number, growth: number): CadreError {
   return new CadreError(
     'KnowledgeFull',
     `The replica "${member}" has ${bytes} of at most ${REPLICA_MAXIMUM_BYTES} bytes, and no room for ${growth} more. \`cadre knowledge\` names the largest collections, and \`cadre knowledge --clear NAME\` empties one`,
@@ -466,7 +466,7 @@ function withNews(state: AgentState, news: Knowledge, pause: Pause | undefined, 
  */
 const MEASURES_MAXIMUM = 10;
 /** Size of the metadata that an operation adds to its value: a replica id, times and a key. */
-const OPERATION_OVERHEAD_BYTES = 200;
+export const OPERATION_OVERHEAD_BYTES = 200;
 
 /**
  * Returns an upper bound of the replica's size. Measures the actual size only if `more` bytes could exceed
