@@ -24,11 +24,11 @@ const UNPATCHED_MAXIMUM_EVENTS = {
 
 /**
  * Returns true if the run should continue as new. The patch is recorded only then, so that workers of earlier
- * releases can replay an open run.
+ * releases can replay an open run. `isOccupied` postpones that, but not beyond the length of a run without the patch.
  */
-export function isHistoryLong(workflow: keyof typeof UNPATCHED_MAXIMUM_EVENTS): boolean {
+export function isHistoryLong(workflow: keyof typeof UNPATCHED_MAXIMUM_EVENTS, isOccupied = false): boolean {
   const { historyLength, runStartTime } = workflowInfo();
   if (historyLength >= UNPATCHED_MAXIMUM_EVENTS[workflow]) return true;
-  if (historyLength < RUN_MAXIMUM_EVENTS) return false;
+  if (historyLength < RUN_MAXIMUM_EVENTS || isOccupied) return false;
   return Date.now() - runStartTime.getTime() >= MINIMUM_AGE && patched('short-histories');
 }

@@ -40,7 +40,9 @@ export function cadreQueue(places: unknown[] = [], earlierWatch: unknown = {}): 
 }
 
 async function serve(line: Line, watch: Watch): Promise<void> {
-  const isLong = (): boolean => isHistoryLong('queue');
+  const isChecking = (): boolean => watch.dueAt !== undefined && Date.now() >= watch.dueAt;
+  // A new run would drop a running check, and the test server would then never skip time again.
+  const isLong = (): boolean => isHistoryLong('queue', isChecking());
   const hasWork = (): boolean => line.places.length === 0 || line.hasNotices(Date.now());
   const hasDelay = (): boolean => line.delayAt(Date.now()) > 0;
   let shown: QueueEntry | undefined;

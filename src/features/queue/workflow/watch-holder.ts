@@ -8,9 +8,9 @@ import type { Line } from '../core/line';
 /** First and longest time in ms between two checks of a holder. */
 const CHECK_INTERVALS = [10_000, 6 * 60 * 60_000] as const;
 
-/** The progress of the checks, which the next run continues. It sets only the lengths of timers, so it needs no patch. */
+/** The progress of the checks, which the next run continues. That changes only the lengths of its timers. */
 export interface Watch {
-  /** Time of the next check, in ms since 1970. */
+  /** Time of the next or the running check, in ms since 1970. */
   dueAt?: number | undefined;
   /** Number of checks since the line last changed. */
   checks?: number;
