@@ -441,9 +441,12 @@ describe('if a replica becomes full after the steps', () => {
       expect.stringContaining('copy of a vote was not saved'),
       expect.anything(),
     );
-    await expect(
-      vote(({ knowledge }) => knowledge.lastWriteMap('votes').set('own/key', 1)),
-    ).rejects.toMatchObject({
+    // The step fails if its worker already knows the new size. Otherwise the save fails.
+    const failure = await vote(({ knowledge }) => knowledge.lastWriteMap('votes').set('own/key', 1)).catch(
+      (error: { details?: { failed?: { failure: unknown } } }) => error.details?.failed?.failure ?? error,
+    );
+    expect(failure).toMatchObject({
+      type: 'KnowledgeFull',
       message: expect.stringMatching(/no room .*cadre knowledge --clear NAME/),
     });
     await until(async () => (await shared.check()).agree);
