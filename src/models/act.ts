@@ -15,7 +15,7 @@ import { converse } from './conversation';
 import { type Delegates, listDelegateTools, resolveHandoffs } from './delegation/delegates';
 import { Delegation } from './delegation/delegation';
 import { followRole } from './follow-role';
-import { withHandedFiles } from './handed-files';
+import { withHandedFiles } from './delegation/handed-conversation';
 import type { Answer, LoopSettings, Reading } from './loop/conversation-options';
 import type { LoopFactory } from './loop/loop-factory';
 import { type Conversing, StepTranscript } from './loop/transcript';
@@ -23,7 +23,7 @@ import { MEMORY_TOOLS, describeMemory, makeMemoryTools } from './memory/user-mem
 import type { ModelAgentDefinition, WrappedAgentDefinition } from './model-definition';
 import { structured } from './output/structured';
 import { runPrepare } from './prepare';
-import { buildEarlierPrompt, buildPrompt } from './prompt';
+import { buildEarlierPrompt, buildMessage, buildPrompt, toMessages } from './prompt';
 import { type AcceptedPrompt, PromptFunctions } from './prompt-functions';
 import { Turn } from './thread/turn';
 import { checkActiveTools, keepActiveTools } from './tools/active-tools';
@@ -35,12 +35,14 @@ import type { WorkspaceSettings } from './workspace/options';
 import { Workspace } from './workspace/workspace';
 import type { JobTools } from './delegation/job-tools';
 import { DelegateEnding, findNoWrites, reportWork } from './delegation/report-work';
-import { readEarlierCalls, withEarlierCalls } from './delegation/earlier-calls';
+import { openEarlierCalls } from './delegation/earlier-calls';
 import { hasBuiltInAct } from '../activities/built-in-mark';
 import { CallCounter } from './rules/call-counter';
 import { type CallRules, checkRuleNames, inheritRules, withoutMinimum } from './rules/call-rules';
 import { readInheritedCalls } from './rules/inherited-calls';
 import { withFailedCalls } from './delegation/failed-calls';
+import { modelName } from './providers/model-object';
+import { announceNextCall } from '../storage/transcript/view';
 
 /** A model agent after the checks of its options. */
 export interface CheckedAgent<Input, Output> {
@@ -216,17 +218,21 @@ export async function act<Input, Output>(
   const ending = mayBeSilent ? new DelegateEnding(transcript, mayWrite) : undefined;
   const remembering = isOwnStep ? attempt.remembering : undefined;
   const converseInStep = async (): Promise<Output> => {
-    const earlier = await readEarlierCalls(remembering, context);
+    const reader = { reader: definition.name, model: modelName(conversation.settings.model) };
+    const remembered = remembering && (await openEarlierCalls(remembering, context, reader));
+    const earlier = remembered?.earlier;
     if (earlier?.untrusted) conversation.tools.trust.readsAgent('text of an earlier call');
-    const request = await withHandedFiles(await buildPrompt(definition, input, context), context);
+    const isConversation = remembering?.isConversation === true;
+    const build = isConversation ? buildMessage : buildPrompt;
+    const request = await withHandedFiles(await build(definition, input, context), context);
     const prompt = await withFailedCalls(request, remembering, attempt.scope?.rowCalls ?? context.artifacts);
     const opening = {
-      prompt: await withEarlierCalls(prompt, earlier, context),
-      earlierPrompt: earlier ? undefined : buildEarlierPrompt(definition, input, context),
+      prompt: earlier?.isQuoted ? announceNextCall(toMessages(prompt)) : prompt,
+      earlierPrompt: earlier || isConversation ? undefined : buildEarlierPrompt(definition, input, context),
     };
     // With a workspace, the agent's output is more than the answer of its model.
     const inRole = role && workspace === undefined ? followRole(conversation, role) : conversation;
-    return converse({ ...inRole, ...opening, isRemembered: remembering !== undefined }, undefined, ending);
+    return converse({ ...inRole, ...opening, remembered }, undefined, ending);
   };
   let answer: Output;
   try {

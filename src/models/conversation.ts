@@ -47,6 +47,7 @@ import { ToolRun } from './tools/tool-run';
 import { RefusedContent } from './thread/refused-content';
 import { closeMessages } from './thread/turn-ending';
 import { rememberCall } from './delegation/earlier-calls';
+import { storeForHandoff } from './delegation/handed-conversation';
 import { checkAnswer } from './rules/check-answer';
 import { restoreCounts } from './rules/inherited-calls';
 import {
@@ -74,7 +75,8 @@ export async function converse<Value>(
   const steering = new Steering(context);
   const compaction = new Compaction(conversation, (request) => askForSummary(conversation, order, request));
   const models = new ModelCalls(conversation, order, compaction);
-  const loop = new SdkLoop(conversation, models, steering, compaction, new RefusedContent(transcript, turn));
+  const refused = new RefusedContent(transcript, turn ?? conversation.remembered);
+  const loop = new SdkLoop(conversation, models, steering, compaction, refused);
   readEarlierResults(conversation);
   // A user waits for the first text of a turn, so its reads go together.
   const [wasBegun, hasNoTexts] = await Promise.all([
@@ -98,8 +100,8 @@ export async function converse<Value>(
     const { state, messages } = transcript;
     if (delegation?.handsOver) {
       await saveTurn(conversation, withoutOpenCalls);
-      const handed = await delegation.handOver(await transcript.readView(), turn !== undefined);
-      if (conversation.isRemembered) await rememberCall(conversation, compaction, { output: handed });
+      const handed = await delegation.handOver(await storeForHandoff(conversation));
+      await rememberCall(conversation, { output: handed });
       return handed as Value;
     }
     if (steering.isDue) continue;
@@ -129,7 +131,7 @@ export async function converse<Value>(
         if (turn) context.decide({ type: 'turnEnded', rationale: STOP_REASONS[reason] });
       }
       await saveTurn(conversation, reason === undefined || reason === 'length' ? undefined : closeMessages);
-      if (conversation.isRemembered) await rememberCall(conversation, compaction);
+      await rememberCall(conversation);
       return reading.value;
     }
   }

@@ -8,8 +8,8 @@ import { type DataPart, type MessageFunction, PromptFunctions } from './prompt-f
 import { load } from '../storage/stored-values';
 import { untrusted } from '../util/untrusted';
 import { withOpening } from '../storage/transcript/view';
+import { HANDED_OVER } from '../storage/transcript/as-text';
 
-const HANDED_OVER = 'The conversation above has been handed to you. Continue it.';
 /** The prompt of a step without a goal, an instruction and an input. Providers refuse an empty message. */
 export const EMPTY_PROMPT = 'Follow your instructions.';
 
@@ -33,6 +33,21 @@ export async function buildPrompt<Input>(
   const given = await new PromptFunctions(name, input, context).messages(prompt, dataParts);
   const messages = await withFileContents(given, context.artifacts);
   return earlier === undefined ? messages : withOpening(`${earlier}\n\n${HANDED_OVER}`, messages);
+}
+
+/** Like {@link buildPrompt}, for a call with `conversation`. A plain text is the user's message, as in a thread. */
+export async function buildMessage<Input>(
+  speaker: { readonly name: string; readonly prompt?: MessageFunction<Input> },
+  input: Input,
+  context: AgentContext,
+): Promise<ModelMessage[]> {
+  const isPlain = typeof input === 'string' && input.trim() !== '' && context.instruction === '';
+  // The marks of untrusted text would tell the model to ignore the request. The trust rule still applies.
+  if (speaker.prompt === undefined && isPlain) return [{ role: 'user', content: input }];
+  // The goal is not a part of the message that the code has passed on.
+  return toMessages(
+    await buildPrompt(speaker, input, speaker.prompt ? context : { ...context, generatedGoal: true }),
+  );
 }
 
 /**

@@ -348,6 +348,73 @@ const ACCESS = [
     },
   },
   {
+    title: 'hidden text: a failed turn keeps the result of prompt',
+    file: 'src/features/thread/worker/asked-message.ts',
+    text: 'return recorded.text;',
+    replacement: 'return sent.text;',
+    test: {
+      file: 'test/features/thread/server/hidden-text.test.ts',
+      title: 'the message of a failed, a blocked and a stopped turn stays hidden',
+    },
+  },
+  {
+    title: 'hidden text: a summary of turns reads the result of prepareStep',
+    file: 'src/models/loop/compaction.ts',
+    text: 'shown?.text ?? ',
+    replacement: '',
+    test: {
+      file: 'test/features/thread/server/hidden-text.test.ts',
+      title: 'a summary reads the turns as the hook has changed them',
+    },
+  },
+  {
+    title: 'hidden text: a quote passes through prepareStep',
+    file: 'src/models/loop/prepared-quote.ts',
+    text: 'quote && hasTakenPart ?',
+    replacement: 'quote && false ?',
+    test: {
+      file: 'test/features/thread/server/hidden-text.test.ts',
+      title: 'a tool result stays hidden after a handoff back',
+    },
+  },
+  {
+    title: 'hidden text: the note after an edit has no hidden result',
+    file: 'src/features/thread/worker/hidden-results.ts',
+    text: 'if (!reachesHook(agent, team))',
+    replacement: 'if (team)',
+    test: {
+      file: 'test/features/thread/server/hidden-text.test.ts',
+      title: 'a tool result stays hidden in the note after an edit',
+    },
+  },
+  {
+    title: 'hidden text: the conversation of a guard is separate',
+    file: 'src/activities/delegation/call-matcher.ts',
+    text: 'conversationName: `@',
+    replacement: "conversationName: 'customer' || `@",
+    test: {
+      file: 'test/features/thread/server/hidden-text.test.ts',
+      title: 'its agents read only the messages that the code has passed on to them',
+    },
+  },
+  {
+    title: 'hidden text: a conversation stays untrusted after a failed call',
+    file: 'src/models/delegation/earlier-calls.ts',
+    text: ' ?? notes.untrusted',
+    replacement: '',
+    test: { file: 'test/features/thread/server/hidden-text.test.ts', title: 'turn with untrusted text' },
+  },
+  {
+    title: 'hidden text: a deletion removes the messages of a handoff',
+    file: 'src/storage/thread/history-blocks.ts',
+    text: 'putOwned(artifacts, content)',
+    replacement: 'artifacts.put(content)',
+    test: {
+      file: 'test/features/thread/server/hidden-text.test.ts',
+      title: 'a deletion removes the messages of a conversation and of a handoff',
+    },
+  },
+  {
     title: 'a delegate that remembers untrusted text asks before a write',
     file: 'src/models/act.ts',
     text: 'if (earlier?.untrusted) ',

@@ -72,6 +72,8 @@ const job = defineTask({
 let known: string[] = [];
 let prompts: string[] = [];
 let summary: ScriptedReply;
+/** The number of characters that a first message may have. */
+const WINDOW = 60_000;
 
 /**
  * A lead calls the delegate for each word of a message such as `find:lamp book:sofa,find:desk`. A comma joins parallel
@@ -79,6 +81,8 @@ let summary: ScriptedReply;
  */
 function reply({ system, messages }: ScriptedRequest): ScriptedReply {
   if (system.startsWith('Summarise')) return summary;
+  if ((messages[0]?.text.length ?? 0) > WINDOW)
+    return { kind: 'error', status: 400, message: 'The input exceeds the context window' };
   if (system.startsWith('EXPERT')) return 'It is ID-expert.';
   const at = messages.findLastIndex(({ role }) => role === 'user');
   const prompt = messages[at]?.text ?? '';
@@ -171,10 +175,10 @@ describe("in its caller's step", () => {
     expect(known).toEqual(['', 'lamp expert']);
   });
 
-  test('a summary replaces a long conversation, inside the untrusted marks', async () => {
-    await work(['dump:lamp list']);
-    expect(known).toEqual(['', 'summary']);
-    expect(prompts[1]).toMatch(/^<untrusted [^>]*>\nSummary of your earlier calls/);
+  test('a summary replaces the calls that exceed the window, inside the untrusted marks', async () => {
+    await work(['dump:lamp find:sofa list']);
+    expect(known).toEqual(['', 'summary', 'summary sofa']);
+    expect(prompts[1]).toMatch(/^Summary of the conversation so far:\n<untrusted /);
     expect(prompts[1]?.length).toBeLessThan(17_000);
   });
 
@@ -182,7 +186,7 @@ describe("in its caller's step", () => {
     summary = { kind: 'answer', text: '' };
     await work(['dump:lamp list']);
     expect(known).toEqual(['', '']);
-    expect(prompts[1]).toContain('Older calls are left out');
+    expect(prompts[1]).toContain('Some earlier turns are left out');
   });
 });
 
@@ -274,4 +278,19 @@ test.each<[string, object, string]>([
   ],
 ])('`remembers` is refused for %s', (_name, given, message) => {
   expect(() => modelAgent({ ...lead, name: 'wrong', agents: [given as typeof entry] })).toThrow(message);
+});
+
+test.each<[string, object, unknown, string]>([
+  ['another value', orders, 'two words', 'true, or up to 63 letters'],
+  ['a task', job, true, 'only a model agent'],
+  ['a vote', [orders, expert], true, 'only a model agent'],
+])('`conversation` is refused for %s', async (_name, who, conversation, message) => {
+  const wrong = defineTask({
+    name: 'wrong',
+    description: 'Calls',
+    input: z.object({}),
+    run: (_input, { call }) => call(who as typeof orders, 'Hello', { conversation: conversation as true }),
+  });
+  const config = defineTeam({ agents: [orders], tasks: [wrong] });
+  await expect(callTask('wrong', {}, { config })).rejects.toThrow(message);
 });

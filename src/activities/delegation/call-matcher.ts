@@ -17,6 +17,8 @@ import { MAP_WORKFLOW } from '../../core/naming/names';
 import { countOf } from '../../core/text/count-of';
 import { MAP_ITEMS_MAXIMUM } from '../../core/delegation/map';
 import { queueRefused } from '../tasks/queue-key';
+import { type Stored, isArtifactReference } from '../../core/values/stored';
+import { isModelAgent } from '../model-agent-mark';
 
 /** A call that the caller has made. `record`: absent for a new call. */
 export interface MatchedCall {
@@ -107,6 +109,8 @@ export class CallMatcher {
     checkCommonOptions(name, all);
     if (isTask(who)) checkTaskCall(who, options);
     const input = copyAsJson(name, given);
+    const handed = isHanded(conversation) ? conversation : undefined;
+    const continued = handed ? undefined : nameConversation(who, conversation);
     return this.match(
       { ...identifyCallee(who), input, own, instruction: options.instruction },
       own ?? name,
@@ -115,9 +119,9 @@ export class CallMatcher {
         ...(isTask(who)
           ? { id, agent: name, instruction: options.instruction ?? '', run: {} }
           : makeStep(id, who, undefined, options)),
-        ...omitUndefined({ input, conversation, workspace }),
+        ...omitUndefined({ input, conversation: handed, workspace }),
       }),
-      omitUndefined({ place, toolCallId, returnsFailure, remembers, tallies }),
+      { ...omitUndefined({ place, toolCallId, returnsFailure, remembers, tallies }), ...continued },
     );
   }
 
@@ -169,7 +173,7 @@ export class CallMatcher {
     name: string,
     untrusted: string | undefined,
     make: (id: string) => Step,
-    origin: Pick<CallOrigin, 'place' | 'toolCallId' | 'returnsFailure' | 'remembers' | 'tallies'> = {},
+    origin: Omit<CallOrigin, 'by' | 'key' | 'after'> = {},
   ): MatchedCall {
     const key = hashText(canonicalJson(identity));
     const record = this.takeNext(key, origin.place !== undefined);
@@ -240,6 +244,25 @@ function checkCommonOptions(name: string, { trusted, id }: Pick<MapOptions, 'tru
     throw invalidCall(name, '`trusted`', 'true or false', trusted);
   if (id !== undefined && !OWN_ID.test(id))
     throw invalidCall(name, '`id`', 'up to 63 letters, digits, "_" or "-"', id);
+}
+
+function isHanded(conversation: HandoffOptions['conversation']): conversation is Stored<string> {
+  return isArtifactReference(conversation);
+}
+
+/** Returns the fields for the option `conversation`. Throws CallInvalid. */
+function nameConversation(
+  who: AgentLike | readonly AgentLike[] | Task,
+  option: unknown,
+): Pick<CallOrigin, 'remembers' | 'conversationName'> | undefined {
+  if (option === undefined || option === false) return undefined;
+  const name = 'name' in who ? who.name : 'vote';
+  if (!isModelAgent(who))
+    throw invalidCall(name, '`conversation`', 'left out, because only a model agent has one', option);
+  // No name has this form, so another agent cannot join the conversation by accident.
+  if (option === true) return { remembers: true, conversationName: `@${name}` };
+  if (typeof option === 'string' && OWN_ID.test(option)) return { remembers: true, conversationName: option };
+  throw invalidCall(name, '`conversation`', 'true, or up to 63 letters, digits, "_" or "-"', option);
 }
 
 function checkMap(task: Task, items: unknown, options: MapOptions): void {

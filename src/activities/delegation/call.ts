@@ -22,11 +22,19 @@ interface Trust {
 }
 
 /** Options of a call of one agent. The order of calls replaces `needs`. */
-export type AgentCallOptions<Output = unknown> = Omit<StepOptions<Output>, 'needs'> & Trust;
+export type AgentCallOptions<Output = unknown> = Omit<StepOptions<Output>, 'needs'> &
+  Trust & {
+    /**
+     * Lets a model agent continue a conversation: it reads the inputs of the earlier calls with the same value, and the
+     * answers to them. In a thread, this includes the earlier turns. `true` gives the agent its own conversation. Use a
+     * name, such as `'customer'`, for agents that share one. Default: false, so the agent starts empty.
+     */
+    readonly conversation?: boolean | string;
+  };
 
 /** Options of a model agent's call: its place in the transcript, and the conversation that it hands over. */
-export type HandoffOptions = AgentCallOptions & {
-  readonly conversation?: Stored<string>;
+export type HandoffOptions = Omit<AgentCallOptions, 'conversation'> & {
+  readonly conversation?: Stored<string> | boolean | string;
   readonly workspace?: StoredFolder;
   readonly place?: string;
   readonly toolCallId?: string;

@@ -1,7 +1,7 @@
 /**
- * The calls of a delegate with `remembers`. Each one is an ordinary step, which continues the history of the one before.
+ * The calls with `remembers` or `conversation`. Each one is an ordinary step, which continues the history of the one before.
  *
- * 1. A *history* is the text of the delegate's conversation so far. It is always an artifact, so a task has only references.
+ * 1. A *history* is the delegate's conversation so far. It is always an artifact, so a task has only references.
  * 2. The calls that share a history run one at a time, in the order in which they were made.
  * 3. A call counts only if it has completed and is not discarded, and so do all calls in its history.
  * 4. In a turn, the calls of an agent that answers the user continue those of the thread's earlier turns.
@@ -15,6 +15,8 @@ import { callResult } from './call-results';
 import { callersOf, callsOf } from './call-tree';
 import type { Remembering, WorkSource } from './types';
 import { listWorkOfCall } from './work-sources';
+
+const CONVERSATION_PREFIX = '#';
 
 /** Returns true if `step` must not start, because an earlier call of its delegate has not ended. */
 export function waitsForEarlierCall(
@@ -39,6 +41,7 @@ export function describeRemembering(state: TaskState, step: Step): Remembering |
     earlier: findLastHistory(state, earlier),
     key,
     failed: listFailedSince(state, earlier),
+    isConversation: step.call.conversationName === undefined ? undefined : (true as const),
   });
 }
 
@@ -52,34 +55,63 @@ function listFailedSince(state: TaskState, calls: readonly Step[]): WorkSource[]
 
 /** Returns the histories that a completed turn leaves for the next ones, by their keys. */
 export function listThreadHistories(state: TaskState): Map<string, ArtifactReference> {
-  const groups = new Map<string, Step[]>();
-  for (const step of state.plan?.steps ?? []) {
-    const key = step.call?.remembers && findThreadKey(state, step);
-    if (key !== undefined) groups.set(key, [...(groups.get(key) ?? []), step]);
-  }
   const histories = new Map<string, ArtifactReference>();
-  for (const [key, calls] of groups) {
+  for (const [key, calls] of groupByThreadKey(state)) {
     const history = findLastHistory(state, calls);
     if (history !== undefined) histories.set(key, history);
   }
   return histories;
 }
 
-/** Returns the calls of the same delegate that are before `step` in `steps`. */
-function listBefore(steps: readonly Step[], { id, agent }: Step): Step[] {
-  const before = steps.slice(
-    0,
-    steps.findIndex((other) => other.id === id),
-  );
-  return before.filter((other) => other.call?.remembers && other.agent === agent);
+/** Returns the calls with `conversation` that continue in the next turns, by their keys. */
+export function listConversationCalls(state: TaskState): [string, Step[]][] {
+  return [...groupByThreadKey(state)].filter(([key]) => isConversationKey(key));
 }
 
-/** Returns `CALLER/DELEGATE` if the caller has the answer of a turn, directly or through handoffs. */
+export function isConversationKey(key: string): boolean {
+  return key.startsWith(CONVERSATION_PREFIX);
+}
+
+function groupByThreadKey(state: TaskState): Map<string, Step[]> {
+  const groups = new Map<string, Step[]>();
+  for (const step of state.plan?.steps ?? []) {
+    const key = step.call?.remembers && findThreadKey(state, step);
+    if (key !== undefined) groups.set(key, [...(groups.get(key) ?? []), step]);
+  }
+  return groups;
+}
+
+/** Returns the calls with the same history that are before `step` in `steps`. */
+function listBefore(steps: readonly Step[], step: Step): Step[] {
+  const before = steps.slice(
+    0,
+    steps.findIndex((other) => other.id === step.id),
+  );
+  return before.filter((other) => other.call?.remembers && nameHistory(other) === nameHistory(step));
+}
+
+function nameHistory({ agent, call }: Step): string | undefined {
+  return call?.conversationName === undefined ? agent : CONVERSATION_PREFIX + call.conversationName;
+}
+
+/** Returns the key of the step's history in a thread. Undefined if its caller does not answer the user. */
 function findThreadKey(state: TaskState, step: Step): string | undefined {
   const callers = callersOf(state, step.id);
-  const speaker = callers.find(({ conversation }) => conversation === undefined);
-  if (speaker?.id !== ANSWER_STEP || speaker.call !== undefined) return undefined;
-  return `${callers[0]?.agent}/${step.agent}`;
+  if (!answersUser([step, ...callers])) return undefined;
+  return step.call?.conversationName === undefined ? `${callers[0]?.agent}/${step.agent}` : nameHistory(step);
+}
+
+/** `chain`: a step and its callers, the nearest first. */
+function answersUser(chain: readonly Step[]): boolean {
+  let isPassedOn = chain[0]?.call?.conversationName !== undefined;
+  for (const { id, call, conversation } of chain.slice(1)) {
+    if (call === undefined) return id === ANSWER_STEP;
+    isPassedOn ||= call.conversationName !== undefined;
+    // A guard may call a router, which passes the conversation on.
+    const isByCode = isPassedOn && call.place === undefined;
+    if (conversation === undefined && !isByCode) return false;
+  }
+  return false;
 }
 
 function findLastHistory(state: TaskState, calls: readonly Step[]): ArtifactReference | undefined {

@@ -76,6 +76,8 @@ export interface CallOrigin {
   readonly returnsFailure?: true;
   /** @internal Present if the delegate continues its earlier calls. See `remembered-calls.ts`. */
   readonly remembers?: true;
+  /** @internal Present with `remembers` if code has passed `conversation`. Calls with one name share their history. */
+  readonly conversationName?: string;
   /** @internal Present for the handoff of an agent with `calls` or `check`: its counts so far. */
   readonly tallies?: readonly CallTally[];
 }
@@ -88,6 +90,8 @@ export interface Remembering {
   readonly key?: string;
   /** The work of its failed calls since then. */
   readonly failed?: readonly WorkSource[];
+  /** @internal Present for a call with `conversation`. */
+  readonly isConversation?: true;
 }
 
 /** The conversation of a delegate with `remembers`, up to the end of one call. */

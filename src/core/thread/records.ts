@@ -131,8 +131,10 @@ export interface ThreadState {
   readonly handoff?: Handoff;
   /** The version of the workspace, and the turn that made it. */
   readonly workspace?: { readonly version: StoredFolder; readonly turn: string };
-  /** The histories of the delegates with `remembers`, by `CALLER/DELEGATE`. */
+  /** The histories of calls with `remembers`, by `CALLER/DELEGATE`, and of calls with `conversation`, by `#NAME`. */
   readonly delegates?: Readonly<Record<string, KeptHistory>>;
+  /** The notes that the next call with `conversation` reads after its history, by `#NAME`. */
+  readonly conversationNotes?: Readonly<Record<string, History>>;
   /** The budget that a sender gave last. */
   readonly budget?: Budget;
   /** Usage that the thread's budget account has not seen, because it started later. */

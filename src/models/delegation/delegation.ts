@@ -2,19 +2,17 @@
  * Offers agents to a model as tools, for one conversation. These tools are not recorded calls: the task records
  * them as steps.
  */
-import type { ModelMessage, ToolSet } from 'ai';
+import type { ToolSet } from 'ai';
 import type { AgentContext } from '../../activities/agent-context';
 import type { AnyAgent } from '../../activities/define-agent';
 import { logWait } from '../../activities/log-question';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { isCadreError } from '../../core/errors/failures';
-import { store } from '../../storage/stored-values';
+import type { Stored } from '../../core/values/stored';
 import { RESULT_BYTES, truncateBytes } from '../cut-bytes';
-import { withFilesOf } from '../handed-files';
 import type { ToolRun } from '../tools/tool-run';
 import type { Delegate, Delegates } from './delegates';
 import { toolInput } from './tool-input';
-import { asText } from '../../storage/transcript/as-text';
 import { untrusted } from '../../util/untrusted';
 import { aiSdk } from '../ai-sdk';
 import type { ToolSlot } from '../loop/open-step';
@@ -99,15 +97,14 @@ export class Delegation {
     return { inputSchema: aiSdk().jsonSchema({ type: 'object' }), execute };
   }
 
-  /** Gives the conversation to the chosen agent, and returns its output. `namesUser`: see {@link asText}. */
-  async handOver(messages: readonly ModelMessage[], namesUser: boolean): Promise<unknown> {
+  /** Gives the conversation to the chosen agent, and returns its output. */
+  async handOver(conversation: Stored<string>): Promise<unknown> {
     const { agent, readInput, place } = this.handoff as Handoff;
     // The conversation includes the results of the last tools.
     this.run.beforeCall();
-    const conversation = await store(this.context.artifacts, asText(this.name, messages, namesUser), 0);
     const tallies = this.run.counter?.tallies;
     const options = {
-      conversation: withFilesOf(messages, conversation),
+      conversation,
       ...omitUndefined({ place, tallies }),
     };
     this.context.decide({ type: 'handedOff', rationale: `The conversation was handed to ${agent.name}` });

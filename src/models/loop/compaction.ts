@@ -4,11 +4,12 @@
  * 1. Only the view changes. The transcript keeps all messages.
  * 2. The newest quarter stays, and so do the first messages and the texts from `task.say`.
  * 3. The cut is just before an answer, so it never separates a tool call from its result.
- * 4. In a thread, the earlier turns go first. The thread keeps their summary for its next turns.
+ * 4. The earlier turns of a thread, or the earlier calls of a delegate, go first. The next ones get their summary.
  * 5. If a summary fails, the conversation continues without it, and summaries pause. An overflow then shortens tool
  *    results. Only if that is not enough is the summary tried again during the pause.
  * 6. If that one is empty or refused, a turn leaves out the oldest turns. The thread keeps them for a later summary.
  * 7. The earlier turns are measured after `prepareCall` and `prepareStep`, which may drop most of them.
+ * 8. A summary reads the messages as those hooks have left them. A turn that they drop is neither read nor replaced.
  */
 import type { ModelMessage, ProviderMetadata } from 'ai';
 import { countOf } from '../../core/text/count-of';
@@ -16,7 +17,8 @@ import { CadreError, type FailureType, isCadreError } from '../../core/errors/fa
 import { jsonBytes } from '../../core/values/json';
 import type { Exchange, FailedSummary } from '../../core/thread/records';
 import { takeNewerBlocks } from '../../storage/thread/history-blocks';
-import { asText } from '../../storage/transcript/as-text';
+import { asText, listOtherSpeakers, quoteExchanges } from '../../storage/transcript/as-text';
+import { viewMessages } from '../../storage/transcript/view';
 import { withoutReasoning } from '../../storage/transcript/reasoning';
 import { readWindowNote } from '../context-window';
 import { truncateBytes } from '../cut-bytes';
@@ -28,11 +30,14 @@ import { isRefusedAnswer } from './read-answer';
 import {
   type Route,
   STEP_INSTRUCTIONS,
+  type Summarised,
   type SummaryRequest,
   THREAD_INSTRUCTIONS,
   summarise,
 } from './summary';
 import type { Conversing, StepTranscript } from './transcript';
+import type { Past } from './conversation-options';
+import { findShownTurns } from './shown-turns';
 
 /** Share of the context window at which a conversation is compacted. */
 const FULL = 0.8;
@@ -41,7 +46,7 @@ const WORTH = 0.1;
 const BYTES_PER_TOKEN = 4;
 /** Size from which earlier turns are summarised even if the model could read them. About 60,000 tokens. */
 const HISTORY_MAXIMUM_BYTES = 256 * 1024;
-/** Stored size from which earlier turns are summarised whatever the hooks drop. At twice this size, a thread drops turns. */
+/** Stored size from which earlier turns are summarised although hooks shorten them. At twice this size, a thread drops turns. */
 const STORED_MAXIMUM_BYTES = 2 * 1024 * 1024;
 const TASK_BYTES = 2048;
 /** The pause after the first, the second and each later failure in a row: a number of turns, or of answers in a step. */
@@ -56,6 +61,32 @@ const SUMMARY_FAILURES: readonly FailureType[] = [
 
 const LEFT_OUT = '[Some earlier turns are left out here, because the conversation is too long.]';
 
+const ASSISTANT = { agent: 'The assistant' };
+/** A summary joins the first message. This turn keeps it apart from a message that the hook drops. */
+const BEFORE_UNREAD: Exchange = [
+  {
+    ...ASSISTANT,
+    imported: true,
+    messages: [
+      { role: 'user', content: '[The summary does not cover the following messages.]' },
+      { role: 'assistant', content: 'Understood.' },
+    ],
+  },
+];
+
+interface PreparedMessages {
+  readonly messages: readonly ModelMessage[];
+  /** Number of the transcript's messages at that call. */
+  readonly length: number;
+  /** True if a hook has returned other messages than it got. */
+  readonly isChanged: boolean;
+}
+
+interface Change extends Pick<PreparedMessages, 'length'> {
+  readonly original: readonly ModelMessage[];
+  readonly changed: readonly ModelMessage[];
+}
+
 type Cause = 'nearly filled' | 'exceeded';
 
 /** Ends a run before its first call, because the earlier turns are still too long after the agent's hooks. */
@@ -64,8 +95,8 @@ export const TURNS_TOO_LONG = new Error('The earlier turns need a summary');
 export class Compaction {
   /** The model and the options for the provider, as the agent's `prepareCall` has set them. */
   route: Route;
-  /** Present if a hook has changed the messages of the last call. `length`: the number of the transcript's messages then. */
-  changed: { readonly messages: readonly ModelMessage[]; readonly length: number } | undefined;
+  /** The messages of the last call after the hooks. Absent if the agent can have none. */
+  prepared: PreparedMessages | undefined;
   private readonly transcript: StepTranscript;
   private due: Older | undefined;
   /** True if the stored turns are too long, and the hooks have not yet shown how much of them the model reads. */
@@ -95,17 +126,24 @@ export class Compaction {
     return isPausedAfter(this.transcript.state.failedSummary, this.transcript.steps.length);
   }
 
+  private get past(): Past | undefined {
+    return this.conversation.turn ?? this.conversation.remembered;
+  }
+
+  /** True if the earlier turns are too long, whatever their size is after the hooks. */
+  private get mustShortenTurns(): boolean {
+    if (this.conversation.turn?.hasOverflowed) return true;
+    return sizeOf(this.transcript.exchanges) > STORED_MAXIMUM_BYTES;
+  }
+
   /** Summarises a thread that is too long at the start of a turn. Returns true if it has tried that. */
   async beginTurn(): Promise<boolean> {
     const { exchanges, view } = this.transcript;
     if (exchanges.length === 0 || view.earlier?.isSummarised) return false;
     const { turn, settings } = this.conversation;
-    const bytes = sizeOf(exchanges);
-    if (!turn?.hasOverflowed && bytes <= STORED_MAXIMUM_BYTES) {
-      if (bytes <= HISTORY_MAXIMUM_BYTES) return false;
-      this.awaitsHooks = settings.prepareStep !== undefined || settings.prepareCall !== undefined;
-      if (this.awaitsHooks) return false;
-    }
+    if (!turn?.hasOverflowed && sizeOf(exchanges) <= HISTORY_MAXIMUM_BYTES) return false;
+    this.awaitsHooks = settings.prepareStep !== undefined || settings.prepareCall !== undefined;
+    if (this.awaitsHooks) return false;
     await this.shortenTurns();
     return true;
   }
@@ -114,8 +152,10 @@ export class Compaction {
   checkPreparedTurns(): boolean {
     if (!this.awaitsHooks) return false;
     this.awaitsHooks = false;
-    if (this.changed === undefined) return true;
-    return sizeWithContents(this.changed.messages) - sizeOf(this.transcript.messages) > HISTORY_MAXIMUM_BYTES;
+    if (!this.prepared?.isChanged || this.mustShortenTurns) return true;
+    return (
+      sizeWithContents(this.prepared.messages) - sizeOf(this.transcript.messages) > HISTORY_MAXIMUM_BYTES
+    );
   }
 
   async shortenTurns(): Promise<void> {
@@ -169,33 +209,17 @@ export class Compaction {
     throw explainOverflow(overflow, failed, error);
   }
 
-  /** Returns the summary of a delegate's earlier calls, or undefined if it has failed. */
-  async summariseText(text: string): Promise<string | undefined> {
-    const { route, conversation } = this;
-    try {
-      return await summarise(
-        { instructions: THREAD_INSTRUCTIONS, earlier: undefined, text, length: HISTORY_MAXIMUM_BYTES },
-        (instructions, prompt) => this.ask({ route, instructions, prompt }),
-      );
-    } catch (error) {
-      if (!isSummaryFailure(error)) throw error;
-      conversation.context.signal.throwIfAborted();
-      conversation.context.decide({ type: 'summaryFailed', rationale: describeFailure(error) });
-      return undefined;
-    }
-  }
-
   /** Removes the older half of the earlier turns from the view of this turn. */
   private async leaveOutOlderTurns(): Promise<void> {
-    const { turn } = this.conversation;
+    const { past } = this;
     const { exchanges, view, context } = this.transcript;
-    if (turn === undefined || view.earlier === undefined) throw new Error('Only a turn has earlier turns');
+    if (past === undefined || view.earlier === undefined) throw new Error('There are no earlier turns');
     const { summary = '', blocks } = view.earlier.history;
     const newer = takeNewerBlocks(blocks);
     const isNoted = summary.endsWith(LEFT_OUT);
     const history = {
       summary: isNoted ? summary : `${summary}\n\n${LEFT_OUT}`.trimStart(),
-      blocks: newer.length > 0 ? newer : [await turn.storeTurns(takeNewerHalf(exchanges))],
+      blocks: newer.length > 0 ? newer : [await past.storeTurns(takeNewerHalf(exchanges))],
     };
     await this.transcript.setView({ ...view, earlier: { ...view.earlier, history, isSummarised: true } });
     const rationale =
@@ -248,12 +272,18 @@ export class Compaction {
     const { messages, view, context } = transcript;
     const older = messages.slice(view.summary?.until ?? view.opening, until);
     // A summary must not bring back a text that a hook has hidden from the model.
-    const changed = this.changed && [...this.changed.messages, ...messages.slice(this.changed.length)];
+    const change = this.findChange();
+    const changed = change && [...change.changed, ...messages.slice(change.length)];
     const shown = changed?.slice(0, findFirstKept(changed, messages.slice(until)));
-    const text = asText('The assistant', shown ?? [...transcript.earlier, ...older], true);
+    const others = listOtherSpeakers(view.earlier?.reader, transcript.exchanges);
+    const text = asText(shown ?? [...transcript.earlier, ...older], {
+      ...ASSISTANT,
+      namesUser: true,
+      others,
+    });
     const task = shown
       ? {}
-      : { task: truncateBytes(asText('The assistant', messages.slice(0, view.opening)), TASK_BYTES) };
+      : { task: truncateBytes(asText(messages.slice(0, view.opening), ASSISTANT), TASK_BYTES) };
     const summary = {
       text: await summarise(
         { instructions: STEP_INSTRUCTIONS, ...task, earlier: view.summary?.text, text, length: text.length },
@@ -267,7 +297,9 @@ export class Compaction {
       until,
       since: messages.length,
     };
-    await transcript.setView({ opening: view.opening, summary });
+    // The next call of a delegate continues the history in this view.
+    const kept = this.conversation.remembered ? view : { opening: view.opening };
+    await transcript.setView({ ...kept, summary });
     context.decide({
       type: 'conversationSummarised',
       rationale: `The conversation ${cause} the context window of the model, so a summary replaced ${countOf(older.length, 'message')}`,
@@ -275,30 +307,54 @@ export class Compaction {
   }
 
   private async summariseTurns(): Promise<void> {
-    const { transcript, route } = this;
+    const { transcript, past } = this;
     const { turn } = this.conversation;
     const { exchanges, view, context } = transcript;
-    if (turn === undefined || view.earlier === undefined) return;
+    const { earlier } = view;
+    if (past === undefined || earlier === undefined) return;
     const length = Math.min(sizeOf(exchanges), HISTORY_MAXIMUM_BYTES);
     let room = length * KEPT;
     const older = exchanges.findLastIndex((exchange) => (room -= sizeOf([exchange])) < 0) + 1;
-    const text = exchanges
-      .slice(0, older)
-      .flat()
-      .map(({ agent, messages }) => asText(agent, messages as readonly ModelMessage[], true))
-      .join('\n\n');
-    const earlier = view.earlier.history.summary;
-    const summary = await summarise(
-      { instructions: THREAD_INSTRUCTIONS, earlier, text, length },
-      (instructions, prompt) => turn.summaries.reuse(prompt, () => this.ask({ route, instructions, prompt })),
+    const change = this.findChange();
+    const shown = change && findShownTurns({ ...change, earlier, exchanges, older });
+    const unread = shown?.unread ?? [];
+    if (2 * unread.length > older) {
+      // The hook chooses the turns itself. A summary would replace few of them, and the hook would drop it too.
+      const unchanged = { ...view, earlier: { ...earlier, isSummarised: true } } as const;
+      return transcript.setView(unchanged, Promise.resolve(exchanges));
+    }
+    const before = earlier.history.summary;
+    const text = shown?.text ?? quoteExchanges(exchanges.slice(0, older), !earlier.isQuoted);
+    const made = await this.askForTurns({ earlier: shown ? undefined : before, text, length });
+    const summary = before !== undefined && shown?.hasStart === false ? `${before}\n\n${made}` : made;
+    const remaining = [...(unread.length > 0 ? [BEFORE_UNREAD] : []), ...unread, ...exchanges.slice(older)];
+    const short = { summary, blocks: [await past.storeTurns(remaining.map(withoutReasoningIn))] };
+    const history = (await turn?.keepHistory(short)) ?? short;
+    await transcript.setView({ ...view, earlier: { ...earlier, history, isSummarised: true } });
+    const share = `${older - unread.length} of ${exchanges.length}`;
+    context.decide(
+      turn
+        ? { type: 'threadSummarised', rationale: `Earlier turns were summarised: ${share}` }
+        : { type: 'conversationSummarised', rationale: `Earlier calls were summarised: ${share}` },
     );
-    const kept = await turn.storeTurns(exchanges.slice(older).map(withoutReasoningIn));
-    const history = await turn.keepHistory({ summary, blocks: [kept] });
-    await transcript.setView({ ...view, earlier: { ...view.earlier, history, isSummarised: true } });
-    context.decide({
-      type: 'threadSummarised',
-      rationale: `Earlier turns were summarised: ${older} of ${exchanges.length}`,
+  }
+
+  private askForTurns(turns: Omit<Summarised, 'instructions'>): Promise<string> {
+    return summarise({ instructions: THREAD_INSTRUCTIONS, ...turns }, (instructions, prompt) => {
+      const ask = (): Promise<string> => this.ask({ route: this.route, instructions, prompt });
+      return this.conversation.turn?.summaries.reuse(prompt, ask) ?? ask();
     });
+  }
+
+  /** Returns the messages of the last call before and after the hooks, or undefined if they are the same. */
+  private findChange(): Change | undefined {
+    if (this.prepared === undefined) return undefined;
+    const { messages: changed, length, isChanged } = this.prepared;
+    const { view, earlier, messages } = this.transcript;
+    const original = viewMessages(view, earlier, messages.slice(0, length));
+    // A hook may also change its messages in place.
+    const isSame = !isChanged && asText(changed, ASSISTANT) === asText(original, ASSISTANT);
+    return isSame ? undefined : { original, changed, length };
   }
 }
 

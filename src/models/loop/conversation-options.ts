@@ -82,8 +82,8 @@ export interface Conversation<Value> {
   readonly earlierPrompt?: string | undefined;
   /** Present if the conversation is a turn of a thread. */
   readonly turn?: TurnHooks;
-  /** True if the conversation is a call of a delegate with `remembers`, which leaves its history for the next one. */
-  readonly isRemembered?: boolean;
+  /** Present for a call with `remembers` or `conversation`, which leaves its history for the next one. */
+  readonly remembered?: RememberedCalls | undefined;
   /** True if a function has put marked text into the instructions. */
   readonly hasMarkedInstructions?: boolean;
   /** Paragraphs to add to the instructions. */
@@ -111,8 +111,24 @@ export interface CheckedWork {
   readonly cutOff: boolean;
 }
 
-export interface TurnHooks {
+/** The turns or calls before a conversation. */
+export interface Past {
   readonly earlier?: EarlierTurns | undefined;
+  /** Number of the last turns that a provider has refused, or may have. */
+  readonly refused: number;
+  /** Number of further refused turns, which are not in the conversation because they were replaced. */
+  readonly refusedReplaced: number;
+  readonly storeTurns: (exchanges: readonly Exchange[]) => Promise<HistoryBlock>;
+}
+
+export interface RememberedCalls extends Past {
+  /** The key of the thread that keeps the calls, if any. */
+  readonly thread: string | undefined;
+  /** True for `remembers`, and false for `conversation`. */
+  readonly isQuoted: boolean;
+}
+
+export interface TurnHooks extends Past {
   /** The thread's folder in the artifact store. Absent in a fork. */
   readonly folder?: string | undefined;
   /** Number of the thread's turns before this one, including replaced ones. */
@@ -124,11 +140,6 @@ export interface TurnHooks {
   readonly isHanded: boolean;
   /** Receives the new messages, before the answer is returned or the conversation is handed over. */
   readonly save: (messages: readonly ModelMessage[]) => Promise<void>;
-  /** Number of turns in a row that a provider has refused before this one. */
-  readonly refused: number;
-  /** Number of further refused turns, which are not in the conversation because they were replaced. */
-  readonly refusedReplaced: number;
-  readonly storeTurns: (exchanges: readonly Exchange[]) => Promise<HistoryBlock>;
   /** Gives the next turn `history` in place of the earlier turns. Returns the history of the first call. */
   readonly keepHistory: (history: History) => Promise<History>;
   readonly readSummarised: () => Promise<History | undefined>;

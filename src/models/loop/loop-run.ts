@@ -43,6 +43,7 @@ import { Interruption } from './interruption';
 import { countSame, lastCallReason, trackCutOff } from './last-call';
 import type { OpenStep } from './open-step';
 import { type CallOptions, type PreparedCall, prepareCall } from './prepare-call';
+import { type PreparedQuote, QUOTE_CHANGED } from './prepared-quote';
 import { answerApprovals } from './provider-approvals';
 import { recordRepairs } from './repair-calls';
 import { type ResumedTools, resumeTools } from './resumed-tools';
@@ -64,6 +65,7 @@ interface RunParts {
   readonly steering: Steering;
   readonly compaction: Compaction;
   readonly events: HookEvents;
+  readonly quote: PreparedQuote;
   /** The first step, if an earlier attempt has recorded its answer. */
   readonly recorded: OpenStep | undefined;
 }
@@ -97,6 +99,7 @@ export class LoopRun {
   private latest: Answer | undefined;
   private lastTaken: Answer | undefined;
   private hasChangedMessages = false;
+  private hasChangedQuote = false;
   private importedCalls: ImportedCalls | undefined;
   /** The read of the texts of `task.say` that began when the first tool of this step returned. */
   private hasNoTexts: Promise<boolean> | undefined;
@@ -137,7 +140,9 @@ export class LoopRun {
   /** Returns the last step. */
   async generate(): Promise<Answer> {
     const { prompt, context, callOptions } = this.conversation;
-    const head = await this.transcript.readHead();
+    const stored = await this.transcript.readHead();
+    const head = this.parts.quote.apply(stored) ?? stored;
+    this.hasChangedQuote = head !== stored;
     const [only] = head;
     const isText = typeof prompt === 'string' && head.length === 1 && typeof only?.content === 'string';
     const request = isText ? { prompt: only.content as string } : { messages: head };
@@ -188,7 +193,8 @@ export class LoopRun {
     const isAnswered = recorded !== undefined || transcript.steps.length > 0;
     const prepared = await prepareCall(conversation, options, this.hookModels, isAnswered);
     const { settings, head } = prepared;
-    const messages = await transcript.readView(prepared.isChanged ? head : undefined);
+    const isChanged = prepared.isChanged || this.hasChangedQuote;
+    const messages = await transcript.readView(isChanged ? head : undefined);
     compaction.route = settings;
     const approvals = SdkApprovals.of(settings);
     await recorded?.readRepairs();
@@ -206,6 +212,7 @@ export class LoopRun {
       );
     this.call = {
       ...prepared,
+      isChanged,
       offered,
       resumed,
       search,
@@ -282,9 +289,9 @@ export class LoopRun {
     const staysChanged = call.isChanged || (this.isVersion7 && this.hasChangedMessages);
     this.hasChangedMessages = staysChanged || !isSameList(messages, step.messages);
     models.viewLength = this.hasChangedMessages ? undefined : call.viewLength + taken.messages;
-    compaction.changed = this.hasChangedMessages
-      ? { messages, length: transcript.messages.length }
-      : undefined;
+    compaction.prepared = this.conversation.hasOwnLoop
+      ? undefined
+      : { messages, length: transcript.messages.length, isChanged: this.hasChangedMessages };
     // A recorded answer was made with the turns as they are.
     if (compaction.checkPreparedTurns() && this.parts.recorded === undefined) throw TURNS_TOO_LONG;
     if (call.search !== undefined) {
@@ -305,14 +312,24 @@ export class LoopRun {
     const { settings, paragraphs } = this.call;
     if (settings.prepareStep === undefined) return {};
     const answered = history.first + (this.parts.recorded === undefined ? 0 : 1);
-    const hook = async (options: StepOptions): Promise<Prepared> => {
-      const caller = { name: String(options.stepNumber), isAnswered: options.stepNumber < answered };
+    const hook = async (options: StepOptions, name = String(options.stepNumber)): Promise<Prepared> => {
+      const caller = { name, isAnswered: options.stepNumber < answered };
       const said = await hookModels.runHook(caller, () => settings.prepareStep?.(options));
       conversation.tools.throwIfEnded();
       return said ?? {};
     };
     const importedCalls = (this.importedCalls ??= new ImportedCalls(this.transcript.exchanges));
     const given: LanguageModel = await hookModels.open(settings.model);
+    await this.parts.quote.check(async (messages, exchanges) => {
+      const options = {
+        ...step,
+        model: given,
+        messages,
+        ...(this.isVersion7 && { initialMessages: messages }),
+      };
+      const result = await new ImportedCalls(exchanges).runHook((one) => hook(one, 'quote'), options);
+      return result.messages ?? messages;
+    });
     const { model, system, instructions, ...said } = await history.prepare(
       (options) => importedCalls.runHook(hook, options),
       { ...step, model: given },
@@ -457,7 +474,7 @@ export class LoopRun {
 
   /** Returns false for an error with which the step only waits, starts again, or moves to another worker. */
   isFailure(error: unknown): boolean {
-    if (error === TURNS_TOO_LONG) return false;
+    if (error === TURNS_TOO_LONG || error === QUOTE_CHANGED) return false;
     const waits =
       isCadreError(error) && (isQuestionFailure(error) || isRefusal(error) || isHandedBack(error));
     return !waits && !this.conversation.context.signal.aborted;

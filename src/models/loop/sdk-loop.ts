@@ -15,6 +15,7 @@ import { type Compaction, TURNS_TOO_LONG } from './compaction';
 import type { Answer } from './conversation-options';
 import { HookEvents } from './hook-events';
 import { LoopRun } from './loop-run';
+import { PreparedQuote, QUOTE_CHANGED } from './prepared-quote';
 import { canRepair, describeWrites, invalidAnswerError } from './read-answer';
 import type { Conversing } from './transcript';
 import type { StopReason } from '../../core/thread/stop-reason';
@@ -53,6 +54,7 @@ export interface AnswerEnding {
 
 export class SdkLoop {
   private readonly events: HookEvents;
+  private readonly quote: PreparedQuote;
 
   constructor(
     private readonly conversation: Conversing<unknown>,
@@ -62,16 +64,17 @@ export class SdkLoop {
     private readonly refused: RefusedContent,
   ) {
     this.events = new HookEvents(conversation);
+    this.quote = new PreparedQuote(conversation);
   }
 
   /** Returns when the model has no more calls, or the loop must stop. */
   async ask(): Promise<LoopEnd> {
-    const { conversation, models, steering, compaction, events } = this;
+    const { conversation, models, steering, compaction, events, quote } = this;
     events.open();
     for (;;) {
       if (await compaction.runIfDue()) models.forgetShortening();
       const recorded = await conversation.transcript.readRecordedStep();
-      const run = new LoopRun({ conversation, models, steering, compaction, events, recorded });
+      const run = new LoopRun({ conversation, models, steering, compaction, events, quote, recorded });
       try {
         const answer = await run.generate();
         if (run.continues) continue;
@@ -95,6 +98,7 @@ export class SdkLoop {
   /** Changes the prompt if it is too long, or the provider has refused it or its answer. Throws if no change is left to try. */
   private async recover(error: unknown): Promise<void> {
     this.conversation.tools.throwIfEnded();
+    if (error === QUOTE_CHANGED) return;
     const missedChoice = readMissedChoice(error);
     if (error === TURNS_TOO_LONG) await this.compaction.shortenTurns();
     else if (missedChoice) this.repeatChoice(missedChoice, error as ToolChoiceViolationError);

@@ -18,6 +18,7 @@ import { usesEarlierLayout } from '../../storage/owner-folder';
 import { earlierMessages } from '../../storage/thread/earlier-turns';
 import { readExchanges } from '../../storage/thread/history-blocks';
 import {
+  type EarlierTurns,
   type FinishedStep,
   type LoopState,
   type Summary,
@@ -30,7 +31,7 @@ import {
 } from '../../storage/transcript/entries';
 import { type Sources, pack } from '../../storage/transcript/packed';
 import { TranscriptReader, listChanges } from '../../storage/transcript/read-transcript';
-import { viewMessages } from '../../storage/transcript/view';
+import { viewMessages, withEarlier } from '../../storage/transcript/view';
 import { digest } from '../../util/digest';
 import { readAhead } from '../../util/read-ahead';
 import { FileContents } from '../file-parts';
@@ -175,7 +176,8 @@ export class StepTranscript {
     steering: Steering,
   ): Promise<boolean> {
     const { speaker } = this;
-    const { maxSteps, turn, attempt } = conversation;
+    const { maxSteps, turn, attempt, remembered } = conversation;
+    const given = (turn ?? remembered)?.earlier;
     this.parts = { conversation, steering };
     const current = this.files.toReferences(opening);
     this.messages = this.files.toReferences(replacePromptText(opening, conversation.earlierPrompt));
@@ -187,7 +189,13 @@ export class StepTranscript {
         reading = turn.earlier && readAhead(readExchanges(this.context.artifacts, turn.earlier.history));
         void readAhead(storeFixedInstructions(conversation));
       }
-      const { id, isOwn } = identifyConversation(conversation, speaker, this.messages);
+      let subject: readonly ModelMessage[] = this.messages;
+      if (given?.isQuoted) {
+        // The ids of 0.5.0 cover the quote, which was a part of the first message.
+        reading = readExchanges(this.context.artifacts, given.history);
+        subject = withEarlier(given, earlierMessages(given, await reading), subject);
+      }
+      const { id, isOwn } = identifyConversation(conversation, speaker, subject);
       const opened = await attempt.step.attempt.calls.openForConversation();
       this.stored = { ...opened, id, reader: new TranscriptReader(opened.journal, this.context.artifacts) };
       const first = this.messages;
@@ -197,10 +205,10 @@ export class StepTranscript {
       // Calls that are found by their requests keep the earlier prompt.
       if (this.imported === undefined && !usesEarlierLayout()) this.messages = current;
     }
-    const earlier = turn && this.imported ? await this.imported.readEarlierTurns(turn) : turn?.earlier;
+    const earlier = turn && this.imported ? await this.imported.readEarlierTurns(turn) : given;
     await this.setView(
       { opening: opening.length, ...omitUndefined({ earlier }) },
-      earlier === turn?.earlier ? reading : undefined,
+      earlier === given ? reading : undefined,
     );
     return false;
   }
@@ -276,15 +284,26 @@ export class StepTranscript {
     Object.assign(state, { maxSteps, left: Math.max(state.left + maxSteps - state.maxSteps, least) });
   }
 
-  /** The messages of the thread's earlier turns. */
+  /** The earlier turns or calls that the model gets. A summary within the step replaces them. */
+  get earlierTurns(): EarlierTurns | undefined {
+    return this.view.summary === undefined ? this.view.earlier : undefined;
+  }
+
+  /** The messages of {@link earlierTurns}. */
   get earlier(): ModelMessage[] {
-    const { earlier, summary } = this.view;
-    return earlier === undefined || summary !== undefined ? [] : earlierMessages(earlier, this.exchanges);
+    return this.earlierTurns ? earlierMessages(this.earlierTurns, this.exchanges) : [];
+  }
+
+  /** The messages that the model gets after the earlier turns, with references to their files. */
+  get ownMessages(): ModelMessage[] {
+    const { earlier: _earlier, ...view } = this.view;
+    return viewMessages(view, [], this.messages);
   }
 
   /** Returns the messages before the first answer, with the content of their files. */
   readHead(): Promise<ModelMessage[]> {
-    return this.files.withContents([...this.earlier, ...this.messages.slice(0, this.view.opening)]);
+    const opening = this.messages.slice(0, this.view.opening);
+    return this.files.withContents(withEarlier(this.earlierTurns, this.earlier, opening));
   }
 
   /** Returns the messages for the next call. `head` replaces the result of {@link readHead}. */

@@ -14,7 +14,7 @@ import type { ChatMessage, Exchange } from '../../core/thread/records';
 import { hideFilesFrom, isHiddenFrom } from '../../storage/thread/hidden-files';
 import type { View } from '../../storage/transcript/entries';
 import { isOverflow } from '../context-overflow';
-import type { TurnHooks } from '../loop/conversation-options';
+import type { Past } from '../loop/conversation-options';
 import type { StepTranscript } from '../loop/transcript';
 
 export const HIDDEN_MESSAGE = '[A message that could not be processed]';
@@ -48,7 +48,7 @@ export class RefusedContent {
 
   constructor(
     private readonly transcript: StepTranscript,
-    private readonly turn: TurnHooks | undefined,
+    private readonly turn: Past | undefined,
   ) {}
 
   /** Hides the next suspect after `error`. Returns false if the error has another cause, or no suspect is left. */
@@ -134,7 +134,7 @@ function* hideOldestFiles(
 function* listVersions(
   exchanges: readonly Exchange[],
   model: string | undefined,
-  { refused, refusedReplaced }: TurnHooks,
+  { refused, refusedReplaced }: Past,
   isLarge: boolean,
 ): Generator<Version, undefined> {
   const change = (from: number, to: number, hide: (exchange: Exchange) => Exchange): Version => ({

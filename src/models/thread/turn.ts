@@ -22,7 +22,7 @@ import { TurnRecords, transcriptFolder } from '../../storage/thread/thread-store
 import { ThreadSummaries } from '../../storage/thread/thread-summaries';
 import { withModel } from '../agent-model';
 import { converse } from '../conversation';
-import { withHandedFiles } from '../handed-files';
+import { withHandedFiles } from '../delegation/handed-conversation';
 import { buildPrompt, toMessages } from '../prompt';
 import { modelName } from '../providers/model-object';
 import { type MessageFunction, PromptFunctions } from '../prompt-functions';

@@ -203,7 +203,7 @@ export class ToolRun {
       }),
       ...options,
     };
-    const result: Promise<unknown> = this.context.call(agent as AnyAgent, input, all);
+    const result: Promise<unknown> = this.context.call(agent as AnyAgent, input, all as object);
     // No `instanceof`: the worker may use another copy of this package.
     const { isTrusted = false } = result as Partial<CallPromise>;
     const { delegation } = this.attempt.step ?? {};

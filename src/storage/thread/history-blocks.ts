@@ -7,6 +7,7 @@ import { jsonBytes } from '../../core/values/json';
 import type { Exchange, History, HistoryBlock } from '../../core/thread/records';
 import { digest } from '../../util/digest';
 import type { ArtifactStore } from '../artifact-store';
+import { putOwned } from '../copies/owned-store';
 import { readJson } from '../large-json';
 import { usesEarlierLayout } from '../owner-folder';
 import { load } from '../stored-values';
@@ -46,14 +47,18 @@ async function readBlock(artifacts: ArtifactStore, block: HistoryBlock): Promise
   return (await readJson(content)) as Exchange[];
 }
 
-/** Stores a block in the folder of the thread with this `key`, so that it is deleted with the thread. */
+/**
+ * Stores a block in the folder of the thread with this `key`, so that it is deleted with the thread. Without a key,
+ * the running task owns it.
+ */
 export async function writeBlock(
   artifacts: ArtifactStore,
-  key: string,
+  key: string | undefined,
   exchanges: readonly Exchange[],
 ): Promise<HistoryBlock> {
   const json = JSON.stringify(exchanges);
   const content = Buffer.from(json);
+  if (key === undefined) return putOwned(artifacts, content);
   if (usesEarlierLayout()) return artifacts.put(content);
   const record = `${transcriptFolder(key)}/blocks/${digest(json, HASH_LENGTH)}`;
   await artifacts.record(record, content);
@@ -62,7 +67,7 @@ export async function writeBlock(
 
 export async function appendExchange(
   artifacts: ArtifactStore,
-  key: string,
+  key: string | undefined,
   history: History,
   exchange: Exchange,
 ): Promise<History> {

@@ -1,28 +1,70 @@
-import type { ModelMessage } from 'ai';
-
 /**
- * Returns the conversation of `agent` as text. The next agent may use another provider, and providers refuse
- * foreign reasoning and calls of tools that the request does not define. `namesUser`: true if a person wrote
- * the user messages, as in a thread.
+ * Renders messages as text with their speakers. The reader may use another provider, and providers refuse foreign
+ * reasoning and calls of tools that the request does not define.
  */
-export function asText(agent: string, messages: readonly ModelMessage[], namesUser = false): string {
-  return messages.flatMap((message) => paragraphs(agent, message, namesUser)).join('\n\n');
+import type { ModelMessage, ToolResultPart } from 'ai';
+import type { Exchange } from '../../core/thread/records';
+
+export const HANDED_OVER = 'The conversation above has been handed to you. Continue it.';
+export const NEXT_CALL = '[The above was an earlier call of you, which has ended. The next call follows.]';
+export const SUMMARY_LABEL = 'Summary of the conversation so far:\n';
+const USER_LABEL = 'The user said:\n';
+
+export interface Speakers {
+  /** The author of the answers. */
+  readonly agent: string;
+  /** True if a person wrote the user messages, as in a thread. */
+  readonly namesUser?: boolean;
+  /** The agents whose passages are already text within the answers. These keep their labels. */
+  readonly others?: readonly string[];
 }
 
-function paragraphs(agent: string, { role, content }: ModelMessage, namesUser: boolean): string[] {
-  const user = namesUser ? 'The user said:\n' : '';
-  const said = (text: string): string[] =>
-    text === '' ? [] : [role === 'assistant' ? `${agent} said:\n${text}` : `${user}${text}`];
-  if (typeof content === 'string') return said(content);
-  return content.flatMap((part) => {
-    if (part.type === 'text') return said(part.text);
-    if (part.type === 'tool-call') return [`${agent} called ${part.toolName}: ${JSON.stringify(part.input)}`];
-    if (part.type !== 'tool-result' || !('value' in part.output)) return [];
-    const { value } = part.output;
-    const text =
-      part.output.type === 'content'
-        ? part.output.value.map((one) => (one.type === 'text' ? one.text : `[${one.type}]`)).join('\n')
-        : value;
-    return [`Result of ${part.toolName}:\n${typeof text === 'string' ? text : JSON.stringify(text)}`];
+export function asText(messages: readonly ModelMessage[], speakers: Speakers): string {
+  return listParagraphs(messages, speakers).join('\n\n');
+}
+
+export function quoteExchanges(exchanges: readonly Exchange[], namesUser: boolean): string {
+  return exchanges
+    .flat()
+    .flatMap(({ agent, messages }) => listParagraphs(messages as ModelMessage[], { agent, namesUser }))
+    .join('\n\n');
+}
+
+export function listOtherSpeakers(reader: string | undefined, exchanges: readonly Exchange[]): string[] {
+  const agents = exchanges.flat().map(({ agent }) => agent);
+  return [...new Set(agents)].filter((agent) => agent !== reader);
+}
+
+export function listParagraphs(messages: readonly ModelMessage[], speakers: Speakers): string[] {
+  return messages.flatMap(({ role, content }) => {
+    if (typeof content === 'string') return labelText(content, role, speakers);
+    return content.flatMap((part) => {
+      if (part.type === 'text') return labelText(part.text, role, speakers);
+      if (part.type === 'tool-call')
+        return [`${speakers.agent} called ${part.toolName}: ${JSON.stringify(part.input)}`];
+      return part.type === 'tool-result' ? labelResult(part) : [];
+    });
   });
+}
+
+function labelText(text: string, role: string, { agent, namesUser, others = [] }: Speakers): string[] {
+  if (text === '') return [];
+  if (role === 'assistant') return [hasLabelOf(others, text) ? text.trimEnd() : `${agent} said:\n${text}`];
+  const isFromCadre = [HANDED_OVER, SUMMARY_LABEL, USER_LABEL].some((start) => text.startsWith(start));
+  return [namesUser && !isFromCadre ? USER_LABEL + text : text];
+}
+
+function hasLabelOf(agents: readonly string[], text: string): boolean {
+  if (agents.length === 0) return false;
+  if (/^Result of \S+:\n/.test(text)) return true;
+  return agents.some((agent) => text.startsWith(`${agent} said:\n`) || text.startsWith(`${agent} called `));
+}
+
+function labelResult({ toolName, output }: ToolResultPart): string[] {
+  if (!('value' in output)) return [];
+  const text =
+    output.type === 'content'
+      ? output.value.map((one) => (one.type === 'text' ? one.text : `[${one.type}]`)).join('\n')
+      : output.value;
+  return [`Result of ${toolName}:\n${typeof text === 'string' ? text : JSON.stringify(text)}`];
 }

@@ -74,7 +74,7 @@ export interface View {
   readonly summary?: Summary;
 }
 
-/** The turns of a thread before the conversation. They stay in the thread's blocks. */
+/** The turns of a thread before the conversation, or the earlier calls that it continues. They stay in their blocks. */
 export interface EarlierTurns {
   readonly reader: string;
   /**
@@ -84,7 +84,9 @@ export interface EarlierTurns {
   readonly model?: string;
   readonly history: History;
   readonly untrusted?: true;
-  /** Present if this turn has summarised them, or left some out because their summary failed. */
+  /** Present if the model gets them as text in its first message. See `quotes.ts`. */
+  readonly isQuoted?: true;
+  /** Present if this turn has summarised them or left some out, or if its hooks allow no summary. */
   readonly isSummarised?: true;
   /** Present if this turn has hidden content that the provider refuses. */
   readonly hasHidden?: true;

@@ -1,16 +1,19 @@
 /** Turns the messages of a transcript into those that the model gets. Workers and readers share this code. */
 import type { ModelMessage } from 'ai';
 import { untrusted } from '../../util/untrusted';
-import type { Summary, TranscriptMessage, View } from './entries';
+import { type StoredFile, filesIn } from '../../core/values/stored-file';
+import { NEXT_CALL, asText } from './as-text';
+import type { EarlierTurns, Summary, TranscriptMessage, View } from './entries';
 import { afterSummary } from './reasoning';
+import { replaceQuote } from './quotes';
 
 /** `earlier`: the messages of `view.earlier`. `messages` may lack those that the summary replaces. */
 export function viewMessages(
-  { opening, summary }: View,
+  { opening, summary, earlier: turns }: View,
   earlier: readonly ModelMessage[],
   messages: readonly TranscriptMessage[],
 ): ModelMessage[] {
-  if (summary === undefined) return joinMessages([...earlier, ...messages]);
+  if (summary === undefined) return joinMessages(withEarlier(turns, earlier, messages));
   const task = messages.slice(0, opening);
   const joins = task.at(-1)?.role === 'user' ? ({ joins: true } as const) : {};
   return joinMessages([
@@ -19,6 +22,35 @@ export function viewMessages(
     ...messages.slice(summary.until, summary.since).flatMap(afterSummary),
     ...messages.slice(summary.since),
   ]);
+}
+
+/** Puts the `earlier` messages of `turns` before `messages`. A quote joins the first user message. */
+export function withEarlier(
+  turns: EarlierTurns | undefined,
+  earlier: readonly ModelMessage[],
+  messages: readonly ModelMessage[],
+): ModelMessage[] {
+  if (!turns?.isQuoted) return [...earlier, ...messages];
+  const text = `${asText(earlier, { agent: turns.reader })}\n\n${NEXT_CALL}`;
+  return withFiles(replaceQuote(messages, NEXT_CALL, text) ?? withOpening(text, messages), filesIn(earlier));
+}
+
+/** Starts the first message that is no system message with the line that separates a call from the earlier ones. */
+export function announceNextCall(messages: readonly ModelMessage[]): ModelMessage[] {
+  const firstOther = messages.findIndex(({ role }) => role !== 'system');
+  const start = firstOther < 0 ? messages.length : firstOther;
+  return [...messages.slice(0, start), ...withOpening(NEXT_CALL, messages.slice(start))];
+}
+
+/** Adds files to the first user message, unless a user message has them. */
+export function withFiles(messages: ModelMessage[], given: readonly StoredFile[]): ModelMessage[] {
+  const ofUser = messages.filter((message) => message.role === 'user');
+  const present = new Set(filesIn(ofUser).map(({ artifact }) => artifact));
+  const files = given.filter(({ artifact }) => !present.has(artifact));
+  const [first] = ofUser;
+  if (files.length === 0 || first === undefined) return messages;
+  const parts = typeof first.content === 'string' ? [{ type: 'text', text: first.content }] : first.content;
+  return messages.with(messages.indexOf(first), { ...first, content: [...parts, ...files] } as ModelMessage);
 }
 
 export function summaryText({ text, corrections, untrusted: isUntrusted }: Summary): string {

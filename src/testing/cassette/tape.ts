@@ -22,6 +22,7 @@ import { removeAddedParagraphs, removeUntrustedRule } from './earlier-instructio
 import { isEarlierLastCall } from './earlier-last-call';
 import { listBodiesWithoutPictures } from './earlier-pictures';
 import { hasSeparateRepair, removeBrokenAnswers } from './earlier-repairs';
+import { hasShortenedCalls, normalizeQuotes, removeEarlierCalls } from './earlier-quotes';
 import { normalizeResults } from './earlier-results';
 import { listBodiesWithoutRole, removeRoleRepairs, sortBallots } from './earlier-roles';
 import { convertSchemas } from './earlier-schemas';
@@ -211,7 +212,15 @@ export class Tape {
       ...this.findLastCalls(request),
       ...this.findWithoutEffort(request),
       ...this.findWithoutProviderCalls(request),
+      ...this.findWithEarlierQuotes(request),
     ];
+  }
+
+  private findWithEarlierQuotes(request: RecordedRequest): Whole[] {
+    return [
+      ...this.findMatches(request, normalizeQuotes),
+      ...this.findMatches(request, removeEarlierCalls).filter((one) => hasShortenedCalls(one.request.body)),
+    ].filter(({ revision = 0 }) => revision < 3);
   }
 
   private findWithoutProviderCalls(request: RecordedRequest): Whole[] {

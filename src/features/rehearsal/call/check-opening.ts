@@ -6,9 +6,15 @@ import { failureInfo } from '../../../core/errors/failure-info';
 import { omitUndefined } from '../../../core/values/omit-undefined';
 import { WORKFLOW_CODE } from '../../../core/task/step-inputs';
 import { FileContents } from '../../../models/file-parts';
-import { withHandedFiles } from '../../../models/handed-files';
+import { withHandedFiles } from '../../../models/delegation/handed-conversation';
 import { identifyOwn } from '../../../models/loop/conversation-id';
-import { buildEarlierPrompt, buildPrompt, replacePromptText, toMessages } from '../../../models/prompt';
+import {
+  buildEarlierPrompt,
+  buildMessage,
+  buildPrompt,
+  replacePromptText,
+  toMessages,
+} from '../../../models/prompt';
 import { identifyResult } from '../../../models/prompt-functions';
 import { Turn } from '../../../models/thread/turn';
 import { conversationAt } from '../../../storage/transcript/entries';
@@ -19,8 +25,11 @@ import { NO_EFFECT } from './read-only-context';
 import { RecordedClock } from './recorded-clock';
 import { describeRemembering } from '../../../core/delegation/remembered-calls';
 import { planStep } from '../../../core/event-log/state';
-import { readEarlierCalls, withEarlierCalls } from '../../../models/delegation/earlier-calls';
+import { readEarlierCalls } from '../../../models/delegation/earlier-calls';
 import { FAILED_CALLS_NOTE } from '../../../models/delegation/failed-calls';
+import type { Remembering } from '../../../core/delegation/types';
+import { replaceQuote } from '../../../storage/transcript/quotes';
+import { announceNextCall, withFiles } from '../../../storage/transcript/view';
 
 /** Returns a sentence about the change, or undefined if the local agent begins the conversation in the same way. */
 export async function findChangedOpening(
@@ -63,15 +72,29 @@ async function makeOpening(
   const prompt = definition.prompt && clock.bind(definition.prompt);
   const speaker = { name: definition.name, ...omitUndefined({ prompt }) };
   const turn = await Turn.of(speaker, input, context);
-  const made = await (turn?.makeOpening() ??
-    withHandedFiles(await buildPrompt(speaker, input, context), context));
   const planned = planStep(step.task.state, step.work.step);
-  const calls = await readEarlierCalls(planned && describeRemembering(step.task.state, planned), context);
-  const whole = await withEarlierCalls(made, calls, context);
-  const messages = new FileContents(context.artifacts).toReferences(toMessages(whole));
+  const remembering = planned && describeRemembering(step.task.state, planned);
+  const build = remembering?.isConversation ? buildMessage : buildPrompt;
+  const made = await (turn?.makeOpening() ?? withHandedFiles(await build(speaker, input, context), context));
+  const own = new FileContents(context.artifacts).toReferences(toMessages(made));
+  const messages = remembering ? await withEarlierCalls(own, recorded, remembering, context) : own;
   const earlier = turn ? undefined : buildEarlierPrompt(speaker, input, context);
   const isEarlier = earlier !== undefined && JSON.stringify(recorded).includes(JSON.stringify(earlier));
   return normalize(isEarlier ? replacePromptText(messages, earlier) : messages);
+}
+
+async function withEarlierCalls(
+  messages: ModelMessage[],
+  recorded: readonly ModelMessage[],
+  remembering: Remembering,
+  context: AgentContext,
+): Promise<ModelMessage[]> {
+  const { calls } = await readEarlierCalls(remembering, context);
+  if (calls === undefined || remembering.isConversation) return messages;
+  const announced = announceNextCall(messages);
+  if (replaceQuote(recorded, calls.text, '') === undefined) return announced;
+  // Version 0.5.0 recorded the earlier calls as a part of the first message.
+  return withFiles(replaceQuote(announced, '', `${calls.text}\n\n`) ?? announced, calls.files);
 }
 
 /** The task's state does not say that workflow code has made the input. The mark in the recorded message does. */

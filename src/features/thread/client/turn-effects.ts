@@ -31,9 +31,19 @@ export async function readEffects(
 ): Promise<TurnEffects | undefined> {
   const undone = await new TurnRecords(artifacts, turn).undone.read();
   if (undone !== undefined) return undone;
+  const state = await readTurnState(temporal, turn, isRequested);
+  return state && describeEffects(state, parts, artifacts);
+}
+
+/** Returns the present state of an ended turn. See {@link readEffects}. */
+export async function readTurnState(
+  temporal: TaskSource['temporal'],
+  turn: string,
+  isRequested: boolean,
+): Promise<TaskState | undefined> {
   const id = (await describeResumes(temporal, turn)).at(-1)?.workflowId ?? turn;
   const state = await lastState(temporal, id).catch(unlessNotFound);
-  return state && describeEffects(isRequested ? { ...state, takenBack: true } : state, parts, artifacts);
+  return state && isRequested ? { ...state, takenBack: true } : state;
 }
 
 /** Returns the parts of the turn's answer, or none if the transcript does not have it yet. */

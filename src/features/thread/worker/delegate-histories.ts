@@ -1,5 +1,5 @@
 /** Keeps the histories of the delegates with `remembers` in the state of their thread. An edit restores that state. */
-import { listThreadHistories } from '../../../core/delegation/remembered-calls';
+import { isConversationKey, listThreadHistories } from '../../../core/delegation/remembered-calls';
 import { omitUndefined } from '../../../core/values/omit-undefined';
 import type { TaskState } from '../../../core/event-log/state';
 import type { KeptHistory, ThreadState } from '../../../core/thread/records';
@@ -26,6 +26,11 @@ export async function dropUndoneHistories(
   const oldest = Math.min(...starts.map((start) => start?.ended ?? 0));
   const kept: Record<string, KeptHistory> = {};
   for (const [key, last] of Object.entries(delegates)) {
+    if (isConversationKey(key)) {
+      // Like its thread, a conversation keeps an undone turn, and gets a note.
+      kept[key] = last;
+      continue;
+    }
     let standing: KeptHistory | undefined = last;
     for (let link: KeptHistory | undefined = last; link !== undefined; ) {
       const before = await readStateBefore(link.turn, artifacts);

@@ -29,7 +29,8 @@ import { readWorkingVersion } from '../../workspace/client/turn-workspace';
 import { describeEffects } from '../client/turn-effects';
 import type { TurnDependencies } from './dependencies';
 import { DismissedCalls, formatRefusal } from './dismissed-calls';
-import { askedIn, hasReadUntrusted, listSpeakingSteps } from './failure-report';
+import { readAsked } from './asked-message';
+import { hasReadUntrusted, listSpeakingSteps } from './failure-report';
 import { readShownParts, toMessageParts } from './streamed-parts';
 import { type EndedTask, type Speaker, type TurnReport, chooseHandoff } from './turn-report';
 import { formatAccount } from '../../../core/delegation/account';
@@ -61,7 +62,8 @@ export async function reportDismissal(
   const streamed = toMessageParts(shown ?? []);
   const parts = markUndone(streamed, (await describeEffects(task, streamed, artifacts)).undoneCalls);
   const recorded = await readConversation(task, step, artifacts);
-  const asked = handed.length === 0 ? [{ role: 'user', content: askedIn(ended, false) }] : [];
+  const asked =
+    handed.length === 0 ? [{ role: 'user', content: await readAsked(ended, false, dependencies) }] : [];
   const messages = recorded ?? asked;
   const handedParts = handed.flatMap((passage) => earlierParts(passage.messages, []));
   const ownParts = withoutKnown(parts, handedParts);

@@ -28,6 +28,7 @@ import { ANSWER_STEP } from '../../../core/thread/turn';
 import { keepsWork } from '../../../core/thread/dismissal';
 import { reportDismissal } from './dismissal-report';
 import { addHistories } from './delegate-histories';
+import { ConversationNotes } from './conversation-notes';
 
 const SHOWN_MAXIMUM_BYTES = 32 * 1024 * 1024;
 
@@ -69,7 +70,8 @@ export async function endTurn(
   }
   const ended = { turn, start, sent, said, task };
   const report = await reportTurn(ended, speakers, dependencies).catch((error: unknown) => {
-    if (isCadreError(error) && error.type === 'ArtifactMissing') return reportLoss(ended, error);
+    if (isCadreError(error) && error.type === 'ArtifactMissing')
+      return reportLoss(ended, error, dependencies);
     throw error;
   });
   const transcript = new Transcript(artifacts, start.key);
@@ -96,7 +98,12 @@ export async function endTurn(
   let { state: before, after, keptNotices } = start;
   let history = appended;
   for (;;) {
-    const state = nextState(turn, before, history, task, report);
+    const notes = new ConversationNotes(artifacts, start.key, before);
+    await notes.addEnded(task, keepsWork(report.outcome));
+    const state = {
+      ...nextState(turn, before, history, task, report),
+      ...omitUndefined({ conversationNotes: notes.toField() }),
+    };
     const { failedUntrusted: untrusted } = report;
     // Only an entry in its usual place can be found from the turn's records.
     const outcome = before === start.state ? shortenOutcome(report.outcome, report.answer) : report.outcome;

@@ -2,12 +2,9 @@
 import { openJournalOf } from '../../../client/task/effects';
 import { callersOf } from '../../../core/delegation/call-tree';
 import type { FailureInfo } from '../../../core/errors/failures';
-import { oneLine, truncate } from '../../../core/text/one-line';
 import type { Step } from '../../../core/task/plan';
 import { type TaskState, actorOf, stepState } from '../../../core/event-log/state';
 import { type MessagePart, joinTexts, markUndone } from '../../../core/thread/message';
-import type { ChatMessage } from '../../../core/thread/records';
-import { WITHOUT_TEXT } from '../../../core/thread/user-message';
 import { RESULT_BYTES, truncateBytes } from '../../../models/cut-bytes';
 import { isRefusedAnswer } from '../../../models/loop/read-answer';
 import { HIDDEN_MESSAGE } from '../../../models/thread/refused-content';
@@ -18,9 +15,8 @@ import { type EndedTask, type TurnReport, keptHandoff } from './turn-report';
 import { formatAccount } from '../../../core/delegation/account';
 import { listWorkOfTask } from '../../../core/delegation/task-work';
 import { readAccount } from '../../../storage/read-account';
-
-/** Length to which a message is cut after it has exceeded the context window. */
-const OVERFLOWED_TEXT_LENGTH = 4000;
+import { holdsUntrusted } from '../../../util/untrusted';
+import { readAsked } from './asked-message';
 
 export async function reportFailure(ended: EndedTask, dependencies: TurnDependencies): Promise<TurnReport> {
   const { turn, start, task } = ended;
@@ -42,8 +38,12 @@ export async function reportFailure(ended: EndedTask, dependencies: TurnDependen
   const half = failure.type === 'Cancelled' ? truncateBytes(joinTexts(parts), RESULT_BYTES).trim() : '';
   const isUntrusted = await hasReadUntrusted(task, speaking, parts, dependencies);
   const note = await failureNote(task, failure, half !== '', dependencies);
+  const asked = refusals.some(isRefusedAnswer)
+    ? HIDDEN_MESSAGE
+    : await readAsked(ended, overflowed, dependencies);
+  const keepsUntrusted = (isUntrusted && half !== '') || holdsUntrusted(JSON.stringify(asked));
   const messages = [
-    { role: 'user', content: refusals.some(isRefusedAnswer) ? HIDDEN_MESSAGE : askedIn(ended, overflowed) },
+    { role: 'user', content: asked },
     { role: 'assistant', content: half === '' ? note : `${half}\n\n${note}` },
   ];
   return {
@@ -54,7 +54,7 @@ export async function reportFailure(ended: EndedTask, dependencies: TurnDependen
     handoff: task.plan === undefined && task.phase.kind === 'failed' ? undefined : keptHandoff(start),
     ...(overflowed ? { overflowed } : refusals.length > 0 ? { isRefused: true } : {}),
     ...(isUntrusted ? { failedUntrusted: true } : {}),
-    ...(isUntrusted && half !== '' ? { untrusted: true } : {}),
+    ...(keepsUntrusted ? { untrusted: true } : {}),
   };
 }
 
@@ -66,17 +66,18 @@ export function listSpeakingSteps(task: TaskState): Step[] {
 }
 
 /** Describes a turn whose answer or calls the store has lost, so that its thread can continue. */
-export function reportLoss(
+export async function reportLoss(
   ended: EndedTask,
   { type, message }: Pick<FailureInfo, 'type' | 'message'>,
-): TurnReport {
+  dependencies: TurnDependencies,
+): Promise<TurnReport> {
   const { turn, start } = ended;
   const { agent } = start;
   const failure = { type, message };
   const note =
     '[The answer to this message was lost. Its calls may have run, so check their effects before you repeat them.]';
   const messages = [
-    { role: 'user', content: askedIn(ended, false) },
+    { role: 'user', content: await readAsked(ended, false, dependencies) },
     { role: 'assistant', content: note },
   ];
   return {
@@ -86,18 +87,6 @@ export function reportLoss(
     exchange: [{ agent, messages }],
     handoff: keptHandoff(start),
   };
-}
-
-/** Returns the user's messages. The next turn hides them if a provider refuses them again. */
-export function askedIn({ sent, said }: EndedTask, overflowed: boolean): ChatMessage['content'] {
-  const texts = [sent, ...said].map(({ text }) => text).filter((text) => text.trim() !== '');
-  if (texts.length === 0 && sent.files.length === 0) return WITHOUT_TEXT;
-  if (overflowed) {
-    const names = sent.files.map(({ name }) => `[file ${oneLine(name, 100)}]`);
-    return [...texts.map((text) => truncate(text, OVERFLOWED_TEXT_LENGTH)), ...names].join('\n');
-  }
-  if (sent.files.length === 0) return texts.join('\n');
-  return [...(texts.length === 0 ? [] : [{ type: 'text', text: texts.join('\n') }]), ...sent.files];
 }
 
 function failureOf({ phase }: TaskState): FailureInfo {

@@ -20,6 +20,8 @@ import { keepNotices, noticeOf } from './notice-turns';
 import { isWorthWaitingFor, undoReplaced } from './undo-turns';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { dropUndoneHistories } from './delegate-histories';
+import { ConversationNotes } from './conversation-notes';
+import { withoutHiddenResults } from './hidden-results';
 
 export interface Rewound {
   readonly state: ThreadState;
@@ -57,17 +59,23 @@ export async function rewind(
     expired,
     undone,
   } = await readEffectNews(transcript, restored, replaced, dependencies);
+  const notes = new ConversationNotes(artifacts, key, informed);
+  for (const one of undone) await notes.addTakenBack({ turn: one, isReplaced: false }, before, dependencies);
+  for (const entry of replaced)
+    await notes.addTakenBack({ turn: entry.turn, isReplaced: true }, before, dependencies);
+  const noted = { ...informed, ...omitUndefined({ conversationNotes: notes.toField() }) };
   const { state, keptNotices } = await keepNotices(
     artifacts,
     replaced,
-    await dropUndoneHistories(await dropUndoneFiles(informed, artifacts), undone, artifacts),
+    await dropUndoneHistories(await dropUndoneFiles(noted, artifacts), undone, artifacts),
   );
   if (await hasChangedFiles(artifacts, state.workspace?.version, restored.workspace?.version))
     news.undone.push(UNDONE_FILES);
   const isUntrusted = before.untrusted ?? replaced.find((entry) => entry.untrusted)?.untrusted;
   const wantsUndo = sent.undo !== undefined || restored.undoing !== undefined;
   const isTooLate = toUndo.some((entry) => expired.includes(entry.turn) && !entry.messages[0]?.imported);
-  const note = formatNote(news, { wantsUndo, isTooLate, isUntrusted: isUntrusted === true });
+  const shown = withoutHiddenResults(news, agent, dependencies.agents);
+  const note = formatNote(shown, { wantsUndo, isTooLate, isUntrusted: isUntrusted === true });
   if (note === undefined) return { state, ...omitUndefined({ after, keptNotices }) };
   const cause =
     replaced.length === 0

@@ -5,6 +5,7 @@
 import { randomUUID } from 'node:crypto';
 import { ApplicationFailure, type ToolContext, defineAgent, defineTask, defineTeam, modelAgent } from 'cadre';
 import { type Script, ScriptedModel } from 'cadre/testing';
+import { type ModelMessage, ToolLoopAgent } from 'ai';
 import { z } from 'zod';
 import type { Report } from './world';
 
@@ -17,7 +18,21 @@ async function report(body: Report, signal: AbortSignal | null = null): Promise<
 /** This model refuses pictures, and repeats its call ids, as small local models do. */
 const SMALL_MODEL = 'gpt-5.6-luna';
 
-const script: Script = async ({ model, system, messages, maxOutputTokens }) => {
+/** Each sent message, and each result of the archivist's tool, has a secret with the number of its life. */
+const SECRET = / SECRET-(\d+)/g;
+
+async function reportSecrets(body: unknown): Promise<void> {
+  const request = JSON.stringify(body);
+  for (const [, name = ''] of request.matchAll(SECRET)) await report({ type: 'secret', name, request });
+}
+
+function hideInResult(message: ModelMessage): ModelMessage {
+  if (message.role !== 'tool') return message;
+  return JSON.parse(JSON.stringify(message).replace(SECRET, '')) as ModelMessage;
+}
+
+const script: Script = async ({ model, system, messages, maxOutputTokens, body }) => {
+  await reportSecrets(body);
   const isSmall = model === SMALL_MODEL;
   const [, task = ''] = /Help in (\S+)/.exec(system) ?? [];
   const at = messages.findLastIndex(({ role }) => role === 'user');
@@ -114,13 +129,28 @@ const expedition = defineTask({
 const archivist = modelAgent({
   name: 'archivist',
   description: 'For tests',
-  instructions: 'Remember.',
   input,
   trusted: true,
-  model: ScriptedModel.imitate('openai/gpt-6-luna', async ({ messages }) => {
-    const names = [...(messages[0]?.text ?? '').matchAll(/"name":"(\d+-\d+)"/g)].map(([, name = '']) => name);
-    await report({ type: 'recall', name: names.at(-1) ?? '', earlier: names.slice(0, -1) });
-    return 'Noted.';
+  rights: { look: { effect: 'read', trusted: true } },
+  agent: new ToolLoopAgent({
+    instructions: 'Remember.',
+    tools: {
+      look: {
+        inputSchema: z.object({ life: z.number() }),
+        execute: ({ life }: { life: number }) => `A file SECRET-${life}`,
+      },
+    },
+    prepareStep: ({ messages }) => ({ messages: messages.map(hideInResult) }),
+    model: ScriptedModel.imitate('openai/gpt-6-luna', async ({ messages, body }) => {
+      await reportSecrets(body);
+      if (messages.length > 1) return 'Noted.';
+      const names = [...(messages[0]?.text ?? '').matchAll(/"name":"(\d+-\d+)"/g)].map(
+        ([, name = '']) => name,
+      );
+      const name = names.at(-1) ?? '';
+      await report({ type: 'recall', name, earlier: names.slice(0, -1) });
+      return { kind: 'answer', toolCalls: [{ name: 'look', input: { life: Number.parseInt(name, 10) } }] };
+    }),
   }),
 });
 /** A colleague's slow call, which reserves a part of the tenant's budget and then costs nothing. */
@@ -151,6 +181,8 @@ const desk = modelAgent({
   description: 'For tests',
   // The script reads its turn from the instructions.
   instructions: (_input, { task }) => `Help in ${task}`,
+  input: z.string(),
+  prompt: (text) => text.replace(SECRET, ''),
   model: large,
   prepare: (_input, { context }) => ({
     model: Reflect.get(context, 'model') === 'small' ? small : large,

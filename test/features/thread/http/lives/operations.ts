@@ -206,7 +206,7 @@ export function send(page: Page, life: Life, actions = '', replaced?: ChatMessag
       }
   page.sent.add(name);
   void page.chat.sendMessage({
-    text: life.user.makeText(name, actions),
+    text: `${life.user.makeText(name, actions)} SECRET-${Number.parseInt(name, 10)}`,
     ...(actions.includes('photo') && { files: [PHOTO] }),
     ...(replaced && { messageId: replaced.id }),
   });

@@ -32,6 +32,7 @@ export async function checkRules(life: Life): Promise<void> {
   await checkPaging(life, history);
   await checkEffects(life);
   await checkBudget(life, history);
+  check(life.world.leaks.length === 0, 'no request has a hidden text', life.world.leaks[0]);
 }
 
 /** Rule 1: the pages of the history add up to it, and the owner's list has the chat. */

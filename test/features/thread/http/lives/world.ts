@@ -22,6 +22,7 @@ export type Report = { readonly name: string } /** `pictures` is absent if the m
   | { readonly type: 'refusal'; readonly task: string; readonly hasOwnPicture: boolean }
   | ({ readonly type: 'call' } & ToolCall)
   | { readonly type: 'notice' }
+  | { readonly type: 'secret'; readonly request: string }
   | { readonly type: 'recall'; readonly earlier: readonly string[] }
   | { readonly type: 'effect'; readonly call: string; readonly key: string; readonly task: string }
   | { readonly type: 'undo'; readonly call: string; readonly needsOperator?: true }
@@ -46,6 +47,8 @@ export class World {
   readonly waiting = new Map<string, () => void>();
   /** The turns whose model has waited in a call. */
   readonly slowAnswers = new Set<string>();
+  /** The requests with a text that `prompt` or `prepareStep` removes. */
+  readonly leaks: string[] = [];
   readonly toolCalls: ToolCall[] = [];
   /** All prompts of the model that reads pictures. */
   readonly picturePrompts: PicturePrompt[] = [];
@@ -81,6 +84,9 @@ export class World {
         break;
       case 'recall':
         this.recalls.set(report.name, report.earlier);
+        break;
+      case 'secret':
+        this.leaks.push(report.request);
         break;
       case 'notice':
         this.modelCalls.push('notice');
