@@ -36,7 +36,7 @@ export function findShownTurns(comparison: Comparison): ShownTurns | undefined {
   const sections = splitSections(original, comparison);
   const turns = exchanges.slice(0, older);
   const ends = listSectionEnds(earlier, turns);
-  const shown = matchSections(sections, splitSections(changed, comparison)).slice(0, ends.at(-1) ?? 0);
+  const shown = matchSections(sections, splitSections(withoutCutStart(changed, original), comparison)).slice(0, ends.at(-1) ?? 0);
   if (shown.every((text, index) => text === sections[index])) return undefined;
   const unread = turns.filter((_turn, index) => {
     const end = ends[index] ?? 0;
@@ -45,6 +45,16 @@ export function findShownTurns(comparison: Comparison): ShownTurns | undefined {
     return shown.slice(start, end).includes(undefined);
   });
   return { text: shown.filter(Boolean).join('\n\n'), unread, hasStart: shown[0] !== undefined };
+}
+
+/** If the hook has dropped the first question, the answer to it must not count as the whole turn. */
+function withoutCutStart(
+  changed: readonly ModelMessage[],
+  original: readonly ModelMessage[],
+): readonly ModelMessage[] {
+  if (original[0]?.role !== 'user') return changed;
+  const start = changed.findIndex(({ role }) => role === 'user');
+  return start < 0 ? [] : changed.slice(start);
 }
 
 function splitSections(all: readonly ModelMessage[], { earlier, exchanges }: Comparison): string[] {

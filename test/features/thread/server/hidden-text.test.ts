@@ -29,6 +29,7 @@ function withHook(name: string, version: 6 | 7, change: (messages: any[]) => any
     name,
     description: 'Helps',
     handoffs,
+    trusted: true,
     rights: { charge: { effect: 'write', trusted: true } },
     agent: new (loadSdk(version).ToolLoopAgent)({
       model: MODEL,
@@ -199,7 +200,7 @@ describe('`prepareStep`', () => {
   }
   /** Returns the turns that an agent without a hook still gets. */
   async function listKept(thread: Thread): Promise<string> {
-    await say(thread, 'All.', [], { agent: 'sales' });
+    await say(cadre.client.thread(thread.id, { agent: 'sales' }), 'All.');
     return (
       lastTexts()
         .join()
@@ -213,8 +214,8 @@ describe('`prepareStep`', () => {
     async (agent) => {
       const thread = await overflow(agent, 20_000);
       expect(findSecrets()).toEqual([]);
-      expect(lastTexts(requests().filter(isSummary)).join()).toMatch(/turn0 \[hidden\][^]*turn6/);
-      expect(await listKept(thread)).toBe('turn7');
+      expect(lastTexts(requests().filter(isSummary)).join()).toMatch(/turn0 \[hidden\][^]*turn5/);
+      expect(await listKept(thread)).toBe('turn6 turn7');
     },
   );
 
@@ -222,7 +223,7 @@ describe('`prepareStep`', () => {
     const thread = await overflow('filters', 20_000);
     expect(findSecrets()).toEqual([]);
     expect(lastTexts()[0]).toContain('A summary.');
-    expect(await listKept(thread)).toBe('turn0 turn7');
+    expect(await listKept(thread)).toBe('turn0 turn6 turn7');
   });
 
   test('a hook that keeps the last four messages leaves all turns in the thread', async () => {
