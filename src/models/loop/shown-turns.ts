@@ -36,7 +36,10 @@ export function findShownTurns(comparison: Comparison): ShownTurns | undefined {
   const sections = splitSections(original, comparison);
   const turns = exchanges.slice(0, older);
   const ends = listSectionEnds(earlier, turns);
-  const shown = matchSections(sections, splitSections(withoutCutStart(changed, original), comparison)).slice(0, ends.at(-1) ?? 0);
+  const shown = matchSections(sections, splitSections(withoutCutStart(changed, original), comparison)).slice(
+    0,
+    ends.at(-1) ?? 0,
+  );
   if (shown.every((text, index) => text === sections[index])) return undefined;
   const unread = turns.filter((_turn, index) => {
     const end = ends[index] ?? 0;

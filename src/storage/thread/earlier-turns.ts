@@ -3,7 +3,7 @@ import type { ModelMessage } from 'ai';
 import type { Exchange, Passage } from '../../core/thread/records';
 import { untrusted } from '../../util/untrusted';
 import { type StoredFile, filesIn } from '../../core/values/stored-file';
-import { SUMMARY_LABEL, asText, quoteExchanges } from '../transcript/as-text';
+import { asText, labelSummary, quoteExchanges } from '../transcript/as-text';
 import type { EarlierTurns } from '../transcript/entries';
 import { withOpening } from '../transcript/view';
 import { showFilesTo } from './hidden-files';
@@ -46,7 +46,7 @@ export function listEarlierExchanges(earlier: EarlierTurns, exchanges: readonly 
 
 function formatSummary({ history: { summary }, untrusted: isUntrusted }: EarlierTurns): string | undefined {
   if (summary === undefined) return undefined;
-  return SUMMARY_LABEL + (isUntrusted ? untrusted('summary', summary) : summary);
+  return labelSummary(isUntrusted ? untrusted('summary', summary) : summary);
 }
 
 export function joinExchanges(reader: string, exchanges: readonly Exchange[]): ModelMessage[] {

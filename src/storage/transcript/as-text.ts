@@ -7,7 +7,6 @@ import type { Exchange } from '../../core/thread/records';
 
 export const HANDED_OVER = 'The conversation above has been handed to you. Continue it.';
 export const NEXT_CALL = '[The above was an earlier call of you, which has ended. The next call follows.]';
-export const SUMMARY_LABEL = 'Summary of the conversation so far:\n';
 const USER_LABEL = 'The user said:\n';
 
 export interface Speakers {
@@ -47,10 +46,14 @@ export function listParagraphs(messages: readonly ModelMessage[], speakers: Spea
   });
 }
 
+export function labelSummary(summary: string): string {
+  return `Summary of the conversation so far:\n${summary}`;
+}
+
 function labelText(text: string, role: string, { agent, namesUser, others = [] }: Speakers): string[] {
   if (text === '') return [];
   if (role === 'assistant') return [hasLabelOf(others, text) ? text.trimEnd() : `${agent} said:\n${text}`];
-  const isFromCadre = [HANDED_OVER, SUMMARY_LABEL, USER_LABEL].some((start) => text.startsWith(start));
+  const isFromCadre = [HANDED_OVER, labelSummary(''), USER_LABEL].some((start) => text.startsWith(start));
   return [namesUser && !isFromCadre ? USER_LABEL + text : text];
 }
 

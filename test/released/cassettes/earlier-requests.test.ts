@@ -4,6 +4,7 @@ import { type Tool, ToolLoopAgent } from 'ai';
 import { modelAgent } from '../../../src';
 import { MEMORY_RULE } from '../../../src/models/memory/user-memory';
 import { JSON_RULE } from '../../../src/models/output/structured';
+import { NEXT_CALL } from '../../../src/storage/transcript/as-text';
 import { Tape } from '../../../src/testing/cassette/tape';
 import { UNTRUSTED_RULE, untrusted } from '../../../src/util/untrusted';
 import { claudeAnswer, found, said, searching } from '../../models/provider-answers';
@@ -81,3 +82,22 @@ test.each([
     expect(await matches(2, plain, marked)).toBe(false);
   },
 );
+
+test.each([
+  'Summary of your earlier calls:\nShort.',
+  '[Older calls are left out here, because the conversation is too long.]',
+])('a recording of 0.5.0 matches with the shortened calls of a delegate: %j', async (older) => {
+  const call = (earlier: string, input: string) => ({ text: `${earlier}\n\n${NEXT_CALL}\n\n${input}` });
+  const recorded = call(`${older}\n\nThe conversation ended with:\nend`, 'B');
+  expect(await matches(2, recorded, call('start and end', 'B'))).toBe(true);
+  expect(await matches(2, recorded, call('start and end', 'C'))).toBe(false);
+  expect(await matches(2, call('other', 'B'), call('start and end', 'B'))).toBe(false);
+});
+
+test('a recording of 0.5.0 matches with the result in the note after an edit', async () => {
+  const note = (call: string) => ({
+    text: `[These earlier calls were undone and have no effect:\n- ${call}]`,
+  });
+  expect(await matches(2, note('pay(1) returned "Paid"'), note('pay(1)'))).toBe(true);
+  expect(await matches(2, note('pay(1) returned "Paid"'), note('pay(2)'))).toBe(false);
+});
