@@ -41,7 +41,7 @@ export interface ThreadMessage {
     /** The usage of an answer's turn, and its end in ms since 1970. */
     readonly usage?: readonly ModelUsage[];
     readonly at?: number;
-    /** The context of an answer's turn, if it has one. */
+    /** The context of an answer's turn, if it has one. It is not enumerable, so the JSON of the message lacks it. */
     readonly context?: TaskContext;
     /** @internal The start of the links to the files of a user's message, for `onTurnEnd`. */
     readonly filesUrl?: string;
@@ -88,4 +88,14 @@ export function markUndone(parts: readonly MessagePart[], ids: readonly string[]
   const isUndone = (call: ToolPart): boolean =>
     ids.includes(call.toolCallId) || ids.includes(identifyCall(call, parts));
   return parts.map((part) => (part.type === 'tool' && isUndone(part) ? { ...part, undone: true } : part));
+}
+
+/** Makes `ui.context` non-enumerable, because servers send these messages to their pages. */
+export function hideContext(message: ThreadMessage): ThreadMessage {
+  const { context, ...ui } = message.ui ?? {};
+  if (context === undefined) return message;
+  return {
+    ...message,
+    ui: Object.defineProperty(ui, 'context', { value: context, writable: true, configurable: true }),
+  };
 }
