@@ -25,6 +25,7 @@ async function main() {
   const { CadreClient, connect, FileArtifactStore } = require('../dist/client');
   const { CadreWorker, embeddedAgents } = require('../dist/workers');
   const { fetchServerBinary, pickPort, startEmbeddedServer } = require('../dist/features/dev-server/worker');
+  const { store } = require('../dist/storage/stored-values');
   const { cacheFolder } = require('../dist/storage/folders');
   const { installRuntime } = require('../dist/workers/runtime');
   const { NativeConnection } = require('@temporalio/worker');
@@ -152,6 +153,15 @@ async function main() {
       await Promise.all([call({ name: 'undoable' }, 1), call({ name: 'caller' }, 2)]);
       return call({ name: last }, 3);
     }),
+    // Passes the options of a model's handoff.
+    agent('relay', async (left, { call, artifacts }) =>
+      left === 0
+        ? 'done'
+        : call({ name: 'relay' }, left - 1, {
+            conversation: await store(artifacts, 'Hello', 0),
+            place: '1/0/handoff',
+          }),
+    ),
     agent('careful', (_input, { call }) => call({ name: 'echo' }, 1, { approval: {} })),
     agent('task-caller', (name, { call }) => call(section, name)),
     agent('learner', async (_input, { knowledge }) => {
@@ -306,6 +316,8 @@ async function main() {
     ...Object.fromEntries(runs.map(({ name }) => [name, { goal: name, task: name, input: {} }])),
     'shared-knowledge': { goal: 'share knowledge', task: 'learning', input: {}, context: { user: 'ada' } },
     'delegate-failed': { goal: 'delegate', plan: { steps: [step('a', 'delegator', { input: 'broken' })] } },
+    // `handoffs-refused` is the same task before the patch `flattens-handoffs`.
+    handoffs: { goal: 'hand off', plan: { steps: [step('a', 'relay', { input: 6 })] } },
     retried: { goal: 'retry', plan: { steps: [step('a', 'flaky'), step('b', 'echo', { needs: ['a'] })] } },
     'handed-back': { goal: 'hand back', plan: { steps: [step('a', 'handed')] } },
     failed: {

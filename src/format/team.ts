@@ -2,7 +2,7 @@
 import { countOf } from '../core/text/count-of';
 import { inCallOrder } from '../core/delegation/call-format';
 import { inputOfCall } from '../core/delegation/call-results';
-import { callersOf, isMainFunction } from '../core/delegation/call-tree';
+import { callersOf, isHandoff, isMainFunction } from '../core/delegation/call-tree';
 import { displayAgent, displayMessage } from '../core/naming/display-names';
 import { assertNever, isRecord } from '../core/values/json';
 import { PERSON } from '../core/naming/names';
@@ -54,7 +54,7 @@ export function describeTeam(state: TaskState, ballots: BallotBox = new BallotBo
     const hasValues = !isToolStep(step) && !isMainFunction(step) && step.wait === undefined;
     return {
       step,
-      depth: callersOf(state, step.id).length,
+      depth: measureIndent(state, step),
       agent: displayAgent(actorOf(state, step), step),
       cost: own === undefined ? '' : formatPrice(own),
       input: hasValues ? inputOfCall(step) : undefined,
@@ -151,4 +151,13 @@ function sumUsage(state: TaskState): Map<string, ModelUsage[]> {
 /** Returns true for the step of a tool that needs an approval or can be undone. */
 function isToolStep({ agent = '' }: Step): boolean {
   return agent.includes('--');
+}
+
+/** Successive handoffs share one level, so that a long sequence stays readable. */
+function measureIndent(state: TaskState, step: Step): number {
+  const callers = callersOf(state, step.id);
+  const successive = callers.filter(
+    (caller, index) => isHandoff(caller) && isHandoff(callers[index - 1] ?? step),
+  );
+  return callers.length - successive.length;
 }

@@ -131,7 +131,13 @@ export async function openAgent<Input, Output>(
   const active = activeTools
     ? new Map([...delegates].filter(([tool]) => activeTools.includes(tool)))
     : delegates;
-  const delegation = new Delegation(name, active, transcript.context, tools);
+  const delegation = new Delegation(
+    name,
+    active,
+    transcript.context,
+    tools,
+    () => transcript.state.calls ?? [],
+  );
   // A hook may add the tools that only `rights` names.
   const rights = 'agent' in definition ? definition.rights : undefined;
   const names = [...Object.keys({ ...declared.tools, ...rights }), ...listDelegateTools(delegates)];

@@ -84,6 +84,8 @@ const PATCHES = {
   'short-histories': 'unreleased',
   /** Failed work is undone only when the task ends. */
   'undoes-early': 'unreleased',
+  /** Each handoff is a level of delegation. Only tasks with a handoff near that limit record this patch. */
+  'flattens-handoffs': 'unreleased',
 } as const satisfies Record<string, Release>;
 
 /** Calls Temporal's `patched`. It records a marker and returns true, except in the replay of a history without one. */

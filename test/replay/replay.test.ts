@@ -79,6 +79,8 @@ test('there is a recording for every kind of workflow', () => {
       'forked',
       'handed-back',
       'handed-over',
+      'handoffs',
+      'handoffs-refused',
       'hook',
       'hooked',
       'turn-hook',
@@ -170,6 +172,7 @@ test.each([
   ['limit-includes-delegates', 'run-delegates-limited.json'],
   ['vote-limit-restarts', 'vote-default-limit.json'],
   ['refuse-conflicting-writes', 'agent-conflict.json'],
+  ['flattens-handoffs', 'handoffs.json'],
   ['announce-undo', 'turn-undone.json'],
   ['stopped-turn-leaves', 'turn-left.json'],
 ])('the patch %s is in %s', (id, file) => {

@@ -66,15 +66,16 @@ const stuck = call('stuck', {
   payer: play('answers', { ...book, verdict: 'yes' }, { ...mail, verdict: 'never' }),
 });
 
-/** Returns a script of `desk`, which hands off to `billing` and back. The first and the last agent book. */
+/** Returns a script of `desk`, which hands off to `billing` and back. Every fourth agent and the last one book. */
 export function handOn(handoffs: number, ending: Ending): Script {
   let script = play(ending, book);
   for (let place = handoffs; place > 0; place -= 1)
     script = play(
       'answers',
+      ...(place % 4 === 1 ? [book] : []),
       call(`link${place}`, { [place % 2 === 1 ? 'billing' : 'desk']: script }, 'handoff'),
     );
-  return { ...script, rounds: [[book], ...script.rounds] };
+  return script;
 }
 
 /** The first rounds of `run`, in which work is tried a second time. The keys are seeds, modulo 40. */
@@ -89,7 +90,7 @@ export const SECOND_TRIES: Readonly<Record<number, readonly (readonly Call[])[]>
       }),
     ],
   ],
-  13: [[call('chain', { desk: handOn(3, 'fails') })], [again]],
+  13: [[call('chain', { desk: handOn(6, 'fails') })], [again]],
   14: [
     [call('insist', { mentor: play('answers', broken, again, call('recall', { expert: play('answers') })) })],
   ],

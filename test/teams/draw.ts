@@ -112,7 +112,7 @@ class Draw {
     if (kind === 'run') return this.tries(['expert', 'clerk', 'north', 'broker', 'manager']);
     if (kind === 'race') return [this.race()];
     if (kind === 'chain') {
-      const script = handOn(this.count(3, 4), this.random.oneOf(['fails', 'answers']));
+      const script = handOn(this.count(3, 12), this.random.oneOf(['fails', 'answers']));
       return [[this.callWith('desk', script)], [this.call('expert')]];
     }
     const lead = this.random.oneOf(['mentor', 'mentor', 'chief', 'chief', 'manager', 'broker']);

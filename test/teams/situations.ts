@@ -77,8 +77,8 @@ export const SITUATIONS: Readonly<Record<string, Situation>> = {
   'second try in place of a reusable call': anySecondTry(
     ([failed, delegate], [kept]) => failed?.step === kept?.step && delegate?.ended === 'answered',
   ),
-  'second try after three handoffs': anySecondTry((failed) =>
-    failed.some((actor) => listHandoffChain(actor).length > 3),
+  'second try after six handoffs': anySecondTry((failed) =>
+    failed.some((actor) => listHandoffChain(actor).length > 6),
   ),
   'second try that waits for a late undo': anySecondTry(
     (failed) => failed.at(-1)?.script.undoIsRetried === 'soon',

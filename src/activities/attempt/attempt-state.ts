@@ -14,7 +14,7 @@ import type { JobAccess } from '../job-access';
 import type { ReplacedWrites } from './replaced-work';
 import type { AnyAgent } from '../define-agent';
 import type { NoWrites, WorkReport } from '../../core/delegation/work-report';
-import type { DelegateHistory, Remembering } from '../../core/delegation/types';
+import type { DelegateHistory, HandoffLimit, Remembering } from '../../core/delegation/types';
 import type { CallTally, Leftovers } from '../../core/delegation/call-tally';
 import type { CallGate } from './call-gate';
 
@@ -41,6 +41,8 @@ export interface AttemptState {
   replacement?: Replacement & { readonly writes: ReplacedWrites };
   /** Present if a conversation returns to the agent: its counts before the handoff. */
   handedTallies?: readonly CallTally[] | undefined;
+  /** Present if some or all handoffs of the agent are at a limit. */
+  handoffLimit?: HandoffLimit | undefined;
   /** Present if a model agent runs again in the retry of a row. */
   leftovers?: Leftovers | undefined;
   /** Present if the agent with this `act` votes or decides for the leader. */

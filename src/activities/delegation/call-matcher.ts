@@ -99,6 +99,8 @@ export class CallMatcher {
       returnsFailure,
       remembers,
       tallies,
+      followsWork,
+      showsActivity,
       ...options
     } = all;
     const placed = this.findAt(place);
@@ -121,7 +123,18 @@ export class CallMatcher {
           : makeStep(id, who, undefined, options)),
         ...omitUndefined({ input, conversation: handed, workspace }),
       }),
-      { ...omitUndefined({ place, toolCallId, returnsFailure, remembers, tallies }), ...continued },
+      {
+        ...omitUndefined({
+          place,
+          toolCallId,
+          returnsFailure,
+          remembers,
+          tallies,
+          followsWork,
+          showsActivity,
+        }),
+        ...continued,
+      },
     );
   }
 

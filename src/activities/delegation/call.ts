@@ -41,6 +41,8 @@ export type HandoffOptions = Omit<AgentCallOptions, 'conversation'> & {
   readonly returnsFailure?: true;
   readonly remembers?: true;
   readonly tallies?: readonly CallTally[];
+  readonly followsWork?: true;
+  readonly showsActivity?: true;
 };
 
 /** Options of a call of several agents, which vote. */

@@ -50,6 +50,7 @@ import { outageOf } from '../../core/errors/store-outage';
 import { telemetry } from '../telemetry/telemetry';
 import { separatesAgents } from '../../core/task/replacement';
 import { type EarlyUndo, earlyUndoReason } from '../../core/saga/early-undo';
+import { flattensHandoffs } from '../../core/delegation/handoff-limits';
 
 export interface LocalRunOptions {
   /** Waits for the key that a called task has added to the state. Absent for a row, which cannot take one. */
@@ -142,7 +143,10 @@ export class LocalActions {
     const resumes = now.kind === 'scheduled';
     if (!resumes && now.kind !== 'suspended' && !this.isApproved(step)) return;
     if (!resumes) {
-      const rules = separatesAgents(this.state, step) && { separatesAgents: true as const };
+      const rules = {
+        ...(separatesAgents(this.state, step) && { separatesAgents: true as const }),
+        ...(flattensHandoffs(this.state, step) && { flattensHandoffs: true as const }),
+      };
       this.record({ type: 'stepScheduled', step: id, agent, term: this.state.term, ...rules });
     }
     const { act, policy } = this.agent(agent);

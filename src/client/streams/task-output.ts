@@ -26,6 +26,8 @@ import { RecordCache } from '../../storage/record-cache';
 import { RUN_STEP } from '../../core/delegation/types';
 import type { StackEntry } from '../../core/saga/compensation-stack';
 import { isOfEarlierAgent } from '../../core/saga/failed-undos';
+import { callersOf } from '../../core/delegation/call-tree';
+import { isToolAgentName } from '../../core/naming/tool-agent';
 
 /** A part before it gets its cursor. */
 export interface SourcedPart {
@@ -295,7 +297,17 @@ export class TaskOutput {
   private showState(step: string, state: StepPart['state']): SourcedPart[] {
     const planned = planStep(this.fold.passing, step);
     const handoff = planned?.conversation === undefined ? undefined : (true as const);
-    return this.of(step, [{ type: 'step', state, ...omitUndefined({ caller: planned?.call?.by, handoff }) }]);
+    const showsActivity = this.showsActivity(step) || undefined;
+    return this.of(step, [
+      { type: 'step', state, ...omitUndefined({ caller: planned?.call?.by, handoff, showsActivity }) },
+    ]);
+  }
+
+  private showsActivity(step: string): boolean {
+    const state = this.fold.passing;
+    const planned = this.isChat ? planStep(state, step) : undefined;
+    if (planned === undefined || isToolAgentName(planned.agent ?? '')) return false;
+    return [planned, ...callersOf(state, step)].some(({ call }) => call?.showsActivity);
   }
 
   private agentOf(step: string): string {

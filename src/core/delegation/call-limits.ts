@@ -3,13 +3,12 @@ import { CadreError } from '../errors/failures';
 import { jsonBytes } from '../values/json';
 import { INLINE_MINIMUM_BYTES, PLAN_MAXIMUM_STEPS, type Step } from '../task/plan';
 import { type TaskState, pivotPassed, stepState } from '../event-log/state';
-import { callStep, callerState, callersOf, callsOf, isClosed, isMainFunction } from './call-tree';
+import { callStep, callerState, callsOf, isClosed } from './call-tree';
 import { isRowRoot } from '../task/rows';
 import type { CallLimit, CallRoom } from './types';
+import { DEPTH_MAXIMUM, measureDepth } from './handoff-limits';
 
 export const CALLS_MAXIMUM = PLAN_MAXIMUM_STEPS;
-/** Maximum number of agents and called tasks above a delegate. */
-const DEPTH_MAXIMUM = 5;
 export const STEPS_MAXIMUM_BYTES = 640 * 1024;
 const FIRST_INLINE_BYTES = 16 * 1024;
 /** Room that models leave, so that code can still make calls after they have answered. */
@@ -110,10 +109,6 @@ function measureRoom({ plan }: TaskState): { calls: number; bytes: number } {
     calls: CALLS_MAXIMUM - RESERVED_CALLS - countCalls(steps),
     bytes: STEPS_MAXIMUM_BYTES - RESERVED_BYTES - sumBytes(steps),
   };
-}
-
-function measureDepth(state: TaskState, caller: string): number {
-  return callersOf(state, caller).filter((step) => !isMainFunction(step)).length + 1;
 }
 
 function countCalls(steps: readonly Step[]): number {

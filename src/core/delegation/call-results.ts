@@ -144,10 +144,17 @@ export function duePivot(state: TaskState, caller: string, reassigns: boolean): 
 
 const TIMEOUTS: readonly FailureType[] = ['QuestionExpired', 'MessageTimedOut'];
 
+const FAILED_STEP = String.raw`Step "[^"]+" \([^)]*\) failed: `;
+/** Matches the callers in a long or already shortened message. After many handoffs, they would push its cause out. */
+const OUTER_CALLERS = new RegExp(
+  String.raw`^(?:(?:${FAILED_STEP}){6,}|${FAILED_STEP}\.\.\. )(?=${FAILED_STEP})`,
+);
+
 /** Returns the error that the caller of a failed call gets. */
 export function callError({ id, agent, wait }: CallRecord, failure: FailureInfo): CadreError {
   const timeout = wait || agent === PERSON ? TIMEOUTS.find((type) => type === failure.type) : undefined;
-  return new CadreError(timeout ?? 'StepFailed', `Step "${id}" (${agent}) failed: ${failure.message}`, {
+  const cause = failure.message.replace(OUTER_CALLERS, '... ');
+  return new CadreError(timeout ?? 'StepFailed', `Step "${id}" (${agent}) failed: ${cause}`, {
     details: { failed: { step: id, agent, failure } },
   });
 }

@@ -100,3 +100,8 @@ export function isDiscarded(state: TaskState, id: string): boolean {
 export function isMainFunction(step: Step | undefined): boolean {
   return step?.run !== undefined && step.call === undefined;
 }
+
+/** Returns true if a model has handed its conversation to the step. */
+export function isHandoff({ conversation, call }: Step): boolean {
+  return conversation !== undefined && call?.place !== undefined;
+}

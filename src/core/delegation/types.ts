@@ -80,6 +80,10 @@ export interface CallOrigin {
   readonly conversationName?: string;
   /** @internal Present for the handoff of an agent with `calls` or `check`: its counts so far. */
   readonly tallies?: readonly CallTally[];
+  /** @internal Present for the handoff of an agent that has completed a call of a tool or a delegate. */
+  readonly followsWork?: true;
+  /** @internal Present if a page shows the calls in and below this step. */
+  readonly showsActivity?: true;
 }
 
 /** The history that the call of a delegate with `remembers` continues. */
@@ -135,6 +139,11 @@ export type CallLimit = 'size' | 'depth';
 
 /** The limit that refuses all new calls of a model, or an estimate of the number of calls that still fit. */
 export type CallRoom = CallLimit | number;
+
+/** @internal `circling`: the agent has already handed off to these `agents`, and no agent has worked since. */
+export type HandoffLimit =
+  | { readonly kind: 'exhausted' }
+  | { readonly kind: 'circling'; readonly agents: readonly string[] };
 
 /** The first calls of a model agent, whose results are in its transcript. Its attempts do not get them again. */
 export interface Logged {

@@ -35,6 +35,7 @@ import { isReadByModel } from '../delegation/collect-reports';
 import { describeRemembering } from '../delegation/remembered-calls';
 import { findHandedTallies } from '../delegation/call-effects';
 import { findLeftovers } from '../delegation/leftovers';
+import { findHandoffLimit } from '../delegation/handoff-limits';
 
 /** `agent`: the agent whose work it is, or whose work is undone. Default: the step's current agent. */
 export function makeEnvelope(
@@ -90,6 +91,7 @@ export function actRequest(
       replacement: describeReplacement(state, step),
       remembering: describeRemembering(state, step),
       handedTallies: findHandedTallies(state, step),
+      handoffLimit: findHandoffLimit(state, step),
       leftovers: findLeftovers(state, step),
     }),
     ...omitUndefined({ storedAnswers: storedAnswersTo(state, id), room: estimateRoom(state, id) }),

@@ -182,6 +182,8 @@ export type TaskEvent =
       readonly term: number;
       /** @internal Present if the rules of `replacement.ts` apply to this attempt. */
       readonly separatesAgents?: true;
+      /** @internal Present if the rules of `handoff-limits.ts` apply from this attempt on. */
+      readonly flattensHandoffs?: true;
     }
   | { readonly type: 'stepStarted'; readonly step: string; readonly attempt: number; readonly worker: string }
   /**

@@ -694,8 +694,14 @@ function requestedEvent(
     case 'act': {
       const ballot = readBallotStep(step);
       if (ballot !== undefined) return { type: 'ballotRequested', ...ballot, agent, term };
-      const { separatesAgents } = (request ?? {}) as Partial<ActRequest>;
-      return { type: 'stepScheduled', step, agent, term, ...omitUndefined({ separatesAgents }) };
+      const { separatesAgents, flattensHandoffs } = (request ?? {}) as Partial<ActRequest>;
+      return {
+        type: 'stepScheduled',
+        step,
+        agent,
+        term,
+        ...omitUndefined({ separatesAgents, flattensHandoffs }),
+      };
     }
     case 'undo': {
       const { outcome, undoes } = (request ?? {}) as Partial<CompensateRequest & ActRequest>;

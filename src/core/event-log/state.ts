@@ -194,6 +194,8 @@ export interface TaskState extends TaskScope, SaveState {
   readonly compensations?: readonly Compensation[];
   /** @internal The early undos without which the task has continued, until they end. */
   readonly lateUndos?: readonly StackEntry[];
+  /** @internal The steps in and below which handoffs are not levels of delegation. */
+  readonly flattened?: readonly string[];
   /** Present if the task has its result. */
   readonly aggregated?: {
     readonly term: number;

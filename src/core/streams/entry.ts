@@ -75,7 +75,7 @@ export interface WaitChange {
 
 /** The output of a turn, from which its message is made. */
 export type ChatEvent =
-  | (ItemBatch & { readonly step: string })
+  | (ItemBatch & { readonly step: string; readonly agent?: string })
   | StepPart
   | (QuestionPart & { readonly name: string; readonly purpose?: QuestionPurpose; readonly about?: unknown });
 

@@ -58,6 +58,8 @@ export interface StepPart extends CommonFields {
   readonly caller?: string;
   /** Present if the caller has handed its conversation to this step. */
   readonly handoff?: true;
+  /** @internal Present for the reader of a chat if its page shows the calls of this step. */
+  readonly showsActivity?: true;
 }
 
 /** Earlier parts of the step no longer count, for example because a retry has discarded a half answer. */

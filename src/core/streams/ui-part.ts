@@ -113,7 +113,7 @@ export function endCall(
   }: UiCall,
   { output = null, error }: { readonly output?: unknown; readonly error?: string },
 ): UiCall {
-  if (error !== undefined && DENIAL.test(error)) {
+  if (error !== undefined && isDenial(error)) {
     const id = approval?.id ?? call.toolCallId;
     return { ...call, state: 'output-denied', errorText: error, approval: { id, approved: false } };
   }
@@ -122,6 +122,11 @@ export function endCall(
   // A stopped call and a delegate can fail before anyone has answered.
   const hasRun = error !== UNFINISHED_TOOL && waitsFor !== 'agent';
   return { ...call, state: 'output-error', errorText: error, ...(hasRun && approved) };
+}
+
+/** Returns true for the error of a call that a person or a rule has refused. */
+export function isDenial(error: string): boolean {
+  return DENIAL.test(error);
 }
 
 const DENIAL =

@@ -15,6 +15,7 @@ import type { ModelUsage } from '../budget/usage';
 import type {
   CallRecord,
   CallRoom,
+  HandoffLimit,
   DelegateHistory,
   Delivery,
   Logged,
@@ -111,6 +112,10 @@ export interface ActRequest extends StepInputs {
   readonly replacement?: Replacement;
   /** @internal Repeats the field of `stepScheduled` for the log. */
   readonly separatesAgents?: true;
+  /** @internal Repeats the field of `stepScheduled` for the log. */
+  readonly flattensHandoffs?: true;
+  /** @internal Present if some or all handoffs of the agent are at a limit. */
+  readonly handoffLimit?: HandoffLimit;
   /** @internal Present if a model gets the step's output, together with its report. */
   readonly isReadByModel?: true;
   /** @internal Present if the step is a call of a delegate with `remembers`. */

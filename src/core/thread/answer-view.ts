@@ -4,6 +4,7 @@
  *
  * 1. The parts of one answer of a model form a group. The whole answer replaces its pieces, and keeps their order.
  * 2. Delegates answer their caller. The message has only their data parts, and the calls for which they ask the page.
+ *    With `showActivity`, each of their calls also has a data part.
  * 3. Items may come twice, from an attempt and from its records.
  */
 import { assertNever, canonicalJson, parseJson, valueAt } from '../values/json';
@@ -23,6 +24,7 @@ import {
 import { listBrowserCalls } from './browser-calls';
 import { type PartGroup, type StoredGroup, finishAnswer } from './finish-answer';
 import type { ThreadMessage } from './message';
+import { DelegateActivity } from './delegate-activity';
 
 export type AskedEvent = Extract<ChatEvent, { readonly type: 'question' }>;
 
@@ -43,6 +45,7 @@ export class AnswerView {
   private readonly approvals = new Set<string>();
   /** The last approval that each step has asked for. */
   private readonly lastApprovals = new Map<string, AskedEvent>();
+  private readonly activity = new DelegateActivity((step, item) => this.addData(step, item));
 
   /** `approver`: present if the reader answers approvals, and therefore sees the calls of delegates that need one. */
   constructor(private readonly approver?: { readonly ofDelegates: boolean }) {}
@@ -78,6 +81,7 @@ export class AnswerView {
 
   add(event: ChatEvent): void {
     const { step } = event;
+    this.activity.add(event);
     if (event.type === 'question') return this.addQuestion(event);
     if (event.type === 'step') {
       const { caller, handoff, state } = event;
@@ -96,6 +100,7 @@ export class AnswerView {
 
   /** Makes the message agree with the recorded answer, and ends all its parts. */
   finish(answer: Pick<ThreadMessage, 'parts' | 'failure' | 'stopReason'> | undefined): void {
+    this.activity.finish();
     const groups = finishAnswer([...this.groups.values()], answer, (step) => !this.hidden.has(step));
     this.groups = new Map(groups.map((group, index) => [String(index), group]));
   }

@@ -23,6 +23,11 @@ export interface Delegate extends Pick<AgentCallOptions, 'approval' | 'policy' |
    */
   readonly remembers?: boolean;
   /**
+   * Shows the calls of this delegate, and of the agents below it, on a chat's page. Each call is a `data-activity` part
+   * with `{ step, agent, tool, state }`, and without inputs, outputs or text. Excludes `background`. Default false.
+   */
+  readonly showActivity?: boolean;
+  /**
    * Runs each call as a job of the thread: the call returns the job's id at once, and a notice reports its end. Outside
    * a thread, the call fails with CallInvalid. Excludes `onFailure`. Default false.
    */
@@ -50,6 +55,7 @@ const FIELDS = [
   'agent',
   'onFailure',
   'remembers',
+  'showActivity',
   'approval',
   'policy',
   'trusted',
@@ -149,6 +155,7 @@ function readDelegate(name: string, field: string, given: unknown): Delegate {
   }
   if (background) checkJob(name, field, given);
   checkRemembers(name, `${field}.remembers`, agent, given);
+  checkShowActivity(name, `${field}.showActivity`, given);
   if (onFailure !== 'fail' && onFailure !== 'return')
     throw invalid(name, `${field}.onFailure`, "'fail' or 'return'", onFailure);
   return given as unknown as Delegate;
@@ -165,6 +172,21 @@ function checkRemembers(
     throw invalid(name, field, 'left out, because only a model agent has a conversation', remembers);
   if (remembers && background)
     throw invalid(name, field, 'left out with `background`, because each job is a separate task', remembers);
+}
+
+function checkShowActivity(
+  name: string,
+  field: string,
+  { showActivity = false, background }: Record<string, unknown>,
+): void {
+  if (typeof showActivity !== 'boolean') throw invalid(name, field, 'true or false', showActivity);
+  if (showActivity && background)
+    throw invalid(
+      name,
+      field,
+      'left out with `background`, because a job is not part of an answer',
+      showActivity,
+    );
 }
 
 /** The error of a job's start goes to the model, so the developer would miss an invalid option there. */

@@ -24,6 +24,8 @@ import { valueAt } from '../../core/values/json';
 import { formatHandoffResult } from './tool-texts';
 import { LIMIT_REASONS } from '../../core/delegation/call-limits';
 import { usesEarlierLayout } from '../../storage/owner-folder';
+import { tooManyHandoffs } from '../../core/delegation/handoff-limits';
+import type { CallCount } from '../../core/delegation/work-report';
 
 const DROPPED = '\n[It has changed nothing in the workspace.]';
 
@@ -43,6 +45,7 @@ export class Delegation {
     private readonly delegates: Delegates,
     private readonly context: AgentContext,
     private readonly run: ToolRun,
+    private readonly readCounts: () => readonly CallCount[],
   ) {
     const { workspace } = run;
     for (const [tool, { isHandoff, background, ...delegate }] of delegates) {
@@ -105,7 +108,7 @@ export class Delegation {
     const tallies = this.run.counter?.tallies;
     const options = {
       conversation,
-      ...omitUndefined({ place, tallies }),
+      ...omitUndefined({ place, tallies, followsWork: this.hasWorked() || undefined }),
     };
     this.context.decide({ type: 'handedOff', rationale: `The conversation was handed to ${agent.name}` });
     return this.run.callStep(agent, readInput(), options, undefined).output;
@@ -122,9 +125,30 @@ export class Delegation {
       this.refuseEarlyHandoff(tool, place);
       const limit = place && this.run.attempt.step?.delegation?.reserve(place);
       if (limit) throw this.refuse(agent, slot, limit);
+      if (slot !== undefined) this.checkHandoffLimit(agent, slot);
       this.handoff = { agent, readInput, place };
     }
     return formatHandoffResult(this.handoff.agent.name);
+  }
+
+  /** Throws the error for the model if the agents only pass the conversation around. Fails the step after the last handoff. */
+  private checkHandoffLimit(agent: Delegate['agent'], slot: ToolSlot): void {
+    const { handoffLimit: limit, step } = this.run.attempt;
+    const place = handoffPlace(slot.place);
+    if (limit === undefined || step?.delegation?.agentAt(place) !== undefined) return;
+    if (limit.kind === 'exhausted') {
+      const error = tooManyHandoffs(this.name, agent.name);
+      this.run.failSteps(error);
+      throw error;
+    }
+    if (!limit.agents.includes(agent.name) || this.hasWorked()) return;
+    step?.delegation?.release(place);
+    // Cassettes of earlier releases have the text of this limit.
+    throw this.refuse(agent, slot, 'depth');
+  }
+
+  private hasWorked(): boolean {
+    return this.readCounts().some(({ name = '', done }) => done && !this.delegates.get(name)?.isHandoff);
   }
 
   /** Throws the error for the model if a `min` of `calls` was unmet before this answer. */
@@ -141,7 +165,7 @@ export class Delegation {
 
   private async call(
     tool: string,
-    { agent, onFailure, remembers: isRemembering, ...options }: Delegate,
+    { agent, onFailure, remembers: isRemembering, showActivity, ...options }: Delegate,
     input: unknown,
     slot: ToolSlot | undefined,
   ): Promise<string> {
@@ -165,7 +189,7 @@ export class Delegation {
       const step = this.run.callStep(
         agent,
         input,
-        omitUndefined({ ...options, returnsFailure, remembers }),
+        omitUndefined({ ...options, returnsFailure, remembers, showsActivity: showActivity || undefined }),
         slot,
       );
       ({ isTrusted } = step);

@@ -58,7 +58,8 @@ export function callAgent(state: TaskState, step: Step, call: AgentCall): Promis
   // History has no trace of a local activity that is running when the workflow is terminated. So a step that
   // must be recorded (a pivot, or a step that can be undone) is never a local activity. Neither is one whose request
   // the log needs.
-  const mustBeRecorded = step.kind === 'pivot' || request.undoable || request.separatesAgents;
+  const mustBeRecorded =
+    step.kind === 'pivot' || request.undoable || request.separatesAgents || request.flattensHandoffs;
   const local = policy.local && envelope.kind === 'act' && !mustBeRecorded;
   const isStep = !local && envelope.kind === 'act' && request.ballot === undefined;
   const [ofAttempts, ofCalls] = isStep ? splitPerCall(policy) : [policy, {}];

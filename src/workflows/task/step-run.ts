@@ -42,6 +42,7 @@ import { jsonBytes } from '../../core/values/json';
 import { separatesAgents } from '../../core/task/replacement';
 import { patched } from '../patches';
 import type { EarlyUndos } from '../saga/early-undos';
+import { flattensHandoffs } from '../../core/delegation/handoff-limits';
 
 /** A step whose question and checkpoint are larger keeps its slot. This limits the size of the state. */
 const SLOTLESS_MAXIMUM_BYTES = 2048;
@@ -63,7 +64,7 @@ export interface StepSlots {
 }
 
 /** The fields of an attempt that both its event and its request have. */
-type AttemptRules = Pick<ActRequest, 'separatesAgents'>;
+type AttemptRules = Pick<ActRequest, 'separatesAgents' | 'flattensHandoffs'>;
 
 interface Approval {
   /** Hash of the approved input. */
@@ -389,7 +390,11 @@ export class StepRun {
     const before = this.task.before(this.step.id);
     this.addToPlan();
     const separates = separatesAgents(this.task.state, this.step) && patched('separates-agents');
-    const rules: AttemptRules = separates ? { separatesAgents: true } : {};
+    const flattens = flattensHandoffs(this.task.state, this.step) && patched('flattens-handoffs');
+    const rules: AttemptRules = {
+      ...(separates && { separatesAgents: true }),
+      ...(flattens && { flattensHandoffs: true }),
+    };
     this.task.record({
       type: 'stepScheduled',
       step: this.step.id,

@@ -1,4 +1,5 @@
 // A model agent at a limit of its task answers with what it has, and nothing is undone.
+import type { AnyAgent } from '../../../src/activities/define-agent';
 import type { Script } from '../../../src/testing/scripted-model';
 import { calling, resultsIn } from './attempts';
 import {
@@ -83,4 +84,62 @@ test('the deepest delegate cannot add a step, and keeps its tools', async () => 
   expect(resultsIn(request)).toEqual([expect.stringContaining('no more levels of delegation')]);
   expect(request?.tools).toHaveLength(1);
   expect(effects.refunded).toEqual([]);
+});
+
+describe('handoffs', () => {
+  const REFUSED = expect.stringContaining('no more levels of delegation');
+  const lookup = {
+    description: 'Reads',
+    input: refund.input,
+    effect: 'read',
+    trusted: true,
+    run: () => 'found',
+  };
+
+  /** Returns the first of some agents, each of which hands off to the next. */
+  function makeRing(size: number, index = 0): AnyAgent {
+    const next = index === size - 1 ? 'specialist-0' : makeRing(size, index + 1);
+    return makeClerk({ name: `specialist-${index}`, tools: { refund, lookup }, handoffs: [next] });
+  }
+
+  /** Each agent calls the tool `work`, if there is one, and hands off. It answers after a refusal or the last handoff. */
+  function passOn(handoffs: number, work?: string): Script {
+    let made = 0;
+    let hasWorked = false;
+    return ({ tools, messages }) => {
+      if (messages.at(-1)?.text.includes('did not run')) return 'refused';
+      hasWorked = !hasWorked;
+      if (work !== undefined && hasWorked) return calling(work, { order: made });
+      if (made === handoffs) return 'done';
+      made += 1;
+      return calling(tools.find(({ name }) => name.startsWith('transfer'))?.name ?? '', {});
+    };
+  }
+
+  test('the agent after 25 handoffs still has its tool steps', async () => {
+    expect(await run(makeTeam([makeRing(2)]), passOn(25, 'refund'))).toEqual(['done']);
+    expect(effects.refunded).toEqual(range(26));
+  });
+
+  test('the 26th handoff fails the task with its cause, and the work is undone', async () => {
+    const failures: string[] = [];
+    const result = run(makeTeam([makeRing(2)]), passOn(26, 'refund'), {
+      onEvent: (event) => void (event.type === 'stepFailed' && failures.push(event.failure.message)),
+    });
+    await expect(result).rejects.toThrow('did not finish within 25 handoffs');
+    expect(failures.at(-1)).toContain('did not finish within 25 handoffs');
+    expect([effects.refunded.length, effects.undone]).toEqual([26, 26]);
+  });
+
+  test.each([2, 3])('%i agents that only pass a message on must answer after five handoffs', async (size) => {
+    expect(await run(makeTeam([makeRing(size)]), passOn(25))).toEqual(['refused']);
+    expect([model.calls.length, readResults().at(-1)]).toEqual([7, REFUSED]);
+  });
+
+  test.each([
+    ['a read between them', 2, 'lookup'],
+    ['new receivers', 7, undefined],
+  ])('seven handoffs with %s are no circle', async (_title, size, work) => {
+    expect(await run(makeTeam([makeRing(size)]), passOn(7, work))).toEqual(['done']);
+  });
 });

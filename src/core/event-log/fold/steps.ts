@@ -108,7 +108,10 @@ function scheduled(state: TaskState, event: TaskEvent & { type: 'stepScheduled' 
   const { step, term } = event;
   const separated = event.separatesAgents && planStep(state, step);
   const withKeys = separated ? withOwnKeys(state, separated) : state;
-  const next = withViewFixed(onStack(withTerm(withKeys, term), event), step);
+  const withRules = event.flattensHandoffs
+    ? { ...withKeys, flattened: [...(state.flattened ?? []), step] }
+    : withKeys;
+  const next = withViewFixed(onStack(withTerm(withRules, term), event), step);
   const isReplaceable = separated !== undefined && isReplaceableCaller(state, separated);
   return withStep(next, step, { kind: 'scheduled', ...(isReplaceable && { replaceable: true }) }, put);
 }

@@ -40,6 +40,17 @@ const support = modelAgent({
 });
 const quiet = modelAgent({ ...common, name: 'quiet', stream: false, tools: { pay } });
 const form = modelAgent({ ...common, name: 'form', output: z.object({ a: z.number(), b: z.number() }) });
+const look = { ...tool, effect: 'read', run: () => 'secret' } as const;
+const book = { ...tool, run: () => 'secret', compensate: () => undefined };
+const delegate = { ...common, input: tool.input, trusted: true };
+const scout = modelAgent({ ...delegate, name: 'scout', stream: false, tools: { look, book } });
+const buyer = modelAgent({
+  ...delegate,
+  name: 'buyer',
+  agents: [scout],
+  tools: { look, book, pay, broken: { ...look, run: () => Promise.reject(new Error('secret')) } },
+});
+const lead = modelAgent({ ...common, name: 'lead', agents: [{ agent: buyer, showActivity: true }, scout] });
 
 let cadre: ServerCadre;
 let gate: ModelGate;
@@ -51,7 +62,7 @@ const errors: unknown[] = [];
 
 beforeAll(async () => {
   gate = await ModelGate.start(process.env['OPENAI_BASE_URL'] ?? '');
-  cadre = await startServerCadre([support, quiet, form]);
+  cadre = await startServerCadre([support, quiet, form, lead]);
   handler = chatHandler({
     client: () => cadre.client,
     authorize: (_request, { chatId }) => ({ thread: chatId, agent: 'support', ...access }),
@@ -119,6 +130,16 @@ test('the chat shows reasoning, tools and text, and the history has the same ans
     expect([status, lastMessage?.metadata]).toEqual(['ready', { status: 'completed' }]);
     expect(JSON.stringify(messages)).not.toContain('secret');
   }
+});
+
+test('the context of a stored answer is readable, but not in its JSON', async () => {
+  access = { context: { user: { id: 'secret' } } };
+  replies('Hello.', { kind: 'answer', reasoning: 'Hm', text: 'Hello.' });
+  await send('Hello');
+  await send('Think');
+  const messages = await cadre.client.thread(id).messages({ ui: true });
+  expect(messages.flatMap(({ ui }) => ui?.context ?? [])).toEqual([access.context, access.context]);
+  expect(JSON.stringify(messages)).not.toContain('secret');
 });
 
 test('the history continues after a text from `turn.say`', async () => {
@@ -371,4 +392,92 @@ test('a failed turn shows an error without its cause', async () => {
 test('an empty thread has nothing to resume, and refuses a text over its limit', async () => {
   expect(await reload()).toMatchObject({ status: 'ready', messages: [] });
   expect((await send('x'.repeat(70_000))).error?.message).toMatch(/too large/);
+});
+
+describe('showActivity', () => {
+  beforeEach(() => {
+    access = { agent: 'lead', approver: 'ada' };
+  });
+
+  /** Returns the values of each activity part as one line. */
+  function listActivity({ lastMessage }: BrowserChat): string[] {
+    const parts: { type: string; data?: object }[] = lastMessage?.parts ?? [];
+    return parts
+      .filter(({ type }) => type === 'data-activity')
+      .map(({ data = {} }) => Object.values(data).join(' '));
+  }
+
+  test('the page gets only the names and states of nested calls, also after a retry and a reload', async () => {
+    const toolCalls = ['look', 'broken', 'secret', 'book'].map((name) => ({
+      name,
+      input: { n: 0, note: 'secret' },
+    }));
+    replies(
+      calls('buyer'),
+      { kind: 'answer', text: 'secret', reasoning: 'secret', toolCalls },
+      { kind: 'error', status: 500 },
+      calls('scout'),
+      calls('look', 'book'),
+      'secret',
+      calls('pay'),
+      'Bought.',
+      'Done.',
+    );
+    const chat = await send('Buy');
+    const ended = [
+      'answer.buyer buyer look completed',
+      'answer.buyer buyer broken failed',
+      'answer.buyer buyer book completed',
+      'answer.buyer buyer scout completed',
+      'answer.buyer.scout scout look completed',
+      'answer.buyer.scout scout book completed',
+    ];
+    for (const page of [chat, await reload()])
+      expect(listActivity(page)).toEqual([...ended, 'answer.buyer buyer pay running']);
+    await chat.respond(false);
+    for (const page of [chat, await load()]) {
+      expect(listActivity(page)).toEqual([...ended, 'answer.buyer buyer pay denied']);
+      expect(JSON.stringify(page.messages)).not.toContain('secret');
+    }
+  });
+
+  test('parallel delegates have separate parts, and one without the option has none', async () => {
+    model.becomes(({ turn, tools }) => {
+      if (turn > 1) return 'Done.';
+      if (tools.some(({ name }) => name === 'buyer')) return calls('buyer', 'buyer', 'scout');
+      return { kind: 'answer', toolCalls: [{ id: 'call_0', name: 'look', input: { n: 0 } }] };
+    });
+    for (const page of [await send('Buy'), await load()])
+      expect(listActivity(page).toSorted()).toEqual([
+        'answer.buyer buyer look completed',
+        'answer.buyer-2 buyer look completed',
+      ]);
+  });
+
+  test('the call of a failed delegate ends as failed', async () => {
+    replies(calls('buyer'), calls('scout'));
+    for (const page of [await send('Buy'), await load()])
+      expect(listActivity(page)).toEqual(['answer.buyer buyer scout failed']);
+  });
+
+  test('a Stop ends the running calls', async () => {
+    access = { agent: 'lead' };
+    replies(calls('buyer'), calls('pay'));
+    const chat = await load();
+    const sent = chat.sendMessage({ text: 'Buy' });
+    await until(() => chat.lastMessage?.metadata?.waitsFor === 'operator');
+    await cadre.client.task(chat.lastMessage?.id ?? '').cancel();
+    await sent;
+    for (const page of [chat, await load()])
+      expect(listActivity(page)).toEqual(['answer.buyer buyer pay stopped']);
+  });
+
+  test.each([{ showActivity: 'yes' }, { showActivity: true, background: true }])(
+    '%j is invalid',
+    (options: object) => {
+      expect(() => modelAgent({ ...common, name: 'lead', agents: [{ agent: buyer, ...options }] })).toThrow(
+        'showActivity',
+      );
+    },
+  );
 });
