@@ -2,6 +2,7 @@ import { type CallTaskOptions, type ScriptedReply, callTask } from 'cadre/testin
 import chain from '../../examples/patterns/chain';
 import evaluator from '../../examples/patterns/evaluator';
 import fanOut from '../../examples/patterns/fan-out';
+import groupChat from '../../examples/patterns/group-chat';
 import guardrails from '../../examples/patterns/guardrails';
 import handoff, { seats } from '../../examples/patterns/handoff';
 import parallel from '../../examples/patterns/parallel';
@@ -9,6 +10,7 @@ import routing from '../../examples/patterns/routing';
 import schedule, { lesson } from '../../examples/patterns/schedule';
 import sharedKnowledge from '../../examples/patterns/shared-knowledge';
 import supervisor, { bookings } from '../../examples/patterns/supervisor';
+import swarm, { reservations } from '../../examples/patterns/swarm';
 import webhook from '../../examples/patterns/webhook';
 import type { TaskEvent } from '../../src/core/event-log/event';
 import { modelOfFile } from '../models/scripted';
@@ -114,6 +116,44 @@ describe('supervisor', () => {
     expect(steps('compensationScheduled')).toEqual(['lead.car', 'lead.hotel', 'lead.flight']);
     expect(bookings.size).toBe(0);
     expect(model.calls).toHaveLength(3);
+  });
+});
+
+describe('swarm', () => {
+  const visits = ['flight', 'hotel', 'car'].flatMap((name) => [
+    tool(`transfer_to_${name}`),
+    tool('book', { city: 'Oslo' }),
+    tool('transfer_to_hub'),
+  ]);
+  beforeEach(() => reservations.clear());
+
+  test('three specialists book, and the hub answers', async () => {
+    expect(await run(swarm, { wish: 'Oslo' }, [...visits, 'Booked'])).toBe('Booked');
+    expect([...reservations.values()]).toEqual(['flight: Oslo', 'hotel: Oslo', 'car: Oslo']);
+    expect(steps('stepCompleted')).toContain('hub.flight.hub.hotel.hub.car.hub');
+  });
+
+  test('a failure after the last handoff undoes all bookings', async () => {
+    await expect(run(swarm, { wish: 'Oslo' }, visits)).rejects.toThrow('car.hub');
+    expect([steps('compensated').length, reservations.size]).toEqual([3, 0]);
+  });
+});
+
+describe('group chat', () => {
+  const choose = (next: string): ScriptedReply => json({ summary: 'Ship it', next });
+
+  test('each chosen speaker reads the earlier ones', async () => {
+    const replies = [choose('lawyer'), 'Ask first', choose('engineer'), 'One day', choose('done')];
+    expect(await run(groupChat, { proposal: 'Cookies' }, replies)).toBe('Ship it');
+    expect(rounds()).toEqual(['moderator', 'lawyer', 'moderator-2', 'engineer', 'moderator-3']);
+    expect(prompts()[3]).toContain('{"speaker":"lawyer","text":"Ask first"}');
+  });
+
+  test('an endless discussion fails the task', async () => {
+    const replies = Array.from({ length: 9 }, () => [choose('lawyer'), 'No']).flat();
+    await expect(run(groupChat, { proposal: 'Cookies' }, replies)).rejects.toThrow(
+      'did not reach a decision',
+    );
   });
 });
 
