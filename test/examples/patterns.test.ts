@@ -3,6 +3,7 @@ import chain from '../../examples/patterns/chain';
 import evaluator from '../../examples/patterns/evaluator';
 import fanOut from '../../examples/patterns/fan-out';
 import groupChat from '../../examples/patterns/group-chat';
+import guardedChat from '../../examples/patterns/guarded-chat';
 import guardrails from '../../examples/patterns/guardrails';
 import handoff, { seats } from '../../examples/patterns/handoff';
 import parallel from '../../examples/patterns/parallel';
@@ -180,6 +181,15 @@ test.each([
   expect(await run(guardrails, { text: 'I lost 4111 1111 1111 1111' }, replies)).toEqual(result);
   expect(prompts()[0]).toContain('I lost [card]');
   expect(JSON.stringify(model.calls)).not.toContain('4111 1111');
+});
+
+test.each([
+  [true, 'Call us'],
+  [false, 'I can only help with banking.'],
+])('guarded chat: a message with `allowed: %s` gets the answer %j', async (allowed, answer) => {
+  const replies = [json({ allowed }), 'Call us'];
+  expect(await run(guardedChat, { text: 'I lost 4111 1111 1111 1111' }, replies)).toBe(answer);
+  expect(prompts().slice(1)).toEqual(allowed ? ['I lost [card]'] : []);
 });
 
 test('webhook: the letter waits for the signature', async () => {

@@ -7,6 +7,8 @@ import type { ScriptedReply, ScriptedRequest } from '../../../../src/testing/scr
 import { modelOfFile } from '../../../models/scripted';
 import { loadSdk } from '../../../support/sdk-versions';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
+import { Random } from '../../../support/random';
+import { rounds } from '../../../support/size';
 
 const model = modelOfFile();
 const SECRET = /SECRET\d*/g;
@@ -234,6 +236,33 @@ describe('`prepareStep`', () => {
 });
 
 describe('a call with `conversation`', () => {
+  test.each([...Array(rounds(1, 20)).keys()])(
+    'a random chat passes on each allowed message once: %i',
+    async (seed) => {
+      const random = new Random(seed);
+      const thread = open('front');
+      const sent: { id: string; kind: string }[] = [];
+      for (let turn = 0; turn < 10; turn += 1) {
+        const [id, kind] = [`message${turn}`, random.oneOf(['ASK', 'BUY', 'BLOCK', 'THROW', 'FAIL'])];
+        // An index beyond the end replaces nothing.
+        const [replaced] = sent.splice(Math.floor(random.between(0, 4 * sent.length)));
+        sent.push({ id, kind });
+        const replies = kind === 'FAIL' ? ['FAIL'] : [];
+        await Promise.allSettled([
+          say(thread, `${id} ${kind} SECRET`, replies, { id, replaces: replaced?.id }),
+        ]);
+        if (kind === 'BLOCK') continue;
+        const allowed = sent.filter((one) => one.id === id || !['BLOCK', 'THROW'].includes(one.kind));
+        expect(
+          lastTexts()
+            .join()
+            .match(/message\d/g),
+        ).toEqual(allowed.map((one) => one.id));
+      }
+      expect(findSecrets([...requestsOf('support'), ...requestsOf('sales')])).toEqual([]);
+    },
+  );
+
   test('its agents read only the messages that the code has passed on to them', async () => {
     const thread = open('front');
     await say(thread, 'I am Ada, SECRET1.');
