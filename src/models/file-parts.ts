@@ -5,6 +5,7 @@ import { type StoredFile, isStoredFile } from '../core/values/stored-file';
 import { isRecord } from '../core/values/json';
 import type { ArtifactStore } from '../storage/artifact-store';
 import { readOfficeText } from '../storage/office/office-text';
+import { digest } from '../util/digest';
 import { warnOnce } from '../util/warn-of-options';
 
 /** A user message that may contain stored files. */
@@ -20,6 +21,11 @@ const CONVERTED_FROM = 'cadreDocument';
 
 /** The stored file from which a part was made. */
 const ORIGINS = new WeakMap<object, StoredFile>();
+
+/** Returns the stored file from which `part` was made. In a request, only office documents have one. */
+export function findStoredFile(part: object): StoredFile | undefined {
+  return ORIGINS.get(part);
+}
 
 /** Returns the stored files whose contents are in `messages`. */
 export function storedFilesOf(messages: readonly ModelMessage[]): StoredFile[] {
@@ -100,9 +106,10 @@ async function convertFile(file: StoredFile, content: Buffer): Promise<FilePart>
     return undefined;
   });
   if (text === undefined) return filePart(file, content.toString('base64'));
-  const part = filePart(file, Buffer.from(text).toString('base64'), 'text/plain');
+  const data = Buffer.from(text).toString('base64');
+  const part = filePart(file, data, 'text/plain');
   // The AI SDK copies parts, so ORIGINS does not have those of a request.
-  return Object.assign(part, { providerOptions: { [CONVERTED_FROM]: { ...file } } });
+  return Object.assign(part, { providerOptions: { [CONVERTED_FROM]: { ...file, textHash: digest(data) } } });
 }
 
 /** Replaces the text of office documents by their files, if `provider` reads those itself. Throws ArtifactMissing. */
@@ -115,12 +122,17 @@ export async function withNativeDocuments(
     const { providerOptions: { [CONVERTED_FROM]: file, ...others } = {}, ...rest } = part;
     if (rest.type !== 'file' || !isStoredFile(file)) return part;
     const text = { ...rest, ...(Object.keys(others).length > 0 && { providerOptions: others }) };
-    if (provider !== 'amazon-bedrock' || !file.mediaType.includes('officedocument')) return text;
-    return {
-      ...text,
-      mediaType: file.mediaType,
-      data: Buffer.from(await artifacts.get(file)).toString('base64'),
-    };
+    const isNative = provider === 'amazon-bedrock' && file.mediaType.includes('officedocument');
+    const adapted = isNative
+      ? {
+          ...text,
+          mediaType: file.mediaType,
+          data: Buffer.from(await artifacts.get(file)).toString('base64'),
+        }
+      : text;
+    // If a hook has changed the text, its name must not reach the original.
+    if (typeof rest.data === 'string' && digest(rest.data) === file['textHash']) ORIGINS.set(adapted, file);
+    return adapted;
   };
   const prompt = [...request.prompt];
   for (const [index, message] of prompt.entries())

@@ -5,13 +5,16 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { generateText, streamText } from 'ai';
 import { z } from 'zod';
+import { file } from '../../src/activities/file';
 import { isRecord } from '../../src/core/values/json';
 import { createAsk } from '../../src/models/ask-model';
+import { NamedRequest } from '../../src/models/file-names/named-request';
 import { modelAgent } from '../../src/models/model-agent';
 import { openModel } from '../../src/models/providers/providers';
 import { callAgent } from '../../src/testing/call-agent';
 import { Cassette, type CassetteOptions } from '../../src/testing/cassette';
 import { type Script, ScriptedModel, type ScriptedReply } from '../../src/testing/scripted-model';
+import { png } from '../files/samples';
 import { TemporaryFolder } from '../support/temporary-folder';
 
 const KEY = 'sk-canary-0123456789abcdef';
@@ -635,3 +638,47 @@ test('a cassette that was recorded without prompt caching still matches', async 
   expect(await converse()).toBe('done');
   await replay.close();
 });
+
+test.each(['openai/gpt-6-luna', 'anthropic/claude-haiku-4-5', 'compatible/local'])(
+  'a recording of %s without names of files matches, unless a file field has changed',
+  async (model) => {
+    const run = async (cassette: Cassette, description: string) => {
+      process.env['CADRE_MODEL_URL'] = cassette.compatible;
+      const picture = { type: 'image-data', data: png().toString('base64'), mediaType: 'image/png' } as const;
+      const input = z.object({ scans: z.array(file().describe(description)), cover: file().nullable() });
+      const agent = modelAgent({
+        name: 'clerk',
+        description: 'For tests',
+        instructions: 'Help.',
+        model,
+        prompt: () => [{ type: 'file', data: btoa('{}'), mediaType: 'application/json' }],
+        tools: {
+          keep: { description: 'Keeps', input, run: () => 'kept' },
+          print: { description: 'Prints', input: file(), run: () => 'printed' },
+          shoot: {
+            inputSchema: z.object({}),
+            execute: () => 'shot',
+            ...{ toModelOutput: () => ({ type: 'content', value: [picture] }) },
+          },
+        },
+      });
+      try {
+        return (await callAgent(agent, 'Go')).output;
+      } finally {
+        await cassette.close();
+      }
+    };
+    provider = await ScriptedModel.start(({ turn }) =>
+      turn === 1 ? { kind: 'answer', toolCalls: [{ name: 'shoot', input: {} }] } : 'Done.',
+    );
+    atProvider(provider.url);
+    process.env['CADRE_MODEL_URL'] = provider.url;
+    const cassette = await Cassette.open(path, { mode: 'record' });
+    use(cassette);
+    const asReleased = jest.spyOn(NamedRequest, 'of').mockResolvedValue(undefined);
+    await run(cassette, 'A scan').finally(() => asReleased.mockRestore());
+    expect(readFileSync(path, 'utf8')).not.toContain('File name');
+    expect(await run(await replaying(), 'A scan')).toBe('Done.');
+    await expect(run(await replaying(), 'A photo')).rejects.toThrow(/clerk\.json/);
+  },
+);

@@ -21,12 +21,14 @@ import { CadreError } from '../../core/errors/failures';
 import { isUnpaid } from '../../core/errors/outcome';
 import { parseRowId } from '../../core/task/rows';
 import { splitMark } from '../../core/streams/entry';
+import type { StoredFile } from '../../core/values/stored-file';
 import { holdsUntrusted } from '../../util/untrusted';
 import { TIMER_MAXIMUM } from '../../util/waiting';
 import type { DescribeTool } from '../chat-pieces';
 import { PromptShortener, isOverflow } from '../context-overflow';
 import { noteWindow } from '../context-window';
 import { outputTokensAfter } from '../cost/output-tokens';
+import { NamedRequest } from '../file-names/named-request';
 import { withNativeDocuments } from '../file-parts';
 import { isUnsent } from '../frameworks/guarded-calls';
 import { markWhole, showToolResults, warnOfWholeAnswers, withdrawAnswer } from '../live-answers';
@@ -58,7 +60,7 @@ import {
   withOrigin,
 } from './choose-model';
 import { readMiddlewareLimit } from './middleware-limit';
-import { priceCall } from './price-call';
+import { type PricedCall, priceCall } from './price-call';
 import { type LiveResponse, type OpenModel, receiveAnswer, sendCall } from './send-call';
 import { recordUnparsable, throwIfUnparsable } from './unparsable-answer';
 import { filterWarnings } from './warnings';
@@ -99,6 +101,8 @@ export class ModelCalls {
   shownId: string | undefined;
   /** Number of messages that the next prompt must have. Undefined if a hook has changed them. */
   viewLength: number | undefined;
+  /** The files that the latest call could pass to a tool. */
+  shownFiles: readonly StoredFile[] = [];
   /** Describes the tools of the next call. */
   describeTool: DescribeTool = () => ({});
   private readonly opened = new Map<LanguageModel, Promise<ConversationModel>>();
@@ -203,11 +207,12 @@ export class ModelCalls {
   private async call(model: Try, request: Request, system: string[] | undefined): Promise<Answer> {
     const { context, tools, transcript } = this.conversation;
     // A limit is raised only if no middleware has set it.
-    const priced = priceCall(
-      transcript.state.doublings > 0 ? { ...model, hasMiddleware: false } : model,
-      request,
-      this.outputTokens,
-    );
+    const target = transcript.state.doublings > 0 ? { ...model, hasMiddleware: false } : model;
+    const price = (sent: Request): PricedCall => priceCall(target, sent, this.outputTokens);
+    const named = await NamedRequest.of(request);
+    const priced = price(named?.request ?? request);
+    // Earlier releases find a call by its request, which had no names of files.
+    const call = named ? { ...priced.call, request: price(request).call.request } : priced.call;
     tools.beforeCall();
     if (!tools.trust.hasRead && holdsUntrusted(priced.json))
       tools.trust.holds('text of others in its prompt');
@@ -215,10 +220,10 @@ export class ModelCalls {
     const live: LiveResponse = {};
     const run: Call<Answer>['run'] = async (reserved) =>
       filterWarnings(
-        await this.send({ ...model, live }, priced.limitTo(reserved), priced.countPiece),
+        await this.send({ ...model, live, named }, priced.limitTo(reserved), priced.countPiece),
         request,
       );
-    const recorded = await this.guardAndRecord(model, { ...priced.call, run }, request, system);
+    const recorded = await this.guardAndRecord(model, { ...call, run }, request, system);
     const answer = receiveAnswer(recorded, context, live);
     this.shownId = splitMark(recorded).mark?.id;
     const overflow = model.shortener.findOverflow(model.name, answer);
@@ -230,6 +235,8 @@ export class ModelCalls {
       if (isRetried) return this.call(model, request, system);
       throw overflow;
     }
+    this.shownFiles = named?.files ?? [];
+    await named?.storePassed(answer.content, context.artifacts);
     this.noteAnswer(answer);
     this.fixedLimit = request.maxOutputTokens ?? readMiddlewareLimit(answer);
     model.shortener.checkRead(model.name, request.prompt, answer.usage);

@@ -11,6 +11,7 @@ import { noteContent } from '../../activities/attempt/attempt-state';
 import { createAsk } from '../ask-model';
 import { type DescribeTool, withoutBytes } from '../chat-pieces';
 import { billedUsage } from '../cost/billed-usage';
+import type { NamedRequest } from '../file-names/named-request';
 import { showAnswer, showPieces } from '../live-answers';
 import { modelFailure } from '../model-failure';
 import { logDroppedReasoning } from '../providers/bound-reasoning';
@@ -30,6 +31,8 @@ export interface OpenModel extends PricedModel {
   readonly stream: boolean | 'ifRequired' | OnPiece;
   /** Gets the part of the response that is not recorded. */
   readonly live?: LiveResponse;
+  /** Resolves the names of files in the answer, before it is shown or recorded. */
+  readonly named?: NamedRequest | undefined;
 }
 
 /** Headers can hold cookies and keys. So they bypass the record, and only the attempt that has sent the call has them. */
@@ -45,7 +48,7 @@ interface SendListeners {
 
 /** Returns the answer to record. Throws ModelRefused or ModelUnavailable. */
 export async function sendCall(
-  { name, model, stream, live }: OpenModel,
+  { name, model, stream, live, named }: OpenModel,
   params: LanguageModelV3CallOptions,
   context: SendContext,
   { countPiece, describe }: SendListeners = {},
@@ -58,7 +61,7 @@ export async function sendCall(
             if (part.type === 'stream-start') warnings = part.warnings;
             if (isContent(part)) noteContent(context);
             countPiece?.(part);
-            onPiece(part);
+            onPiece(named && part.type === 'tool-call' ? named.resolve(part) : part);
           }
         : onPiece;
     try {
@@ -67,7 +70,10 @@ export async function sendCall(
       const answer = await createAsk(model, name, listen, context.log)(request);
       if (live !== undefined) live.headers = answer.response?.headers;
       const noted = params.maxOutputTokens === undefined ? noteMiddlewareLimit(answer) : answer;
-      return toRecord({ ...noted, warnings: warnings ?? answer.warnings });
+      const content = noted.content.map((part) =>
+        named && part.type === 'tool-call' ? named.resolve(part) : part,
+      );
+      return toRecord({ ...noted, content, warnings: warnings ?? answer.warnings });
     } catch (error) {
       context.signal.throwIfAborted();
       throw modelFailure(error, name);

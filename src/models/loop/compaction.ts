@@ -14,14 +14,17 @@
 import type { ModelMessage, ProviderMetadata } from 'ai';
 import { countOf } from '../../core/text/count-of';
 import { CadreError, type FailureType, isCadreError } from '../../core/errors/failures';
+import type { StoredFile } from '../../core/values/stored-file';
 import { jsonBytes } from '../../core/values/json';
 import type { Exchange, FailedSummary } from '../../core/thread/records';
+import { showFilesTo } from '../../storage/thread/hidden-files';
 import { takeNewerBlocks } from '../../storage/thread/history-blocks';
 import { asText, listOtherSpeakers, quoteExchanges } from '../../storage/transcript/as-text';
 import { viewMessages } from '../../storage/transcript/view';
 import { withoutReasoning } from '../../storage/transcript/reasoning';
 import { readWindowNote } from '../context-window';
 import { truncateBytes } from '../cut-bytes';
+import { listPassableFiles } from '../file-names/summary-files';
 import { modelFacts } from '../model-facts';
 import { isRefusedRequest } from '../thread/refused-content';
 import { findFirstKept } from './changed-messages';
@@ -281,12 +284,20 @@ export class Compaction {
       namesUser: true,
       others,
     });
+    const files = await this.listFiles([...transcript.earlier, ...older]);
     const task = shown
       ? {}
       : { task: truncateBytes(asText(messages.slice(0, view.opening), ASSISTANT), TASK_BYTES) };
     const summary = {
       text: await summarise(
-        { instructions: STEP_INSTRUCTIONS, ...task, earlier: view.summary?.text, text, length: text.length },
+        {
+          instructions: STEP_INSTRUCTIONS,
+          ...task,
+          earlier: view.summary?.text,
+          text,
+          files,
+          length: text.length,
+        },
         (instructions, prompt) => this.ask({ route: this.route, instructions, prompt }),
       ),
       ...(this.conversation.tools.trust.willRead ? ({ untrusted: true } as const) : {}),
@@ -325,7 +336,12 @@ export class Compaction {
     }
     const before = earlier.history.summary;
     const text = shown?.text ?? quoteExchanges(exchanges.slice(0, older), !earlier.isQuoted);
-    const made = await this.askForTurns({ earlier: shown ? undefined : before, text, length });
+    const replaced = showFilesTo(earlier.model, exchanges.slice(0, older)).flat();
+    const files = await this.listFiles([
+      { content: before },
+      ...replaced.flatMap(({ messages }) => messages),
+    ]);
+    const made = await this.askForTurns({ earlier: shown ? undefined : before, text, files, length });
     const summary = before !== undefined && shown?.hasStart === false ? `${before}\n\n${made}` : made;
     const remaining = [...(unread.length > 0 ? [BEFORE_UNREAD] : []), ...unread, ...exchanges.slice(older)];
     const short = { summary, blocks: [await past.storeTurns(remaining.map(withoutReasoningIn))] };
@@ -337,6 +353,14 @@ export class Compaction {
         ? { type: 'threadSummarised', rationale: `Earlier turns were summarised: ${share}` }
         : { type: 'conversationSummarised', rationale: `Earlier calls were summarised: ${share}` },
     );
+  }
+
+  /** Returns the files in `replaced` that the model can still pass after their summary. */
+  private listFiles(replaced: readonly { readonly content: unknown }[]): Promise<StoredFile[]> {
+    const { conversation, prepared, transcript } = this;
+    const hasHooks = (conversation.settings.prepareStep ?? conversation.settings.prepareCall) !== undefined;
+    const afterHooks = prepared ? [...prepared.messages, ...transcript.messages.slice(prepared.length)] : [];
+    return listPassableFiles(conversation, replaced, hasHooks ? afterHooks : replaced);
   }
 
   private askForTurns(turns: Omit<Summarised, 'instructions'>): Promise<string> {

@@ -12,6 +12,7 @@ import { isQuestionFailure } from '../../core/task/questions';
 import { readAhead } from '../../util/read-ahead';
 import type { ModelCalls } from '../call/call-model';
 import { moreOutputTokens } from '../cost/output-tokens';
+import { withFileChecks } from '../file-names/check-files';
 import { mergeProviderOptions } from '../providers/provider-options';
 import type { Steering } from '../steering';
 import { ImportedCalls } from '../thread/imported-calls';
@@ -221,7 +222,8 @@ export class LoopRun {
       stops,
       viewLength: messages.length,
     };
-    const tools = offered || resumed?.hasRemoved ? { ...offered, ...resumed?.tools } : undefined;
+    const all = offered || resumed?.hasRemoved ? { ...offered, ...resumed?.tools } : undefined;
+    const tools = all && (await withFileChecks(all, conversation, () => models.shownFiles));
     const call = {
       ...settings,
       ...approvals?.settings,

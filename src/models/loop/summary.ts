@@ -2,6 +2,8 @@
 import { untrusted } from '../../util/untrusted';
 import { isOverflow } from '../context-overflow';
 import { firstCharacters } from '../../core/text/one-line';
+import type { StoredFile } from '../../core/values/stored-file';
+import { FILE_LIST, addFileList } from '../file-names/summary-files';
 import type { LoopSettings } from './conversation-options';
 
 /** The settings that decide where a request goes, and what its provider may keep. */
@@ -36,15 +38,17 @@ export interface Summarised {
   readonly task?: string;
   readonly earlier: string | undefined;
   readonly text: string;
+  /** The files that the model can still pass to a tool after the summary. */
+  readonly files?: readonly StoredFile[];
   /** Length of the first part of `text` that the model gets. It is halved until the model accepts it. */
   readonly length: number;
 }
 
 export async function summarise(
-  { instructions, task, earlier = '', text, length: first }: Summarised,
+  { instructions, task, earlier = '', text, files = [], length: first }: Summarised,
   ask: (instructions: string, prompt: string) => Promise<string>,
 ): Promise<string> {
-  let merged = earlier;
+  let merged = earlier.replace(FILE_LIST, '');
   let rest = text;
   for (let length = Math.max(Math.ceil(first), FIRST_CHUNK_MINIMUM_LENGTH); rest !== ''; ) {
     const chunk = firstCharacters(rest, length) || rest;
@@ -61,5 +65,5 @@ export async function summarise(
       length = Math.ceil(chunk.length / 2);
     }
   }
-  return merged;
+  return addFileList(merged, earlier, files);
 }

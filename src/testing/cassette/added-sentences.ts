@@ -2,6 +2,7 @@
  * The sentences that Cadre has added to requests since a release. Comparisons leave them out, so that earlier cassettes match.
  * A new sentence needs only a row here. Never add one that states a user's text, schema or rules: their change must mismatch.
  */
+import { FILE_LIST } from '../../models/file-names/summary-files';
 import { REPORT_LINES } from '../../core/delegation/report-line';
 import { ACCOUNT_START } from '../../core/delegation/account';
 import { FAILED_CALLS_NOTE } from '../../models/delegation/failed-calls';
@@ -15,6 +16,8 @@ const ADDED_SENTENCES: readonly RegExp[] = [
   new RegExp(` ?(?:${ACCOUNT_START}|These calls ran and were not undone): [^\\n]*?\\.(?=[ \\]]|$)`, 'g'),
   // The writes of a provider's tools in an answer that goes back
   / These tools have already run, so do not repeat their calls: [^\n]*/g,
+  // The files of summarised messages
+  FILE_LIST,
   // The limit of a search in a workspace
   /(?<=\[No line contains the text\.) Binary files were not searched\.(?=\])/g,
 ];

@@ -17,6 +17,7 @@ import { unquoteArguments } from './earlier-arguments';
 import { hasPrintedDate, normalizeDates } from './earlier-dates';
 import { convertDocuments } from './earlier-documents';
 import { removeEffort, withTodaysEffort } from './earlier-effort';
+import { listBodiesWithoutFileNames } from './earlier-file-names';
 import { differInStorage, withoutStoredItems } from './earlier-history';
 import { removeAddedParagraphs, removeUntrustedRule } from './earlier-instructions';
 import { isEarlierLastCall } from './earlier-last-call';
@@ -170,17 +171,17 @@ export class Tape {
     const unused = this.same(request).find(({ taken }) => !taken);
     if (unused !== undefined) return unused;
     // A recording without a role has no repair, so its model repeats the answer, and the role fails as it did then.
-    return this.findWithoutRole({ ...request, body: removeRoleRepairs(request.body) }).findLast(
-      ({ taken }) => taken,
-    );
+    return listAskedForms({ ...request, body: removeRoleRepairs(request.body) })
+      .flatMap((form) => this.findWithoutRole(form))
+      .findLast(({ taken }) => taken);
   }
 
   private same(request: RecordedRequest): Whole[] {
-    return [
-      ...this.findWithEarlierForms(request),
-      ...this.findWithoutRole(request),
-      ...this.findWithoutPictures(request),
-    ];
+    return listAskedForms(request).flatMap((form) => [
+      ...this.findWithEarlierForms(form),
+      ...this.findWithoutRole(form),
+      ...this.findWithoutPictures(form),
+    ]);
   }
 
   private findWithoutPictures(request: RecordedRequest): Whole[] {
@@ -261,6 +262,11 @@ export class Tape {
     const left = this.ignore.reduce((of, field) => without(of, field.split('.')), body);
     return { ...request, body: JSON.parse(canonicalJson(left)) as unknown };
   }
+}
+
+/** Returns a request of today, with and without the names of its files. */
+function listAskedForms(request: RecordedRequest): RecordedRequest[] {
+  return [request, ...listBodiesWithoutFileNames(request.body).map((body) => ({ ...request, body }))];
 }
 
 function exchangesOf(text: string, path: string): Exchange[] {

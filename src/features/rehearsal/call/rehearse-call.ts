@@ -8,6 +8,7 @@ import { openForTask } from '../../../models/call/call-model';
 import { priceCall } from '../../../models/call/price-call';
 import { type OpenModel, sendCall } from '../../../models/call/send-call';
 import { outputTokensFor } from '../../../models/cost/output-tokens';
+import { NamedRequest } from '../../../models/file-names/named-request';
 import { priceOf, usageOf } from '../../../models/prices';
 import { languageModel, modelName } from '../../../models/providers/model-object';
 import { readModelHost } from '../../../models/providers/providers';
@@ -152,7 +153,8 @@ async function send(
   const { entry, record } = checked.call;
   const { conversation, model, request, identity } = await prepare(source, checked, { signal, log });
   const { name } = model;
-  const priced = priceCall(model, request, outputTokensFor(name));
+  const named = await NamedRequest.of(request);
+  const priced = priceCall(model, named?.request ?? request, outputTokensFor(name));
   const asked = request.prompt.findLast((message) => message.role === 'user')?.content ?? [];
   // The record gets no copy of the prompt. A smaller reservation could cut the answer off, which would look like a change.
   const { messages: _messages, reservesLess: _less, ...call } = priced.call;
@@ -161,7 +163,7 @@ async function send(
     ...call,
     request: { ref, change, sent: identity.hash },
     unordered: true,
-    run: (reserved) => sendCall(model, priced.limitTo(reserved), unseen),
+    run: (reserved) => sendCall({ ...model, named }, priced.limitTo(reserved), unseen),
   });
   const recorded = toCallAnswer(entry.name, record, conversation.rights);
   const usage = call.usageOf?.(result);

@@ -2,9 +2,12 @@
 import { once } from 'node:events';
 import { type Server, createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { modelAgent, storeFile } from '../../../../src';
+import { isToolUIPart } from 'ai';
+import { z } from 'zod';
+import { defineAgent, defineTeam, file, modelAgent, storeFile } from '../../../../src';
 import { type ChatHandler, type ChatHandlerOptions, chatHandler } from '../../../../src/entries/http';
 import { modelOfFile } from '../../../models/scripted';
+import { until } from '../../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
 import { BrowserChat } from './browser-chat';
 
@@ -16,6 +19,33 @@ const support = modelAgent({
   description: 'For tests',
   model: 'openai/gpt-6-luna',
   instructions: 'Help.',
+});
+/** The contents that the clerk's tools have received. */
+const filed: string[] = [];
+const input = z.object({ note: file({ accept: ['text/plain'] }) });
+const filer = defineAgent({
+  name: 'filer',
+  description: 'For tests',
+  input,
+  output: z.number(),
+  act: async ({ note }, { artifacts }) => filed.push(Buffer.from(await artifacts.get(note)).toString()),
+});
+const clerk = modelAgent({
+  name: 'clerk',
+  description: 'For tests',
+  model: 'openai/gpt-6-luna',
+  instructions: 'File notes.',
+  agents: [{ agent: filer, background: true }],
+  tools: {
+    publish: {
+      description: 'For tests',
+      input,
+      approval: true,
+      trusted: true,
+      run: async ({ note }, { artifacts }) => filed.push(Buffer.from(await artifacts.get(note)).toString()),
+      compensate: () => undefined,
+    },
+  },
 });
 const text = { type: 'text', text: 'Read this.' };
 const cart = { type: 'data-cart', id: 'c', data: { items: [1, 2] } };
@@ -57,7 +87,11 @@ function makeHandler(options: Partial<ChatHandlerOptions> = {}): ChatHandler {
 }
 
 beforeAll(async () => {
-  [blobs, unlisted, cadre] = await Promise.all([startStore(), startStore(), startServerCadre([support])]);
+  [blobs, unlisted, cadre] = await Promise.all([
+    startStore(),
+    startStore(),
+    startServerCadre([support, ...defineTeam({ agents: [clerk] }).agents]),
+  ]);
 });
 afterAll(async () => {
   for (const server of servers) server.close();
@@ -209,4 +243,54 @@ test('metadata has limits, and wrong options are named', async () => {
   expect(() => makeHandler({ files: { route: 'chat' } })).toThrow('`files.route`');
   expect(() => makeHandler({ files: { route: '/', origins: [`${blobs}/a`] } })).toThrow('`files.origins`');
   await expect(handler.messages({ thread: id })).rejects.toThrow('`chatId`');
+});
+
+describe('the name of an attachment', () => {
+  const NAMES = { one: 'ä.txt#7692c3ad', two: 'ä.txt#3fc4ccfe' };
+  const thread = () => cadre.client.thread(id, { agent: 'clerk' });
+  const attach = (content: string) => ({ files: [new File([content], 'ä.txt', { type: 'text/plain' })] });
+  const say = async (words: string, options = {}) => (await thread().send(words, options)).result();
+
+  beforeEach(() => {
+    filed.length = 0;
+    model.becomes(({ system, messages }) => {
+      if (system.startsWith('Summarise')) return 'The user has sent notes.';
+      const { role, text: last = '' } = messages.at(-1) ?? {};
+      if (role === 'tool') return last;
+      const [, name, note] = /CALL (\S+) (\S+)/.exec(last) ?? [];
+      return name === undefined ? 'Read.' : { kind: 'answer', toolCalls: [{ name, input: { note } }] };
+    });
+  });
+
+  test('is resolved for the page that approves, and the tool gets that file', async () => {
+    await say('First', attach('one'));
+    await say('Second', attach('two'));
+    expect(lastPrompt()).toMatch(new RegExp(`${NAMES.one}.*${NAMES.two}`));
+    const authorize = () => ({ thread: id, agent: 'clerk', approver: 'ada' });
+    const chat = new BrowserChat(makeHandler({ authorize }), { id });
+    await chat.sendMessage({ text: `CALL publish ${NAMES.one}` });
+    expect(chat.lastMessage?.parts.filter(isToolUIPart)).toMatchObject([
+      {
+        state: 'approval-requested',
+        input: { note: { name: 'ä.txt', artifact: expect.stringMatching(/^sha256:7692c3ad/) } },
+      },
+    ]);
+    await chat.respond(true);
+    expect(filed).toEqual(['one']);
+  });
+
+  test('ends with an edit of its message, and otherwise reaches a job after a summary', async () => {
+    await say('First', { ...attach('one'), id: 'first' });
+    await say('Edited', { ...attach('two'), replaces: 'first' });
+    expect(await say(`CALL filer ${NAMES.one}`)).toContain(
+      `was not found. Pass one of these names: ${NAMES.two}`,
+    );
+    for (let turn = 0; turn < 5; turn += 1) await say('long '.repeat(12_000));
+    await say('Hello');
+    expect(lastPrompt()).toContain('The user has sent notes.');
+    expect(lastPrompt()).not.toContain('Edited');
+    await say(`CALL filer ${NAMES.two}`);
+    await until(() => filed.length > 0);
+    expect(filed).toEqual(['two']);
+  });
 });
