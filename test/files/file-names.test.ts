@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type FilePart, type ModelMessage, type ToolLoopAgent, tool } from 'ai';
 import { z } from 'zod';
-import { type StoredFile, defineTask, defineTeam, file, modelAgent, storeFile } from '../../src';
+import { type Agent, type StoredFile, defineTask, defineTeam, file, modelAgent, storeFile } from '../../src';
 import { CadreError } from '../../src/core/errors/failures';
 import { findReferences, nameFile } from '../../src/models/file-names/find-files';
 import { NamedRequest } from '../../src/models/file-names/named-request';
@@ -55,7 +55,7 @@ function makeDesk(shown: StoredFile[], input: z.ZodType = onePhoto, { approval =
   });
 }
 
-async function pass(input: unknown, desk = makeDesk([dent])): Promise<unknown> {
+async function pass(input: unknown, desk: Agent = makeDesk([dent])): Promise<unknown> {
   model.becomes(callInOrder(['keep', input]));
   return (await callAgent(desk, 'Go', { artifacts })).output;
 }
@@ -218,8 +218,8 @@ describe.each([6, 7] as const)('with a hook of AI SDK %i', (version) => {
           }
         : message;
     const inputSchema = z.object({ lease: file({ accept: [lease.mediaType] }) });
-    const Agent = loadSdk(version).ToolLoopAgent as typeof ToolLoopAgent;
-    const agent = new Agent({
+    const SdkAgent = loadSdk(version).ToolLoopAgent as typeof ToolLoopAgent;
+    const agent = new SdkAgent({
       model: await openModel(common.model),
       tools: { keep: tool({ inputSchema, execute: receive }) },
       prepareStep: ({ messages }) => ({ messages: messages.map(changeFiles) }),
@@ -260,7 +260,10 @@ test('summaries keep the newest 20 files, and their model does not read the list
 });
 
 test('a summary lists no file that a hook has removed', async () => {
-  const settings = { model: common.model, tools: { keep: tool({ inputSchema: onePhoto }) } };
+  const settings = {
+    model: common.model,
+    tools: { keep: tool({ inputSchema: onePhoto, execute: receive }) },
+  };
   expect(await listPassableFiles({ settings }, [{ content: [dent, twin] }], [{ content: [twin] }])).toEqual([
     twin,
   ]);

@@ -3,9 +3,9 @@ import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { generateText, streamText } from 'ai';
+import { generateText, streamText, tool } from 'ai';
 import { z } from 'zod';
-import { file } from '../../src/activities/file';
+import { file as fileSchema } from '../../src/activities/file';
 import { isRecord } from '../../src/core/values/json';
 import { createAsk } from '../../src/models/ask-model';
 import { NamedRequest } from '../../src/models/file-names/named-request';
@@ -645,7 +645,10 @@ test.each(['openai/gpt-6-luna', 'anthropic/claude-haiku-4-5', 'compatible/local'
     const run = async (cassette: Cassette, description: string) => {
       process.env['CADRE_MODEL_URL'] = cassette.compatible;
       const picture = { type: 'image-data', data: png().toString('base64'), mediaType: 'image/png' } as const;
-      const input = z.object({ scans: z.array(file().describe(description)), cover: file().nullable() });
+      const input = z.object({
+        scans: z.array(fileSchema().describe(description)),
+        cover: fileSchema().nullable(),
+      });
       const agent = modelAgent({
         name: 'clerk',
         description: 'For tests',
@@ -654,12 +657,12 @@ test.each(['openai/gpt-6-luna', 'anthropic/claude-haiku-4-5', 'compatible/local'
         prompt: () => [{ type: 'file', data: btoa('{}'), mediaType: 'application/json' }],
         tools: {
           keep: { description: 'Keeps', input, run: () => 'kept' },
-          print: { description: 'Prints', input: file(), run: () => 'printed' },
-          shoot: {
+          print: { description: 'Prints', input: fileSchema(), run: () => 'printed' },
+          shoot: tool({
             inputSchema: z.object({}),
             execute: () => 'shot',
-            ...{ toModelOutput: () => ({ type: 'content', value: [picture] }) },
-          },
+            toModelOutput: () => ({ type: 'content', value: [picture] }),
+          }),
         },
       });
       try {

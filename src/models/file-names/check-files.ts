@@ -1,26 +1,15 @@
 /** Turns an unresolved name, or a hash that the store lacks, into a tool error. The check precedes any approval. */
-import type { Schema, ToolSet } from 'ai';
+import type { ToolSet } from 'ai';
 import { canonicalJson, shownJson } from '../../core/values/json';
 import type { StoredFile } from '../../core/values/stored-file';
 import { unlessMissing } from '../../storage/copies/find-copy';
 import { aiSdk } from '../ai-sdk';
 import type { Conversing } from '../loop/transcript';
 import type { AiTool } from '../tools/tool-types';
-import { type FileValue, hasFileField, listFileValues } from './file-fields';
+import { type FileValue, listFileValues, readFileSchema } from './file-fields';
 import { isFileReference, matchName, nameFile } from './find-files';
 
 const NAMES_LISTED = 50;
-
-/** Returns undefined unless the tool's input has a `file()` field. */
-export async function readFileSchema({ inputSchema }: AiTool): Promise<Schema | undefined> {
-  try {
-    const schema = aiSdk().asSchema<unknown>(inputSchema);
-    return hasFileField(await schema.jsonSchema) ? schema : undefined;
-  } catch {
-    // The AI SDK reports a schema that it cannot convert, but only if the tool is active.
-    return undefined;
-  }
-}
 
 /** `listShown` returns the files of the model's latest request. */
 export async function withFileChecks(

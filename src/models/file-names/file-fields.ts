@@ -1,6 +1,9 @@
 /** Finds the `file()` fields in the JSON schema and in the input of a tool. */
+import type { Schema as SdkSchema } from 'ai';
 import { fileFieldOf } from '../../core/values/file-field';
 import { isRecord, valueAt } from '../../core/values/json';
+import { aiSdk } from '../ai-sdk';
+import type { AiTool } from '../tools/tool-types';
 
 type Schema = Record<string, unknown>;
 
@@ -27,6 +30,17 @@ function isFileSchema(schema: unknown): schema is Schema {
 export function hasFileField(schema: unknown): boolean {
   if (typeof schema !== 'object' || schema === null) return false;
   return isFileSchema(schema) || Object.values(schema).some(hasFileField);
+}
+
+/** Returns undefined unless the tool's input has a `file()` field. */
+export async function readFileSchema({ inputSchema }: AiTool): Promise<SdkSchema | undefined> {
+  try {
+    const schema = aiSdk().asSchema<unknown>(inputSchema);
+    return hasFileField(await schema.jsonSchema) ? schema : undefined;
+  } catch {
+    // The AI SDK reports a schema that it cannot convert, but only if the tool is active.
+    return undefined;
+  }
 }
 
 /** Returns a schema whose `file()` fields also take a name. `isStrict`: true if all properties must stay required. */

@@ -1,7 +1,7 @@
 /** Lists the files of summarised messages below their summary, so that the model can still pass them. */
 import type { StoredFile } from '../../core/values/stored-file';
 import type { Conversation } from '../loop/conversation-options';
-import { readFileSchema } from './check-files';
+import { readFileSchema } from './file-fields';
 import { findReferences, nameFile } from './find-files';
 
 const HEADING = 'Files in the summarised messages: ';

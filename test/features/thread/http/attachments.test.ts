@@ -4,7 +4,7 @@ import { type Server, createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { isToolUIPart } from 'ai';
 import { z } from 'zod';
-import { defineAgent, defineTeam, file, modelAgent, storeFile } from '../../../../src';
+import { defineAgent, defineTeam, file as fileSchema, modelAgent, storeFile } from '../../../../src';
 import { type ChatHandler, type ChatHandlerOptions, chatHandler } from '../../../../src/entries/http';
 import { modelOfFile } from '../../../models/scripted';
 import { until } from '../../../support/cli';
@@ -22,7 +22,7 @@ const support = modelAgent({
 });
 /** The contents that the clerk's tools have received. */
 const filed: string[] = [];
-const input = z.object({ note: file({ accept: ['text/plain'] }) });
+const input = z.object({ note: fileSchema({ accept: ['text/plain'] }) });
 const filer = defineAgent({
   name: 'filer',
   description: 'For tests',
