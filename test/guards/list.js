@@ -354,7 +354,7 @@ const ACCESS = [
     replacement: 'return sent.text;',
     test: {
       file: 'test/features/thread/server/hidden-text.test.ts',
-      title: 'the message of a failed, a blocked and a stopped turn stays hidden',
+      title: 'the message of a failed, a blocked and a stopped turn stays hidden, and the page keeps it',
     },
   },
   {
@@ -364,17 +364,17 @@ const ACCESS = [
     replacement: '',
     test: {
       file: 'test/features/thread/server/hidden-text.test.ts',
-      title: 'a summary reads the turns as the hook has changed them',
+      title: 'a summary reads the turns as the hook has changed them: %s',
     },
   },
   {
     title: 'hidden text: a quote passes through prepareStep',
     file: 'src/models/loop/prepared-quote.ts',
-    text: 'quote && hasTakenPart ?',
-    replacement: 'quote && false ?',
+    text: 'if (!hasTakenPart) ',
+    replacement: 'if (agent) ',
     test: {
       file: 'test/features/thread/server/hidden-text.test.ts',
-      title: 'a tool result stays hidden after a handoff back',
+      title: 'a tool result stays hidden after a handoff back, and each passage has its speaker',
     },
   },
   {
@@ -402,7 +402,10 @@ const ACCESS = [
     file: 'src/models/delegation/earlier-calls.ts',
     text: ' ?? notes.untrusted',
     replacement: '',
-    test: { file: 'test/features/thread/server/hidden-text.test.ts', title: 'turn with untrusted text' },
+    test: {
+      file: 'test/features/thread/server/hidden-text.test.ts',
+      title: 'its write asks a person after a %s turn with untrusted text',
+    },
   },
   {
     title: 'hidden text: a deletion removes the messages of a handoff',

@@ -12,7 +12,7 @@ import type { Step } from '../task/plan';
 import { type TaskState, stepState } from '../event-log/state';
 import { ANSWER_STEP } from '../thread/turn';
 import { callResult } from './call-results';
-import { callersOf, callsOf } from './call-tree';
+import { callersOf, callsOf, wasUnfinished } from './call-tree';
 import type { Remembering, WorkSource } from './types';
 import { listWorkOfCall } from './work-sources';
 
@@ -114,12 +114,19 @@ function answersUser(chain: readonly Step[]): boolean {
   return false;
 }
 
+/** Returns true if the callers do not use the call: one has failed, was replaced, or has returned without it. */
+export function isGivenUp(state: TaskState, step: Step): boolean {
+  const callers = callersOf(state, step.id);
+  if (callers.some(({ id }) => ['failed', 'cancelled'].includes(stepState(state, id).kind))) return true;
+  return [step, ...callers].some(({ id, call }) => call?.spare === true || wasUnfinished(state, id));
+}
+
 function findLastHistory(state: TaskState, calls: readonly Step[]): ArtifactReference | undefined {
   const standing: ArtifactReference[] = [];
   for (const step of calls) {
     const now = stepState(state, step.id);
     if (now.kind !== 'completed' || now.history === undefined) continue;
-    if ([step, ...callersOf(state, step.id)].some(({ call }) => call?.spare)) continue;
+    if (isGivenUp(state, step)) continue;
     // A fork or a replacement may reuse a call without the one before it, whose work is then undone.
     const { stored, continues } = now.history;
     if (continues === undefined || standing.some(({ artifact }) => artifact === continues))

@@ -40,7 +40,7 @@ import {
 } from './summary';
 import type { Conversing, StepTranscript } from './transcript';
 import type { Past } from './conversation-options';
-import { findShownTurns } from './shown-turns';
+import { findShownTurns, keepsOwnWindow } from './shown-turns';
 
 /** Share of the context window at which a conversation is compacted. */
 const FULL = 0.8;
@@ -329,8 +329,7 @@ export class Compaction {
     const change = this.findChange();
     const shown = change && findShownTurns({ ...change, earlier, exchanges, older });
     const unread = shown?.unread ?? [];
-    if (2 * unread.length > older) {
-      // The hook chooses the turns itself. A summary would replace few of them, and the hook would drop it too.
+    if (shown && keepsOwnWindow(shown, older)) {
       const unchanged = { ...view, earlier: { ...earlier, isSummarised: true } } as const;
       return transcript.setView(unchanged, Promise.resolve(exchanges));
     }

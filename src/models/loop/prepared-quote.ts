@@ -6,7 +6,12 @@
 import type { ModelMessage } from 'ai';
 import { isStoredFile } from '../../core/values/stored-file';
 import { joinExchanges, listEarlierExchanges, quoteEarlier } from '../../storage/thread/earlier-turns';
-import { listOtherSpeakers, listParagraphs } from '../../storage/transcript/as-text';
+import {
+  HANDED_OVER,
+  listOtherSpeakers,
+  listParagraphs,
+  quoteExchanges,
+} from '../../storage/transcript/as-text';
 import type { EarlierTurns } from '../../storage/transcript/entries';
 import { replaceQuote } from '../../storage/transcript/quotes';
 import { type Quote, readHanded } from '../delegation/handed-conversation';
@@ -21,6 +26,17 @@ const LEFT_OUT = '[The earlier messages are left out.]';
 
 type Hook = (messages: ModelMessage[], source: Quote['exchanges']) => Promise<readonly ModelMessage[]>;
 
+/** The messages for one run of the hook. */
+interface Piece extends Pick<Quote, 'exchanges'> {
+  /** True if they belong to the request that the agent must answer. */
+  readonly isOpen?: boolean;
+}
+
+interface Reader {
+  readonly agent: string;
+  readonly namesUser: boolean;
+}
+
 export class PreparedQuote {
   /** The earlier calls that the hook has got. A summary changes them. */
   private checked: { readonly earlier: EarlierTurns | undefined } | undefined;
@@ -33,15 +49,15 @@ export class PreparedQuote {
     return this.change && replaceQuote(head, this.change.from, this.change.to);
   }
 
-  /** Runs `hook` once per quote. Throws {@link QUOTE_CHANGED} if it hides anything. */
+  /** Shows each quote to `hook` once. Throws {@link QUOTE_CHANGED} if it hides anything. */
   async check(hook: Hook): Promise<void> {
     const { transcript, tools, turn } = this.conversation;
     const earlier = transcript.earlierTurns;
     if (this.checked !== undefined && this.checked.earlier === earlier) return;
-    const { agent } = tools;
     const quote = await this.readQuote(earlier);
-    const hasTakenPart = quote?.exchanges.flat().some((passage) => passage.agent === agent);
-    const to = quote && hasTakenPart ? await renderWith(hook, quote, agent, turn !== undefined) : undefined;
+    const pieces = quote && (earlier?.isQuoted ? [quote] : splitHanded(quote));
+    const to =
+      pieces && (await renderPieces(hook, pieces, { agent: tools.agent, namesUser: turn !== undefined }));
     this.checked = { earlier };
     if (quote === undefined || to === undefined) return;
     this.change = { from: quote.text, to };
@@ -56,20 +72,51 @@ export class PreparedQuote {
   }
 }
 
-/** Returns undefined if the hook keeps each paragraph. It adds its own messages again when it gets the whole prompt. */
-async function renderWith(
+/**
+ * Returns the earlier turns, and each agent's part of the current one. A hook that keeps the last messages must not
+ * remove the open request, or the work that other agents have done for it.
+ */
+function splitHanded({ exchanges }: Quote): Piece[] {
+  const start = exchanges.findLastIndex((one) => !quoteExchanges([one], false).startsWith(HANDED_OVER));
+  const current = exchanges.slice(start).map((one) => ({ exchanges: [one], isOpen: true }));
+  return [{ exchanges: exchanges.slice(0, start) }, ...current];
+}
+
+/** Returns undefined if the hook hides nothing. */
+async function renderPieces(
   hook: Hook,
-  { exchanges }: Quote,
-  agent: string,
-  namesUser: boolean,
+  pieces: readonly Piece[],
+  reader: Reader,
 ): Promise<string | undefined> {
-  const speakers = { agent, namesUser, others: listOtherSpeakers(agent, exchanges) };
+  const texts: string[] = [];
+  let isChanged = false;
+  for (const piece of pieces) {
+    const text = await renderPiece(hook, piece, reader);
+    isChanged ||= text !== undefined;
+    texts.push(text ?? quoteExchanges(piece.exchanges, reader.namesUser));
+  }
+  return isChanged ? texts.filter(Boolean).join('\n\n') : undefined;
+}
+
+/** Returns undefined if the hook keeps each paragraph. It adds its own messages again when it gets the whole prompt. */
+async function renderPiece(
+  hook: Hook,
+  { exchanges, isOpen }: Piece,
+  reader: Reader,
+): Promise<string | undefined> {
+  const { agent } = reader;
+  const hasTakenPart = exchanges.flat().some((passage) => passage.agent === agent);
+  if (!hasTakenPart) return undefined;
+  const speakers = { ...reader, others: listOtherSpeakers(agent, exchanges) };
   const messages = joinExchanges(agent, exchanges).map(withoutFiles);
   // The hook may change its messages in place.
   const copy = JSON.parse(JSON.stringify(messages)) as ModelMessage[];
   const result = await hook([...copy, { role: 'user', content: LAST_MESSAGE }], exchanges);
   const end = result.findLastIndex(({ content }) => JSON.stringify(content).includes(LAST_MESSAGE));
   const shown = result.slice(0, end < 0 ? undefined : end).filter(({ role }) => role !== 'system');
+  const [request] = messages;
+  // The request is a user's text in the whole prompt too, so the hook can still change it there.
+  if (isOpen && request?.role === 'user' && shown[0]?.role !== 'user') shown.unshift(request);
   const paragraphs = listParagraphs(shown, speakers);
   const kept = new Set(paragraphs);
   if (listParagraphs(messages, speakers).every((paragraph) => kept.has(paragraph))) return undefined;

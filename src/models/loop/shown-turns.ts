@@ -107,7 +107,7 @@ function matchSections(original: readonly string[], changed: readonly string[]):
     }
   };
   for (const text of changed.toReversed()) {
-    const index = end === 0 ? -1 : original.lastIndexOf(text, end - 1);
+    const index = original.findLastIndex((section, at) => at < end && continuesSection(text, section));
     if (index < 0) {
       unmatched.unshift(text);
       continue;
@@ -119,4 +119,15 @@ function matchSections(original: readonly string[], changed: readonly string[]):
   }
   fillFrom(0);
   return shown;
+}
+
+/** If the hook has dropped a question, its answer continues the section before. */
+function continuesSection(text: string, section: string): boolean {
+  return text === section || (section !== '' && text.startsWith(`${section}\n\n`));
+}
+
+/** Returns true if the hook chooses the turns itself. A summary would then replace too little, or be dropped too. */
+export function keepsOwnWindow({ unread, hasStart }: ShownTurns, older: number): boolean {
+  const read = older - unread.length;
+  return read < unread.length && (!hasStart || read <= 1);
 }

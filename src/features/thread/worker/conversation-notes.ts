@@ -3,8 +3,12 @@
  * Without them, such an agent would repeat a write. It must not get the thread's own notes, which quote the user.
  */
 import { formatAccount } from '../../../core/delegation/account';
-import { subtreeOf } from '../../../core/delegation/call-tree';
-import { isConversationKey, listConversationCalls } from '../../../core/delegation/remembered-calls';
+import { callsOf, isHandoff, subtreeOf } from '../../../core/delegation/call-tree';
+import {
+  isConversationKey,
+  isGivenUp,
+  listConversationCalls,
+} from '../../../core/delegation/remembered-calls';
 import { listWorkOfTask } from '../../../core/delegation/task-work';
 import type { WorkSource } from '../../../core/delegation/types';
 import { type TaskState, stepState } from '../../../core/event-log/state';
@@ -17,8 +21,12 @@ import { appendExchange } from '../../../storage/thread/history-blocks';
 import { readTurnState } from '../client/turn-effects';
 import { formatAsked, readPrompted } from './asked-message';
 import type { TurnDependencies } from './dependencies';
+import { isDismissed } from '../../../core/thread/dismissal';
 
 const REPLACED = '[I have replaced an earlier message, which you no longer see.]';
+const HANDED_OFF = '[Another agent has taken over an earlier message.]';
+const UNANSWERED = 'This message got no answer.';
+const DISMISSED = 'This message got no answer, and all calls that waited for the user were refused.';
 
 interface Note {
   /** The user's message, and the sentences that answer it. */
@@ -49,11 +57,16 @@ export class ConversationNotes {
       const last = isKept ? calls.findLastIndex((call) => hasHistory(task, call)) : -1;
       // The history of that call includes the notes so far.
       if (last >= 0) this.notes.delete(key);
+      for (const call of calls.slice(0, last + 1)) await this.addHandoffs(key, task, call);
       for (const call of calls.slice(last + 1)) {
         const account = await this.describeWork(task, call);
         await this.add(key, {
           content: await this.readUnanswered(task, call),
-          sentences: ['This message got no answer.', ...account, 'Do not assume that it was carried out.'],
+          sentences: [
+            isDismissed(task, call.id) ? DISMISSED : UNANSWERED,
+            ...account,
+            'Do not assume that it was carried out.',
+          ],
           isUntrusted: call.call?.untrusted !== undefined,
         });
       }
@@ -88,6 +101,14 @@ export class ConversationNotes {
     }
   }
 
+  /** The history of a call has only the answer of the agent that took over. */
+  private async addHandoffs(key: string, task: TaskState, call: Step): Promise<void> {
+    for (const handoff of callsOf(task, call.id).filter(isHandoff)) {
+      const sentences = await this.describeWork(task, handoff);
+      if (sentences.length > 0) await this.add(key, { content: HANDED_OFF, sentences });
+    }
+  }
+
   private async nameUndone(task: TaskState, call: Step): Promise<string> {
     const { text = '' } = (await readPrompted(task, call, this.artifacts)) ?? {};
     return `[The turn of this earlier message was undone. It is no new request.]\n${text}`;
@@ -96,8 +117,9 @@ export class ConversationNotes {
   private async readUnanswered(task: TaskState, call: Step): Promise<ChatMessage['content']> {
     const now = stepState(task, call.id);
     const failure = now.kind === 'failed' && now.failure.type !== 'Cancelled' ? now.failure : undefined;
-    // The turn has failed for another reason than this call, so a guard may have blocked the message.
-    const mayBeBlocked = failure === undefined && 'failure' in task.phase;
+    // The code has given the call up for another reason than its failure, so a guard may have blocked the message.
+    const isStopped = task.phase.kind === 'cancelled' || isDismissed(task, call.id);
+    const mayBeBlocked = failure === undefined && !isStopped;
     const isHidden = mayBeBlocked || (failure !== undefined && isRefusedAnswer(failure));
     const asked = isHidden ? undefined : await readPrompted(task, call, this.artifacts);
     return formatAsked(asked, failure?.message.includes('context window') === true);
@@ -126,7 +148,7 @@ export class ConversationNotes {
   }
 }
 
-function hasHistory(task: TaskState, { id, call }: Step): boolean {
-  const now = stepState(task, id);
-  return now.kind === 'completed' && now.history !== undefined && !call?.spare;
+function hasHistory(task: TaskState, call: Step): boolean {
+  const now = stepState(task, call.id);
+  return now.kind === 'completed' && now.history !== undefined && !isGivenUp(task, call);
 }

@@ -47,11 +47,24 @@ const clerks = ([6, 7] as const).map((version) =>
 );
 const guard = modelAgent({ ...common('guard'), trusted: true });
 const support = modelAgent({ ...common('support'), tools });
-const sales = modelAgent(common('sales'));
+const sales = modelAgent({ ...common('sales'), handoffs: [support] });
+const front = defineAgent({
+  name: 'front',
+  description: 'Guards and routes',
+  input: z.string(),
+  output: z.string(),
+  async act(text, { call }) {
+    if (text.includes('BLOCK')) return call(guard, text, { conversation: true }).then(() => 'Blocked.');
+    const agent = text.includes('BUY') ? sales : support;
+    const trusted = !text.includes('PASTE');
+    const answer = await call(agent, mask(text), { conversation: 'customer', trusted });
+    return text.includes('THROW') ? block() : answer;
+  },
+});
 const team = defineTeam({
   agents: [
     ...clerks,
-    modelAgent({ ...common('other'), handoffs: clerks }),
+    modelAgent({ ...common('other'), handoffs: [...clerks, 'last-four'] }),
     modelAgent({ ...common('lead'), agents: clerks.map((agent) => ({ agent, remembers: true })) }),
     modelAgent({
       ...common('prompted'),
@@ -61,22 +74,17 @@ const team = defineTeam({
     withHook('masks', 7, mask),
     withHook('mutates', 6, (messages) => messages.map((one) => Object.assign(one, mask(one)))),
     withHook('filters', 6, (messages) => messages.filter((one) => !JSON.stringify(one).match(SECRET))),
-    withHook('last-four', 7, (messages) => messages.slice(-4)),
+    withHook('last-four', 7, (messages) => messages.slice(-4), ['other']),
     guard,
     support,
     sales,
+    front,
     defineAgent({
-      name: 'front',
-      description: 'Guards and routes',
+      name: 'outer',
+      description: 'Catches',
       input: z.string(),
       output: z.string(),
-      async act(text, { call }) {
-        if (text.includes('BLOCK')) return call(guard, text, { conversation: true }).then(() => 'Blocked.');
-        const agent = text.includes('BUY') ? sales : support;
-        const trusted = !text.includes('PASTE');
-        const answer = await call(agent, mask(text), { conversation: 'customer', trusted });
-        return text.includes('THROW') ? block() : answer;
-      },
+      act: (text, { call }) => call(front, text).catch(() => 'Blocked.'),
     }),
   ],
 });
@@ -117,6 +125,13 @@ async function say(thread: Thread, text: string, replies: typeof next = [], opti
   await turn.result();
   return turn;
 }
+async function sayAndStop(thread: Thread, text: string): Promise<void> {
+  next = ['HANG'];
+  const hangs = new Promise<void>((resolve) => (onHang = resolve));
+  const turn = await thread.send(text);
+  await hangs;
+  await turn.cancel();
+}
 const requests = (): ScriptedRequest[] => model.calls.map(({ request }) => request);
 const requestsOf = (agent: string): ScriptedRequest[] =>
   requests().filter(({ system }) => system.startsWith(agent));
@@ -129,11 +144,7 @@ describe('`prompt`', () => {
     const thread = open('prompted');
     await expect(say(thread, 'One SECRET1', ['FAIL'])).rejects.toThrow('insufficient_quota');
     await expect(say(thread, 'THROW SECRET2')).rejects.toThrow('Blocked');
-    next = ['HANG'];
-    const hangs = new Promise<void>((resolve) => (onHang = resolve));
-    const stopped = await thread.send('Three SECRET3');
-    await hangs;
-    await stopped.cancel();
+    await sayAndStop(thread, 'Three SECRET3');
     await say(thread, 'Four');
     expect(findSecrets()).toEqual([]);
     expect(lastTexts().filter((_text, index) => index % 2 === 0)).toEqual([
@@ -173,6 +184,11 @@ describe('`prepareStep`', () => {
     expect([labels('clerk7'), labels('other')]).toEqual([first, [...first, 'clerk7 called']]);
   });
 
+  test('a hook that keeps the last four messages still gets the request after a handoff back', async () => {
+    await say(open('last-four'), 'Refund 77.', ['charge', 'transfer_to_other', 'transfer_to_last-four']);
+    expect(lastTexts()).toEqual([expect.stringMatching(/^The user said:\nRefund 77[^]*other called/)]);
+  });
+
   test('a tool result stays hidden in the note after an edit', async () => {
     const thread = open('clerk6');
     await say(thread, 'Pay.', ['charge'], { id: 'first' });
@@ -185,7 +201,7 @@ describe('`prepareStep`', () => {
   async function overflow(agent: string, room: number): Promise<Thread> {
     const thread = open(agent);
     const texts = [...Array(8).keys()].flatMap((n) => [
-      `turn${n} ${n === 0 ? 'SECRET1' : ''}`,
+      `turn${n} ${n === 0 || n === 3 ? 'SECRET1' : ''}`,
       `${n}`.repeat(4000),
     ]);
     await thread.append(
@@ -225,7 +241,7 @@ describe('`prepareStep`', () => {
     const thread = await overflow('filters', 20_000);
     expect(findSecrets()).toEqual([]);
     expect(lastTexts()[0]).toContain('A summary.');
-    expect(await listKept(thread)).toBe('turn0 turn6 turn7');
+    expect(await listKept(thread)).toBe('turn0 turn3 turn6 turn7');
   });
 
   test('a hook that keeps the last four messages leaves all turns in the thread', async () => {
@@ -289,6 +305,25 @@ describe('a call with `conversation`', () => {
       'Answer of support.',
       'Thanks.',
     ]);
+  });
+
+  test('its agent forgets a blocked message although outer code has caught the error', async () => {
+    const thread = open('outer');
+    await say(thread, 'THROW', ['book']);
+    await say(thread, 'Next.');
+    expect(lastTexts()).toEqual([
+      '[A message that could not be processed]',
+      expect.stringMatching(/were undone.*book/),
+      'Next.',
+    ]);
+  });
+
+  test('its agent learns the writes after a handoff, and the message of a stopped turn', async () => {
+    const thread = open('front');
+    await say(thread, 'BUY', ['transfer_to_support', 'mail']);
+    await sayAndStop(thread, 'Wait SECRET1');
+    await say(thread, 'Next.');
+    expect(lastTexts().join()).toMatch(/These calls ran.*: mail\..*Wait \[hidden\]/);
   });
 
   test('its agent forgets an edited message, and learns which calls stay or were undone', async () => {
