@@ -872,6 +872,46 @@ const EFFECTS = [
     test: { file: 'test/models/rules/call-rules.test.ts', title: 'fails and undoes the step: %s' },
   },
   {
+    title: 'handoffs have a limit',
+    file: 'src/core/delegation/handoff-limits.ts',
+    text: '>= HANDOFFS_MAXIMUM',
+    replacement: '>= Infinity',
+    test: {
+      file: 'test/models/transcript/step-limits.test.ts',
+      title: 'the 26th handoff fails the task with its cause, and the work is undone',
+    },
+  },
+  {
+    title: 'agents cannot pass a message around for long',
+    file: 'src/core/delegation/handoff-limits.ts',
+    text: 'idleCount + levels <= DEPTH_MAXIMUM',
+    replacement: 'idleCount + levels <= Infinity',
+    test: {
+      file: 'test/models/transcript/step-limits.test.ts',
+      title: '%i agents that only pass a message on must answer after five handoffs',
+    },
+  },
+  {
+    title: 'a page sees the activity of a delegate only with its option',
+    file: 'src/core/thread/delegate-activity.ts',
+    text: 'if (!showsActivity) return;',
+    replacement: 'void showsActivity;',
+    test: {
+      file: 'test/features/thread/http/chat.test.ts',
+      title: 'parallel delegates have separate parts, and one without the option has none',
+    },
+  },
+  {
+    title: 'the JSON of a message has no context',
+    file: 'src/core/thread/message.ts',
+    text: 'value: context,',
+    replacement: 'value: context, enumerable: true,',
+    test: {
+      file: 'test/features/thread/http/chat.test.ts',
+      title: 'the context of a stored answer is readable, but not in its JSON',
+    },
+  },
+  {
     title: 'no handoff starts before min is met',
     file: 'src/models/delegation/delegation.ts',
     text: 'this.refuseEarlyHandoff(tool, place);',

@@ -189,7 +189,7 @@ const desk = modelAgent({
     breaker: Reflect.get(context, 'breaker') as string | undefined,
   }),
   agents: [
-    { agent: archivist, remembers: true },
+    { agent: archivist, remembers: true, showActivity: true },
     { agent: research, background: true },
     { agent: expedition, background: true },
   ],

@@ -28,6 +28,7 @@ export function hasEnded(message: ChatMessage | undefined): boolean {
 export function formatMessage({ id, role, parts, metadata }: ChatMessage): string {
   const shown = parts.flatMap((part) => {
     if (part.type === 'text') return [part.text];
+    if ('data' in part && part.type.endsWith('-activity')) return [JSON.stringify(part.data)];
     if (!('toolCallId' in part)) return [];
     return [`<${part.type} ${part.state}${metadata?.undone?.includes(part.toolCallId) ? ' undone' : ''}>`];
   });
