@@ -122,6 +122,8 @@ export async function withNativeDocuments(
     const { providerOptions: { [CONVERTED_FROM]: file, ...others } = {}, ...rest } = part;
     if (rest.type !== 'file' || !isStoredFile(file)) return part;
     const text = { ...rest, ...(Object.keys(others).length > 0 && { providerOptions: others }) };
+    // If a hook has changed the text, neither the provider nor a file's name may reach the original.
+    if (typeof rest.data !== 'string' || digest(rest.data) !== file['textHash']) return text;
     const isNative = provider === 'amazon-bedrock' && file.mediaType.includes('officedocument');
     const adapted = isNative
       ? {
@@ -130,8 +132,7 @@ export async function withNativeDocuments(
           data: Buffer.from(await artifacts.get(file)).toString('base64'),
         }
       : text;
-    // If a hook has changed the text, its name must not reach the original.
-    if (typeof rest.data === 'string' && digest(rest.data) === file['textHash']) ORIGINS.set(adapted, file);
+    ORIGINS.set(adapted, file);
     return adapted;
   };
   const prompt = [...request.prompt];

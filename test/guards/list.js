@@ -214,6 +214,20 @@ const MONEY = [
 /** @type {Guard[]} */
 const ACCESS = [
   {
+    title: 'a name does not reach the original of a masked document',
+    file: 'src/models/file-parts.ts',
+    text: "digest(rest.data) === file['textHash']",
+    replacement: "digest(rest.data) !== ''",
+    test: { file: 'test/files/file-names.test.ts', title: 'no name reaches a file that the hook has %s' },
+  },
+  {
+    title: 'an ambiguous name reaches no file',
+    file: 'src/models/file-names/named-request.ts',
+    text: 'matches.length !== 1',
+    replacement: 'matches.length === 0',
+    test: { file: 'test/files/file-names.test.ts', title: 'files that share a name need their unique names' },
+  },
+  {
     title: 'a skill avoids no approval',
     file: 'src/activities/election/assign.ts',
     text: '[...tried, ...gated]',
@@ -506,6 +520,16 @@ const ENCRYPTION = [
 
 /** @type {Guard[]} */
 const ERASURE = [
+  {
+    title: 'a file that a model passes by name has an owner',
+    file: 'src/models/file-names/named-request.ts',
+    text: 'putOwned(artifacts, toBytes(data))',
+    replacement: 'putOwned({ put: (content) => artifacts.put(content) }, toBytes(data))',
+    test: {
+      file: 'test/files/file-names.test.ts',
+      title: 'a passed screenshot is stored with its task as the owner',
+    },
+  },
   {
     title: 'knowledge: the preview of --clear removes nothing',
     file: 'src/client/crdt/clear-collection.ts',

@@ -27,16 +27,31 @@ export function waitsForEarlierCall(
   if (!step.call?.remembers || stepState(state, step.id).kind !== 'waiting') return false;
   const isOpen = (other: Step): boolean =>
     running.has(other.id) || callResult(state, other, reassigns) === undefined;
-  return listBefore(callsOf(state, step.call.by), step).some((other) => !other.call?.spare && isOpen(other));
+  const earlier = hasOtherCallers(state, step)
+    ? listContinued(state, step).filter((other) => !isGivenUp(state, other))
+    : listBefore(callsOf(state, step.call.by), step);
+  return earlier.some((other) => !other.call?.spare && isOpen(other));
+}
+
+/** Parallel steps of a turn may share a conversation. A call inside another conversation could wait for its own caller. */
+function hasOtherCallers(state: TaskState, { id, call }: Step): boolean {
+  if (call?.conversationName === undefined) return false;
+  return callersOf(state, id).every((caller) => caller.call?.conversationName === undefined);
+}
+
+/** Returns the earlier calls that share their history with `step`. */
+function listContinued(state: TaskState, step: Step): Step[] {
+  const key = findThreadKey(state, step);
+  return listBefore(state.plan?.steps ?? [], step).filter((other) =>
+    key === undefined ? other.call?.by === step.call?.by : findThreadKey(state, other) === key,
+  );
 }
 
 /** Returns the history that `step` continues. Undefined if its delegate does not remember. */
 export function describeRemembering(state: TaskState, step: Step): Remembering | undefined {
   if (!step.call?.remembers) return undefined;
   const key = findThreadKey(state, step);
-  const earlier = listBefore(state.plan?.steps ?? [], step).filter((other) =>
-    key === undefined ? other.call?.by === step.call?.by : findThreadKey(state, other) === key,
-  );
+  const earlier = listContinued(state, step);
   return omitUndefined({
     earlier: findLastHistory(state, earlier),
     key,
@@ -48,8 +63,12 @@ export function describeRemembering(state: TaskState, step: Step): Remembering |
 /** Returns the work of the failed calls after the last completed one, whose history mentions all earlier ones. */
 function listFailedSince(state: TaskState, calls: readonly Step[]): WorkSource[] | undefined {
   const own = calls.filter(({ call }) => !call?.spare);
-  const last = own.findLastIndex(({ id }) => stepState(state, id).kind === 'completed');
-  const work = own.slice(last + 1).flatMap((step) => listWorkOfCall(state, step) ?? []);
+  const last = own.findLastIndex(
+    (step) => stepState(state, step.id).kind === 'completed' && !isGivenUp(state, step),
+  );
+  const work = own
+    .slice(last + 1)
+    .flatMap((step) => listWorkOfCall(state, step, isGivenUp(state, step)) ?? []);
   return work.length === 0 ? undefined : work;
 }
 

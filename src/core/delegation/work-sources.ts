@@ -8,17 +8,20 @@ import { isOnStack, isReplaced, listReplacedAgents } from '../task/replacement';
 import { callStep, callersOf, subtreeOf, wasUnfinished } from './call-tree';
 import type { WorkSource } from './types';
 
-/** Returns the work of an ended call and of those below it. Undefined if nothing in it has failed or was replaced. */
-export function listWorkOfCall(state: TaskState, call: Step): WorkSource[] | undefined {
+/**
+ * Returns the work of an ended call and of those below it. Undefined if nothing in it has failed or was replaced.
+ * `isGivenUp`: true if its callers do not use it.
+ */
+export function listWorkOfCall(state: TaskState, call: Step, isGivenUp = false): WorkSource[] | undefined {
   const { kind } = stepState(state, call.id);
   if (kind !== 'completed' && kind !== 'failed' && kind !== 'cancelled') return undefined;
   const tree = [call, ...subtreeOf(state, call.id)];
   const isClean = ({ id }: Step): boolean =>
     stepState(state, id).kind !== 'failed' && assignmentOf(state, id) === undefined;
-  if (kind === 'completed' && tree.every(isClean)) return undefined;
+  if (!isGivenUp && kind === 'completed' && tree.every(isClean)) return undefined;
   const givenUp = new Set(tree.filter((step) => isAbandoned(state, step)).map(({ id }) => id));
   return tree.flatMap((step) => {
-    const isDropped = [step, ...callersOf(state, step.id)].some(({ id }) => givenUp.has(id));
+    const isDropped = isGivenUp || [step, ...callersOf(state, step.id)].some(({ id }) => givenUp.has(id));
     return listSources(state, step, isDropped).map((source): WorkSource => {
       const isPending = source.fate === 'undoable' && (isDropped || isReplaced(state, source));
       return isPending ? { ...source, fate: 'pending' } : source;

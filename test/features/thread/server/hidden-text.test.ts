@@ -84,7 +84,10 @@ const team = defineTeam({
       description: 'Catches',
       input: z.string(),
       output: z.string(),
-      act: (text, { call }) => call(front, text).catch(() => 'Blocked.'),
+      act: (text, { call }) =>
+        Promise.all(text.split('+').map((one) => call(front, one))).then(String, () =>
+          text.includes('RETRY') ? call(front, 'Again.') : 'Blocked.',
+        ),
     }),
   ],
 });
@@ -324,6 +327,18 @@ describe('a call with `conversation`', () => {
     await sayAndStop(thread, 'Wait SECRET1');
     await say(thread, 'Next.');
     expect(lastTexts().join()).toMatch(/These calls ran.*: mail\..*Wait \[hidden\]/);
+  });
+
+  test('a second try learns the writes of a call that the code has given up', async () => {
+    await say(open('outer'), 'THROW RETRY', ['mail']);
+    expect(lastTexts()).toEqual([expect.stringMatching(/These calls ran.*: mail\.\]\s+Again\.$/)]);
+  });
+
+  test('the calls of parallel steps all stay', async () => {
+    const thread = open('outer');
+    await say(thread, 'One.+Two.');
+    await say(thread, 'Next.');
+    expect(lastTexts()).toEqual(expect.arrayContaining(['One.', 'Two.', 'Next.']));
   });
 
   test('its agent forgets an edited message, and learns which calls stay or were undone', async () => {

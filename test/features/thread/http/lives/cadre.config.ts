@@ -3,7 +3,15 @@
  * `7-2 private-7-words book think pay`. The model and the tools copy the words to every place that stores data.
  */
 import { randomUUID } from 'node:crypto';
-import { ApplicationFailure, type ToolContext, defineAgent, defineTask, defineTeam, modelAgent } from 'cadre';
+import {
+  ApplicationFailure,
+  type ToolContext,
+  defineAgent,
+  defineTask,
+  defineTeam,
+  file,
+  modelAgent,
+} from 'cadre';
 import { type Script, ScriptedModel } from 'cadre/testing';
 import { type ModelMessage, ToolLoopAgent } from 'ai';
 import { z } from 'zod';
@@ -31,7 +39,14 @@ function hideInResult(message: ModelMessage): ModelMessage {
   return JSON.parse(JSON.stringify(message).replace(SECRET, '')) as ModelMessage;
 }
 
-const script: Script = async ({ model, system, messages, maxOutputTokens, body }) => {
+const FILE_LABEL = /\n*\[File name: (\S+)\]/g;
+
+const script: Script = async ({ model, system, messages: labelled, maxOutputTokens, body }) => {
+  const photo = labelled.flatMap(({ text }) => [...text.matchAll(FILE_LABEL)]).at(-1)?.[1];
+  const messages = labelled.map((one) => ({ ...one, text: one.text.replace(FILE_LABEL, '') }));
+  // A name that the model was shown must work. The rules report the failed turn.
+  if (messages.at(-1)?.text.includes('Invalid input for tool book'))
+    return { kind: 'error', status: 400, message: 'The name of a picture was refused' };
   await reportSecrets(body);
   const isSmall = model === SMALL_MODEL;
   const [, task = ''] = /Help in (\S+)/.exec(system) ?? [];
@@ -69,7 +84,13 @@ const script: Script = async ({ model, system, messages, maxOutputTokens, body }
     kind: 'answer',
     text: `I will ${action}.`,
     // The default ids start again in each worker process.
-    toolCalls: [{ id: isSmall ? 'call_0' : randomUUID(), name: action, input: { name, call, words } }],
+    toolCalls: [
+      {
+        id: isSmall ? 'call_0' : randomUUID(),
+        name: action,
+        input: { name, call, words, ...(action === 'book' && { photo }) },
+      },
+    ],
   };
 };
 
@@ -194,7 +215,7 @@ const desk = modelAgent({
     { agent: expedition, background: true },
   ],
   tools: {
-    book: write,
+    book: { ...write, input: input.extend({ photo: file().optional() }) },
     pay: { ...write, approval: true },
     rent: {
       ...write,

@@ -70,7 +70,7 @@ const KNOWN_LIVES = [
   ],
   ['A send(book); A sendAndWait(budget); A send(ponder); A stop', 'deleted'],
   ['A send(locate); A output; A send(locate); A output; A send(book pay); A dismiss', 'approval'],
-  ['A send(photo); A switchModel; A send; A switchModel; A sendAndWait(provider)', ''],
+  ['A send(photo book); A switchModel; A send; A switchModel; A sendAndWait(provider)', ''],
   ['A switchModel; A send(rent book think); A stop; A send', ''],
 ] as const;
 
