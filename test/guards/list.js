@@ -216,8 +216,8 @@ const ACCESS = [
   {
     title: 'a name does not reach the original of a masked document',
     file: 'src/models/file-parts.ts',
-    text: "digest(rest.data) === file['textHash']",
-    replacement: "digest(rest.data) !== ''",
+    text: " || digest(rest.data) !== file['textHash']",
+    replacement: '',
     test: { file: 'test/files/file-names.test.ts', title: 'no name reaches a file that the hook has %s' },
   },
   {
