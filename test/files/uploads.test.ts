@@ -10,6 +10,7 @@ import { storeFile } from '../../src/storage/store-file';
 import { callTask } from '../../src/testing';
 import { MemoryArtifacts } from '../../src/testing/memory-artifacts';
 import { modelOfFile } from '../models/scripted';
+import { withFileContents, withNativeDocuments } from '../../src/models/file-parts';
 
 const model = modelOfFile();
 const artifacts = new MemoryArtifacts();
@@ -77,6 +78,19 @@ test('Bedrock gets the document itself, and the next model of the list gets its 
     mediaType,
     data: content.toString('base64'),
   });
+});
+
+test('Bedrock gets the text of a document that a hook has changed, and not the original', async () => {
+  const stored = await storeFile(artifacts, new File([fixture('lease.docx')], 'lease.docx'));
+  const [message] = await withFileContents([{ role: 'user', content: [stored] }], artifacts);
+  const masked = { type: 'file', mediaType: 'text/plain', data: btoa('[hidden]') } as const;
+  const content = [{ ...(message?.content[0] as object), ...masked }];
+  const { prompt } = await withNativeDocuments(
+    { prompt: [{ role: 'user', content }] },
+    'amazon-bedrock',
+    artifacts,
+  );
+  expect(prompt[0]?.content).toEqual([{ ...masked, filename: 'lease.docx' }]);
 });
 
 test('a video keeps its type', async () => {
