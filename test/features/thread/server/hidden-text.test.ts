@@ -334,6 +334,21 @@ describe('a call with `conversation`', () => {
     expect(lastTexts()).toEqual([expect.stringMatching(/These calls ran.*: mail\.\]\s+Again\.$/)]);
   });
 
+  test('a conversation that exceeds the window keeps its summary for the next turns', async () => {
+    const thread = open('front');
+    for (const word of ['One', 'Two', 'Three']) await say(thread, `${word} SECRET1 ${'x'.repeat(8000)}`);
+    window = 20_000;
+    await say(thread, 'Four.');
+    await say(thread, 'Five.');
+    expect(requests().filter(isSummary)).toHaveLength(1);
+    expect(lastTexts()).toEqual([
+      'Summary of the conversation so far:\nA summary.\n\nFour.',
+      'Answer of support.',
+      'Five.',
+    ]);
+    expect(findSecrets()).toEqual([]);
+  });
+
   test('the calls of parallel steps all stay', async () => {
     const thread = open('outer');
     await say(thread, 'One.+Two.');
