@@ -46,6 +46,9 @@ import { withOwners } from '../storage/copies/owned-store';
 import { findRunningOwner } from '../workers/running-owner';
 import { within } from '../util/waiting';
 import { createKnowledgeWarning } from './knowledge-warning';
+import { recordsAllWork } from '../activities/model-agent-mark';
+import { DeathWatch } from '../workers/deaths/death-watch';
+import { endLostAttempts } from '../workers/deaths/end-lost-attempts';
 
 interface WorkerStart {
   readonly storeGate: StoreGate;
@@ -74,6 +77,7 @@ export class CadreWorker {
     private readonly streams: PartWriters,
     private readonly telemetry: WorkerTelemetry,
     private readonly start: WorkerStart,
+    private readonly deaths: DeathWatch,
   ) {}
 
   /** @internal Calls `listener` when the worker has first reached its store, or at once if it has. */
@@ -103,7 +107,7 @@ export class CadreWorker {
     const identity = options.identity ?? workerIdentity(options.agents, options.tasks);
     const roles = ROLES.filter((role) => (options.roles ?? ROLES).includes(role));
     const { lease } = options;
-    const { namespace, cloud } = workerTarget(options);
+    const { namespace, address, cloud } = workerTarget(options);
     if (lease !== undefined && !isLease(lease))
       throw new CadreError(
         'ConfigInvalid',
@@ -176,10 +180,13 @@ export class CadreWorker {
     const checked = storeGate.check();
     const bundled = roles.includes('workflows') ? await bundles(options.workflowsPath, extensions) : {};
     const serve = roles.includes('agents') ? servedPools(options.agents, options.serve) : [];
+    const deaths = new DeathWatch([address, namespace, cadre].join('/'), (lost, signal) =>
+      endLostAttempts(client, lost, signal),
+    );
     const servers: Server[] = serverOptions(
       { ...settled, ...bundled },
       serve,
-      assembleActivities({ ...settled, ...bundled }, serve),
+      assembleActivities({ ...settled, ...bundled }, serve, deaths),
     );
     const queues = servers.map(({ taskQueue: queue }) => queue);
     // Functions start too often for this check; `cadre deploy lambda` runs it.
@@ -215,8 +222,15 @@ export class CadreWorker {
       ];
     };
     await checked;
+    // Temporal prepares the retries of a dead worker's attempts while the workflow thread starts.
+    if (options.lifetime === undefined && roles.includes('agents') && options.agents.some(recordsAllWork))
+      await deaths.open();
     const parts = storeGate.isOpen
-      ? await makeParts().catch((error: unknown) => telemetry.close().then(() => Promise.reject(error)))
+      ? await makeParts().catch(async (error: unknown) => {
+          deaths.close();
+          await telemetry.close();
+          throw error;
+        })
       : [new WaitingParts(storeGate, makeParts)];
     const members: WorkerPart[] = [
       storeGate,
@@ -235,6 +249,7 @@ export class CadreWorker {
       streams,
       telemetry,
       start,
+      deaths,
     );
   }
 
@@ -250,6 +265,7 @@ export class CadreWorker {
       // If one part fails, the others must not continue without it.
       this.shutdown();
       await Promise.allSettled(running);
+      this.deaths.close();
       const closing = Promise.all([
         this.breakers.settled(),
         this.throttles.close(),

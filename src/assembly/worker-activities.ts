@@ -49,13 +49,18 @@ import { mapActivities } from '../features/map/worker/map-activities';
 import { accountActivities } from '../activities/budget/account-activities';
 import { ClosedAccounts } from '../storage/closed-accounts';
 import { makeJobAccess } from '../features/job/worker/job-access';
+import type { NoteStore } from '../activities/attempt/attempt-note';
 
 const PASS_ATTEMPTS = 6;
 /** In ms. A cancellation waits for a pass. */
 const PASS_OUTAGE_LIMIT = 120_000;
 
 /** `serve`: the pools that the worker serves. Throws ConfigInvalid if two activities have the same name. */
-export function assembleActivities(options: Settled & Bundled, serve: readonly string[]): WorkerActivities {
+export function assembleActivities(
+  options: Settled & Bundled,
+  serve: readonly string[],
+  notes?: NoteStore,
+): WorkerActivities {
   const { agents, artifacts, cadre, breakers, throttles, budgets, replicas, streams, ledger } = options;
   const locks = serve.includes(MAIN) ? new TemporalLocks(options.client, cadre) : undefined;
   const cache = new RecordCache();
@@ -79,6 +84,7 @@ export function assembleActivities(options: Settled & Bundled, serve: readonly s
     waitsForStores: true,
     storeGate: options.storeGate,
     cache,
+    notes,
     jobs: makeJobAccess({ temporal: options.client, cadre, agents: team.agents }),
   });
   const own = ownActivities(options.activities, activities);

@@ -19,6 +19,7 @@ import { withHandedFiles } from './delegation/handed-conversation';
 import type { Answer, LoopSettings, Reading } from './loop/conversation-options';
 import type { LoopFactory } from './loop/loop-factory';
 import { type Conversing, StepTranscript } from './loop/transcript';
+import { mayHaveUnrecordedEffects } from './loop/unrecorded-effects';
 import { MEMORY_TOOLS, describeMemory, makeMemoryTools } from './memory/user-memory';
 import type { ModelAgentDefinition, WrappedAgentDefinition } from './model-definition';
 import { structured } from './output/structured';
@@ -218,6 +219,8 @@ export async function act<Input, Output>(
     return !delegate.isHandoff && (delegate.background === true || !isReadOnly(delegate.agent));
   };
   const { attempt, transcript } = conversation;
+  if (mayHaveUnrecordedEffects(conversation, 'agent' in definition ? definition.agent : undefined))
+    attempt.step?.attempt.note?.beginEffect();
   // Other code may call this function in its own step. It must not get an empty text, or leave a history.
   const isOwnStep = attempt.step?.agent === definition.name;
   const mayBeSilent = isOwnStep && attempt.isReadByModel === true && definition.output === undefined;

@@ -3,8 +3,8 @@ import { isCloud } from '../client/connection/cloud';
 import { type ConnectionFlags, resolveConnection } from '../client/connection/connection';
 
 /**
- * Returns the namespace of a worker, and whether its server is Temporal Cloud. A `NativeConnection` exposes
- * neither, so they come from the client or from the connection settings.
+ * Returns the namespace and the address of a worker's server, and whether it is Temporal Cloud. A `NativeConnection`
+ * exposes none of these, so they come from the client or from the connection settings.
  */
 export function workerTarget({
   namespace,
@@ -14,6 +14,7 @@ export function workerTarget({
   readonly client?: Client;
 }): {
   readonly namespace: string;
+  readonly address: string | undefined;
   readonly cloud: boolean;
 } {
   const given = namespace ?? client?.options.namespace;
@@ -26,5 +27,5 @@ export function workerTarget({
   }
   const address =
     client?.connection instanceof Connection ? client.connection.options.address : configured.address;
-  return { namespace: given ?? configured.namespace ?? 'default', cloud: isCloud(address ?? '') };
+  return { namespace: given ?? configured.namespace ?? 'default', address, cloud: isCloud(address ?? '') };
 }

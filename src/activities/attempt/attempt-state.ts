@@ -17,6 +17,7 @@ import type { NoWrites, WorkReport } from '../../core/delegation/work-report';
 import type { DelegateHistory, HandoffLimit, Remembering } from '../../core/delegation/types';
 import type { CallTally, Leftovers } from '../../core/delegation/call-tally';
 import type { CallGate } from './call-gate';
+import type { AttemptNote } from './attempt-note';
 
 export interface AttemptState {
   /** Absent in a context that a test has made by hand. */
@@ -74,6 +75,7 @@ export interface StepAccess {
     readonly guard: CallGuard;
     /** Absent if the worker uses an earlier copy of this package. */
     readonly gate?: Pick<CallGate, 'confirmWrite'>;
+    readonly note?: Pick<AttemptNote, 'beginEffect'> | undefined;
     readonly callLimit: number | undefined;
     readonly isFirst: boolean;
     handBackAfterProgress(): void;

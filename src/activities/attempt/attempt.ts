@@ -65,6 +65,7 @@ import { makeRepeatCheck } from './replaced-work';
 import { isWait } from './is-wait';
 import { CallGate } from './call-gate';
 import { isUnansweredInStop } from '../budget/answer-in-time';
+import type { AttemptNote } from './attempt-note';
 
 const withSignal = makeGetterAdder('signal');
 
@@ -120,6 +121,8 @@ export interface AttemptStart extends TaskGoal {
   /** The breaker for the calls of a model agent. */
   readonly callGuard?: Guard | undefined;
   readonly cache?: RecordCache | undefined;
+  /** Absent: the attempt keeps its heartbeat timeout if its worker dies. */
+  readonly note?: AttemptNote | undefined;
   /** Absent: the agent cannot start background jobs. */
   readonly jobs?: JobAccess | undefined;
 }
@@ -219,6 +222,10 @@ export class Attempt {
   /** True if the agent has used `once` or a recorded call. The code before those must be safe to repeat. */
   get isRepeatable(): boolean {
     return this.madeOnce !== undefined || this.madeCalls !== undefined;
+  }
+
+  get note(): AttemptNote | undefined {
+    return this.start.note;
   }
 
   get guard(): CallGuard {
@@ -375,6 +382,7 @@ export class Attempt {
     this.start.charge?.flush?.();
     for (const unfollow of this.unfollow) unfollow();
     this.heartbeat.stop();
+    this.note?.close();
     this.timer?.stop();
   }
 
@@ -504,6 +512,7 @@ export class Attempt {
       log: this.scope.log,
       cache: this.start.cache,
       gate: this.gate,
+      note: this.note,
       check: this.check,
       onOvertaken: () =>
         new CadreError('HandedBack', 'Another attempt has continued the conversation', {
@@ -585,7 +594,8 @@ export class Attempt {
       once: (name, run, options) => {
         const once = (this.madeOnce ??= this.makeOnce());
         const exit = this.gate.enter();
-        return tracked(() => once(name, run, options).finally(exit));
+        const effect = () => once(name, run, options);
+        return tracked(() => (this.note?.runEffect(effect) ?? effect()).finally(exit));
       },
       calls,
       ...bind(() => this.context),

@@ -25,6 +25,7 @@ import { isModelAgent, recordsAllWork } from '../model-agent-mark';
 import { hasTeamDefaults } from '../team/team-mark';
 import type { Task } from '../tasks/define-task';
 import type { JobAccess } from '../job-access';
+import { type NoteStore, openAttemptNote } from './attempt-note';
 
 /** Time in ms after which a voter reports an outage, well before the default time limit of its vote. */
 const VOTER_WAIT = 10_000;
@@ -61,6 +62,8 @@ export interface AgentDependencies extends AgentStores {
   readonly cache?: RecordCache | undefined;
   /** Absent: agents cannot start background jobs. */
   readonly jobs?: JobAccess | undefined;
+  /** @internal Absent: all attempts keep their heartbeat timeout if the worker dies. */
+  readonly notes?: NoteStore | undefined;
   /** Maximum lifetime of the worker in ms, including its grace. Absent: no limit. */
   readonly lifetime?: number | undefined;
   /** Aborts when the worker begins to stop. Running attempts then have its grace to end. */
@@ -201,6 +204,7 @@ function openAttempt(
     // Voters and compensations cannot ask.
     asksBeforeWrites: hasTeamDefaults(agent) && start.answers !== undefined,
     isOnlyAttempt: dependencies.isOnlyAttempt,
+    note: openAttemptNote(scope, { agent, envelope, start }, dependencies.notes),
     cache,
     jobs,
     streams,

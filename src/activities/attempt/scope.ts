@@ -9,7 +9,17 @@ import type { AgentLog } from '../agent-log';
 import type { Draws } from '../budget/budgets';
 import type { UnwrittenResults } from './unwritten-results';
 
+/** Identifies one attempt on the server. */
+export interface AttemptAddress {
+  /** The task token, in base64. */
+  readonly token: string;
+  readonly execution: { readonly workflowId: string; readonly runId: string };
+  readonly activityId: string;
+}
+
 export interface AttemptScope {
+  /** Absent in a local activity, a row and a local run. */
+  readonly address?: AttemptAddress | undefined;
   readonly namespace: string;
   readonly taskQueue: string;
   /** The id that the task has, or would have. */
@@ -88,6 +98,9 @@ export function makeActivityScope(activity: Context): AttemptScope {
       serializationContext: { type: 'activity', namespace, activityId, workflowId: task, isLocal: false },
     });
   return {
+    address: isLocal
+      ? undefined
+      : workflowExecution && { token: info.base64TaskToken, execution: workflowExecution, activityId },
     namespace,
     taskQueue,
     task,

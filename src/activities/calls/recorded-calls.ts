@@ -15,6 +15,7 @@ import type { MaximumCost } from '../../core/budget/account';
 import type { Decision } from '../../core/event-log/decision';
 import { failureInfo } from '../../core/errors/failure-info';
 import { CadreError } from '../../core/errors/failures';
+import { valueAt } from '../../core/values/json';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { isUnpaid } from '../../core/errors/outcome';
 import { strictJson } from '../../core/values/strict-json';
@@ -29,6 +30,7 @@ import {
   reservedUsage,
 } from '../../storage/call-journal';
 import { within } from '../../util/waiting';
+import type { AttemptNote } from '../attempt/attempt-note';
 import type { CallGate } from '../attempt/call-gate';
 import type { RecordCheck } from '../attempt/record-check';
 import type { AgentLog } from '../agent-log';
@@ -60,6 +62,7 @@ export interface CallOptions extends Pick<ConcurrentCallsOptions, 'onHeld' | 'si
   readonly cache?: RecordCache | undefined;
   /** Absent: only `signal` keeps a call from beginning. */
   readonly gate?: CallGate | undefined;
+  readonly note?: AttemptNote | undefined;
   /** Absent: a lost record counts as a call that was never made. */
   readonly check?: RecordCheck | undefined;
   /** Returns the error that ends the attempt if another one has continued its conversation. */
@@ -284,10 +287,14 @@ export class AttemptCalls implements RecordedCalls {
     const shown = omitUndefined({ at, attempt: this.options.attempt, sent });
     if (!(await this.begin({ ...entry, ...shown }, call.placed))) return undefined;
     this.options.check?.callBegun(this.journal.begun.length);
-    const passing = this.passGate(call, entry);
+    const writes = mayWrite(call, this.journal.findEntry(entry.call, entry.try) ?? entry);
+    const passing = this.passGate(call, entry, writes);
     this.sending.add(passing);
     const exitGate = await passing.finally(() => this.sending.delete(passing));
-    return this.sendAndRecord(call, entry, at).finally(exitGate);
+    const record = await this.sendAndRecord(call, entry, at).finally(exitGate);
+    // The error of a tool is recorded as its result.
+    if (writes && valueAt(record.result, ['error']) === undefined) this.options.note?.endEffect();
+    return record;
   }
 
   /** `at`: the start of the call, in ms since 1970. */
@@ -317,12 +324,14 @@ export class AttemptCalls implements RecordedCalls {
   private async passGate<Result>(
     call: PlacedCall<Result>,
     entry: CallEntry,
+    writes: boolean,
   ): Promise<(() => void) | undefined> {
-    const { gate, signal, onWrite } = this.options;
+    const { gate, note, signal, onWrite } = this.options;
     try {
-      if (mayWrite(call, this.journal.findEntry(entry.call, entry.try) ?? entry)) {
+      if (writes) {
         await call.ready;
         await gate?.confirmWrite();
+        note?.beginEffect();
         onWrite?.();
       } else await gate?.waitForWrites();
       signal.throwIfAborted();

@@ -117,6 +117,7 @@ export class Work {
     return {
       ...makeActivityScope(this.host),
       task,
+      address: undefined,
       activityType: agent,
       // The request has the earlier attempts and their checkpoint.
       attempt: 1,

@@ -41,19 +41,20 @@ const writes = (name) => tool(({ number }, { step }) => {
   appendFileSync(${JSON.stringify(join(folder, 'ledger.jsonl'))}, JSON.stringify({ step, name, number }) + '\\n');
   return 'it is done';
 });
-const agent = (name, tools) => modelAgent({
+const agent = (name, tools, policy) => modelAgent({
   name,
   description: 'asks a model',
   model: 'compatible/scripted',
   instructions: 'Do as you are told.',
   tools,
-  policy: { heartbeatTimeout: ${HEARTBEAT_TIMEOUT}, retry: { initialInterval: '10ms', backoffCoefficient: 1, maximumAttempts: 50 } },
+  policy: policy ?? { heartbeatTimeout: ${HEARTBEAT_TIMEOUT}, retry: { initialInterval: '10ms', backoffCoefficient: 1, maximumAttempts: 50 } },
 });
 const question = { name: 'refund', question: 'Refund 120 dollars?', options: ['yes', 'no'] };
 module.exports = defineConfig({
   embedded: false,
   agents: [
     agent('taker', { note: writes('note') }),
+    agent('patient', { note: writes('note') }, { heartbeatTimeout: '1h', retry: { initialInterval: '1h' } }),
     agent('clerk', {
       order: writes('order'),
       askPerson: tool(async (_input, { ask }) => (await ask(question)).answer),

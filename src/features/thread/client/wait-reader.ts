@@ -36,9 +36,10 @@ const RETRY_REASONS: Readonly<Record<string, WaitReason>> = {
   ToolsUnavailable: 'provider',
   NoWorker: 'worker',
   WorkerLost: 'worker',
+  TimedOut: 'worker',
   ArtifactsUnavailable: 'worker',
   LedgerUnavailable: 'worker',
-} satisfies Partial<Record<FailureType, WaitReason>>;
+} satisfies Partial<Record<FailureType | 'TimedOut', WaitReason>>;
 
 export class WaitReader {
   private known: { readonly position: string; readonly state: TaskState } | undefined;
