@@ -10,12 +10,17 @@ function formatFigure(value) {
   return value < 9.95 ? value.toFixed(1) : Math.round(value).toLocaleString('en-US');
 }
 
+/** Formats a whole number, including zero. A missing count appears as a dash. */
+function formatCount(value) {
+  return Number.isFinite(value) ? Math.round(value).toLocaleString('en-US') : '-';
+}
+
 /** Each of the `rows` is a name, and a function that returns the figure of a system. */
-function makeTable(title, rows, systems) {
+function makeTable(title, rows, systems, format = formatFigure) {
   return [
     [title, ...systems.map((system) => system.title)],
-    ...rows.map(([name, figure]) => [name, ...systems.map((system) => formatFigure(figure(system)))]),
+    ...rows.map(([name, figure]) => [name, ...systems.map((system) => format(figure(system)))]),
   ];
 }
 
-module.exports = { makeTable, median, sum };
+module.exports = { formatCount, makeTable, median, sum };

@@ -19,9 +19,9 @@ function fillMarkers(page, benchmark, { machine, results }, tables) {
 }
 
 /** Replaces the page with the result of `fill(page, saved)`. `saved` is the saved run of `benchmark`. */
-function rewritePage(benchmark, fill) {
+function rewritePage(benchmark, fill, file = PAGE) {
   const saved = JSON.parse(readFileSync(join(__dirname, 'results', `${benchmark}.json`), 'utf8'));
-  writeFileSync(PAGE, fill(readFileSync(PAGE, 'utf8'), saved));
+  writeFileSync(file, fill(readFileSync(file, 'utf8'), saved));
 }
 
 module.exports = { fillMarkers, rewritePage };

@@ -6,6 +6,7 @@ const { startPostgres } = require('../peers/dbos/postgres');
 const PARAMETERS = ['shared_preload_libraries=pg_stat_statements', 'checkpoint_timeout=1h', 'autovacuum=off'];
 
 const COUNTERS = `SELECT coalesce(sum(calls), 0)::float8 AS statements,
+  (SELECT sum(sessions) FROM pg_stat_database)::float8 AS connections,
   (pg_current_wal_insert_lsn() - '0/0')::float8 AS "walBytes" FROM pg_stat_statements`;
 
 /** Selects each table, with expressions for the size of a row's values before and after compression. */

@@ -3,15 +3,21 @@ const { connect } = require('../../dist/client');
 const { startDurableServer } = require('../peers/children');
 const { freePort } = require('../peers/programs');
 
-/** Returns the requests of Cadre's processes as `calls` and `polls`, and the `actions` that Temporal Cloud would bill. */
+/**
+ * Returns the requests of Cadre's processes as `calls` and `polls`, and the `actions` that Temporal Cloud would bill.
+ * `heartbeats` and `describes` are included in `calls`.
+ */
 async function readCounters(metricsPort) {
   const metrics = await (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text();
-  const counts = { calls: 0, polls: 0, actions: 0 };
+  const counts = { calls: 0, polls: 0, actions: 0, heartbeats: 0, describes: 0 };
   for (const [, name, labels, value] of metrics.matchAll(/^(service_requests|action)\{(.*)\} (\S+)$/gm)) {
     if (!labels.includes('namespace="default"')) continue;
     if (name === 'action') counts.actions += Number(value);
-    else if (labels.includes('service_name="frontend"'))
+    else if (labels.includes('service_name="frontend"')) {
       counts[labels.includes('operation="Poll') ? 'polls' : 'calls'] += Number(value);
+      if (labels.includes('operation="RecordActivityTaskHeartbeat')) counts.heartbeats += Number(value);
+      if (labels.includes('operation="DescribeWorkflowExecution"')) counts.describes += Number(value);
+    }
   }
   return counts;
 }
@@ -34,6 +40,7 @@ async function startTemporal(folder) {
     version,
     readCounters: () => readCounters(metricsPort),
     checkWorker: (worker) => checkWorker(client, worker),
+    getWorkflow: (id) => client.workflow.getHandle(id),
     /** Returns the size of the histories of the ended workflows that began between two times. */
     async sumHistoryBytes({ from, to }) {
       let bytes = 0;

@@ -5,6 +5,8 @@ const { tools } = require('./tools');
 
 const model = 'compatible/team';
 const input = z.object({ topic: z.string() });
+const heartbeatTimeout = process.env.HEARTBEAT_TIMEOUT;
+const settings = heartbeatTimeout === undefined ? { model } : { model, policy: { heartbeatTimeout } };
 
 function defineTool(name) {
   const effect = name === 'book' ? 'write' : 'read';
@@ -15,7 +17,7 @@ const delegates = DELEGATE_NAMES.map((name) =>
   modelAgent({
     name,
     description: name,
-    model,
+    ...settings,
     instructions: DELEGATE,
     input,
     tools: Object.fromEntries(TOOL_NAMES.map((tool) => [tool, defineTool(tool)])),
@@ -25,7 +27,7 @@ const delegates = DELEGATE_NAMES.map((name) =>
 const supervisor = modelAgent({
   name: 'supervisor',
   description: 'Organises a trip',
-  model,
+  ...settings,
   instructions: SUPERVISOR,
   agents: delegates,
 });

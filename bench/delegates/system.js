@@ -1,4 +1,5 @@
 /** One measured system: the app that starts tasks, and its own worker and servers if it needs them. */
+const { strictEqual } = require('node:assert');
 const { once } = require('node:events');
 const { mkdtempSync, rmSync } = require('node:fs');
 const { tmpdir } = require('node:os');
@@ -21,14 +22,10 @@ class System {
   /** The function that receives the outcome of each open task, by its id. */
   #open = new Map();
 
-  /** `setup` has the program of the `app`, the arguments of the Temporal `worker`, and `hasDatabase`. */
+  /** `setup` has the program of the `app`, the arguments of the Temporal `worker`, `hasDatabase` and `environment`. */
   constructor(setup, world) {
     Object.assign(this, { setup, world });
     this.folder = mkdtempSync(join(tmpdir(), 'cadre-bench-'));
-  }
-
-  get isDurable() {
-    return Object.keys(this.servers).length > 0;
   }
 
   async start() {
@@ -38,6 +35,7 @@ class System {
       MODEL_URL: world.url,
       CADRE_MODEL_URL: world.url,
       CADRE_DATA: folder,
+      ...setup.environment,
     };
     if (setup.hasDatabase) {
       servers.postgres = await startDatabase(folder);
@@ -60,21 +58,33 @@ class System {
   async runTask(options) {
     const task = this.world.expect(options);
     const began = performance.now();
-    const { answer, error } = await new Promise((resolve) => {
-      this.#open.set(task.id, resolve);
-      this.app.send(task.id);
-    });
+    const { answer, error } = await this.#requestTask(task.id);
     const time = performance.now() - began;
-    this.#open.delete(task.id);
     if (error !== undefined) throw new Error(`${this.setup.title}: ${error}`);
     task.check(answer);
     return time;
   }
 
-  /** Kills the process that makes the model calls, and starts another one. */
+  /** Starts a task, and cancels it `after` ms later. Returns the time in ms from then to its end. */
+  async runAndCancelTask(options, after) {
+    const { id } = this.world.expect(options);
+    const { temporal } = this.servers;
+    const outcome = this.#requestTask(id);
+    await delay(after);
+    const cancelledAt = performance.now();
+    await temporal.getWorkflow(id).cancel();
+    await outcome;
+    const time = performance.now() - cancelledAt;
+    const { status } = await temporal.getWorkflow(id).describe();
+    strictEqual(status.name, 'CANCELLED');
+    return time;
+  }
+
+  /** Kills the process that makes the model calls. After its exit, starts another one with the same data folder. */
   async killAndRestart() {
     if (this.worker !== undefined) {
       process.kill(this.worker.pid, 'SIGKILL');
+      await this.worker.stop();
       return this.#startWorker();
     }
     this.app.kill('SIGKILL');
@@ -109,6 +119,15 @@ class System {
     await Promise.all([this.apps?.stop(), this.worker?.stop()]);
     await Promise.all(Object.values(this.servers).map((server) => server.stop()));
     rmSync(this.folder, { recursive: true, force: true });
+  }
+
+  async #requestTask(id) {
+    const outcome = await new Promise((resolve) => {
+      this.#open.set(id, resolve);
+      this.app.send(id);
+    });
+    this.#open.delete(id);
+    return outcome;
   }
 
   async #startWorker() {

@@ -1,5 +1,5 @@
 /** Turns the results of the delegates benchmark into tables, with one column per system. */
-const { makeTable, median, sum } = require('../figures');
+const { formatCount, makeTable, median, sum } = require('../figures');
 
 const DELEGATES = 4;
 const PROCESSES = { app: 'app', worker: 'worker', postgres: 'PostgreSQL', temporal: 'Temporal' };
@@ -8,10 +8,13 @@ const PROCESSES = { app: 'app', worker: 'worker', postgres: 'PostgreSQL', tempor
 const time = (load) => (system) => median(system[load].flatMap(({ times }) => times));
 const timeOfAll = (load) => (system) => median(system[load].map(({ times }) => Math.max(...times)));
 const perTask = (load, read) => (system) =>
-  median(system[load].map((sample) => read(sample) / sample.times.length));
+  median((system[load] ?? []).map((sample) => read(sample) / sample.times.length));
 const allCpu = (load) => perTask(load, ({ cpu }) => sum(Object.values(cpu)));
 const counted = (load, key, unit = 1) => perTask(load, ({ used }) => used[key] / unit);
+const requests = (load) => perTask(load, ({ used }) => used.calls + used.polls);
 const memory = ({ many, slowMany }) => Math.max(...[...many, ...slowMany].map((sample) => sample.memory));
+const recovery = ({ recoveries = [] }) => median(recoveries);
+const longActions = counted('long', 'actions');
 
 const listMainRows = ({ atOnce }) => [
   ['instant model, one task: ms', time('one')],
@@ -25,18 +28,30 @@ const listMainRows = ({ atOnce }) => [
   [`MiB of all processes, ${atOnce} at once`, memory],
   ['billed actions per task, instant model', counted('one', 'actions')],
   ['billed actions per task, 1 s model', counted('slowOne', 'actions')],
+  ['billed actions per task, 10 s model', longActions],
   ["Temporal's history per task, KB", counted('one', 'historyBytes', 1000)],
-  ['from a kill and a restart to the result, ms', ({ recovery }) => recovery],
+  ['from a kill and a restart to the result, ms', recovery],
+];
+
+const LONG_ROWS = [
+  ['billed actions', longActions],
+  ['heartbeats, included in the actions', counted('long', 'heartbeats')],
+  ['`DescribeWorkflowExecution` requests, not billed', counted('long', 'describes')],
+  ['all requests to Temporal', requests('long')],
+  ['new PostgreSQL connections', counted('long', 'connections')],
+  ["from a cancellation to the task's end, ms", ({ cancellations = [] }) => median(cancellations)],
 ];
 
 const PART_ROWS = [
+  ['ms', time('one')],
+  ['CPU ms, all processes', allCpu('one')],
   ...Object.entries(PROCESSES).map(([role, title]) => [
     `CPU ms, ${title}`,
     perTask('one', ({ cpu }) => cpu[role]),
   ]),
   ['SQL statements', counted('one', 'statements')],
   ["PostgreSQL's write-ahead log, KB", counted('one', 'walBytes', 1000)],
-  ['requests to Temporal', perTask('one', ({ used }) => used.calls + used.polls)],
+  ['requests to Temporal', requests('one')],
 ];
 
 function listWidthRows({ wide }) {
@@ -51,8 +66,28 @@ function listWidthRows({ wide }) {
   ]);
 }
 
+function compare(title, figure, [system, peer], goal) {
+  return [title, (figure(system) / figure(peer)).toFixed(2), goal];
+}
+
+function makeCostGoals({ cadre, 'cadre-80': cadre80, hand, plugin, dbos }) {
+  return [
+    ["Cadre's cost and recovery (lower is better)", 'measured', 'goal'],
+    ['billed actions with a 10 s model and default settings', longActions(cadre), 60],
+    compare(
+      'the same with a `heartbeatTimeout` of 80 s, relative to the plugin',
+      longActions,
+      [cadre80, plugin],
+      0.7,
+    ),
+    compare('from a kill and a restart to the result, relative to DBOS', recovery, [cadre, dbos], 1),
+    ['new PostgreSQL connections per task, 10 s model', counted('long', 'connections')(cadre), 0],
+    compare('CPU per task, relative to Temporal by hand', allCpu('one'), [cadre, hand], 1.4),
+  ];
+}
+
 function makeGoals({ cadre, plugin, 'ai-sdk': alone }, { atOnce }) {
-  const row = (title, figure, peer, goal) => [title, (figure(cadre) / figure(peer)).toFixed(2), goal];
+  const row = (title, figure, peer, goal) => compare(title, figure, [cadre, peer], goal);
   return [
     ["Cadre relative to Temporal's plugin (below 1: Cadre needs less)", 'measured', 'goal'],
     row('time of one task, instant model', time('one'), plugin, 0.7),
@@ -67,16 +102,43 @@ function makeGoals({ cadre, plugin, 'ai-sdk': alone }, { atOnce }) {
   ];
 }
 
+const indexByName = (systems) => Object.fromEntries(systems.map((system) => [system.name, system]));
+
 /** Returns the tables by the names of their markers in docs/performance.md. */
 function tablesOf({ sizes, systems }) {
-  const byName = Object.fromEntries(systems.map((system) => [system.name, system]));
-  const hasGoals = ['cadre', 'plugin', 'ai-sdk'].every((name) => name in byName);
+  const byName = indexByName(systems);
+  const has = (...names) => names.every((name) => name in byName);
+  const select = (part) => systems.filter((system) => part in system);
   return {
-    main: makeTable('a supervisor with four delegates', listMainRows(sizes), systems),
-    ...(hasGoals && { goals: makeGoals(byName, sizes) }),
-    parts: makeTable('one task, instant model', PART_ROWS, systems),
-    width: makeTable('per delegate, instant model', listWidthRows(sizes), systems),
+    main: makeTable('a supervisor with four delegates', listMainRows(sizes), select('many')),
+    ...(has('cadre', 'plugin', 'ai-sdk') && { goals: makeGoals(byName, sizes) }),
+    parts: makeTable('one task, instant model', PART_ROWS, select('one')),
+    width: makeTable('per delegate, instant model', listWidthRows(sizes), select('wide')),
+    long: makeTable('one task, 10 s model', LONG_ROWS, select('long'), formatCount),
+    ...(has('cadre', 'cadre-80', 'hand', 'plugin', 'dbos') && { cost: makeCostGoals(byName) }),
   };
 }
 
-module.exports = { tablesOf };
+/** Returns the table of README.md. It needs a run of all systems. */
+function makeReadmeTable({ sizes, systems }) {
+  const { cadre, 'cadre-80': cadre80, plugin, dbos, 'ai-sdk': alone } = indexByName(systems);
+  const rows = [
+    ['one task, instant model: ms', time('one')],
+    ['its CPU time: ms', allCpu('one')],
+    [`${sizes.atOnce} tasks at once, 1 s per model call: ms`, timeOfAll('slowMany')],
+    ['from a kill and a restart to the result: ms', recovery],
+    ['actions that Temporal Cloud bills, 10 s per model call', longActions],
+    [
+      "the same with Cadre's `heartbeatTimeout` at 80 s",
+      (system) => longActions(system === cadre ? cadre80 : system),
+    ],
+  ];
+  return makeTable('lower is better', rows, [
+    cadre,
+    plugin,
+    dbos,
+    { ...alone, title: 'AI SDK, not durable' },
+  ]);
+}
+
+module.exports = { makeReadmeTable, tablesOf };

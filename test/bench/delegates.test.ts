@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fillPage } from '../../bench/delegates/page';
+import { fillPage, fillReadme } from '../../bench/delegates/page';
+import { tablesOf } from '../../bench/delegates/tables';
 import { TOOL_NAMES } from '../../bench/delegates/team';
 import { makeResult } from '../../bench/delegates/tools';
 import { ExpectedTask } from '../../bench/delegates/world';
@@ -32,4 +33,14 @@ test.each([
 test('the performance page shows the saved run of the delegates benchmark', () => {
   const page = read('docs/performance.md');
   expect(fillPage(page, JSON.parse(read('bench/results/delegates.json')))).toBe(page);
+});
+
+test('the README shows the saved run of the delegates benchmark', () => {
+  const readme = read('README.md');
+  expect(fillReadme(readme, JSON.parse(read('bench/results/delegates.json')))).toBe(readme);
+});
+
+test('the table of the 10 s model distinguishes no new connections from no database', () => {
+  const systems = [{ connections: 0 }, {}].map((used) => ({ long: [{ times: [60_000], used }] }));
+  expect(tablesOf({ sizes: {}, systems }).long).toContainEqual(['new PostgreSQL connections', '0', '-']);
 });

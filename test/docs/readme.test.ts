@@ -16,13 +16,6 @@ test('the README has at most 150 lines', () => {
   expect(read('README.md').trimEnd().split('\n').length).toBeLessThanOrEqual(150);
 });
 
-test('the README has the figures of the benchmark of teams', () => {
-  const rows = read('README.md').match(/(?:\| [\d,]+ ){4}\|$/gm) ?? [];
-  const measured = read('docs/performance.md');
-  expect(rows.length).toBeGreaterThan(0);
-  expect(rows.filter((row) => !measured.includes(row))).toEqual([]);
-});
-
 test('the README shows the file that the demo runs', () => {
   const shown = codeBlocks('README.md').find(({ language }) => language === 'ts');
   expect(shown?.code).toBe(read('examples/trip/cadre.config.ts'));
