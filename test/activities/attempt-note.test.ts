@@ -140,7 +140,7 @@ test.each<[string, Partial<Parameters<typeof openAttemptNote>[1]>]>([
     { agent: modelAgent({ ...NAMED, model: makeModel(), instructions: 'Code', workspace: {} }) },
   ],
   ['a compensation', { envelope: { kind: 'undo' } }],
-  ['a voter', { start: { attemptsAllowed: 3, ballot: {} as never } }],
+  ['a voter', { start: { attemptsAllowed: 3, ballot: {} } }],
   ['a last attempt', { start: { attemptsAllowed: 2 } }],
   ['a last attempt after a hand-back', { start: { attemptsAllowed: 3, handedBack: { attemptsUsed: 1 } } }],
   ['an attempt without a known limit', { start: {} }],

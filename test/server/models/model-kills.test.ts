@@ -18,11 +18,8 @@ test('an agent that is killed after each recorded call has paid for each once, a
   expect(await repeatedCalls(task)).toEqual([]);
 }, 180_000);
 
-const testOnLinux = process.platform === 'linux' ? test : test.skip;
-
-testOnLinux(
-  'a restarted worker continues a model agent without its timeout and retry interval of an hour',
-  async () => {
+(process.platform === 'linux' ? describe : describe.skip)('on Linux', () => {
+  test('a restarted worker continues a model agent without its timeout and retry interval of an hour', async () => {
     const task = await client.start({ goal: 'to note', plan: { steps: [step('lost', 'patient')] } });
     await cli.start(['worker', '--role', 'agents'], workers('before model')).ended;
     expect(await carriedOut(cli, task, workers())).toBe(0);
@@ -30,7 +27,7 @@ testOnLinux(
     expect(did('lost')).toEqual(NOTED);
     expect(usageOf((await task.describe()).state)).toMatchObject([{ calls: CALLS + 1, unseen: 1 }]);
     expect((await logOf(task)).filter(({ type }) => type === 'stepRetried')).toMatchObject([
-      { failure: { type: 'TimedOut', message: 'Timed out: HEARTBEAT' } },
+      { attempts: 1, failure: { type: 'TimedOut', message: 'Timed out: HEARTBEAT' } },
     ]);
-  },
-);
+  });
+});
