@@ -10,4 +10,6 @@ COPY --chown=node:node package.json package-lock.json cadre-*.tgz ./
 RUN npm ci --ignore-scripts && npm install --no-save --ignore-scripts ./cadre-*.tgz && node_modules/.bin/cadre build --prune && npm cache clean --force
 COPY --chown=node:node . .
 RUN node_modules/.bin/next build && node_modules/.bin/cadre build && mkdir -p logs
+# A smaller young generation saves memory.
+ENV NODE_OPTIONS=--max-semi-space-size=16
 CMD ["node_modules/.bin/cadre", "worker"]

@@ -8,4 +8,6 @@ COPY --chown=node:node package.json package-lock.json cadre-*.tgz ./
 RUN npm ci --omit=dev --ignore-scripts && node_modules/.bin/cadre build --prune && npm cache clean --force
 COPY --chown=node:node . .
 RUN node_modules/.bin/cadre build
+# A smaller young generation saves memory.
+ENV NODE_OPTIONS=--max-semi-space-size=16
 CMD ["node_modules/.bin/cadre", "worker"]

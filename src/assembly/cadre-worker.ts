@@ -119,7 +119,11 @@ export class CadreWorker {
       cadre,
       namespace,
     });
-    const storeGate = new StoreGate([artifacts, ledger], Runtime.instance().logger);
+    const storeGate = new StoreGate(
+      [artifacts, ledger],
+      Runtime.instance().logger,
+      options.lifetime === undefined,
+    );
     const telemetry = new WorkerTelemetry(options, client, storeGate);
     const breakers = new Breakers(options.agents, new TemporalBreakers(client, cadre), (message) =>
       Runtime.instance().logger.warn(message, { cadre }),

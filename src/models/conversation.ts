@@ -78,10 +78,11 @@ export async function converse<Value>(
   const refused = new RefusedContent(transcript, turn ?? conversation.remembered);
   const loop = new SdkLoop(conversation, models, steering, compaction, refused);
   readEarlierResults(conversation);
-  // A user waits for the first text of a turn, so its reads go together.
+  // A new conversation reads its texts together with its journal, which is one statement in a database.
+  const isNew = conversation.attempt.step?.attempt.isFirst === true;
   const [wasBegun, hasNoTexts] = await Promise.all([
     transcript.open(conversation, toMessages(conversation.prompt), steering),
-    turn !== undefined && steering.isEmpty(),
+    isNew && steering.isEmptyAtStart(),
   ]);
   if (wasBegun) await restoreCounts(conversation);
   if (!wasBegun) {

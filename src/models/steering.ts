@@ -46,11 +46,10 @@ export class Steering {
    * `isAgain`: the position stays, because its call has failed. `isEmpty`: the caller has just found no text.
    */
   async check({ isEnd = false, isAgain = false, isEmpty = false } = {}): Promise<boolean> {
-    const { calls, task } = this.context;
+    const { calls } = this.context;
     if (!isAgain) this.position += 1;
-    // Skipping this read leaves a row with at most one read per model call.
-    const isStartOfRow = this.position === 0 && parseRowId(task) !== undefined;
-    if (calls.progress === undefined || isStartOfRow || isEmpty) return false;
+    if (calls.progress === undefined || isEmpty) return false;
+    if (this.position === 0 && this.skipsStart) return false;
     for (const { text } of (await this.inbox.texts.read()).slice(this.handled)) {
       const { agent, isReplaying } = await calls.progress();
       // After a change of the prompt, the conversation may end before its old records do. No text is left behind then.
@@ -63,6 +62,17 @@ export class Steering {
       this.context.decide({ type: 'steered', rationale: `The caller said: ${oneLine(text, SHOWN_LENGTH)}` });
     }
     return this.isDue;
+  }
+
+  /** Skipping the first read leaves a row with at most one read per model call. */
+  private get skipsStart(): boolean {
+    return parseRowId(this.context.task) !== undefined;
+  }
+
+  /** Returns true if the first position has no text. */
+  async isEmptyAtStart(): Promise<boolean> {
+    if (this.context.calls.progress === undefined || this.skipsStart) return true;
+    return this.isEmpty();
   }
 
   /** Returns true if no text was ever sent to the step. */

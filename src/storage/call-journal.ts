@@ -204,7 +204,8 @@ export class CallJournal {
   async record(call: string, record: CallRecord): Promise<CallRecord> {
     const content = Buffer.from(JSON.stringify(record));
     const stored = await this.write(call, content);
-    const standing = stored === content ? record : (this.parse(call, stored) as CallRecord);
+    // A store may return a copy.
+    const standing = content.equals(stored) ? record : (this.parse(call, stored) as CallRecord);
     this.results.set(call, standing);
     return standing;
   }

@@ -14,10 +14,14 @@ export class StoreHealth {
   private readonly requests = new Set<(problem: string) => void>();
   private problem: string | undefined;
 
-  /** `probe` makes one small request, and rejects with the reason if the store cannot be used. */
+  /**
+   * `probe` makes one small request, and rejects with the reason if the store cannot be used. `keepConnections` lets idle
+   * connections outlast a model call, until its signal aborts.
+   */
   constructor(
     readonly location: string,
     readonly probe: () => Promise<unknown>,
+    readonly keepConnections?: (until: AbortSignal) => void,
   ) {}
 
   /** Calls `listener` after each failed try of a request. Returns a function that removes it. */

@@ -33,6 +33,8 @@ export class StoreGate {
   constructor(
     stores: readonly object[],
     private readonly log: GateLog,
+    /** False in a function, which cannot close its connections while it is frozen. */
+    private readonly isLongLived = false,
   ) {
     this.stores = [...new Set(stores.flatMap((store) => healthOf(store) ?? []))];
   }
@@ -72,6 +74,7 @@ export class StoreGate {
     for (const store of this.stores) {
       const remove = store.onFailure(() => void this.watch(store));
       signal.addEventListener('abort', remove);
+      if (this.isLongLived) store.keepConnections?.(signal);
       if (this.problems.has(store)) void this.watch(store);
     }
     return Promise.resolve();

@@ -3,7 +3,7 @@
  *
  * 1. Nothing depends on a session: no named statement, no `SET`, no lock beyond a transaction. So a pooler may give each
  *    transaction another connection.
- * 2. Idle connections close soon, and do not keep the process alive.
+ * 2. Idle connections do not keep the process alive. They close soon, unless a long-lived worker runs.
  * 3. All work must be safe to repeat. A connection may break after its commit, and the work then runs again.
  * 4. A process that has seen the tables never creates them again. Empty tables would be in the way of a restore.
  */
@@ -31,6 +31,10 @@ export const DURABLY =
 
 /** Times in ms. The wait for a connection includes the pool's queue. */
 const TIMES = { connectionTimeoutMillis: 15_000, query_timeout: 30_000, idleTimeoutMillis: 5000 };
+/** Idle time in ms while a long-lived worker runs. It outlasts a model call, and ends before gateways drop a connection. */
+const WORKER_IDLE_TIME = 120_000;
+/** Idle time in ms after which TCP checks a connection. After a silent failover, a query would wait for its timeout. */
+const KEEP_ALIVE_DELAY = 5000;
 /** The server ends the transaction of a frozen worker, because its locks would block the retry on another one. */
 const BEGIN = {
   write: `BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL idle_in_transaction_session_timeout = '20s'; SELECT ${DURABLY}`,
@@ -68,6 +72,8 @@ export class Database {
   readonly #isMoving: boolean;
   #prepared: Promise<void> | undefined;
   #hadTables = false;
+  /** Number of long-lived workers that use this database. */
+  #workers = 0;
 
   /** `isMoving`: true for `cadre move-storage`. Others must not use a partial copy, which lacks recorded effects. */
   constructor(address: PostgresAddress, { isMoving = false } = {}) {
@@ -77,8 +83,10 @@ export class Database {
     this.#address = address;
     this.#Client = createClientClass(loadDriver(), address);
     const probe = `SELECT FROM ${this.schema}.version`;
-    this.health = new StoreHealth(this.location, () =>
-      this.#repeat('ArtifactsUnavailable', (query) => query(probe), PROBE_PATIENCE),
+    this.health = new StoreHealth(
+      this.location,
+      () => this.#repeat('ArtifactsUnavailable', (query) => query(probe), PROBE_PATIENCE),
+      (until) => this.#keepConnections(until),
     );
     this.#pool = new (loadDriver().Pool)({
       ...this.#settings,
@@ -113,11 +121,30 @@ export class Database {
     return new this.#Client(this.#settings).on('error', ignore);
   }
 
+  #keepConnections(until: AbortSignal): void {
+    this.#workers += 1;
+    this.#pool.options.idleTimeoutMillis = WORKER_IDLE_TIME;
+    until.addEventListener('abort', () => {
+      this.#workers -= 1;
+      if (this.#workers === 0) this.#shortenIdleTime();
+    });
+  }
+
+  #shortenIdleTime(): void {
+    this.#pool.options.idleTimeoutMillis = TIMES.idleTimeoutMillis;
+    // The pool sets the timer of a connection when it gets the connection back.
+    const idle = Array.from({ length: this.#pool.idleCount }, () => this.#pool.connect());
+    void Promise.allSettled(idle).then((results) => {
+      for (const result of results) if (result.status === 'fulfilled') result.value.release();
+    });
+  }
+
   get #settings(): Driver.ClientConfig {
     return {
       connectionString: this.#address.url,
       fallback_application_name: 'cadre',
       keepAlive: true,
+      keepAliveInitialDelayMillis: KEEP_ALIVE_DELAY,
       ...TIMES,
       connectionTimeoutMillis: Math.max(TIMES.connectionTimeoutMillis, this.#address.connectTimeout ?? 0),
     };

@@ -8,6 +8,8 @@ import { Database } from '../../../src/storage/postgres/database';
 import { classifyError } from '../../../src/storage/postgres/error-kinds';
 import { PostgresArtifactStore } from '../../../src/storage/postgres/postgres-artifact-store';
 import { HAS_POSTGRES, PostgresServer, runSql } from '../../support/postgres-server';
+import { StoreGate } from '../../../src/workers/store-gate';
+import { until } from '../../support/cli';
 
 /** Each store has its own pool, like a process that has just started. */
 const open = (at: string) => new PostgresArtifactStore(new Database(parsePostgresAddress('ADDRESS', at)));
@@ -119,6 +121,27 @@ test.each([
     const failure = await failureOf(open(address).recall('a'));
     expect(toDeniedFailure(failure)).toBeUndefined();
     expect(outageOf(failure)?.cause.message).toContain('restore');
+  });
+
+  test('only a long-lived worker keeps its idle connections, and only until it stops', async () => {
+    const start = async (name: string, isLongLived: boolean) => {
+      const store = open(changed({ search: `?application_name=${name}` }));
+      const gate = new StoreGate([store], console, isLongLived);
+      await gate.run();
+      await store.recall('a');
+      return gate;
+    };
+    const list = () =>
+      runSql(
+        address,
+        "SELECT application_name AS name FROM pg_stat_activity WHERE application_name LIKE 'w-%'",
+      );
+    const running = await start('w-running', true);
+    (await start('w-stopped', true)).close();
+    await start('w-function', false);
+    await until(async () => (await list()).length <= 1);
+    expect(await list()).toEqual([{ name: 'w-running' }]);
+    running.close();
   });
 
   test('a process does not create lost tables again, and continues when they are back', async () => {
