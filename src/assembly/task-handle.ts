@@ -281,7 +281,7 @@ export class TaskHandle<Result = Record<string, unknown>> {
   }
 
   /**
-   * Cancels the task. The `signal` of each running agent aborts with the agent's next heartbeat. Throws
+   * Cancels the task. The `signal` of each running agent aborts after about 2 s. Throws
    * TaskNotFound.
    */
   async cancel(): Promise<void> {

@@ -1,55 +1,110 @@
+import type { Client } from '@temporalio/client';
 import { Heartbeat } from '../../src/activities/attempt/heartbeat';
+import { isUndisturbed as askTemporal } from '../../src/activities/attempt/is-undisturbed';
 import { DEFAULT_HEARTBEAT_TIMEOUT } from '../../src/core/attempt/policy';
 
+const HOUR = 3_600_000;
 const started: Heartbeat[] = [];
-beforeEach(() => jest.useFakeTimers());
+beforeEach(() => jest.useFakeTimers({ now: 0 }));
 afterEach(() => {
   for (const one of started.splice(0)) one.stop();
   jest.useRealTimers();
 });
 
-function start(heartbeatTimeout = DEFAULT_HEARTBEAT_TIMEOUT) {
-  const times: number[] = [];
-  const heartbeat = new Heartbeat({ heartbeatTimeout, heartbeat: () => times.push(Date.now()) }, undefined);
-  started.push(heartbeat);
-  const readInterval = () => {
-    jest.advanceTimersByTime(20_000);
-    return (times.at(-1) ?? NaN) - (times.at(-2) ?? NaN);
+const pass = (ms: number) => jest.advanceTimersByTimeAsync(ms);
+
+function start(heartbeatTimeout = DEFAULT_HEARTBEAT_TIMEOUT, answer = async () => true) {
+  const beats: number[] = [];
+  const checks: number[] = [];
+  const isUndisturbed = () => {
+    checks.push(Date.now());
+    return answer();
   };
-  return { heartbeat, times, readInterval };
+  const scope = { heartbeatTimeout, heartbeat: () => beats.push(Date.now()), isUndisturbed };
+  const heartbeat = new Heartbeat(scope, undefined, undefined, 'regularly');
+  started.push(heartbeat);
+  return { heartbeat, beats, checks };
 }
 
-const startOthers = (count: number) => Array.from({ length: count }, () => start().heartbeat);
+test.each([
+  [1000, 400, 0],
+  [5000, 2000, 0],
+  [DEFAULT_HEARTBEAT_TIMEOUT, 4000, 1],
+  [80_000, 32_000, 15],
+])('a timeout of %i ms needs a heartbeat every %i ms, with %i checks between', async (timeout, ms, count) => {
+  const { beats, checks } = start(timeout);
+  await pass(2 * ms);
+  expect(beats).toEqual([ms, 2 * ms]);
+  expect(checks).toHaveLength(2 * count);
+});
+
+test('hundreds of attempts send only their heartbeats, and check again when the others end', async () => {
+  const others = Array.from({ length: 300 }, () => start().heartbeat);
+  const { beats, checks } = start();
+  await pass(4000);
+  for (const other of others) other.stop();
+  await pass(8000);
+  expect(beats).toEqual([4000, 8000, 12_000]);
+  expect(checks).toEqual([10_000]);
+});
+
+test('a check without an answer does not delay the heartbeats', async () => {
+  const { beats } = start(DEFAULT_HEARTBEAT_TIMEOUT, () => new Promise(() => undefined));
+  await pass(8000);
+  expect(beats).toEqual([4000, 8000]);
+});
+
+test('the result of a write reaches Temporal at the next check', async () => {
+  const { heartbeat, beats } = start(HOUR);
+  heartbeat.writeBegins('book');
+  heartbeat.callRecorded('search', []);
+  await pass(9000);
+  heartbeat.callRecorded('book', []);
+  await pass(9000);
+  expect(beats).toEqual([10_000]);
+});
 
 test.each([
-  [1, 2000],
-  [200, 2000],
-  [300, 3000],
-  [1000, 4000],
-])('with %i attempts in the process, each sends a heartbeat every %i ms', (count, interval) => {
-  const { readInterval } = start();
-  startOthers(count - 1);
-  expect(readInterval()).toBe(interval);
+  ['an effect', 2000, { effect: { name: 'pay', settled: true as const } }],
+  ['a model call', 32_000, { calls: 1 }],
+])('the record of %s reaches Temporal after %i ms, whatever the timeout', async (_, ms, fields) => {
+  const { heartbeat, beats } = start(HOUR);
+  heartbeat.noteRecords({ of: 'a', ...fields });
+  await pass(100_000);
+  expect(beats).toEqual([ms]);
 });
 
-test('the interval shrinks again when other attempts end', () => {
-  const { readInterval } = start();
-  const others = startOthers(500);
-  expect(readInterval()).toBe(4000);
-  for (const other of others) other.stop();
-  expect(readInterval()).toBe(2000);
-});
-
-test('an explicit timeout keeps its interval', () => {
-  const { readInterval } = start(1000);
-  startOthers(500);
-  expect(readInterval()).toBe(400);
-});
-
-test('a heartbeat after the end of an attempt starts no timer', () => {
-  const { heartbeat, times } = start();
+test('a heartbeat after the end of an attempt starts no timer', async () => {
+  const { heartbeat, beats } = start();
   heartbeat.stop();
   heartbeat.send();
-  jest.advanceTimersByTime(20_000);
-  expect(times).toHaveLength(1);
+  await pass(20_000);
+  expect(beats).toHaveLength(1);
+});
+
+describe('the attempts of a task share a check', () => {
+  const listing = (fields: object) => async () => ({
+    pendingActivities: ['a', 'b'].map((activityId) => ({ activityId, attempt: 1, state: 2, ...fields })),
+  });
+
+  test.each<[string, () => Promise<unknown>, number[]]>([
+    ['that shows no news', listing({}), []],
+    ['that shows later attempts', listing({ attempt: 2 }), [2000]],
+    ['that is refused', () => Promise.reject(new Error('PERMISSION_DENIED')), [2000]],
+    ['that is not answered', () => new Promise(() => undefined), [3000]],
+  ])('%s', async (runId, answer, expected) => {
+    const describeWorkflowExecution = jest.fn(answer);
+    const client = {
+      options: { namespace: 'default' },
+      withDeadline: (_: number, request: () => unknown) => request(),
+      workflowService: { describeWorkflowExecution },
+    } as unknown as Client;
+    const workflowExecution = { workflowId: 'task', runId };
+    const attempts = ['a', 'b'].map((activityId) =>
+      start(HOUR, () => askTemporal(client, { workflowExecution, activityId, attempt: 1 })),
+    );
+    await pass(3500);
+    expect(attempts.map(({ beats }) => beats)).toEqual([expected, expected]);
+    expect(describeWorkflowExecution).toHaveBeenCalledTimes(1);
+  });
 });

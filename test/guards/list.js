@@ -707,9 +707,29 @@ const EFFECTS = [
     test: { file: 'test/run/early-undo.test.ts', title: 'a fork does undone work again, and can undo it' },
   },
   {
+    title: 'Temporal learns the result of a write soon',
+    file: 'src/activities/attempt/heartbeat.ts',
+    text: 'this.hasUnsentWrite || isUndisturbed',
+    replacement: 'isUndisturbed',
+    test: {
+      file: 'test/activities/heartbeat.test.ts',
+      title: 'the result of a write reaches Temporal at the next check',
+    },
+  },
+  {
+    title: 'a terminated task stops its attempts',
+    file: 'src/activities/attempt/is-undisturbed.ts',
+    text: 'found.workflowExecutionInfo?.closeTime ? [] : found.pendingActivities',
+    replacement: 'found.pendingActivities',
+    test: {
+      file: 'test/server/deployment/call-gate.test.ts',
+      title: '%s reaches an attempt that sends no heartbeats',
+    },
+  },
+  {
     title: 'a model agent reports its records before a write',
     file: 'src/activities/attempt/heartbeat.ts',
-    text: 'if (this.groupsCalls && this.confirmed !== this.details) this.sendRecords();',
+    text: "if (this.reporting !== 'atOnce' && this.confirmed !== this.details) this.sendRecords();",
     replacement: '',
     test: {
       file: 'test/activities/calls/agent-calls.test.ts',

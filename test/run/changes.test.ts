@@ -95,17 +95,15 @@ describe('a deployment that adds calls before a wait', () => {
 });
 
 test('a call that completes after `run` has returned is undone with its delegates', async () => {
-  world.lead = async (_input, { call, task }) => {
+  world.lead = async (_input, { call, task, signal }) => {
     await call(book, 'room');
     await client().task(task).send('late', null, { id: 'late' });
     await stepIs(client().task(task), 'run', 'completed');
+    // The agent completes in spite of its cancellation.
+    if (!signal.aborted) await new Promise((resolve) => signal.addEventListener('abort', resolve));
     return 'booked';
   };
-  // The worker receives the cancellation only at its next heartbeat.
-  const options = { policy: { heartbeatTimeout: 60_000 } };
-  const task = await start(({ call, receive }) =>
-    Promise.race([call(lead, 'trip', options), receive('late')]),
-  );
+  const task = await start(({ call, receive }) => Promise.race([call(lead, 'trip'), receive('late')]));
   expect(await end(task)).toBeNull();
   expect((await task.describe()).state.steps['lead']).toMatchObject({ kind: 'completed' });
   expect(world.log).toEqual(['room', 'undo room', 'undo trip']);

@@ -28,7 +28,7 @@ import { deferForKey, deferForStore, deferUndo } from './defer';
 import type { StoreRetries } from './store-retries';
 import type { Charge } from '../calls/charge';
 import { AttemptCalls, type CallReport, NO_CALLS } from '../calls/recorded-calls';
-import { Heartbeat, readDetails } from './heartbeat';
+import { type CallReporting, Heartbeat, readDetails } from './heartbeat';
 import { RecordCheck } from './record-check';
 import { Learning, NO_KNOWLEDGE } from '../crdt/learning';
 import { refuseVotersCall, refuseVotersQuestion } from '../election/role-limits';
@@ -184,7 +184,7 @@ export class Attempt {
     // An agent that calls Temporal's `heartbeat` itself replaces the details.
     const recorded = readDetails(last).recorded ?? handedBack?.recorded ?? start.recorded;
     const details = recorded ? { ...readDetails(last), recorded } : last;
-    this.heartbeat = new Heartbeat(scope, details, begun, this.groupsCalls);
+    this.heartbeat = new Heartbeat(scope, details, begun, this.callReporting);
     this.parts = this.makePartWriter();
     this.context = this.makeContext();
     if (start.perCall?.time === undefined) return;
@@ -203,7 +203,7 @@ export class Attempt {
     // A retry of a local activity does not get the heartbeat details of earlier attempts.
     const lacksDetails = isLocal && attempt > 1;
     // A worker may have been killed between its first call and the next regular heartbeat.
-    const mayBeUnreported = this.groupsCalls && this.attempt > 1;
+    const mayBeUnreported = this.callReporting !== 'atOnce' && this.attempt > 1;
     const mayHaveCalled = retried || this.heartbeat.kept.called === true || lacksDetails || mayBeUnreported;
     if (!mayHaveCalled && this.madeCalls === undefined) return NO_CALLS;
     return this.calls.report(mayHaveCalled);
@@ -327,12 +327,12 @@ export class Attempt {
     this.madeCalls?.keepInCache();
   }
 
-  /** True if the model calls of this attempt need no additional heartbeats. */
-  private get groupsCalls(): boolean {
+  private get callReporting(): CallReporting {
+    const { heartbeatTimeout = 0, task } = this.scope;
     const isModelAgent = this.start.perCall !== undefined;
-    // Heartbeats also deliver cancellations. The user of a chat waits for those, and a long timeout makes them rare.
-    if (isTurn(this.scope.task)) return false;
-    return isModelAgent && this.scope.heartbeatTimeout === DEFAULT_HEARTBEAT_TIMEOUT;
+    if (!isModelAgent || heartbeatTimeout < DEFAULT_HEARTBEAT_TIMEOUT) return 'atOnce';
+    // Heartbeats also deliver cancellations, and the user of a chat waits for those.
+    return isTurn(task) ? 'beforeNextCall' : 'regularly';
   }
 
   private get signal(): AbortSignal {
@@ -522,7 +522,7 @@ export class Attempt {
         this.restartTime();
         this.heartbeat.callsBegin();
       },
-      onWrite: () => this.heartbeat.writeBegins(),
+      onWrite: (call) => this.heartbeat.writeBegins(call),
       onRecord: (call, usage, isNew) => {
         if (isNew) this.restartTime();
         this.hasRecorded ||= isNew;

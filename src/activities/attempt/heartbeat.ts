@@ -1,6 +1,10 @@
 /**
  * Heartbeats of one attempt. Each one contains the latest checkpoint and the last recorded call, so a lost
  * heartbeat does no harm. The details tell the next attempt whether it has to read records of earlier calls.
+ *
+ * 1. Temporal Cloud bills each heartbeat, so regular ones are as rare as the timeout allows.
+ * 2. Only a heartbeat delivers a cancellation. Between heartbeats, an unbilled check finds out whether one waits.
+ * 3. The outcome of a write goes to Temporal at the next check. If a restore loses it, a retry must notice that.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { CadreError } from '../../core/errors/failures';
@@ -15,12 +19,12 @@ import { shareConfirmation } from './share-confirmation';
 const CHECKPOINT_MAXIMUM_BYTES = 4 * 1024;
 /** Two heartbeats fit into the timeout, in case one is lost. */
 const HEARTBEATS_PER_TIMEOUT = 2.5;
-/** Interval in ms with the default timeout. It is shorter, because heartbeats also deliver cancellations. */
-const DEFAULT_INTERVAL = 2000;
-/** Each heartbeat is a write to the server's database, so the default interval grows by this many ms per attempt. */
-const INTERVAL_PER_ATTEMPT = 10;
-/** With a longer interval, the default timeout would not outlast a stall of 10 s. */
-const DEFAULT_INTERVAL_MAXIMUM = 4000;
+/** Interval in ms with the default timeout. With a longer one, that timeout would not outlast a stall of 10 s. */
+const DEFAULT_INTERVAL = 4000;
+/** Longest time in ms for which new records wait for a heartbeat. It is the interval of a timeout of 80 s. */
+const RECORDS_INTERVAL = 32_000;
+/** Interval of the checks in ms. It grows with the attempts of this process, to limit the server's load. */
+const CHECK_INTERVAL = { minimum: 2000, perAttempt: 10, maximum: 4000 };
 /** Time in ms in which a call that has waited asks its budget again. */
 const BUDGET_ANSWER_TIME = 1500;
 
@@ -41,6 +45,9 @@ interface HeartbeatDetails {
   readonly lastCall?: { readonly call: string; readonly usage: readonly ModelUsage[] };
 }
 
+/** The heartbeat that reports a model call: an additional one, one before the next call, or the next regular one. */
+export type CallReporting = 'atOnce' | 'beforeNextCall' | 'regularly';
+
 export class Heartbeat {
   /** Checkpoint of the previous attempt. */
   readonly lastCheckpoint: unknown;
@@ -51,18 +58,24 @@ export class Heartbeat {
   private sharedConfirmation: (() => Promise<void>) | undefined;
   /** True if the records have changed since the last heartbeat. */
   private hasUnsentRecords = false;
+  /** True if a write or an effect has changed them. */
+  private hasUnsentWrite = false;
+  private hasUnsentUsage = false;
+  /** Keys of the writes without a result. */
+  private readonly openWrites = new Set<string>();
+  private sentAt = performance.now();
   private timer: NodeJS.Timeout | undefined;
   private budgetTimer: NodeJS.Timeout | undefined;
 
-  /**
-   * Sends heartbeats until {@link stop}. `last`: details of the previous attempt. `groupsCalls`: model calls are reported
-   * with the regular heartbeats, because Temporal Cloud bills each additional one.
-   */
+  /** Sends heartbeats until {@link stop}. `last`: details of the previous attempt. */
   constructor(
-    private readonly scope: Pick<AttemptScope, 'heartbeatTimeout' | 'heartbeat' | 'confirmHeartbeat'>,
+    private readonly scope: Pick<
+      AttemptScope,
+      'heartbeatTimeout' | 'heartbeat' | 'confirmHeartbeat' | 'isUndisturbed'
+    >,
     last: unknown,
     begun?: number,
-    private readonly groupsCalls = false,
+    private readonly reporting: CallReporting = 'atOnce',
   ) {
     this.details = { ...readDetails(last), ...omitUndefined({ begun }) };
     this.lastCheckpoint = this.details.checkpoint;
@@ -82,9 +95,11 @@ export class Heartbeat {
 
   send(): void {
     const { details } = this;
-    // Temporal Cloud bills each heartbeat, so the interval starts again.
-    this.restartTimer();
+    this.sentAt = performance.now();
     this.hasUnsentRecords = false;
+    this.hasUnsentWrite = false;
+    this.hasUnsentUsage = false;
+    this.restartTimer();
     this.scope.heartbeat(Object.keys(details).length === 0 ? undefined : details);
   }
 
@@ -109,26 +124,31 @@ export class Heartbeat {
     this.send();
   }
 
-  /** Reports that this attempt makes recorded calls. */
+  /** Reports that this attempt makes recorded calls. Call it before each one. */
   callsBegin(): void {
+    if (this.reporting === 'beforeNextCall' && this.hasUnsentUsage) this.send();
     if (this.details.called === true) return;
     this.details = { ...this.details, called: true };
-    if (!this.groupsCalls) this.send();
+    if (this.reporting === 'atOnce') this.send();
   }
 
   /** Reports the records up to a tool that may write. If a restore loses them, a retry must not repeat that write. */
-  writeBegins(): void {
-    if (this.groupsCalls && this.confirmed !== this.details) this.sendRecords();
+  writeBegins(call: string): void {
+    this.openWrites.add(call);
+    if (this.reporting !== 'atOnce' && this.confirmed !== this.details) this.sendRecords();
   }
 
   callRecorded(call: string, usage: readonly ModelUsage[]): void {
     const hasNewUsage = !isDeepStrictEqual(usage, this.details.lastCall?.usage ?? []);
     this.details = { ...this.details, lastCall: { call, usage } };
-    if (hasNewUsage && !this.groupsCalls) this.send();
+    if (this.openWrites.delete(call)) this.hasUnsentWrite = true;
+    this.hasUnsentUsage ||= hasNewUsage;
+    if (hasNewUsage && this.reporting === 'atOnce') this.send();
   }
 
   /** Adds the state of the records to the next heartbeat. */
   noteRecords(recorded: Recorded): void {
+    if (recorded.effect !== this.details.recorded?.effect) this.hasUnsentWrite = true;
     this.details = { ...this.details, recorded };
     this.hasUnsentRecords = true;
   }
@@ -158,20 +178,41 @@ export class Heartbeat {
     this.isStopped = true;
     clearTimeout(this.budgetTimer);
     beating.delete(this);
-    clearInterval(this.timer);
+    clearTimeout(this.timer);
   }
 
+  /** Schedules the next check, or the next heartbeat if that is due soon. */
   private restartTimer(): void {
     const { heartbeatTimeout } = this.scope;
     if (heartbeatTimeout === undefined || !beating.has(this)) return;
-    clearInterval(this.timer);
-    this.timer = setInterval(() => this.send(), intervalOf(heartbeatTimeout));
+    clearTimeout(this.timer);
+    const untilHeartbeat =
+      this.sentAt + intervalOf(heartbeatTimeout, this.hasUnsentRecords) - performance.now();
+    const untilCheck = getCheckInterval();
+    const isDueSoon = untilHeartbeat < 1.5 * untilCheck;
+    if (isDueSoon) this.timer = setTimeout(() => this.send(), Math.max(0, untilHeartbeat));
+    else this.timer = setTimeout(() => void this.check(), untilCheck);
+  }
+
+  private async check(): Promise<void> {
+    const { isUndisturbed } = this.scope;
+    if (this.hasUnsentWrite || isUndisturbed === undefined) return this.send();
+    // A slow answer must not delay the next heartbeat.
+    this.restartTimer();
+    if (await isUndisturbed()) return;
+    if (!this.isStopped) this.send();
   }
 }
 
-function intervalOf(timeout: number): number {
-  if (timeout !== DEFAULT_HEARTBEAT_TIMEOUT) return timeout / HEARTBEATS_PER_TIMEOUT;
-  return Math.min(Math.max(beating.size * INTERVAL_PER_ATTEMPT, DEFAULT_INTERVAL), DEFAULT_INTERVAL_MAXIMUM);
+function intervalOf(timeout: number, hasUnsentRecords: boolean): number {
+  if (timeout === DEFAULT_HEARTBEAT_TIMEOUT) return DEFAULT_INTERVAL;
+  const interval = timeout / HEARTBEATS_PER_TIMEOUT;
+  return hasUnsentRecords ? Math.min(interval, RECORDS_INTERVAL) : interval;
+}
+
+function getCheckInterval(): number {
+  const { minimum, perAttempt, maximum } = CHECK_INTERVAL;
+  return Math.min(Math.max(beating.size * perAttempt, minimum), maximum);
 }
 
 /** Returns the details of the previous attempt. */

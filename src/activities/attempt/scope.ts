@@ -7,6 +7,7 @@ import type { Envelope } from '../../core/attempt/envelope';
 import type { CallStore } from '../../storage/call-places';
 import type { AgentLog } from '../agent-log';
 import type { Draws } from '../budget/budgets';
+import { isUndisturbed } from './is-undisturbed';
 import type { UnwrittenResults } from './unwritten-results';
 
 /** Identifies one attempt on the server. */
@@ -51,6 +52,8 @@ export interface AttemptScope {
   readonly heartbeat: (details: unknown) => void;
   /** Sends a heartbeat, and waits until the server has accepted it. Absent in a local activity, and without a server. */
   readonly confirmHeartbeat?: ((details: unknown) => Promise<void>) | undefined;
+  /** Returns false if a heartbeat may bring news, such as a cancellation. Absent without a server. */
+  readonly isUndisturbed?: (() => Promise<boolean>) | undefined;
   /** Present in a batch row. Absent: calls are recorded in the artifact store. */
   readonly rowCalls?: RowCallRecords | undefined;
 }
@@ -119,6 +122,7 @@ export function makeActivityScope(activity: Context): AttemptScope {
     heartbeatTimeout: isLocal ? undefined : info.heartbeatTimeoutMs,
     lastHeartbeat: info.heartbeatDetails,
     heartbeat: (details) => (isLocal ? undefined : activity.heartbeat(details)),
+    isUndisturbed: hasClient(activity) ? () => isUndisturbed(activity.client, info) : undefined,
     confirmHeartbeat: !isLocal && hasClient(activity) ? confirmHeartbeat : undefined,
   };
 }

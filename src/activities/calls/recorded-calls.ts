@@ -70,7 +70,7 @@ export interface CallOptions extends Pick<ConcurrentCallsOptions, 'onHeld' | 'si
   /** Called before each call, when the records have been read. */
   readonly onOpen?: () => void;
   /** Called before a tool that may write runs, when the journal has its entry. */
-  readonly onWrite?: () => void;
+  readonly onWrite?: (call: string) => void;
   /**
    * Called for each record with the key of the call and the usage of all calls so far. `isNew`: this attempt
    * made the call.
@@ -332,7 +332,7 @@ export class AttemptCalls implements RecordedCalls {
         await call.ready;
         await gate?.confirmWrite();
         note?.beginEffect();
-        onWrite?.();
+        onWrite?.(entry.call);
       } else await gate?.waitForWrites();
       signal.throwIfAborted();
       // The worker may have begun to stop while the call waited, as for its budget.

@@ -26,6 +26,7 @@ import { MemoryLedger, callAgent } from '../../../src/testing';
 import { agent, step } from '../../support/agents';
 import { TemporaryFolder } from '../../support/temporary-folder';
 import { ONE_CALL } from '../../support/usage';
+import { Heartbeat } from '../../../src/activities/attempt/heartbeat';
 
 let folder: TemporaryFolder;
 let artifacts: FileArtifactStore;
@@ -191,7 +192,7 @@ describe('a model agent', () => {
   /** Returns the heartbeats that were sent before a write, which follows three model calls. */
   async function listBeats(info: Parameters<typeof worker>[0]): Promise<unknown[]> {
     // Regular heartbeats would depend on the speed of the machine.
-    jest.spyOn(globalThis, 'setInterval').mockImplementation(() => setTimeout(() => undefined));
+    jest.spyOn(Heartbeat.prototype as unknown as { restartTimer(): void }, 'restartTimer').mockReturnValue();
     const environment = worker(info);
     const beats: unknown[] = [];
     let beforeWrite: unknown[] = [];
@@ -209,11 +210,14 @@ describe('a model agent', () => {
     expect(await listBeats(usual)).toMatchObject([{ called: true, recorded: { calls: 4 } }]);
   });
 
-  test.each([
-    ['with a long heartbeat timeout', { heartbeatTimeoutMs: 600_000 }],
-    ['in a chat', { ...usual, workflowExecution: { workflowId: `turn-${'a'.repeat(32)}`, runId: 'run' } }],
-  ])('sends a heartbeat per model call %s, so that a cancellation arrives', async (_name, info) => {
-    expect(await listBeats(info)).toHaveLength(4);
+  test('sends no more heartbeats with a long timeout', async () => {
+    expect(await listBeats({ heartbeatTimeoutMs: 600_000 })).toHaveLength(1);
+  });
+
+  test('sends a heartbeat between the calls of a chat, so that a cancellation arrives', async () => {
+    const workflowExecution = { workflowId: `turn-${'a'.repeat(32)}`, runId: 'run' };
+    const beats = await listBeats({ ...usual, workflowExecution });
+    expect(beats).toMatchObject([1, 2, 3, 4].map((calls) => ({ recorded: { calls } })));
   });
 
   test('reports the usage of an attempt that was killed before its first heartbeat', async () => {

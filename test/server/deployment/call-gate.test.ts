@@ -259,6 +259,24 @@ describe('a stopping worker', () => {
   });
 });
 
+test.each(['cancel', 'terminate'] as const)('%s reaches an attempt that sends no heartbeats', async (end) => {
+  const checks = jest.spyOn(connection.workflowService, 'describeWorkflowExecution');
+  const act = async ({ signal }: AgentContext) => {
+    signal.addEventListener('abort', () => log.push('aborted'));
+    await gates.pass('work');
+  };
+  await startWorker(makeCoder(act, { policy: { heartbeatTimeout: '1 hour' } }));
+  const task = await startTask();
+  await until(
+    () => checks.mock.calls.filter(([{ execution }]) => execution?.workflowId === task.id).length > 1,
+  );
+  checks.mockRestore();
+  const { pendingActivities } = (await workflowOf(task).describe()).raw;
+  expect(pendingActivities?.map(({ lastHeartbeatTime }) => lastHeartbeatTime)).toEqual([null]);
+  await workflowOf(task)[end]();
+  await begun('aborted');
+});
+
 describe('a cancellation', () => {
   test('keeps a write tool from beginning, and the journal shows no write', async () => {
     held = ['approval'];
