@@ -49,6 +49,7 @@ import { createKnowledgeWarning } from './knowledge-warning';
 import { recordsAllWork } from '../activities/model-agent-mark';
 import { DeathWatch } from '../workers/deaths/death-watch';
 import { endLostAttempts } from '../workers/deaths/end-lost-attempts';
+import { MemoryLedger } from '../storage/memory-ledger';
 
 interface WorkerStart {
   readonly storeGate: StoreGate;
@@ -226,9 +227,11 @@ export class CadreWorker {
       ];
     };
     await checked;
+    const runsModelAgents = roles.includes('agents') && options.agents.some(recordsAllWork);
+    // The work of a test ends with its process.
+    const isTest = options.ledger instanceof MemoryLedger;
     // Temporal prepares the retries of a dead worker's attempts while the workflow thread starts.
-    if (options.lifetime === undefined && roles.includes('agents') && options.agents.some(recordsAllWork))
-      await deaths.open();
+    if (options.lifetime === undefined && runsModelAgents && !isTest) await deaths.open();
     const parts = storeGate.isOpen
       ? await makeParts().catch(async (error: unknown) => {
           deaths.close();

@@ -20,7 +20,7 @@ import type { Dossier, Seen, ThrottledCall } from './world';
 /** Longest stall in ms that must not repeat a model call. */
 const STALL = 10_000;
 /** Stalls that are less than one heartbeat interval apart count as one. */
-const HEARTBEAT_INTERVAL = 2000;
+const HEARTBEAT_INTERVAL = 4000;
 const DEFAULT_ATTEMPTS = 3;
 /** Median duration of a task in s, in a long run with {@link USUAL_CORES} cores. */
 export const USUAL_MEDIAN = 52;

@@ -633,6 +633,126 @@ const ERASURE = [
 /** @type {Guard[]} */
 const EFFECTS = [
   {
+    title: 'dead worker: an open write keeps its timeout',
+    file: 'src/activities/calls/recorded-calls.ts',
+    text: 'note?.beginEffect();',
+    replacement: 'void note;',
+    test: {
+      file: 'test/activities/attempt-note.test.ts',
+      title: 'an attempt has no note during %s',
+    },
+  },
+  {
+    title: 'dead worker: a write that threw keeps its timeout',
+    file: 'src/activities/calls/recorded-calls.ts',
+    text: "writes && valueAt(record.result, ['error']) === undefined",
+    replacement: 'writes',
+    test: {
+      file: 'test/activities/attempt-note.test.ts',
+      title: 'the note does not return after an error of %s',
+    },
+  },
+  {
+    title: 'dead worker: an open `once` keeps its timeout',
+    file: 'src/activities/attempt/attempt.ts',
+    text: 'this.note?.runEffect(effect) ?? effect()',
+    replacement: 'effect()',
+    test: {
+      file: 'test/activities/attempt-note.test.ts',
+      title: 'an attempt has no note during %s',
+    },
+  },
+  {
+    title: 'dead worker: hooks and hosted writes keep their timeout',
+    file: 'src/models/act.ts',
+    text: 'attempt.step?.attempt.note?.beginEffect();',
+    replacement: 'void attempt;',
+    test: {
+      file: 'test/activities/attempt-note.test.ts',
+      title: 'a ToolLoopAgent with %s has %i notes',
+    },
+  },
+  {
+    title: 'dead worker: code agents and tool steps keep their timeout',
+    file: 'src/activities/attempt/attempt-note.ts',
+    text: '!recordsAllWork(agent)',
+    replacement: 'false',
+    test: {
+      file: 'test/activities/attempt-note.test.ts',
+      title: '%s keeps its timeout',
+    },
+  },
+  {
+    title: 'dead worker: commands keep their timeout',
+    file: 'src/activities/attempt/attempt-note.ts',
+    text: 'hasWorkspace(agent)',
+    replacement: 'false',
+    test: {
+      file: 'test/activities/attempt-note.test.ts',
+      title: '%s keeps its timeout',
+    },
+  },
+  {
+    title: 'dead worker: compensations keep their timeout',
+    file: 'src/activities/attempt/attempt-note.ts',
+    text: "envelope.kind !== 'act'",
+    replacement: 'false',
+    test: {
+      file: 'test/activities/attempt-note.test.ts',
+      title: '%s keeps its timeout',
+    },
+  },
+  {
+    title: 'dead worker: a last attempt keeps its timeout',
+    file: 'src/activities/attempt/attempt-note.ts',
+    text: 'attempt >= (',
+    replacement: 'attempt > (',
+    test: {
+      file: 'test/activities/attempt-note.test.ts',
+      title: '%s keeps its timeout',
+    },
+  },
+  {
+    title: 'dead worker: rows keep their timeout',
+    file: 'src/activities/local-run/work.ts',
+    text: 'address: undefined,',
+    replacement: '...{},',
+    test: {
+      file: 'test/activities/attempt-note.test.ts',
+      title: 'a row does not note the activity in which it runs',
+    },
+  },
+  {
+    title: 'dead worker: a stall proves nothing',
+    file: 'src/workers/deaths/death-watch.ts',
+    text: 'resolve(codeOf(error))',
+    replacement: "resolve('ECONNREFUSED')",
+    test: {
+      file: 'test/workers/death-watch.test.ts',
+      title: 'a stalled worker is not taken for dead, even with a full backlog',
+    },
+  },
+  {
+    title: 'dead worker: a copied socket proves nothing',
+    file: 'src/workers/deaths/worker-folders.ts',
+    text: '!name.endsWith(this.readFingerprint(name))',
+    replacement: 'false',
+    test: {
+      file: 'test/workers/death-watch.test.ts',
+      title: 'a copy of a data folder proves no death',
+    },
+  },
+  {
+    title: 'dead worker: a network folder proves nothing',
+    file: 'src/workers/deaths/worker-folders.ts',
+    text: 'fs.statfsSync(root).type',
+    replacement: 'LOCAL_FILE_SYSTEMS.ext4',
+    test: {
+      file: 'test/workers/death-watch.test.ts',
+      title: 'a network file system gets no socket and no note',
+    },
+  },
+  {
     title: 'the gate lets a stopping worker begin no call',
     file: 'src/activities/attempt/attempt.ts',
     text: 'return lifetime === undefined || this.hasRecorded;',
