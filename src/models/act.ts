@@ -20,7 +20,7 @@ import type { Answer, LoopSettings, Reading } from './loop/conversation-options'
 import type { LoopFactory } from './loop/loop-factory';
 import { type Conversing, StepTranscript } from './loop/transcript';
 import { mayHaveUnrecordedEffects } from './loop/unrecorded-effects';
-import { MEMORY_TOOLS, describeMemory, makeMemoryTools } from './memory/user-memory';
+import { MEMORY_TOOLS, describeMemory, makeMemoryTools, openChatMemory } from './memory/user-memory';
 import type { ModelAgentDefinition, WrappedAgentDefinition } from './model-definition';
 import { structured } from './output/structured';
 import { runPrepare } from './prepare';
@@ -105,11 +105,13 @@ export async function openAgent<Input, Output>(
   const prepared = await runPrepare(definition, input, context);
   const { activeTools } = prepared;
   const asked = output === undefined ? undefined : structured(context, output);
-  const facts = per === undefined ? [] : [await describeMemory(name, per, context)];
+  const facts = per === undefined ? undefined : await describeMemory(name, per, context);
   const opened = await factory.open(context, prepared);
   const turn = await Turn.of(definition, input, context);
 
   const attempt = readAttemptState(context);
+  const isChat = turn !== undefined || attempt.remembering?.isConversation === true;
+  const chatMemory = isChat && per && facts ? openChatMemory(name, per, context, facts) : undefined;
   const transcript = new StepTranscript(context, { name, input });
   const inherited = context.workspace ?? turn?.workspace;
   const workspace = space && (await Workspace.open(name, space, input, transcript.context, inherited));
@@ -123,7 +125,7 @@ export async function openAgent<Input, Output>(
   const withJobs = ofJobs ? addTools(opened, ofJobs.tools, 'background jobs') : opened;
   const own = workspace?.addTools(withJobs) ?? withJobs;
   const { settings: declared, ...loop } =
-    per === undefined ? own : addTools(own, makeMemoryTools(per, tools), 'the memory');
+    per === undefined ? own : addTools(own, makeMemoryTools(per, tools, chatMemory), 'the memory');
   if (activeTools)
     checkActiveTools(name, activeTools, [...Object.keys(declared.tools ?? {}), ...delegates.keys()]);
   // The list of `prepare` replaces that of a ToolLoopAgent.
@@ -172,7 +174,12 @@ export async function openAgent<Input, Output>(
         ? settings.instructions
         : undefined,
     settings: { ...settings, ...omitUndefined({ instructions, output: asked?.output }) },
-    system: [...(tools.counter?.describeRules() ?? []), ...(asked?.paragraphs ?? []), ...facts],
+    system: [
+      ...(tools.counter?.describeRules() ?? []),
+      ...(asked?.paragraphs ?? []),
+      ...(facts ? [facts] : []),
+    ],
+    chatMemory,
     hasMarkedInstructions: holdsUntrusted(instructions ?? ''),
     maxSteps: prepared.maxSteps ?? maxSteps,
     followsStepCount: 'agent' in definition && (prepared.maxSteps ?? definition.maxSteps) === undefined,

@@ -847,6 +847,16 @@ const EFFECTS = [
     },
   },
   {
+    title: 'a saved fact keeps the prompt cache of its chat',
+    file: 'src/models/memory/chat-memory.ts',
+    text: 'if (saved.length === 0) return request;',
+    replacement: 'if (saved.length >= 0) return request;',
+    test: {
+      file: 'test/features/thread/server/saved-facts.test.ts',
+      title: 'a random chat keeps its cache, and knows exactly the saved facts (seed %i)',
+    },
+  },
+  {
     title: 'a model agent reports its records before a write',
     file: 'src/activities/attempt/heartbeat.ts',
     text: "if (this.reporting !== 'atOnce' && this.confirmed !== this.details) this.sendRecords();",

@@ -152,8 +152,9 @@ export class ModelCalls {
   }
 
   /** 1. Asks one model after the other, until one answers. */
-  private async choose(candidates: readonly Candidate[], request: Request): Promise<Answer> {
-    const { context } = this.conversation;
+  private async choose(candidates: readonly Candidate[], given: Request): Promise<Answer> {
+    const { context, chatMemory, transcript } = this.conversation;
+    const request = chatMemory ? await chatMemory.adapt(given, transcript.earlier) : given;
     const errors: unknown[] = [];
     for (const choice of this.order.list(candidates)) {
       try {

@@ -19,6 +19,7 @@ import type { ModelObject } from '../providers/model-object';
 import type { ProviderOptions } from '../providers/provider-options';
 import type { ToolRun } from '../tools/tool-run';
 import type { ToolRights } from '../tools/tool-types';
+import type { ChatMemory } from '../memory/chat-memory';
 
 /** A model of the agent's list. */
 export interface Candidate {
@@ -84,6 +85,8 @@ export interface Conversation<Value> {
   readonly turn?: TurnHooks;
   /** Present for a call with `remembers` or `conversation`, which leaves its history for the next one. */
   readonly remembered?: RememberedCalls | undefined;
+  /** Present in a chat whose agent has a memory. */
+  readonly chatMemory?: ChatMemory | undefined;
   /** True if a function has put marked text into the instructions. */
   readonly hasMarkedInstructions?: boolean;
   /** Paragraphs to add to the instructions. */

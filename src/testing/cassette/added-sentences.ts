@@ -6,6 +6,7 @@ import { FILE_LIST } from '../../models/file-names/summary-files';
 import { REPORT_LINES } from '../../core/delegation/report-line';
 import { ACCOUNT_START } from '../../core/delegation/account';
 import { FAILED_CALLS_NOTE } from '../../models/delegation/failed-calls';
+import { NOT_REPEATED } from '../../models/memory/chat-memory';
 
 const ADDED_SENTENCES: readonly RegExp[] = [
   // The ending of a delegate, and whether it began a write
@@ -18,6 +19,8 @@ const ADDED_SENTENCES: readonly RegExp[] = [
   / These tools have already run, so do not repeat their calls: [^\n]*/g,
   // The files of summarised messages
   FILE_LIST,
+  // A fact that a chat has saved
+  new RegExp(NOT_REPEATED, 'g'),
   // The limit of a search in a workspace
   /(?<=\[No line contains the text\.) Binary files were not searched\.(?=\])/g,
 ];

@@ -17,6 +17,7 @@ import { unquoteArguments } from './earlier-arguments';
 import { hasPrintedDate, normalizeDates } from './earlier-dates';
 import { convertDocuments } from './earlier-documents';
 import { removeEffort, withTodaysEffort } from './earlier-effort';
+import { removeOwnFacts } from './earlier-facts';
 import { listBodiesWithoutFileNames } from './earlier-file-names';
 import { differInStorage, withoutStoredItems } from './earlier-history';
 import { removeAddedParagraphs, removeUntrustedRule } from './earlier-instructions';
@@ -303,7 +304,7 @@ function essentialOf(request: RecordedRequest): RecordedRequest {
     request.body,
   );
   // An added sentence would hide the end of a result from `normalizeResults`.
-  const bare = mapTexts(wellFormed(body) ?? null, removeAddedSentences);
+  const bare = mapTexts(removeOwnFacts(wellFormed(body) ?? null), removeAddedSentences);
   return { ...request, body: mapTexts(normalizeResults(convertSchemas(bare)), normalizeText) };
 }
 

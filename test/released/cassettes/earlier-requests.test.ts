@@ -2,7 +2,8 @@
 import { anthropic } from '@ai-sdk/anthropic';
 import { type Tool, ToolLoopAgent } from 'ai';
 import { modelAgent } from '../../../src';
-import { MEMORY_RULE } from '../../../src/models/memory/user-memory';
+import { NOT_REPEATED } from '../../../src/models/memory/chat-memory';
+import { MEMORY_RULE, formatMemory } from '../../../src/models/memory/memory-paragraph';
 import { JSON_RULE } from '../../../src/models/output/structured';
 import { NEXT_CALL } from '../../../src/storage/transcript/as-text';
 import { Tape } from '../../../src/testing/cassette/tape';
@@ -27,6 +28,17 @@ test('a recording of 0.3.0 matches without the paragraphs that its prepareStep r
   expect(await matches(undefined, { system: 'Be brief.' }, asked)).toBe(true);
   expect(await matches(undefined, { system: 'Be kind.' }, asked)).toBe(false);
   expect(await matches(1, { system: 'Be brief.' }, asked)).toBe(false);
+});
+
+test('a recording of 0.5.0 matches without the facts that its chat has saved, but needs the others', async () => {
+  const [tea, oslo] = ['[0000000a] "Likes tea"', '[0000000b] "Lives in Oslo"'];
+  const chat = (lines: string[], ending = '') => ({
+    system: `Be brief.\n\n${formatMemory({ lines, hasHidden: false })}`,
+    messages: [{ role: 'tool', content: `Saved as 0000000b.${ending}` }],
+  });
+  expect(await matches(2, chat([oslo]), chat([], NOT_REPEATED))).toBe(true);
+  expect(await matches(2, chat([tea, oslo]), chat([tea], NOT_REPEATED))).toBe(true);
+  expect(await matches(2, chat([tea, oslo]), chat([], NOT_REPEATED))).toBe(false);
 });
 
 test('a recording of 0.3.0 matches with the JSON text of a date that toModelOutput prints', async () => {

@@ -13,6 +13,7 @@ import type { LoopSettings } from '../../../models/loop/conversation-options';
 import { completeInstructions, withLastCallRule } from '../../../models/loop/instructions';
 import { lastCallReason } from '../../../models/loop/last-call';
 import { hashSettings } from '../../../models/loop/request-settings';
+import { MEMORY_RULE } from '../../../models/memory/memory-paragraph';
 import { languageModel, modelName } from '../../../models/providers/model-object';
 import { type CheckedCall, checkRequest, readProvider } from './check-call';
 import type { LocalConversation } from './local-conversation';
@@ -37,7 +38,8 @@ export async function buildRequest(
   const isOnly = change.model !== undefined || models.length <= 1;
   const { provider, modelId } = model;
   const target = { provider, modelId, supportedUrls: isOnly ? model.supportedUrls : {} };
-  const settings = makeSettings(conversation, recorded, maxSteps);
+  const system = await withRecordedMemory(conversation.system, checked);
+  const settings = makeSettings({ ...conversation, system }, recorded, maxSteps);
   const given = await new RecordedClock([call.entry.at ?? step.startedAt])
     .run(() =>
       captureRequest(conversation, settings, target, { messages: recorded.messages, abortSignal: signal }),
@@ -51,6 +53,18 @@ export async function buildRequest(
   // Headers may hold the credentials of the agent's own provider.
   const isForeign = readProvider(name) !== readProvider(modelName(conversation.settings.model));
   return { ...request, ...(isForeign && { headers: {} }), maxOutputTokens, abortSignal: signal };
+}
+
+/** Returns Cadre's paragraphs with the memory that the call had. In a chat, it depends on the call's messages. */
+async function withRecordedMemory(
+  paragraphs: readonly string[],
+  { step, call }: CheckedCall,
+): Promise<readonly string[]> {
+  const isMemory = (paragraph: string): boolean => paragraph.startsWith(MEMORY_RULE);
+  if (call.entry.system === undefined || !paragraphs.some(isMemory)) return paragraphs;
+  const texts = await step.readInstructions(call.entry);
+  const recorded = texts.flatMap((text) => text.split('\n\n')).findLast(isMemory);
+  return recorded === undefined ? paragraphs : paragraphs.with(paragraphs.findIndex(isMemory), recorded);
 }
 
 /** Returns the agent's settings for one call, without its hooks. */

@@ -1,4 +1,4 @@
-import { MEMORY_RULE } from '../../../models/memory/user-memory';
+import { MEMORY_RULE } from '../../../models/memory/memory-paragraph';
 import { JSON_RULE } from '../../../models/output/structured';
 import { UNTRUSTED_RULE } from '../../../util/untrusted';
 

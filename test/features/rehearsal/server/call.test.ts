@@ -283,6 +283,17 @@ describe('with an unchanged configuration, the provider gets the original reques
     expect(ran).toEqual(['instructions', 'prompt']);
   });
 
+  test('of a turn whose instructions leave out a fact of its chat', async () => {
+    const thread = cadre.client.thread('facts', { agent: 'personal', ...SCOPE, tenant: 'facts' });
+    await (await thread.send('use:remember')).result();
+    takeBodies();
+    const turn = await thread.send('Hello');
+    await turn.result();
+    const sent = takeBodies();
+    expect(sent[0]).toContain('It is empty.');
+    expect(await repeat(turn.id)).toEqual([sent, sent]);
+  });
+
   test('of an agent with an MCP server, which is not started', async () => {
     const id = await record('reader', 'Hello');
     await closeMcpServers();

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import type { AgentContext } from '../../../../src/activities/agent-context';
 import { omitAddedParagraphs } from '../../../../src/features/workbench/cli/added-paragraphs';
 import { completeInstructions, withLastCallRule } from '../../../../src/models/loop/instructions';
-import { MEMORY_RULE } from '../../../../src/models/memory/user-memory';
+import { MEMORY_RULE } from '../../../../src/models/memory/memory-paragraph';
 import { structured } from '../../../../src/models/output/structured';
 
 const { paragraphs: schema } = structured({} as AgentContext, z.object({ dollars: z.number() }));
