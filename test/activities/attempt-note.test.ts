@@ -18,7 +18,7 @@ import { agent } from '../support/agents';
 import { TemporaryFolder } from '../support/temporary-folder';
 
 const ENVELOPE: Envelope = { root: 'task/run', step: 'a', kind: 'act', term: 1, version: 1 };
-const REQUEST = { goal: 'a goal', instruction: 'Go', outputs: {}, inlineMaximum: 1000, attemptsAllowed: 3 };
+const REQUEST = { goal: 'a goal', instruction: 'Go', outputs: {}, inlineMaximum: 1000, attemptsAllowed: 4 };
 const ADDRESS = { token: '', execution: { workflowId: 'task', runId: 'run' }, activityId: 'a' };
 const NAMED = { name: 'clerk', description: 'Books', stream: false };
 
@@ -140,7 +140,8 @@ test.each<[string, Partial<Parameters<typeof openAttemptNote>[1]>]>([
     { agent: modelAgent({ ...NAMED, model: makeModel(), instructions: 'Code', workspace: {} }) },
   ],
   ['a compensation', { envelope: { kind: 'undo' } }],
-  ['a voter', { start: { attemptsAllowed: 3, ballot: {} } }],
+  ['a voter', { start: { attemptsAllowed: 4, ballot: {} } }],
+  ['the attempt before the last', { start: { attemptsAllowed: 3 } }],
   ['a last attempt', { start: { attemptsAllowed: 2 } }],
   ['a last attempt after a hand-back', { start: { attemptsAllowed: 3, handedBack: { attemptsUsed: 1 } } }],
   ['an attempt without a known limit', { start: {} }],

@@ -54,6 +54,14 @@ test('a check without an answer does not delay the heartbeats', async () => {
   expect(beats).toEqual([4000, 8000]);
 });
 
+test('the first timer after a blocked event loop sends the overdue heartbeat', () => {
+  const { beats, checks } = start();
+  const now = jest.spyOn(performance, 'now').mockReturnValue(8500);
+  jest.advanceTimersByTime(2000);
+  now.mockRestore();
+  expect([beats.length, checks.length]).toEqual([1, 0]);
+});
+
 test('the result of a write reaches Temporal at the next check', async () => {
   const { heartbeat, beats } = start(HOUR);
   heartbeat.writeBegins('book');

@@ -705,8 +705,18 @@ const EFFECTS = [
   {
     title: 'dead worker: a last attempt keeps its timeout',
     file: 'src/activities/attempt/attempt-note.ts',
-    text: 'attempt >= (',
-    replacement: 'attempt > (',
+    text: 'attemptsLeft <= 0',
+    replacement: 'attemptsLeft < 0',
+    test: {
+      file: 'test/activities/attempt-note.test.ts',
+      title: '%s keeps its timeout',
+    },
+  },
+  {
+    title: 'dead worker: a series of kills leaves an attempt',
+    file: 'src/activities/attempt/attempt-note.ts',
+    text: 'attemptsLeft === 1',
+    replacement: 'false',
     test: {
       file: 'test/activities/attempt-note.test.ts',
       title: '%s keeps its timeout',

@@ -31,9 +31,12 @@ export function openAttemptNote(
   if (envelope.kind !== 'act' || start.ballot !== undefined) return undefined;
   // Other code may write at any time, and the commands of a workspace can outlive their worker.
   if (!recordsAllWork(agent) || hasWorkspace(agent)) return undefined;
+  const attemptsLeft = (start.attemptsAllowed ?? 0) - (start.handedBack?.attemptsUsed ?? 0) - attempt;
   // The task reads the usage and the records of a last attempt from its timeout.
-  const isLast = (start.handedBack?.attemptsUsed ?? 0) + attempt >= (start.attemptsAllowed ?? 0);
-  return isLast ? undefined : new AttemptNote(store, address);
+  if (attemptsLeft <= 0) return undefined;
+  // A deployment that kills its workers one by one must not use up all attempts within seconds.
+  if (attemptsLeft === 1) return undefined;
+  return new AttemptNote(store, address);
 }
 
 export class AttemptNote {

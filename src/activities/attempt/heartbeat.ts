@@ -186,15 +186,20 @@ export class Heartbeat {
     const { heartbeatTimeout } = this.scope;
     if (heartbeatTimeout === undefined || !beating.has(this)) return;
     clearTimeout(this.timer);
-    const untilHeartbeat =
-      this.sentAt + intervalOf(heartbeatTimeout, this.hasUnsentRecords) - performance.now();
+    const untilHeartbeat = this.getTimeUntilDue(heartbeatTimeout);
     const untilCheck = getCheckInterval();
     const isDueSoon = untilHeartbeat < 1.5 * untilCheck;
     if (isDueSoon) this.timer = setTimeout(() => this.send(), Math.max(0, untilHeartbeat));
-    else this.timer = setTimeout(() => void this.check(), untilCheck);
+    else this.timer = setTimeout(() => void this.check(heartbeatTimeout), untilCheck);
   }
 
-  private async check(): Promise<void> {
+  private getTimeUntilDue(timeout: number): number {
+    return this.sentAt + intervalOf(timeout, this.hasUnsentRecords) - performance.now();
+  }
+
+  private async check(timeout: number): Promise<void> {
+    // The event loop was blocked, and may be blocked again before another timer fires.
+    if (this.getTimeUntilDue(timeout) <= 0) return this.send();
     const { isUndisturbed } = this.scope;
     if (this.hasUnsentWrite || isUndisturbed === undefined) return this.send();
     // A slow answer must not delay the next heartbeat.
