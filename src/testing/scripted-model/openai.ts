@@ -82,7 +82,7 @@ export function openaiBody(answer: WholeAnswer): string {
     object: 'chat.completion',
     created: now(),
     model,
-    choices: [{ index: 0, message, logprobs: null, finish_reason: FINISH[finish] }],
+    choices: [{ index: 0, message, logprobs: null, finish_reason: answer.rawFinish ?? FINISH[finish] }],
     usage: usageOf(answer),
   });
 }
@@ -111,7 +111,7 @@ export function openaiEvents(
       toolCallDeltas(one, index, signatureOf(model, one)).map((delta) => chunk(delta)),
     ),
     ...geminiDetails(answer).map((details) => chunk(details)),
-    chunk({}, FINISH[finish]),
+    chunk({}, answer.rawFinish ?? FINISH[finish]),
     ...(isRecord(options) && options['include_usage'] === true
       ? [event({ ...head, choices: [], usage: usageOf(answer) })]
       : []),
@@ -214,6 +214,8 @@ function toolCallDeltas(
   index: number,
   signature: object,
 ): readonly unknown[] {
+  if (input === undefined)
+    return [{ tool_calls: [{ index, id, type: 'function', function: { name }, ...signature }] }];
   const text = JSON.stringify(input);
   const half = Math.ceil(text.length / 2);
   return [
@@ -223,13 +225,15 @@ function toolCallDeltas(
   ];
 }
 
-function usageOf({ usage }: WholeAnswer): unknown {
-  const { inputTokens, cachedTokens, outputTokens } = usage;
+function usageOf({ usage, rawUsage }: WholeAnswer): unknown {
+  const { cachedTokens, outputTokens } = usage;
+  const inputTokens = numberOf(rawUsage?.['prompt_tokens']) ?? usage.inputTokens;
   return {
     prompt_tokens: inputTokens,
     completion_tokens: outputTokens,
     total_tokens: inputTokens + outputTokens,
     prompt_tokens_details: { cached_tokens: cachedTokens },
+    ...rawUsage,
   };
 }
 

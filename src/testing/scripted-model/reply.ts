@@ -35,6 +35,8 @@ export interface ScriptedAnswer {
   readonly kind: 'answer';
   /** Text of the answer. Default: none. */
   readonly text?: string;
+  /** A message before the final answer. Only OpenAI's Responses API sends it. Default: none. */
+  readonly commentary?: string;
   /** Reasoning before the answer. Default: none. */
   readonly reasoning?: string;
   /** Text of a refusal. For Anthropic, it is sent as text with the stop reason `refusal`. Default: none. */
@@ -47,7 +49,11 @@ export interface ScriptedAnswer {
   readonly toolCalls?: readonly ScriptedToolCall[];
   /** Finish reason. Default: `tool-calls` if there are any, otherwise `stop`. */
   readonly finish?: 'stop' | 'length' | 'tool-calls' | 'content-filter';
+  /** Replaces `finish` in Chat Completions with a host's own value, such as `''` or `MODEL_ARMOR`. */
+  readonly rawFinish?: string;
   readonly usage?: ScriptedUsage;
+  /** Adds or replaces fields of the usage in Chat Completions, such as OpenRouter's `cost`. */
+  readonly rawUsage?: Readonly<Record<string, unknown>>;
   /** Delay before the reply in ms. Default 0. */
   readonly latency?: number;
   /** Delay between stream events in ms. Default 0. */
@@ -82,6 +88,7 @@ export interface WholeAnswer {
   readonly id: string;
   readonly model: string;
   readonly text: string;
+  readonly commentary: string;
   readonly reasoning: string;
   /** Signature that binds the reasoning to the conversation. With it, empty reasoning is also sent. */
   readonly signature: string | undefined;
@@ -89,7 +96,9 @@ export interface WholeAnswer {
   readonly refusal: string;
   readonly toolCalls: readonly Required<ScriptedToolCall>[];
   readonly finish: NonNullable<ScriptedAnswer['finish']>;
+  readonly rawFinish: ScriptedAnswer['rawFinish'];
   readonly usage: Required<ScriptedUsage>;
+  readonly rawUsage: ScriptedAnswer['rawUsage'];
   readonly cacheWrites: CacheUsage['written'];
 }
 
@@ -106,8 +115,9 @@ export function wholeAnswer(
     request.format === 'anthropic' && !isScripted ? cache.use(request.body) : NO_CACHE;
   const { text, toolCalls } = said(answer, request);
   const called = toolCalls.map((one, index) => ({ id: `call_${request.call}_${index + 1}`, ...one }));
-  const { reasoning = '', refusal = '' } = answer;
+  const { commentary = '', reasoning = '', refusal = '', rawFinish, rawUsage } = answer;
   const length =
+    commentary.length +
     reasoning.length +
     refusal.length +
     text.length +
@@ -116,12 +126,15 @@ export function wholeAnswer(
     id: `scripted_${request.call}`,
     model: request.model,
     text,
+    commentary,
     reasoning,
     signature: sign?.(reasoning),
     droppedThinking: dropped,
     refusal,
     toolCalls: called,
     finish: answer.finish ?? (called.length === 0 ? 'stop' : 'tool-calls'),
+    rawFinish,
+    rawUsage,
     usage: {
       inputTokens: inputTokensOf(
         request.bytes,

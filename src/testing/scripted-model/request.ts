@@ -7,7 +7,7 @@ export interface ScriptedToolCall {
   /** Default in a reply: `call_<call>_<position>`. */
   readonly id?: string;
   readonly name: string;
-  /** Input of the tool as JSON value. */
+  /** Input of the tool as JSON value. With `undefined`, a reply of Chat Completions has no `arguments`. */
   readonly input: unknown;
 }
 

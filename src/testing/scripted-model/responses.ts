@@ -205,7 +205,11 @@ function contentText(content: unknown): string {
 }
 
 /** Returns the output items of an answer, in order. */
-function outputOf({ id, text, refusal, reasoning, toolCalls }: WholeAnswer, body: Fields): readonly Fields[] {
+function outputOf(answer: WholeAnswer, body: Fields): readonly Fields[] {
+  const { id, text, commentary, refusal, reasoning, toolCalls } = answer;
+  const message = { type: 'message', role: 'assistant', status: 'completed' };
+  const comment = [{ type: 'output_text', text: commentary, annotations: [] }];
+  const phase = commentary === '' ? {} : { phase: 'final_answer' };
   const encrypted = reasoning === '' ? undefined : `encrypted ${id}`;
   const said = [
     ...(text === '' ? [] : [{ type: 'output_text', text, annotations: [] }]),
@@ -222,9 +226,8 @@ function outputOf({ id, text, refusal, reasoning, toolCalls }: WholeAnswer, body
             summary: [{ type: 'summary_text', text: reasoning }],
           },
         ]),
-    ...(said.length === 0
-      ? []
-      : [{ type: 'message', id: `msg_${id}`, role: 'assistant', status: 'completed', content: said }]),
+    ...(commentary === '' ? [] : [{ ...message, id: `msg_${id}_0`, phase: 'commentary', content: comment }]),
+    ...(said.length === 0 ? [] : [{ ...message, id: `msg_${id}`, ...phase, content: said }]),
     ...toolCalls.map((call, index) => ({
       type: 'function_call',
       id: `fc_${id}_${index + 1}`,

@@ -10,6 +10,8 @@ const MISTRAL = /^(?:mi|mini|magi|dev|code)stral-.*(?:latest|\d{4})$/;
 const MISTRAL_ID = /^(?:[a-z\d]{9}|call_\d+_\d+)$/i;
 /** DeepSeek's models that think by default. */
 const DEEPSEEK = /^deepseek-(?:reasoner|v[4-9])/;
+/** OpenAI's open models under their names at Cerebras. */
+const CEREBRAS = /^gpt-oss-\d+b$/;
 
 export function checkClaudeIds(request: ScriptedRequest): void {
   const ids = idsOf(request);
@@ -30,9 +32,22 @@ export function checkToolCalls(request: ScriptedRequest): void {
     if (MISTRAL.test(model) && !MISTRAL_ID.test(id))
       throw new BadRequest(`Tool call id was ${id} but must be a-z, A-Z, 0-9, with a length of 9.`);
   }
+  checkReasoningField(request);
   const thinks = DEEPSEEK.test(model) && valueAt(body, ['thinking', 'type']) !== 'disabled';
   if (thinks && answersWithCalls(body).some((answer) => textOf(answer['reasoning_content']) === ''))
     throw new BadRequest('The `reasoning_content` in the thinking mode must be passed back to the API.');
+}
+
+function checkReasoningField({ model, body }: ScriptedRequest): void {
+  const field = 'reasoning_content';
+  const index = listOf(body['messages']).findIndex((message) => valueAt(message, [field]) !== undefined);
+  if (index < 0) return;
+  if (CEREBRAS.test(model))
+    throw new BadRequest(`property 'messages.${index}.assistant.${field}' is unsupported`);
+  if (!MISTRAL.test(model)) return;
+  const msg = 'Extra inputs are not permitted';
+  const detail = [{ type: 'extra_forbidden', loc: ['body', 'messages', index, 'assistant', field], msg }];
+  throw new BadRequest(msg, { status: 422, body: { detail } });
 }
 
 /** Checks the input of the Responses API. `isForeign`: returns true for the id of an item of another account. */
