@@ -34,6 +34,7 @@ import {
 import { type AnswerEnding, type LoopEnd, SdkLoop } from './loop/sdk-loop';
 import type { SummaryRequest } from './loop/summary';
 import type { Conversing, StepTranscript } from './loop/transcript';
+import { readAnswerText } from './output/answer-text';
 import { toMessages } from './prompt';
 import { Steering } from './steering';
 import {
@@ -110,7 +111,7 @@ export async function converse<Value>(
     const added =
       output === undefined && transcript.lastRole !== 'tool'
         ? wholeText(messages.slice(lastAnswerAt(transcript)))
-        : answer.text;
+        : readAnswerText(answer.content);
     const text = (state.before ?? '') + added;
     const reason = ending?.findReason(end, text);
     const reading = await readAnswer(answer, {

@@ -42,10 +42,10 @@ export function finishAnswer(
     }
   }
   if (!isComplete) return [...groups];
-  for (const group of groups) group.isHeld = false;
   const speaking = groups.filter(({ step }) => speaks(step));
   const texts = recorded.flatMap((part) => (part.type === 'text' ? [part.text] : []));
   const text = keepAcceptedTexts(speaking, answer.stopReason ? [...texts, ''] : texts);
+  for (const group of groups) group.isHeld = false;
   // A worker of an earlier release does not mark the calls of an agent that does not stream.
   const unseen = speaking.some(({ kind }) => kind === 'answer') ? [] : calls;
   const missing = toUiParts([...unseen, ...(text === '' ? [] : [{ type: 'text' as const, text }])]);
@@ -71,7 +71,10 @@ function keepAcceptedTexts(groups: readonly PartGroup[], recorded: readonly stri
   // An answer that was cut off or paused continues in the next one.
   let rest = squash(output);
   const final = answers.toReversed().filter((group) => {
-    const text = rest !== '' && isSameJson(joinText(group), output) ? rest : squash(joinText(group));
+    const isWhole =
+      rest !== '' &&
+      listEndings(group).some((ending) => squash(ending) === rest || isSameJson(ending, output));
+    const text = isWhole ? rest : squash(joinText(group));
     if (!rest.endsWith(text)) return false;
     rest = rest.slice(0, rest.length - text.length);
     return true;
@@ -87,6 +90,13 @@ function keepAcceptedTexts(groups: readonly PartGroup[], recorded: readonly stri
     for (const [slot, { type }] of group.parts) if (type === 'text') group.parts.delete(slot);
   }
   return rest === '' || squash(groups.map(joinText).join('')).endsWith(squash(output)) ? '' : output;
+}
+
+/** Returns the texts that may be the output. Commentary can precede it, and a page cannot take that back. */
+function listEndings(group: PartGroup): string[] {
+  if (group.isHeld) return [joinText(group)];
+  const texts = [...group.parts.values()].flatMap((part) => (part.type === 'text' ? [part.text] : []));
+  return texts.map((_text, index) => texts.slice(index).join(''));
 }
 
 function joinText({ parts }: PartGroup): string {

@@ -7,6 +7,7 @@ import type { AssistantContent, ModelMessage, StepResult, ToolResultPart, ToolSe
 import { valueAt } from '../../core/values/json';
 import type { LoopState } from '../../storage/transcript/entries';
 import type { Conversation } from '../loop/conversation-options';
+import { readAnswerText } from '../output/answer-text';
 
 type Step = StepResult<ToolSet>;
 type AnswerPart = Exclude<AssistantContent, string>[number];
@@ -130,8 +131,6 @@ export function wholeText(messages: readonly ModelMessage[]): string {
   const first = messages.findLastIndex(({ role }) => role !== 'assistant') + 1;
   return messages
     .slice(first)
-    .flatMap(({ content }) =>
-      typeof content === 'string' ? content : content.map((part) => (part.type === 'text' ? part.text : '')),
-    )
+    .map(({ content }) => (typeof content === 'string' ? content : readAnswerText(content)))
     .join('');
 }

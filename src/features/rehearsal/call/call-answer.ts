@@ -1,6 +1,7 @@
 import { isRecord, parseJson, valueAt } from '../../../core/values/json';
 import { omitUndefined } from '../../../core/values/omit-undefined';
 import type { LanguageModelV3Content } from '@ai-sdk/provider';
+import { readAnswerText } from '../../../models/output/answer-text';
 import type { ToolRights } from '../../../models/tools/tool-types';
 import type { CallRecord } from '../../../storage/call-journal';
 import type { CallAnswer } from './types';
@@ -20,7 +21,7 @@ export function toCallAnswer(
   const content = readContent(result);
   return {
     model,
-    text: content.map((part) => (part.type === 'text' ? part.text : '')).join(''),
+    text: readAnswerText(content),
     toolCalls: content
       .filter((part) => part.type === 'tool-call')
       .map(({ toolName, input }) => ({

@@ -138,6 +138,16 @@ test.each<[string, ScriptedReply[]]>([
   expect(answer?.ui?.parts?.at(-1)).toEqual({ type: 'data-suggestions', data: ['Track it'] });
 });
 
+test('a page shows commentary and the final answer once, and only the latter is the text', async () => {
+  replies({ kind: 'answer', commentary: 'One moment.', text: 'Shipped.' });
+  const chat = new BrowserChat(handler, { id: 'commentary' });
+  await chat.sendMessage({ text: 'Where is it?' });
+  expect(chat.shown).toEqual(['One moment.', 'Shipped.']);
+  const [answer] = await cadre.client.thread('commentary').messages({ limit: 1, ui: true });
+  expect(answer?.text).toBe('Shipped.');
+  expect(answer?.ui?.parts?.flatMap((part) => (part.type === 'text' ? [part.text] : []))).toEqual(chat.shown);
+});
+
 test('an end that is repeated after the removal of the reply changes nothing', async () => {
   replies(call('order'), 'Shipped.', 'Yes.');
   const thread = cadre.client.thread('repeated', { agent: 'support' });
