@@ -14,6 +14,7 @@ import { describeContextShift, readWindowNote } from './context-window';
 import { splitFiles } from './file-tokens/split-files';
 import { firstCharacters, lastCharacters } from '../core/text/one-line';
 import { splitReportLine } from '../core/delegation/report-line';
+import { CHARACTERS_PER_TOKEN_MAXIMUM } from './providers/cut-prompt';
 
 /**
  * Maximum length of a tool result in characters, for results that the model has not seen yet (`latest`) and
@@ -32,9 +33,6 @@ const RESULT_LIMITS: readonly ResultLimits[] = [
 
 const OVERFLOW =
   /context.{0,3}(length|window|size)|maximum context|too many (input )?tokens|(prompt|input|request) is too long|reduce the length|(exceeds?|more than) .{0,40}tokens/i;
-
-/** Upper bound for characters per token. Text has about 4 and rarely more than 6. */
-const CHARACTERS_PER_TOKEN_MAXIMUM = 8;
 
 /** Shortens the prompts of one conversation when the model reports that they are too long. */
 export class PromptShortener {
@@ -61,7 +59,7 @@ export class PromptShortener {
     return undefined;
   }
 
-  /** Reports if Ollama read only a part of `prompt`, in case its window is unknown, as with a model object. */
+  /** Reports if Ollama seems to have read only a part of `prompt`, but the evidence is too weak to fail the step. */
   checkRead(name: string, prompt: LanguageModelV3Prompt, { inputTokens }: LanguageModelV3Usage): void {
     const { total = 0 } = inputTokens;
     if (this.warned || total === 0 || !name.startsWith('ollama/')) return;

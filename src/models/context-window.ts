@@ -12,6 +12,7 @@ import { omitUndefined } from '../core/values/omit-undefined';
 import { readMiddlewareLimit } from './call/middleware-limit';
 import type { ListedModel } from './cost/other-models';
 import { modelFacts } from './model-facts';
+import { isCutPrompt } from './providers/cut-prompt';
 
 /** Finish reasons with which Anthropic and Mistral report a full context. */
 const CONTEXT_FULL = /^(?:model_context_window_exceeded|model_length)$/i;
@@ -38,9 +39,14 @@ export function noteWindow(
   const contextWindow = known.length === 0 ? undefined : Math.min(...known);
   const limit = request.maxOutputTokens ?? readMiddlewareLimit(answer) ?? Infinity;
   const window = serverWindow ?? contextWindow ?? modelFacts(name)?.contextWindow;
+  const mayBeOllama =
+    name.startsWith('ollama/') ||
+    (name.startsWith('openai/') && serverWindow !== undefined) ||
+    (name.startsWith('compatible/') && window !== undefined);
+  const isCut = mayBeOllama && isCutPrompt(request, answer.usage.inputTokens.total ?? 0, window);
   // An answer that overflows is discarded, and the provider would run its tools again. A repair keeps them.
   const hasToolResults = answer.content.some(({ type }) => type === 'tool-result');
-  const overflow = hasToolResults ? undefined : describeOverflow(answer, limit, window);
+  const overflow = hasToolResults ? undefined : describeOverflow(answer, limit, window, isCut);
   if (contextWindow === undefined && overflow === undefined) return answer;
   const cadre = { ...answer.providerMetadata?.['cadre'], ...omitUndefined({ contextWindow, overflow }) };
   return { ...answer, providerMetadata: { ...answer.providerMetadata, cadre } };
@@ -54,12 +60,15 @@ function describeOverflow(
   { finishReason, usage }: Answer,
   limit: number,
   window: number | undefined,
+  isCut: boolean,
 ): string | undefined {
   const input = usage.inputTokens.total ?? 0;
   const output = usage.outputTokens.total ?? 0;
-  // Ollama cuts a single long message to the size of its window.
-  if (window !== undefined && (input === window || input === window - 1))
-    return `The prompt exceeds the context window of ${window} tokens, so the server has read only a part of it`;
+  // A prompt that fills the whole window needs no further evidence.
+  if (isCut || input === window || input + 1 === window) {
+    const size = window === undefined ? '' : ` of ${window} tokens`;
+    return `The prompt exceeds the context window${size}, so the server has read only a part of it`;
+  }
   if (finishReason.unified !== 'length' || output >= limit) return undefined;
   const total = input + output;
   // A short answer alone proves nothing, because a provider may lower the limit without a word.

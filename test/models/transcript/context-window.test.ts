@@ -1,6 +1,7 @@
 // A conversation outgrows the context window of a local server.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { createOpenAICompatible } from '@ai-sdk/openai-compatible';
 import { z } from 'zod';
 import { noteWindow } from '../../../src/models/context-window';
 import { modelAgent } from '../../../src/models/model-agent';
@@ -129,6 +130,41 @@ test('a retry keeps the window of a recorded answer', async () => {
 test('an answer to a part of the only message is not used', async () => {
   const options = { contextWindow: 50, dropsMessages: true };
   await expect(run('ollama/small', options, reading(0))).rejects.toThrow('has read only a part');
+});
+
+describe.each([
+  ['name', true],
+  ['name', false],
+  ['object', true],
+  ['object', false],
+])('a model %s of Ollama (streamed: %s) that reads half of its window', (kind, stream) => {
+  async function read(text: string) {
+    const reply = { kind: 'answer', text: 'No risks', rawUsage: { prompt_tokens: 2050 } } as const;
+    server = await ScriptedModel.start(() => reply, { contextWindow: 4096, dropsMessages: true });
+    const baseURL = (process.env['OLLAMA_HOST'] = server.url);
+    const model =
+      kind === 'name'
+        ? 'ollama/small'
+        : createOpenAICompatible({ name: 'ollama', baseURL, includeUsage: true })('small');
+    return callAgent(
+      modelAgent({ name: 'reader', description: 'Reads', instructions: 'Read.', model, stream }),
+      text,
+    );
+  }
+
+  test.each(['This is one clause. ', '12,7,3\n', '这是合同中的一项条款。'])(
+    'fails its step if the text is longer: %j',
+    async (line) => {
+      await expect(read(line.repeat(830))).rejects.toMatchObject({
+        type: 'ModelRefused',
+        message: expect.stringContaining('has read only a part'),
+      });
+    },
+  );
+
+  test('answers a prompt that has this size', async () => {
+    expect((await read('This is one clause. '.repeat(405))).output).toBe('No risks');
+  });
 });
 
 test('text that Ollama drops during an answer is reported', async () => {
