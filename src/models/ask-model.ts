@@ -11,12 +11,14 @@ import type {
 import type { AgentLog } from '../activities/agent-log';
 import { isRecord, parseJson } from '../core/values/json';
 import { hashJson } from '../util/hash-json';
+import { noteStatedCost } from './cost/stated-cost';
 import { type Ask, withAnswerTool } from './output/answer-tool';
 import { finished } from './output/finish-reason';
 import { withGrammarSchemas } from './output/grammar-schema';
 import { withValidReasoning } from './providers/bound-reasoning';
 import { withPromptCaching } from './providers/prompt-caching';
 import { restoreDetails, withDetails } from './providers/reasoning-details';
+import { withoutRefusedReasoning } from './providers/refused-reasoning';
 import { withToolsAsText } from './providers/tools-as-text';
 import { wellFormed } from './providers/well-formed';
 import { refusalIn, refusalAnswer } from './output/refusal';
@@ -43,9 +45,20 @@ export function createAsk(
   const complete: Ask = async (params) => {
     const readable = withToolsAsText({ ...params, prompt: wellFormed(params.prompt) }, model.provider);
     const request = withReasoning(withGrammarSchemas(withWholeSchemas(readable), model.provider));
-    return withDetails(finished(await ask(withPromptCaching(request, model.provider, name))));
+    const answer = await ask(withPromptCaching(request, model.provider, name));
+    return noteStatedCost(withDetails(withInputs(finished(answer, params.maxOutputTokens))), name);
   };
-  return withAnswerTool(model.provider, withFormats(name, withValidReasoning(complete)));
+  const repairing = withValidReasoning(withoutRefusedReasoning(model, complete));
+  return withAnswerTool(model.provider, withFormats(name, repairing));
+}
+
+/** Gives `{}` to the tool calls without arguments, unless the output limit may have cut them off. */
+function withInputs(answer: LanguageModelV3GenerateResult): LanguageModelV3GenerateResult {
+  if (answer.finishReason.unified === 'length') return answer;
+  const content = answer.content.map((part) =>
+    part.type === 'tool-call' && !part.input ? { ...part, input: '{}' } : part,
+  );
+  return { ...answer, content };
 }
 
 /** Requests answers without streaming. */

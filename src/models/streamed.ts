@@ -5,12 +5,13 @@
  * 2. The answer is the same as without streaming.
  */
 import type {
+  JSONObject,
   LanguageModelV3,
   LanguageModelV3CallOptions,
   LanguageModelV3GenerateResult,
   LanguageModelV3StreamPart,
 } from '@ai-sdk/provider';
-import { isRecord } from '../core/values/json';
+import { isRecord, valueAt } from '../core/values/json';
 import { answerToolOf } from './output/answer-tool';
 import { refusalIn, refusalAnswer } from './output/refusal';
 import { omitUndefined } from '../core/values/omit-undefined';
@@ -111,6 +112,10 @@ class Answer {
   private response: NonNullable<LanguageModelV3GenerateResult['response']> = {};
   private finish: Finish | undefined;
   private refusal = '';
+  /** The latest event, as the provider has sent it. */
+  private lastEvent: unknown;
+  /** True if the AI SDK has reported a complete stream as an error, because it has no finish reason. */
+  private lacksReason = false;
 
   add(part: LanguageModelV3StreamPart): void {
     switch (part.type) {
@@ -147,6 +152,8 @@ class Answer {
         this.finish = part;
         return;
       case 'error':
+        this.lacksReason = isMissingReason(part.error) && isClosingEvent(this.lastEvent);
+        if (this.lacksReason) return;
         // If the answer had started, the call may have been charged, whatever the status of the error.
         throw findFailure(part.error, this.content.length > 0);
       // Tool calls contain the whole input, and warnings are not recorded.
@@ -156,6 +163,7 @@ class Answer {
       case 'stream-start':
         return;
       case 'raw':
+        this.lastEvent = part.rawValue;
         this.refusal += refusalIn(part.rawValue);
     }
   }
@@ -163,13 +171,15 @@ class Answer {
   /** Returns the complete answer. Throws if the stream ended too early. */
   whole(): LanguageModelV3GenerateResult {
     if (this.finish === undefined) throw brokenOffError('the stream ended before the answer was complete');
-    const { finishReason, usage, providerMetadata } = this.finish;
+    const { usage, providerMetadata } = this.finish;
+    const finishReason = this.lacksReason ? NO_REASON : this.finish.finishReason;
     // The AI SDK reports this finish reason if the last event of the Responses API is missing.
-    if (finishReason.unified === 'other' && finishReason.raw === undefined && this.refusal === '') {
+    const hasNoReason = finishReason.unified === 'other' && !finishReason.raw;
+    if (hasNoReason && !isClosingEvent(this.lastEvent) && this.refusal === '') {
       throw brokenOffError('the stream ended before the answer was complete');
     }
     const answer = {
-      usage,
+      usage: withSentUsage(usage, this.lastEvent),
       ...omitUndefined({ providerMetadata }),
       response: this.response,
       warnings: [],
@@ -189,6 +199,32 @@ class Answer {
     if (part.providerMetadata !== undefined) piece.providerMetadata = part.providerMetadata;
     return piece;
   }
+}
+
+const NO_REASON: Finish['finishReason'] = { unified: 'other', raw: undefined };
+
+function isMissingReason(error: unknown): boolean {
+  return isRecord(error) && String(error['message']).includes('ended without a finish reason');
+}
+
+/**
+ * Returns true for the event that ends a stream of Chat Completions: it has the token counts, and no content.
+ * Snowflake sends no finish reason, so only this event tells its complete stream from a broken one.
+ */
+function isClosingEvent(event: unknown): boolean {
+  const choices = valueAt(event, ['choices']);
+  if (!Array.isArray(choices) || !valueAt(event, ['usage', 'completion_tokens'])) return false;
+  return choices.every(
+    (choice) =>
+      valueAt(choice, ['finish_reason']) === '' &&
+      !Object.values(valueAt(choice, ['delta']) ?? {}).some(Boolean),
+  );
+}
+
+/** Restores the fields of the usage that a provider's package has dropped, such as OpenRouter's cost. */
+function withSentUsage(usage: Finish['usage'], event: unknown): Finish['usage'] {
+  const sent = valueAt(event, ['usage']) ?? valueAt(event, ['response', 'usage']);
+  return usage.raw && isRecord(sent) ? { ...usage, raw: { ...(sent as JSONObject), ...usage.raw } } : usage;
 }
 
 type PiecePart = Extract<

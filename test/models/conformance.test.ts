@@ -6,6 +6,7 @@ import { createAsk } from '../../src/models/ask-model';
 import { modelAgent } from '../../src/models/model-agent';
 import { modelFailure } from '../../src/models/model-failure';
 import { openModel } from '../../src/models/providers/providers';
+import { tryAbility } from '../../src/models/providers/try-model';
 import type { Script, ScriptedReply } from '../../src/testing/scripted-model';
 import { callScripted, modelOfFile } from './scripted';
 
@@ -100,6 +101,19 @@ describe.each(PROVIDERS)('$name', ({ name, both }) => {
     const now = { type: 'function', name: 'now', inputSchema: { type: 'object' } } as const;
     expect(await ask({ prompt, tools: [now] })).toMatchObject({ content: [{ text: 'noon' }] });
     expect(JSON.stringify(model.calls.at(-1)?.request.tools)).toContain('"properties":{}');
+  });
+
+  test("the doctor sends a tool's result back, and reports a refusal of it", async () => {
+    const call = {
+      kind: 'answer',
+      reasoning: 'Hm',
+      toolCalls: [{ name: 'weather', input: { city: 'Oslo' } }],
+    } as const;
+    model.becomes(({ turn }) => (turn === 1 ? call : 'It is sunny.'));
+    expect(await tryAbility(name, 'tools')).toBeUndefined();
+    expect(model.calls.at(-1)?.request.messages.at(-1)).toMatchObject({ role: 'tool', text: 'Sunny' });
+    model.becomes(({ turn }) => (turn === 1 ? call : { kind: 'error', status: 400 }));
+    expect(await tryAbility(name, 'tools')).toContain("the request with the tool's result failed");
   });
 
   test('respects a rate limit', async () => {

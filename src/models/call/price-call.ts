@@ -21,6 +21,7 @@ import {
 import { limitInKey } from '../cost/output-tokens';
 import { billedSearches, reservedSearches } from '../cost/searches';
 import { type ServiceTier, reportedTier, requestedTier } from '../cost/service-tier';
+import { withStatedCost } from '../cost/stated-cost';
 import { fileTokens } from '../file-tokens/file-tokens';
 import { type SplitPrompt, splitFiles } from '../file-tokens/split-files';
 import { type Tokens, dearestOutput, priceInTier, reserveFor, usageOf, wholeMicroUsd } from '../prices';
@@ -78,7 +79,7 @@ export function priceCall(
     reserves: { ...reserveForAll(most, models), ...markUnpriced(models, own) },
     ...(hasMiddleware && { hasOwnLimit: true }),
     reservesLess: (asked, short) => smallerReservation(asked, short, most, models),
-    usageOf: (answer) => priceAnswer(answer, params, own, most, models.advisors),
+    usageOf: (answer) => withStatedCost(priceAnswer(answer, params, own, most, models.advisors), answer),
     onAbort: { signal: params.abortSignal, estimate },
     trace: chatTrace(params),
     messages: () => params.prompt.map(promptMessage),

@@ -12,8 +12,9 @@ export interface BilledUsage extends LanguageModelV3Usage {
  * reasoning that is not part of `completion_tokens`, and input that is written to the cache.
  */
 export function billedUsage(usage: LanguageModelV3Usage): BilledUsage {
-  const { inputTokens, outputTokens, raw } = usage;
+  const { outputTokens, raw } = usage;
   if (!isRecord(raw)) return usage;
+  const inputTokens = withCacheReads(usage.inputTokens, raw);
   const cacheWrite = inputTokens.cacheWrite ?? countIn(raw['prompt_tokens_details'], 'cache_write_tokens');
   const completion = countIn(raw, 'completion_tokens');
   return {
@@ -25,6 +26,20 @@ export function billedUsage(usage: LanguageModelV3Usage): BilledUsage {
         ? outputTokens
         : { ...outputTokens, total: completion + leftOut(raw, completion) },
   };
+}
+
+/** Adds the cached tokens that Mistral and Moonshot report in their own fields. */
+function withCacheReads(
+  input: LanguageModelV3Usage['inputTokens'],
+  raw: Record<string, unknown>,
+): LanguageModelV3Usage['inputTokens'] {
+  const cacheRead =
+    countIn(raw, 'num_cached_tokens') ??
+    countIn(raw['prompt_token_details'], 'cached_tokens') ??
+    countIn(raw, 'cached_tokens');
+  const { total = 0 } = input;
+  if (input.cacheRead || !cacheRead || cacheRead > total) return input;
+  return { ...input, cacheRead, noCache: total - cacheRead };
 }
 
 /**

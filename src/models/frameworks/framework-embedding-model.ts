@@ -7,6 +7,7 @@ import { omitUndefined } from '../../core/values/omit-undefined';
 import { compatibleSdk } from '../ai-sdk';
 import { modelFailure } from '../model-failure';
 import { MODEL_OBJECTS, isModelObject } from '../providers/model-object';
+import { noteStatedCost, withStatedCost } from '../cost/stated-cost';
 import { priceOf, reserveFor, usageOf } from '../prices';
 import { providerFetch } from '../providers/provider-fetch';
 import { type PROVIDERS, checkModelName, providerAccess } from '../providers/providers';
@@ -63,10 +64,8 @@ function embed(
     },
     run: async () => {
       try {
-        const { embeddings, usage, providerMetadata } = await model.doEmbed({
-          ...options,
-          abortSignal: signal,
-        });
+        const result = await model.doEmbed({ ...options, abortSignal: signal });
+        const { embeddings, usage, providerMetadata } = noteStatedCost(result, name);
         // Some local models return typed arrays, which JSON would turn into objects.
         const vectors = embeddings.map((vector) => Array.from(vector));
         return { embeddings: vectors, ...omitUndefined({ usage, providerMetadata }), warnings: [] };
@@ -75,9 +74,9 @@ function embed(
         throw modelFailure(error, name);
       }
     },
-    usageOf: ({ usage: { tokens } = { tokens: most } }) => {
+    usageOf: ({ usage: { tokens } = { tokens: most }, providerMetadata }) => {
       const inputTokens = Number.isSafeInteger(tokens) && tokens >= 0 ? tokens : most;
-      return usageOf(name, { inputTokens, outputTokens: 0 }, price);
+      return withStatedCost(usageOf(name, { inputTokens, outputTokens: 0 }, price), { providerMetadata });
     },
   });
 }

@@ -14,9 +14,9 @@ import type {
   LanguageModelV3Prompt,
 } from '@ai-sdk/provider';
 import type { AgentContext } from '../../activities/agent-context';
-import { isRecord, valueAt } from '../../core/values/json';
+import { valueAt } from '../../core/values/json';
 import type { Ask } from '../output/answer-tool';
-import { DROP_REASONING, DROP_STORED_ITEMS, REPAIRS, type Repair } from './history-repairs';
+import { DROP_REASONING, DROP_STORED_ITEMS, REPAIRS, type Repair, readErrorText } from './history-repairs';
 
 type Answer = LanguageModelV3GenerateResult;
 
@@ -57,15 +57,11 @@ function repairPrompt(prompt: LanguageModelV3Prompt, needed: readonly Repair[]):
 }
 
 function findRepair(error: unknown, params: LanguageModelV3CallOptions): Repair | undefined {
-  if (!isRecord(error) || !params.prompt.some(({ role }) => role === 'assistant')) return undefined;
-  // Gateways repeat the provider's message in the body, or in an error event of the stream.
-  const text = JSON.stringify([error['message'], error['responseBody'], error['data']]);
-  const repair = REPAIRS.find(({ refusal }) => refusal.test(text.slice(0, ERROR_MAXIMUM_LENGTH)));
+  if (!params.prompt.some(({ role }) => role === 'assistant')) return undefined;
+  const text = readErrorText(error);
+  const repair = REPAIRS.find(({ refusal }) => refusal.test(text));
   return repair === DROP_REASONING && asksForError(params) ? undefined : repair;
 }
-
-/** Some servers quote the whole request in an error. */
-const ERROR_MAXIMUM_LENGTH = 4000;
 
 function asksForError({ providerOptions }: LanguageModelV3CallOptions): boolean {
   return (

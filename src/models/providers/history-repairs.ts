@@ -8,6 +8,7 @@ import type {
   LanguageModelV3ToolCallPart,
   SharedV3ProviderOptions,
 } from '@ai-sdk/provider';
+import { isRecord } from '../../core/values/json';
 import { NO_SIGNATURE, withoutReasoning } from '../../storage/transcript/reasoning';
 import { digest } from '../../util/digest';
 
@@ -37,16 +38,18 @@ export const DROP_STORED_ITEMS: Repair = {
   apply: changeEarlier((message) => withoutProviderTools(message).flatMap(withoutReasoning)),
 };
 
+/** DeepSeek and Kimi require reasoning with each tool call. */
+export const ADD_REASONING: Repair = {
+  mark: 'reasoningAdded',
+  refusal: /reasoning.content.*(must be passed back|is missing)|missing \W*reasoning_content/i,
+  apply: (prompt) => prompt.map(withSomeReasoning),
+};
+
 /** Repairs are applied in this order. The first one that matches an error is used. */
 export const REPAIRS: readonly Repair[] = [
   DROP_REASONING,
   DROP_STORED_ITEMS,
-  // DeepSeek and Kimi require reasoning with each tool call.
-  {
-    mark: 'reasoningAdded',
-    refusal: /reasoning.content.*(must be passed back|is missing)|missing \W*reasoning_content/i,
-    apply: (prompt) => prompt.map(withSomeReasoning),
-  },
+  ADD_REASONING,
   // Gemini requires a signature with each tool call. OpenRouter reads it from its reasoning details.
   {
     mark: 'detailsAdded',
@@ -73,6 +76,18 @@ export const REPAIRS: readonly Repair[] = [
     apply: (prompt) => withIds(prompt, /^[\w-]{1,40}$/),
   },
 ];
+
+/** Some servers quote the whole request in an error. */
+const ERROR_MAXIMUM_LENGTH = 4000;
+
+/** Returns the text to search for a refusal. Gateways repeat it in the body, or in an error event of the stream. */
+export function readErrorText(error: unknown): string {
+  if (!isRecord(error)) return '';
+  return JSON.stringify([error['message'], error['responseBody'], error['data']]).slice(
+    0,
+    ERROR_MAXIMUM_LENGTH,
+  );
+}
 
 function changeEarlier(change: (message: Message) => Message[]): Repair['apply'] {
   return (prompt, since) => [...prompt.slice(0, since).flatMap(change), ...prompt.slice(since)];

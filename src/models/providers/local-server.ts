@@ -8,6 +8,7 @@
 import { Buffer } from 'node:buffer';
 import type { LanguageModelV3, LanguageModelV3StreamPart, SharedV3ProviderMetadata } from '@ai-sdk/provider';
 import { assertNever, isRecord, parseJson, valueAt } from '../../core/values/json';
+import { generateWithDefaults } from './missing-fields';
 import { providerFetch } from './provider-fetch';
 
 const KINDS = ['ollama', 'llamacpp', 'vllm', 'lmstudio'] as const;
@@ -55,7 +56,7 @@ export function withServerWindow(model: LanguageModelV3, address: ModelAddress):
     modelId: model.modelId,
     supportedUrls: model.supportedUrls,
     doGenerate: async (options) => {
-      const answer = await model.doGenerate(options);
+      const answer = await generateWithDefaults(model, options);
       const kind = findServerKind(address, answer.response?.headers);
       return kind === undefined
         ? answer

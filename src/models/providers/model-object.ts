@@ -9,6 +9,7 @@ import type {
 import { CadreError } from '../../core/errors/failures';
 import { isRecord } from '../../core/values/json';
 import { warnOnce } from '../../util/warn-of-options';
+import { generateWithDefaults } from './missing-fields';
 import { hasStoredTools, withStrictSchemas, withoutStorage } from './openai-model';
 
 /** A model of `ai` 6 or 7. Its options and results differ between patch versions, so they have no types here. */
@@ -106,7 +107,7 @@ function asVersion3(model: ModelObject): LanguageModelV3 & { readonly [ADAPTER]:
     [ADAPTER]: true,
     ...(hasMiddleware(model) && { [MIDDLEWARE]: true }),
     doGenerate: async (options) => {
-      const answer = (await model.doGenerate(optionsOf(options))) as LanguageModelV3GenerateResult;
+      const answer = (await generateWithDefaults(model, optionsOf(options))) as LanguageModelV3GenerateResult;
       return {
         ...answer,
         content: answer.content.filter(isKnown).map(withPlainData),

@@ -10,6 +10,7 @@ import type {
 import { isRecord, valueAt } from '../../core/values/json';
 import { strictSchema } from '../output/strict-schema';
 import { isLlamaServer } from './local-server';
+import { generateWithDefaults } from './missing-fields';
 
 /** Options with which the caller decides what OpenAI stores. */
 const STORAGE_OPTIONS = ['store', 'previousResponseId', 'conversation'] as const;
@@ -207,7 +208,7 @@ function withRequests(
     provider: model.provider,
     modelId: model.modelId,
     supportedUrls: model.supportedUrls,
-    doGenerate: (options) => model.doGenerate(change(options)),
+    doGenerate: (options) => generateWithDefaults(model, change(options)),
     doStream: (options) => model.doStream(change(options)),
   };
 }

@@ -2,11 +2,17 @@ import type {
   JSONSchema7,
   LanguageModelV3CallOptions,
   LanguageModelV3GenerateResult,
+  LanguageModelV3Prompt,
+  LanguageModelV3ReasoningPart,
+  LanguageModelV3TextPart,
+  LanguageModelV3ToolCallPart,
 } from '@ai-sdk/provider';
+import { failureInfo } from '../../core/errors/failure-info';
 import { isRecord, parseJson } from '../../core/values/json';
 import { createAsk } from '../ask-model';
 import { billedUsage } from '../cost/billed-usage';
 import { modelFailure } from '../model-failure';
+import { readAnswerText } from '../output/answer-text';
 import { openModel } from './providers';
 import type { Tokens } from '../prices';
 import { countTokens } from '../call/price-call';
@@ -25,6 +31,7 @@ const UNSAID = { inputTokens: 0, outputTokens: 0 } as const;
 export interface Trial {
   readonly milliseconds: number;
   readonly tokens: Tokens;
+  readonly answer: LanguageModelV3GenerateResult;
 }
 
 /**
@@ -32,20 +39,12 @@ export interface Trial {
  * the provider charges for its few tokens. Throws ModelRefused, ModelUnavailable, ModelUnknown,
  * ModelKeyMissing.
  */
-export async function tryModel(name: string): Promise<Trial> {
-  const { answer: _answer, ...trial } = await asked(name, 'Answer with the word "ok".', {
-    maxOutputTokens: OUTPUT_TOKENS,
-  });
-  return trial;
+export function tryModel(name: string): Promise<Trial> {
+  return asked(name, 'Answer with the word "ok".', { maxOutputTokens: OUTPUT_TOKENS });
 }
 
 /** Features that agents need from a model, besides text. */
 export type Ability = 'tools' | 'schema';
-
-/** Result for one feature. `problem` is the reason if it does not work. */
-export interface AbilityTrial extends Partial<Trial> {
-  readonly problem?: string;
-}
 
 const CITY: JSONSchema7 = {
   type: 'object',
@@ -56,24 +55,52 @@ const CITY: JSONSchema7 = {
 
 /**
  * Tests whether `name` can call a tool, or answer with JSON that matches a schema. Works like
- * {@link tryModel}, but never throws.
+ * {@link tryModel}, but never throws. Returns the problem, if there is one.
  */
-export async function tryAbility(name: string, ability: Ability): Promise<AbilityTrial> {
+export async function tryAbility(name: string, ability: Ability): Promise<string | undefined> {
   try {
-    const { answer, ...trial } = await (ability === 'tools'
-      ? asked(name, 'What is the weather in Oslo? Call the tool "weather" to find out.', {
-          tools: [
-            { type: 'function', name: 'weather', description: 'The weather of a city', inputSchema: CITY },
-          ],
-        })
-      : asked(name, 'Which city is the capital of Norway? Answer with JSON: {"city": "..."}', {
-          responseFormat: { type: 'json', name: 'answer', schema: CITY },
-        }));
-    const problem = ability === 'tools' ? toolProblem(answer) : schemaProblem(answer);
-    return { ...trial, ...omitUndefined({ problem }) };
+    return await (ability === 'tools' ? tryTools(name) : trySchema(name));
   } catch (error) {
-    return { problem: error instanceof Error ? error.message : String(error) };
+    return failureInfo(error).message;
   }
+}
+
+/** Requests a tool call, and sends its result back. Some hosts refuse only that second request. */
+async function tryTools(name: string): Promise<string | undefined> {
+  const question = 'What is the weather in Oslo? Call the tool "weather" to find out.';
+  const options: Partial<LanguageModelV3CallOptions> = {
+    tools: [{ type: 'function', name: 'weather', description: 'The weather of a city', inputSchema: CITY }],
+  };
+  const { answer } = await asked(name, question, options);
+  const problem = toolProblem(answer);
+  if (problem !== undefined) return problem;
+  try {
+    await asked(name, question, options, answerCalls(answer));
+    return undefined;
+  } catch (error) {
+    return `the request with the tool's result failed: ${failureInfo(error).message}`;
+  }
+}
+
+type AnswerPart = LanguageModelV3TextPart | LanguageModelV3ReasoningPart | LanguageModelV3ToolCallPart;
+
+/** Returns the messages that an agent would add: the answer with its reasoning, and a result for each call. */
+function answerCalls({ content }: LanguageModelV3GenerateResult): LanguageModelV3Prompt {
+  const parts = content.flatMap(({ providerMetadata, ...part }): AnswerPart[] => {
+    const options = omitUndefined({ providerOptions: providerMetadata });
+    if (part.type === 'tool-call') return [{ ...part, ...options, input: parseJson(part.input, {}) }];
+    return part.type === 'reasoning' || (part.type === 'text' && part.text !== '')
+      ? [{ ...part, ...options }]
+      : [];
+  });
+  const output = { type: 'text', value: 'Sunny' } as const;
+  const results = parts
+    .filter((part) => part.type === 'tool-call')
+    .map(({ toolCallId, toolName }) => ({ type: 'tool-result' as const, toolCallId, toolName, output }));
+  return [
+    { role: 'assistant', content: parts },
+    { role: 'tool', content: results },
+  ];
 }
 
 function toolProblem({ content, finishReason }: LanguageModelV3GenerateResult): string | undefined {
@@ -88,9 +115,15 @@ function toolProblem({ content, finishReason }: LanguageModelV3GenerateResult): 
     : 'it called the tool with a wrong input';
 }
 
-function schemaProblem({ content }: LanguageModelV3GenerateResult): string | undefined {
-  const text = content.map((part) => (part.type === 'text' ? part.text : '')).join('');
-  return hasCity(text) ? undefined : 'its answer does not match the schema';
+async function trySchema(name: string): Promise<string | undefined> {
+  const { answer } = await asked(
+    name,
+    'Which city is the capital of Norway? Answer with JSON: {"city": "..."}',
+    {
+      responseFormat: { type: 'json', name: 'answer', schema: CITY },
+    },
+  );
+  return hasCity(readAnswerText(answer.content)) ? undefined : 'its answer does not match the schema';
 }
 
 function hasCity(json: string): boolean {
@@ -102,7 +135,8 @@ async function asked(
   name: string,
   text: string,
   options: Partial<LanguageModelV3CallOptions>,
-): Promise<Trial & { readonly answer: LanguageModelV3GenerateResult }> {
+  later: LanguageModelV3Prompt = [],
+): Promise<Trial> {
   const model = await openModel(name);
   const began = performance.now();
   try {
@@ -110,7 +144,7 @@ async function asked(
       model,
       name,
     )({
-      prompt: [{ role: 'user', content: [{ type: 'text', text }] }],
+      prompt: [{ role: 'user', content: [{ type: 'text', text }] }, ...later],
       maxOutputTokens: OUTPUT_TOKENS_MORE,
       abortSignal: AbortSignal.timeout(TIME_LIMIT),
       ...options,

@@ -130,7 +130,7 @@ describe('cadre doctor', () => {
         '"check":"model retirement","kind":"warning","message":"openai/gpt-5-mini was retired on 2026-12-11"',
       );
       expect(ended.code).toBe(0);
-      expect(model.calls).toHaveLength(3);
+      expect(model.calls).toHaveLength(4);
     });
 
     test('a worker warns if it is retired, and starts', async () => {
@@ -152,7 +152,7 @@ describe('cadre doctor', () => {
       expect(ended.stdout).toMatch(/^✓ model tools +it calls tools$/m);
       expect(ended.stdout).toMatch(/^✓ model schema +it answers with JSON by a schema$/m);
       expect(ended.code).toBe(0);
-      expect(model.calls).toHaveLength(3);
+      expect(model.calls).toHaveLength(4);
     });
 
     test('reports if it supports neither tools nor schemas', async () => {

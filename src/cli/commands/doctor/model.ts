@@ -1,6 +1,7 @@
 /** Checks of `cadre doctor` on the model and its price. */
 import { FAILURES } from '../../../core/errors/failures';
 import type { Prices } from '../../../models/cost/price-file';
+import { withStatedCost } from '../../../models/cost/stated-cost';
 import { loadPrices, priceOf, usageOf } from '../../../models/prices';
 import { chosenModel, modelConfigError, requireModel } from '../../../models/providers/providers';
 import { retiredModels } from '../../../models/retired-models';
@@ -19,20 +20,20 @@ export function checkPrices(add: (finding: Finding) => void): Prices {
 }
 
 /**
- * Asks the model of the embedded agents for a word, a tool call and JSON. Throws if the first request fails.
+ * Asks the model of the embedded agents for a word, a tool call, an answer to its result and JSON. Throws if the first request fails.
  */
 export async function checkModel(prices: Prices | undefined, add: (finding: Finding) => void): Promise<void> {
   const name = chosenModel();
   if (name === undefined) return;
   const { tryAbility, tryModel } = await import('../../../models/providers/try-model.js');
-  const { milliseconds, tokens } = await tryModel(name);
+  const { milliseconds, tokens, answer } = await tryModel(name);
   const price = priceOf(name, prices ?? { models: {} });
-  const words = formatUsage([usageOf(name, tokens, price)]);
+  const words = formatUsage([withStatedCost(usageOf(name, tokens, price), answer)]);
   const message = `${name} answered in ${duration(milliseconds)} (${words})`;
   if (price !== undefined) add(ok('model', message));
   else add({ check: 'model', kind: 'warning', message, fix: FAILURES.PriceUnknown.fix });
   for (const ability of ['tools', 'schema'] as const) {
-    const { problem } = await tryAbility(name, ability);
+    const problem = await tryAbility(name, ability);
     const { can, cannot, fix } = ABILITIES[ability];
     const check = `model ${ability}`;
     add(
