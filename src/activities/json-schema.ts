@@ -10,6 +10,7 @@ const converted = new WeakMap<StandardSchemaV1, string>();
 /**
  * Returns the JSON schema of the input that `schema` accepts. Undefined if the library cannot convert it.
  * Works with Zod from 4.2 on, and with other libraries that implement https://standardschema.dev/json-schema.
+ * Stored hashes depend on the result. Models get theirs from `toModelSchema`, which converts more schemas.
  */
 export function jsonSchemaOf(schema: StandardSchemaV1): JsonSchema | undefined {
   const json = converted.get(schema) ?? convert(schema);

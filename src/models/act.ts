@@ -104,7 +104,7 @@ export async function openAgent<Input, Output>(
   const { name, output, stream } = definition;
   const prepared = await runPrepare(definition, input, context);
   const { activeTools } = prepared;
-  const asked = output === undefined ? undefined : structured(context, output);
+  const asked = output === undefined ? undefined : structured(context, `"${name}"`, output);
   const facts = per === undefined ? undefined : await describeMemory(name, per, context);
   const opened = await factory.open(context, prepared);
   const turn = await Turn.of(definition, input, context);

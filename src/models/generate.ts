@@ -87,7 +87,7 @@ export async function generate<Value>(
   } = generation;
   checkProviderOptions('`generate`', providerOptions);
   const { ToolLoopAgent } = aiSdk();
-  const asked = structured(context, output, check);
+  const asked = structured(context, '`generate`', output, check);
   const attempt = readAttemptState(context);
   return converse({
     transcript: new StepTranscript(context),

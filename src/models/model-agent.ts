@@ -323,7 +323,7 @@ function readWorkspaceSetting(space: WorkspaceSettings): string {
 
 /**
  * Throws ConfigInvalid if `output` is not the schema of an object, since some providers refuse other types.
- * Accepts a schema that cannot be converted to JSON schema, because it is never sent to a provider.
+ * Accepts a schema that its library cannot convert, because providers get that only if it is an object.
  */
 function checkOutput(agent: string, output: StandardSchemaV1): void {
   const schema = isRecord(output['~standard']) ? jsonSchemaOf(output) : undefined;

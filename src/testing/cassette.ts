@@ -19,6 +19,7 @@ import {
   piecesOf,
   requestBody,
 } from './cassette/exchange';
+import { listBodiesWithoutJsonTool } from './cassette/earlier-zod';
 import { forward } from './cassette/forward';
 import { secretsIn, withoutSecrets } from './cassette/secrets';
 import { type Nearest, Tape } from './cassette/tape';
@@ -253,7 +254,9 @@ function withWeakerFormats(body: unknown): Record<string, unknown>[] {
   const anyJson = { type: 'json_object' };
   const { response_format: format, text, ...rest } = body;
   if (format !== undefined) return [{ ...rest, response_format: anyJson }, rest];
-  return isRecord(text) && 'format' in text ? [{ ...rest, text: { ...text, format: anyJson } }, rest] : [];
+  return isRecord(text) && 'format' in text
+    ? [{ ...rest, text: { ...text, format: anyJson } }, rest]
+    : listBodiesWithoutJsonTool(body);
 }
 
 function modeOf(mode: string): CassetteMode {

@@ -19,6 +19,7 @@ import { warnOfLooseQuorum } from './warn-of-quorum';
 import type { Roster } from '../../core/attempt/policy';
 import type { Role } from './role';
 import { warnOfLimitedVoters } from './role-limits';
+import { warnOfMissingInputs } from './warn-of-roster';
 
 type CheckedPlan = Pick<PlanOutcome, 'plan' | 'policies'>;
 
@@ -84,6 +85,7 @@ async function makePlan(
   if (plan !== undefined) return { output: plan, by: 'caller' };
   if (leaderAgents.has('planner')) {
     const roster = await leaderAgents.readRoster();
+    warnOfMissingInputs(roster, dependencies.agents);
     const role = makePlannerRole(roster, dependencies);
     return leaderAgents.ask('planner', { goal, ...omitUndefined({ docs }), roster }, role);
   }

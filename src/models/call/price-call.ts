@@ -26,6 +26,7 @@ import { fileTokens } from '../file-tokens/file-tokens';
 import { type SplitPrompt, splitFiles } from '../file-tokens/split-files';
 import { type Tokens, dearestOutput, priceInTier, reserveFor, usageOf, wholeMicroUsd } from '../prices';
 import { cachesForAnHour } from '../providers/prompt-caching';
+import { omitConvertedOutput } from '../schemas/converted-output';
 import type { OnPiece } from '../streamed';
 import { countOutputBytes, estimateAborted } from './aborted-call';
 
@@ -73,7 +74,7 @@ export function priceCall(
     kind: 'model',
     name,
     request: {
-      ...describeRequest(params),
+      ...describeRequest(omitConvertedOutput(params)),
       maxOutputTokens: options.maxOutputTokens ?? limitInKey(name, limit),
     },
     reserves: { ...reserveForAll(most, models), ...markUnpriced(models, own) },

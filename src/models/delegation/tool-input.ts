@@ -1,9 +1,10 @@
 import type { Schema } from 'ai';
 import { ANYTHING, without } from '../../activities/agent-fields';
 import type { AnyAgent } from '../../activities/define-agent';
-import { type JsonSchema, jsonSchemaOf } from '../../activities/json-schema';
+import type { JsonSchema } from '../../activities/json-schema';
 import { isRecord } from '../../core/values/json';
 import { aiSdk } from '../ai-sdk';
+import { convertOrWarn } from '../schemas/model-schema';
 import { checked } from '../tools/model-tools';
 import { type StoredFolder, isFolderSchema } from '../../core/values/stored-folder';
 
@@ -15,16 +16,19 @@ const REQUEST = { type: 'string', description: 'The request, with all facts that
  * exactly one folder, that is the caller's `workspace`, and the model does not see the field.
  */
 export function toolInput(
-  agent: Pick<AnyAgent, 'input'>,
+  agent: Pick<AnyAgent, 'name' | 'input'>,
   isHandoff: boolean,
   workspace?: { readonly version: StoredFolder },
 ): { readonly inputSchema: Schema; readonly inputOf: (given: unknown) => unknown } {
   const takesAnything = agent.input['~standard'].vendor === ANYTHING['~standard'].vendor;
-  const { $schema: _draft, ...own }: JsonSchema = takesAnything ? REQUEST : (jsonSchemaOf(agent.input) ?? {});
-  const isObject = own['type'] === 'object';
+  const { kind, json = {} } = convertOrWarn(agent.input, `the input of "${agent.name}"`);
+  const { $schema: _draft, ...own }: JsonSchema = takesAnything ? REQUEST : json;
+  // A converted object stays in `input`, as in the calls that 0.5.0 has recorded.
+  const isObject = kind === 'standard' && own['type'] === 'object';
   // The conversation is the input of such an agent.
-  const properties = takesAnything && isHandoff ? {} : { input: own };
-  const field = workspace && findOnlyFolder(own);
+  const properties =
+    takesAnything && isHandoff ? {} : { input: kind === 'standard' ? own : moveReferences(own) };
+  const field = workspace && isObject ? findOnlyFolder(own) : undefined;
   const inputOf = (given: unknown): unknown => {
     if (!isRecord(given)) return given;
     if (field !== undefined) return { ...given, [field]: workspace?.version };
@@ -40,6 +44,11 @@ export function toolInput(
     },
   });
   return { inputSchema, inputOf };
+}
+
+/** Makes the references of a recursive schema point into the field `input`. */
+function moveReferences(schema: JsonSchema): JsonSchema {
+  return JSON.parse(JSON.stringify(schema).replaceAll('"$ref":"#', '$&/properties/input')) as JsonSchema;
 }
 
 function findOnlyFolder({ properties }: JsonSchema): string | undefined {

@@ -13,6 +13,9 @@ import type {
 /** Asks a model for one answer. */
 export type Ask = (params: LanguageModelV3CallOptions) => PromiseLike<LanguageModelV3GenerateResult>;
 
+export const ANSWER_DESCRIPTION =
+  'Gives your answer. Call it last and alone, when you need no other tool any more.';
+
 /** Providers that support a schema and tools in one request. */
 const TAKES_BOTH = /^(openai|azure|gateway)\b|\banthropic\b/;
 
@@ -50,7 +53,7 @@ function answerTool(
   return {
     type: 'function',
     name,
-    description: 'Gives your answer. Call it last and alone, when you need no other tool any more.',
+    description: ANSWER_DESCRIPTION,
     inputSchema: schema,
     providerOptions: { cadre: { answer: true } },
   };

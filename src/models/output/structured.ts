@@ -4,13 +4,15 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { OutputInterface as Output } from 'ai';
 import type { AgentContext } from '../../activities/agent-context';
-import { jsonSchemaOf } from '../../activities/json-schema';
+import type { JsonSchema } from '../../activities/json-schema';
 import { markParsed } from '../../activities/attempt/parsed-values';
 import { validate } from '../../activities/validate';
 import { failureInfo } from '../../core/errors/failure-info';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { removeFence } from '../../core/text/remove-fence';
 import type { Reading } from '../loop/conversation-options';
+import { describeConverted, fitsResponseFormat } from '../schemas/converted-output';
+import { convertOrWarn } from '../schemas/model-schema';
 
 export const JSON_RULE = 'Answer with JSON alone: no other text, and no fence around it.';
 
@@ -27,20 +29,16 @@ export interface Structured<Value> {
 
 /**
  * Creates the request for an answer that matches `schema`. `check` looks for other problems in a matching
- * value, and returns undefined if there are none.
+ * value, and returns undefined if there are none. `owner` names the agent or the function in a warning.
  */
 export function structured<Value>(
   context: AgentContext,
+  owner: string,
   schema: StandardSchemaV1<unknown, Value>,
   check: (value: Value) => string | undefined | Promise<string | undefined> = () => undefined,
 ): Structured<Value> {
-  const json = jsonSchemaOf(schema);
   return {
-    output: jsonOutput(json),
-    paragraphs: [
-      JSON_RULE,
-      ...(json === undefined ? [] : [`It must match this JSON schema:\n${JSON.stringify(json)}`]),
-    ],
+    ...requestJson(owner, schema),
     read: async (text) => {
       const parsed = parse(text);
       const valid = 'problem' in parsed ? parsed : await matching(schema, parsed.value);
@@ -49,6 +47,19 @@ export function structured<Value>(
       const problem = await check(valid.value);
       return problem === undefined ? valid : { problem };
     },
+  };
+}
+
+function requestJson(owner: string, schema: StandardSchemaV1): Omit<Structured<unknown>, 'read'> {
+  const { kind, json } = convertOrWarn(schema, `the output of ${owner}`);
+  if (kind === 'missing') return { output: jsonOutput(undefined), paragraphs: [JSON_RULE] };
+  if (kind === 'standard') {
+    const paragraph = `It must match this JSON schema:\n${JSON.stringify(json)}`;
+    return { output: jsonOutput(json), paragraphs: [JSON_RULE, paragraph] };
+  }
+  return {
+    output: jsonOutput(fitsResponseFormat(json) ? json : undefined),
+    paragraphs: [JSON_RULE, describeConverted(json)],
   };
 }
 
@@ -64,7 +75,7 @@ async function matching<Value>(
 }
 
 /** Creates an output that requests JSON from the AI SDK but leaves parsing to `read`. */
-function jsonOutput(schema: ReturnType<typeof jsonSchemaOf>): Output {
+function jsonOutput(schema: JsonSchema | undefined): Output {
   return {
     name: 'object',
     responseFormat: Promise.resolve({ type: 'json', ...omitUndefined({ schema }) }),

@@ -1,6 +1,6 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { invalid } from '../../activities/agent-fields';
-import { type JsonSchema, jsonSchemaOf } from '../../activities/json-schema';
+import type { JsonSchema } from '../../activities/json-schema';
 import { refuseUnknown } from '../../activities/policy-fields';
 import { validate } from '../../activities/validate';
 import { CadreError } from '../../core/errors/failures';
@@ -8,6 +8,7 @@ import { isRecord } from '../../core/values/json';
 import { aiSdk } from '../ai-sdk';
 import { checkPlainTool } from '../loop/sdk-settings';
 import { convertResultPart } from '../providers/convert-files';
+import { SCHEMA_ADVICE, toModelSchema } from '../schemas/model-schema';
 import { isBrowserTool } from './browser-tool';
 import { flattenTool } from './flatten-tool';
 import { RETURNS_JSON } from './tool-output';
@@ -20,7 +21,7 @@ export interface ModelTool<Input = unknown> extends ToolRights<Input>, ToolCompe
   /** Purpose of the tool. The model uses it to choose a tool. */
   readonly description: string;
   /**
-   * Standard Schema that can be converted to JSON schema, such as those of zod 4.2 or newer. If the input
+   * Standard Schema that can be converted to JSON schema, such as those of Zod 3.24 or newer. If the input
    * does not match, the model gets the error.
    */
   readonly input: StandardSchemaV1<unknown, Input>;
@@ -104,13 +105,11 @@ function checkTool(agent: string, of: string, tool: ModelTool | SdkTool | Browse
   else if (typeof (tool as { run?: unknown }).run !== 'function') {
     throw invalid(agent, `${of}.run`, 'a function', typeof (tool as { run?: unknown }).run);
   }
-  if (!isRecord(tool.input) || jsonSchemaOf(tool.input) === undefined) {
-    throw invalid(
-      agent,
-      `${of}.input`,
-      'a Standard Schema that can be converted to JSON schema',
-      typeof tool.input,
-    );
+  const kind = isRecord(tool.input?.['~standard']) ? toModelSchema(tool.input).kind : 'missing';
+  if (kind === 'missing' || kind === 'partial') {
+    const expected = 'a Standard Schema that can be converted to JSON schema';
+    const { message } = invalid(agent, `${of}.input`, expected, typeof tool.input);
+    throw new CadreError('ConfigInvalid', `${message}. ${SCHEMA_ADVICE}`);
   }
 }
 
@@ -199,14 +198,14 @@ export function checkAllRights(
 export function toAiTool(tool: ModelTool | SdkTool | BrowserTool): AiTool {
   if (isSdkTool(tool)) return asVersion6(flattenTool(tool as AiTool));
   const { description, input } = tool;
-  const inputSchema = aiSdk().jsonSchema(jsonSchemaOf(input) as JsonSchema, {
+  const inputSchema = aiSdk().jsonSchema(toModelSchema(input).json as JsonSchema, {
     validate: (value) => checked(input, value),
   });
   if (tool.run === undefined) {
     const { output } = tool;
     const outputSchema =
       output &&
-      aiSdk().jsonSchema(() => jsonSchemaOf(output) ?? {}, {
+      aiSdk().jsonSchema(() => toModelSchema(output).json ?? {}, {
         validate: (value) => checked(output, value, 'It'),
       });
     return { description, inputSchema, ...omitUndefined({ outputSchema }) };

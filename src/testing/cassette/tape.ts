@@ -29,6 +29,7 @@ import { normalizeResults } from './earlier-results';
 import { listBodiesWithoutRole, removeRoleRepairs, sortBallots } from './earlier-roles';
 import { convertSchemas } from './earlier-schemas';
 import { mapTexts, normalizeText, removeGeneratedGoal } from './earlier-texts';
+import { listBodiesWithoutSchemas, listUntypedDelegates } from './earlier-zod';
 import { type Exchange, type RecordedReply, type RecordedRequest, fileSchema } from './exchange';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { removeAddedSentences } from './added-sentences';
@@ -60,6 +61,8 @@ type Whole = Recording & { readonly reply: RecordedReply };
 
 export class Tape {
   private readonly recordings: Recording[] = [];
+  /** Names of the delegates that the file has without a schema. */
+  private readonly untyped = new Set<unknown>();
   private grew = false;
 
   private constructor(
@@ -81,6 +84,7 @@ export class Tape {
     const tape = new Tape(path, ignore);
     for (const exchange of bytes === undefined ? [] : exchangesOf(unicodeText(bytes), path)) {
       const request = tape.compared(exchange.request);
+      for (const name of listUntypedDelegates(request.body)) tape.untyped.add(name);
       tape.recordings.push({
         ...exchange,
         request,
@@ -172,13 +176,13 @@ export class Tape {
     const unused = this.same(request).find(({ taken }) => !taken);
     if (unused !== undefined) return unused;
     // A recording without a role has no repair, so its model repeats the answer, and the role fails as it did then.
-    return listAskedForms({ ...request, body: removeRoleRepairs(request.body) })
+    return listAskedForms({ ...request, body: removeRoleRepairs(request.body) }, this.untyped)
       .flatMap((form) => this.findWithoutRole(form))
       .findLast(({ taken }) => taken);
   }
 
   private same(request: RecordedRequest): Whole[] {
-    return listAskedForms(request).flatMap((form) => [
+    return listAskedForms(request, this.untyped).flatMap((form) => [
       ...this.findWithEarlierForms(form),
       ...this.findWithoutRole(form),
       ...this.findWithoutPictures(form),
@@ -265,9 +269,11 @@ export class Tape {
   }
 }
 
-/** Returns a request of today, with and without the names of its files. */
-function listAskedForms(request: RecordedRequest): RecordedRequest[] {
-  return [request, ...listBodiesWithoutFileNames(request.body).map((body) => ({ ...request, body }))];
+/** Returns a request of today, with and without the names of its files and its converted schemas. */
+function listAskedForms(request: RecordedRequest, untyped: ReadonlySet<unknown>): RecordedRequest[] {
+  return [request.body, ...listBodiesWithoutFileNames(request.body)]
+    .flatMap((body) => [body, ...listBodiesWithoutSchemas(body, untyped)])
+    .map((body) => ({ ...request, body }));
 }
 
 function exchangesOf(text: string, path: string): Exchange[] {
