@@ -59,7 +59,7 @@ export interface CadreConfig extends TemporalExtensions {
 }
 
 /**
- * Returns `config` unchanged, so the team has the defaults of version 0.1.0.
+ * Returns `config` unchanged, so the team has the defaults of version 0.1.0. Workers and test helpers warn of them.
  *
  * @deprecated Use `defineTeam`. Its defaults differ, so read docs/upgrading.md before you change an existing team.
  */

@@ -40,6 +40,7 @@ import { type CadreWorkerOptions, warnOfElectionPrice, warnOfOptions } from '../
 import { type WorkerPart, watching, stopAfter, stoppable, leaderMembers } from '../workers/worker-parts';
 import { type Server, bundles, servedPools, serverOptions } from '../workers/queue-workers';
 import { StoreGate } from '../workers/store-gate';
+import { warnOfDefaults } from '../workers/warn-of-defaults';
 import { WaitingParts } from '../workers/waiting-parts';
 import { assembleActivities } from './worker-activities';
 import { withOwners } from '../storage/copies/owned-store';
@@ -176,6 +177,7 @@ export class CadreWorker {
       storeGate,
     };
     warnOfOptions(options, settled);
+    warnOfDefaults(options, settled);
     for (const { message, fix } of retiredModels(options.agents)) {
       Runtime.instance().logger.warn(`${message}. ${fix}`, { cadre });
     }

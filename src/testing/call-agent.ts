@@ -26,6 +26,7 @@ import type { AgentStores } from '../activities/attempt/run-attempt';
 import { withAgentDefaults } from '../activities/team/define-team';
 import { isProjectTeam } from './team-of-project';
 import { LocalSaves, memoryOf } from './save-knowledge';
+import { resolveDefaults, warnOfDeprecated } from '../activities/team/defaults';
 
 /** Root of the idempotency keys in tests. */
 export const TEST_ROOT = 'test/run';
@@ -101,7 +102,7 @@ export interface CallResult<Output> {
  * provides a real context. Rejects with the error that the activity would fail with.
  *
  * The agent has the defaults of `defineTeam` if it is from the `agents` of a team, or if the configuration in the working
- * directory calls `defineTeam`.
+ * directory calls `defineTeam`. Otherwise it has the deprecated defaults, which cause a warning.
  */
 export async function callAgent<Input, Output>(
   agent: Agent<Input, Output>,
@@ -124,6 +125,7 @@ export async function callAgent<Input, Output>(
         }),
       ),
   };
+  warnOfDeprecated(resolveDefaults({ agents: [watched] }), 'callAgent');
   // Keeps the whole output inline, where the test can read it.
   const request: ActRequest = { ...inputsOf(input, options), inlineMaximum: Infinity };
   const known = Replica.create('agent');

@@ -34,6 +34,7 @@ import { hasTeamDefaults } from '../activities/team/team-mark';
 import { resolveConfig, workerOptions } from '../assembly/config';
 import { isProjectTeam } from './team-of-project';
 import { pollUntil } from '../util/waiting';
+import { resolveDefaults, warnOfDeprecated } from '../activities/team/defaults';
 
 export interface TestCadreOptions extends Hooks, TemporalExtensions {
   /** Agents of the team under test. */
@@ -77,6 +78,7 @@ export class TestCadre {
    */
   static async create(given: TestCadreOptions): Promise<TestCadre> {
     const options = withTeamDefaults(given);
+    warnOfDeprecated(resolveDefaults(options), 'TestCadre');
     warnOfUnknown('TestCadre.create', options, {
       agents: true,
       tasks: true,

@@ -112,6 +112,8 @@ export interface CadreWorkerOptions extends Hooks, TemporalExtensions {
    * does. Default: true.
    */
   readonly sweep?: boolean;
+  /** @internal True for a team that Cadre has defined, whose defaults cause no warning. */
+  readonly isPrivate?: boolean;
   /**
    * Time in ms after which you stop this worker, as in a serverless function. An attempt that used nearly all of it
    * and of `shutdownGrace` without recording anything fails as `OutOfTime`. Otherwise it would start again forever.
@@ -198,6 +200,7 @@ export function warnOfOptions(
     activities: true,
     concurrency: true,
     sweep: true,
+    isPrivate: true,
     lifetime: true,
     shutdownGrace: true,
     metrics: true,

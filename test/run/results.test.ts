@@ -2,7 +2,7 @@
 import { runInThisContext } from 'node:vm';
 import { ApplicationFailure } from '@temporalio/common';
 import { z } from 'zod';
-import { type RunContext, defineTask } from '../../src';
+import { type RunContext, defineTask, defineTeam } from '../../src';
 import type { AnyAgent } from '../../src/activities/define-agent';
 import type { CadreError, FailureInfo } from '../../src/core/errors/failures';
 import { callTask } from '../../src/testing/call-task';
@@ -18,7 +18,7 @@ function execute(run: (context: RunContext) => unknown, ...agents: AnyAgent[]): 
     input: z.null(),
     run: (_none, context) => run(context),
   });
-  return callTask(name, null, { config: { agents, tasks: [task], embedded: false }, full: true });
+  return callTask(name, null, { config: defineTeam({ agents, tasks: [task] }), full: true });
 }
 
 const mail = agent('mail', (to) => {

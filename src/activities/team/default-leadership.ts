@@ -20,7 +20,7 @@ export function addDefaultLeadership<Given extends Team>(team: Given): Given {
   });
 }
 
-function needsElection({ agents = [], embedded = false, lease }: Team): boolean {
+export function needsElection({ agents = [], embedded = false, lease }: Team): boolean {
   return (
     embedded || lease !== undefined || agents.some(({ name }) => LEADER_AGENTS.some((one) => one === name))
   );

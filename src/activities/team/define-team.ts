@@ -78,13 +78,18 @@ function dropReplacedDelegates(agents: readonly AnyAgent[]): AnyAgent[] {
 /** Returns the tasks as members of a team. Throws ConfigInvalid for an unknown option. */
 export function withTaskDefaults(tasks: readonly Task[]): Task[] {
   return tasks.map((task) => {
-    const { unknown = [], isolatesSteps = false } = readTaskNotes(task);
+    const { unknown = [] } = readTaskNotes(task);
     refuseFields(`the task "${task.name}"`, unknown, CORRECT);
-    const { plan, workflow, sharesKnowledge } = task;
-    if (isolatesSteps || sharesKnowledge || workflow !== undefined) return task;
+    if (hasKnowledgeRule(task)) return task;
+    const { plan } = task;
     const sharing = { sharesKnowledge: true } as const;
     return { ...task, ...sharing, ...(plan && { plan: (input) => ({ ...plan(input), ...sharing }) }) };
   });
+}
+
+/** Returns true if no default decides whether the steps of `task` share knowledge. */
+export function hasKnowledgeRule(task: Task): boolean {
+  return Boolean(readTaskNotes(task).isolatesSteps || task.sharesKnowledge) || task.workflow !== undefined;
 }
 
 const CORRECT = 'Correct its spelling or remove it; docs/reference/api.md lists the options';

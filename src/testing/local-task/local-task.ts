@@ -41,6 +41,7 @@ import { type LocalSaves, memoryOf } from '../save-knowledge';
 import { localMap } from './local-map';
 import { RowPlanner } from '../../features/batch/worker/row-planner';
 import { keepActMark } from '../../activities/built-in-mark';
+import { resolveDefaults, warnOfDeprecated } from '../../activities/team/defaults';
 
 /** Options that `callTask` and `crashTest` have in common. */
 export interface LocalTaskOptions extends Pick<CallOptions, 'answers' | 'context' | 'tenant'> {
@@ -102,6 +103,7 @@ export class LocalTask {
       typeof options.config === 'object'
         ? resolveConfig(options.config, process.cwd())
         : await importConfig(options.config);
+    warnOfDeprecated(resolveDefaults(config), 'config');
     warnOfIgnored(owner, config, ['onQuestion', 'onEnd', 'onTurnEnd'], 'use TestCadre to test hooks');
     const budget = options.budget && readBudget(options.budget);
     const agents = agentsByName(config.agents.map(withoutPool));

@@ -10,7 +10,7 @@ let cli: CliStage;
 /** `booker` can undo its work. `flaky` fails once. `broken` fails until a file `mended` exists. */
 const SOURCE = `
 const { existsSync } = require('node:fs');
-const { defineAgent, defineConfig } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+const { defineAgent, defineTeam } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
 const anything = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } };
 const seats = {
   '~standard': {
@@ -25,8 +25,7 @@ const seats = {
 const policy = { retry: { maximumAttempts: 1, initialInterval: '50ms' } };
 const make = (name, act, more = {}) =>
   defineAgent({ name, description: name, input: anything, output: anything, act, policy, ...more });
-module.exports = defineConfig({
-  embedded: false,
+module.exports = defineTeam({
   agents: [
     make('booker', (input) => ({ booked: input }), { compensate: () => undefined }),
     make('flaky', (_input, { attempt }) => {

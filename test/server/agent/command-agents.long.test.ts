@@ -24,9 +24,8 @@ afterAll(() => cli.close());
 /** `program` runs the code in its input with Node.js, in a separate folder for each step. */
 function teamOf(folder: string): string {
   return `${dyingAtRecords(folder)}
-const { commandAgent, defineConfig } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
-module.exports = defineConfig({
-  embedded: false,
+const { commandAgent, defineTeam } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+module.exports = defineTeam({
   agents: [
     commandAgent({
       name: 'program',

@@ -1,5 +1,6 @@
 // Behaviour that matters on Temporal Cloud. All connections go to a local server.
 import { msToTs } from '@temporalio/common/lib/time';
+import { defineTeam } from '../../../src';
 import { TemporalBudgets } from '../../../src/client/budget/budgets';
 import { CadreClient } from '../../../src/assembly/cadre-client';
 import { connect } from '../../../src/client/connection/connection';
@@ -31,7 +32,8 @@ function createWorker(
   return CadreWorker.create({
     connection: cadre.connection,
     artifacts: cadre.client.artifacts,
-    agents,
+    agents: defineTeam({ agents }).agents,
+    leadership: 'elected',
     ...options,
   });
 }
@@ -70,6 +72,23 @@ test.each<[string, Partial<CadreWorkerOptions>, string[]]>([
   );
   await worker.runUntil(() => Promise.resolve());
   expect(warn.mock.calls.map(([message]) => /\$\d+/.exec(String(message))?.[0])).toEqual(prices);
+});
+
+test('a worker with plain agents warns of the deprecated defaults, and keeps them', async () => {
+  const warn = jest.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
+  const { connection, client } = cadre;
+  const worker = await CadreWorker.create({
+    connection,
+    artifacts: client.artifacts,
+    agents,
+    cadre: 'plain',
+    roles: ['leader'],
+  });
+  await worker.runUntil(() => Promise.resolve());
+  expect(worker.leadership).toBe('elected');
+  expect(warn.mock.calls).toEqual([
+    [expect.stringMatching(/write tool.*elect a leader.*defineTeam/), { code: 'CADRE_DEPRECATED_DEFAULTS' }],
+  ]);
 });
 
 test('the page and the list of budgets send no query and no update', async () => {

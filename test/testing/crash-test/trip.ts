@@ -1,7 +1,7 @@
 /** A team with effects on a fake bank. Each field of {@link Mistakes} plants one mistake. */
 import assert from 'node:assert/strict';
 import { z } from 'zod';
-import { type CadreConfig, defineAgent, defineTask, step } from '../../../src';
+import { type CadreConfig, defineAgent, defineTask, defineTeam, step } from '../../../src';
 import type { AnyAgent } from '../../../src/activities/define-agent';
 import type { CrashTestOptions } from '../../../src/testing/crash-test/crash-test';
 
@@ -68,7 +68,7 @@ export function configOf(
   task: NonNullable<CadreConfig['tasks']>[number],
   ...agents: AnyAgent[]
 ): CadreConfig {
-  return { agents, tasks: [task], embedded: false };
+  return defineTeam({ agents, tasks: [task] });
 }
 
 export const TRIP = { name: 'trip', description: 'For tests', input: z.string() } as const;
