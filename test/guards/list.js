@@ -13,6 +13,16 @@
 /** @type {Guard[]} */
 const MONEY = [
   {
+    title: 'schemas: a converted output keeps the key of its call',
+    file: 'src/models/call/price-call.ts',
+    text: 'omitConvertedOutput(params)',
+    replacement: '(void omitConvertedOutput, params)',
+    test: {
+      file: 'test/models/output/model-schema.test.ts',
+      title: 'generate does not pay again for an answer that was recorded without the schema',
+    },
+  },
+  {
     title: 'stop: a leader agent runs out of time',
     file: 'src/workers/worker-parts.ts',
     text: '...resolveStopTimes(options),',
@@ -100,6 +110,46 @@ const MONEY = [
     test: {
       file: 'test/activities/calls/agent-calls.test.ts',
       title: 'reports the usage of an attempt that was killed before its first heartbeat',
+    },
+  },
+  {
+    title: 'the cost that OpenRouter states is charged',
+    file: 'src/models/call/price-call.ts',
+    text: 'models.advisors), answer)',
+    replacement: 'models.advisors), {})',
+    test: {
+      file: 'test/models/cost/stated-cost.test.ts',
+      title: 'a call at OpenRouter with %s is charged in full',
+    },
+  },
+  {
+    title: 'the upstream cost of an own key is charged',
+    file: 'src/models/cost/stated-cost.ts',
+    text: 'hasOwnKey ? cost + upstream : cost',
+    replacement: 'cost',
+    test: {
+      file: 'test/models/cost/stated-cost.test.ts',
+      title: 'a call at OpenRouter with %s is charged in full',
+    },
+  },
+  {
+    title: 'an own key without an upstream cost is charged the estimate',
+    file: 'src/models/cost/stated-cost.ts',
+    text: 'hasOwnKey && upstream === 0',
+    replacement: 'false',
+    test: {
+      file: 'test/models/cost/stated-cost.test.ts',
+      title: 'a call at OpenRouter with %s is charged in full',
+    },
+  },
+  {
+    title: 'a stated cost of 0 does not make a call free',
+    file: 'src/models/cost/stated-cost.ts',
+    text: 'microUsd === 0 || ',
+    replacement: '',
+    test: {
+      file: 'test/models/cost/stated-cost.test.ts',
+      title: 'a call at OpenRouter with %s is charged in full',
     },
   },
   {

@@ -216,6 +216,18 @@ describe('a cassette of an earlier version', () => {
     await replay.close();
   });
 
+  test.each([true, false])('can quote an answer with its commentary (streamed: %s)', async (stream) => {
+    const agent = modelAgent({ ...asker, model: 'openai/own', stream });
+    const record = await recording(() => ({ kind: 'answer', commentary: 'One moment.', text: 'Rome' }));
+    await callAgent(agent, 'Where?');
+    await callAgent(agent, 'Check: One moment.Rome');
+    await record.close();
+    const replay = await replaying();
+    const { output } = await callAgent(agent, 'Where?');
+    expect((await callAgent(agent, `Check: ${output}`)).output).toBe('Rome');
+    await replay.close();
+  });
+
   test.each(['openai/row', 'anthropic/row'])(
     'can answer a batch row of %s with a recorded stream',
     async (name) => {

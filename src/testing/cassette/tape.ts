@@ -34,6 +34,7 @@ import { type Exchange, type RecordedReply, type RecordedRequest, fileSchema } f
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { removeAddedSentences } from './added-sentences';
 import { listBodiesWithoutMarks } from './earlier-marks';
+import { createCommentaryRemover } from './earlier-commentary';
 
 /** The `revision` of new recordings. */
 const REVISION = 3;
@@ -219,6 +220,7 @@ export class Tape {
       ...this.findWithoutEffort(request),
       ...this.findWithoutProviderCalls(request),
       ...this.findWithEarlierQuotes(request),
+      ...this.findWithCommentary(request),
     ];
   }
 
@@ -227,6 +229,11 @@ export class Tape {
       ...this.findMatches(request, normalizeQuotes),
       ...this.findMatches(request, removeEarlierCalls).filter((one) => hasShortenedCalls(one.request.body)),
     ].filter(({ revision = 0 }) => revision < 3);
+  }
+
+  private findWithCommentary(request: RecordedRequest): Whole[] {
+    const remove = createCommentaryRemover(this.whole().map(({ reply }) => reply));
+    return remove === undefined ? [] : this.findMatches(request, remove);
   }
 
   private findWithoutProviderCalls(request: RecordedRequest): Whole[] {
