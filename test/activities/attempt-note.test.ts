@@ -141,12 +141,11 @@ test.each<[string, Partial<Parameters<typeof openAttemptNote>[1]>]>([
   ],
   ['a compensation', { envelope: { kind: 'undo' } }],
   ['a voter', { start: { attemptsAllowed: 4, ballot: {} } }],
-  ['the attempt before the last', { start: { attemptsAllowed: 3 } }],
-  ['a last attempt', { start: { attemptsAllowed: 2 } }],
-  ['a last attempt after a hand-back', { start: { attemptsAllowed: 3, handedBack: { attemptsUsed: 1 } } }],
+  ['a last attempt', { start: { attemptsAllowed: 1 } }],
+  ['a retry', { start: { attemptsAllowed: 3, handedBack: { attemptsUsed: 1 } } }],
   ['an attempt without a known limit', { start: {} }],
 ])('%s keeps its timeout', (_name, change) => {
-  const scope = { address: ADDRESS, attempt: 2 };
+  const scope = { address: ADDRESS, attempt: 1 };
   const work = { agent: clerk, envelope: ENVELOPE, start: REQUEST };
   expect(openAttemptNote(scope, work, store)).toBeDefined();
   expect(openAttemptNote(scope, { ...work, ...change }, store)).toBeUndefined();

@@ -755,8 +755,8 @@ const EFFECTS = [
   {
     title: 'dead worker: a last attempt keeps its timeout',
     file: 'src/activities/attempt/attempt-note.ts',
-    text: 'attemptsLeft <= 0',
-    replacement: 'attemptsLeft < 0',
+    text: '?? 0) <= 1',
+    replacement: '?? 0) < 1',
     test: {
       file: 'test/activities/attempt-note.test.ts',
       title: '%s keeps its timeout',
@@ -765,8 +765,8 @@ const EFFECTS = [
   {
     title: 'dead worker: a series of kills leaves an attempt',
     file: 'src/activities/attempt/attempt-note.ts',
-    text: 'attemptsLeft === 1',
-    replacement: 'false',
+    text: 'attempt > 1',
+    replacement: 'attempt > 9',
     test: {
       file: 'test/activities/attempt-note.test.ts',
       title: '%s keeps its timeout',

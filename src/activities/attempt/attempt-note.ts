@@ -31,11 +31,11 @@ export function openAttemptNote(
   if (envelope.kind !== 'act' || start.ballot !== undefined) return undefined;
   // Other code may write at any time, and the commands of a workspace can outlive their worker.
   if (!recordsAllWork(agent) || hasWorkspace(agent)) return undefined;
-  const attemptsLeft = (start.attemptsAllowed ?? 0) - (start.handedBack?.attemptsUsed ?? 0) - attempt;
   // The task reads the usage and the records of a last attempt from its timeout.
-  if (attemptsLeft <= 0) return undefined;
-  // A deployment that kills its workers one by one must not use up all attempts within seconds.
-  if (attemptsLeft === 1) return undefined;
+  if ((start.attemptsAllowed ?? 0) <= 1) return undefined;
+  // If a deployment kills its workers one by one, each quick retry would lose another call and attempt.
+  const isRetry = (start.handedBack?.attemptsUsed ?? 0) + attempt > 1;
+  if (isRetry) return undefined;
   return new AttemptNote(store, address);
 }
 

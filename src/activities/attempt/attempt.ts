@@ -331,6 +331,8 @@ export class Attempt {
     const { heartbeatTimeout = 0, task } = this.scope;
     const isModelAgent = this.start.perCall !== undefined;
     if (!isModelAgent || heartbeatTimeout < DEFAULT_HEARTBEAT_TIMEOUT) return 'atOnce';
+    // If the last attempt times out, the task reads its usage from the last heartbeat.
+    if (this.attempt === this.start.attemptsAllowed) return 'beforeNextCall';
     // Heartbeats also deliver cancellations, and the user of a chat waits for those.
     return isTurn(task) ? 'beforeNextCall' : 'regularly';
   }

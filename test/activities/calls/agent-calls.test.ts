@@ -190,7 +190,7 @@ describe('a model agent', () => {
   const usual = { heartbeatTimeoutMs: 15_000 };
 
   /** Returns the heartbeats that were sent before a write, which follows three model calls. */
-  async function listBeats(info: Parameters<typeof worker>[0]): Promise<unknown[]> {
+  async function listBeats(info: Parameters<typeof worker>[0], more = {}): Promise<unknown[]> {
     // Regular heartbeats would depend on the speed of the machine.
     jest.spyOn(Heartbeat.prototype as unknown as { restartTimer(): void }, 'restartTimer').mockReturnValue();
     const environment = worker(info);
@@ -202,12 +202,16 @@ describe('a model agent', () => {
       const run = async () => void (beforeWrite = [...beats]);
       await context.calls.run({ kind: 'tool', name: 'book', request: {}, run });
     });
-    expect(await end(books, request, environment)).toHaveProperty('output');
+    expect(await end(books, { ...request, ...more }, environment)).toHaveProperty('output');
     return beforeWrite;
   }
 
   test('reports its records in one heartbeat before a write', async () => {
     expect(await listBeats(usual)).toMatchObject([{ called: true, recorded: { calls: 4 } }]);
+  });
+
+  test('reports the usage of its last attempt before each call', async () => {
+    expect((await listBeats(usual, { attemptsAllowed: 1 }))[0]).toMatchObject({ lastCall: { usage: [one] } });
   });
 
   test('sends no more heartbeats with a long timeout', async () => {
