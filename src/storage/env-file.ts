@@ -4,10 +4,10 @@
  */
 import { existsSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
-import { parseEnv } from 'node:util';
 import { CadreError } from '../core/errors/failures';
 import { isRecord } from '../core/values/json';
 import { expandVariables, isNextProject, listNextEnvFiles } from './next-env';
+import { parseEnv } from './parse-env';
 import { readJsonFile, readTextFile } from './text-file';
 
 export const RC_FILE = '.cadrerc';
