@@ -7,10 +7,11 @@ import { TemporalReplicas } from '../client/crdt/temporal-replicas';
 import { TemporalBreakers } from '../client/breaker/breakers';
 import { TemporalBudgets } from '../client/budget/budgets';
 import { membersOf } from '../core/crdt/replicas/members';
+import { checkRuntime } from '../activities/run/check-runtime';
 import { PartWriters } from '../activities/part-writers';
 import { isLease } from '../core/election/election';
 import { CadreError } from '../core/errors/failures';
-import { DEFAULT_CADRE, breakersQueue, validName } from '../core/naming/names';
+import { DEFAULT_CADRE, MAIN, breakersQueue, validName } from '../core/naming/names';
 import { reportToThrottle } from '../features/throttle/client/report-to-throttle';
 import { WorkerThrottles } from '../features/throttle/worker/worker-throttles';
 import { findUncallableTasks } from '../models/delegation/uncallable-tasks';
@@ -116,6 +117,9 @@ export class CadreWorker {
         `Expected \`lease\` as 1,500 to 600,000 ms, got ${JSON.stringify(lease)}`,
       );
     checkSdk();
+    // The main pool runs the tasks of a batch's rows.
+    const servesMain = roles.includes('agents') && (options.serve?.includes(MAIN) ?? true);
+    if (roles.includes('workflows') || servesMain) checkRuntime(options.tasks ?? []);
     checkConnection(options.connection instanceof NativeConnection);
     const { connection, client, artifacts, ledger, extensions } = await extendWorker(options, {
       cadre,

@@ -6,6 +6,7 @@ import type { ArtifactStore } from '../../storage/artifact-store';
 import { codeChanged } from '../delegation/code-changed';
 import { type Task, checkedTaskInput } from '../tasks/define-task';
 import { checkCalledKey } from '../tasks/queue-key';
+import { checkRuntime } from './check-runtime';
 import { loadFor, settledOf } from './deliveries';
 import { TaskFunction } from './task-function';
 import { formatRead } from './unrecorded-reads';
@@ -22,6 +23,7 @@ export async function replay(
   const run = task?.run;
   if (task === undefined || run === undefined)
     throw new CadreError('CodeChanged', `${who} has no function \`run\` on this worker`);
+  checkRuntime([task]);
   const running = new TaskFunction(past.task, past.seed, past.since, past.calls, now, past);
   const changed = async (missing: CallRecord): Promise<CadreError> => {
     const end = running.end();
