@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { createJiti as CreateJiti } from 'jiti';
 import { cacheFolder } from '../storage/folders';
+import { CIRCULAR_IMPORT_MODULES } from './compile/circular-imports';
+import { transformModule } from './compile/transform-module';
 
 /** Errors of `import 'server-only'` in Node, without and with the package. {@link loader} replaces it. */
 const SERVER_ONLY_ERROR = /Cannot find \w+ 'server-only'|cannot be imported from a Client Component/;
@@ -81,11 +83,19 @@ function isTypeScript(file: string): boolean {
 function loader(file: string, tsconfigPaths: boolean): ReturnType<typeof CreateJiti> {
   // Loaded only if the project uses TypeScript.
   const { createJiti } = require('jiti') as { createJiti: typeof CreateJiti };
-  return createJiti(file, {
+  const compiler = createJiti(file, {
     fsCache: join(cacheFolder(), 'modules'),
     sourceMaps: true,
+    tsconfigPaths: false,
+  });
+  return createJiti(file, {
+    // A cache at this level would not notice a change of tsconfig.json.
+    fsCache: false,
+    transform: (options) => ({ code: transformModule(compiler, options) }),
+    extensions: [...(compiler.options.extensions ?? []), '.jsx'],
+    sourceMaps: true,
     tsconfigPaths,
-    virtualModules: { 'server-only': {} },
+    virtualModules: { 'server-only': {}, ...CIRCULAR_IMPORT_MODULES },
   });
 }
 

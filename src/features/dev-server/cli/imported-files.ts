@@ -1,7 +1,8 @@
 import { existsSync } from 'node:fs';
-import { dirname, join, resolve, sep } from 'node:path';
+import { dirname, resolve, sep } from 'node:path';
 import { type BuildFailure, type Message, type Plugin, build } from 'esbuild';
 import { DIST } from '../../../util/package-folders';
+import { listTsconfigFiles } from '../../../workers/compile/tsconfig';
 
 /** Returns false for the files of Cadre and of installed packages. Linked packages belong to the project. */
 export function isProjectFile(realPath: string): boolean {
@@ -9,7 +10,7 @@ export function isProjectFile(realPath: string): boolean {
 }
 
 /**
- * Returns `entries`, the project files that they import, and the nearest tsconfig.json of each. Runs no code
+ * Returns `entries`, the project files that they import, and the tsconfig files of each. Runs no code
  * and tolerates syntax errors. For a missing relative import, returns the files that would satisfy it.
  */
 export async function importedFiles(entries: readonly string[]): Promise<ReadonlySet<string>> {
@@ -45,21 +46,15 @@ export async function importedFiles(entries: readonly string[]): Promise<Readonl
     if (error.errors === undefined) throw error as Error;
     return { errors: error.errors };
   });
-  return new Set([...files, ...files.flatMap(nearestTsconfig), ...errors.flatMap(missingFiles)]);
-}
-
-function nearestTsconfig(path: string): string[] {
-  const folder = dirname(path);
-  if (folder === path) return [];
-  const file = join(folder, 'tsconfig.json');
-  return existsSync(file) ? [file] : nearestTsconfig(folder);
+  const tsconfigs = listTsconfigFiles(files).filter(isProjectFile);
+  return new Set([...files, ...tsconfigs, ...errors.flatMap(missingFiles)]);
 }
 
 function missingFiles({ text, location }: Message): string[] {
   const [, specifier] = /^Could not resolve "(\..*)"$/.exec(text) ?? [];
   if (specifier === undefined || location === null) return [];
   const base = resolve(dirname(location.file), specifier).replace(/\.js$/, '');
-  return ['', '.ts', '.tsx', '.js', '.json', `${sep}index.ts`, `${sep}index.js`].map(
+  return ['', '.ts', '.tsx', '.js', '.jsx', '.json', `${sep}index.ts`, `${sep}index.js`].map(
     (ending) => base + ending,
   );
 }

@@ -1,14 +1,13 @@
 /** Bundles the JavaScript of a serverless function with esbuild: its handler and the scripts of its worker threads. */
-import { readFile, rm, writeFile } from 'node:fs/promises';
-import { basename, dirname, join, resolve, sep } from 'node:path';
-import { pathToFileURL } from 'node:url';
-import { type BuildFailure, type BuildOptions, type Plugin, build, transform } from 'esbuild';
+import { rm, writeFile } from 'node:fs/promises';
+import { basename, dirname, join, resolve } from 'node:path';
+import { type BuildFailure, type BuildOptions, type Plugin, build } from 'esbuild';
 import { CadreError } from '../../../core/errors/failures';
 import * as workerThreadTasks from '../../research/worker/worker-threads/entry';
 import { type BuiltFunction, SHELL_THREAD_FILE, WORKER_THREADS_FILE } from '../../../util/built-function';
 import type { Packages } from './copy-packages';
 import { ExternalPackages, findReorderedPackages } from './external-packages';
-import { packageOf } from './installed-package';
+import { projectModules } from './project-modules';
 import { DIST } from '../../../util/package-folders';
 
 export interface FunctionSource {
@@ -36,7 +35,7 @@ export const WORKFLOW_THREAD_FILE = 'workflow-worker-thread.js';
 /** The scripts are ES modules, to allow top-level `await`. Bundled CommonJS modules need these variables. */
 const COMMON_JS =
   "var require = process.getBuiltinModule('module').createRequire(import.meta.url), __filename = import.meta.filename, __dirname = import.meta.dirname;";
-const UNUSED = ['jiti'];
+const UNUSED = ['jiti', '@swc/core'];
 /** Packages that just-bash loads on demand, for commands that the default sandbox cannot run. They have over 50 MB. */
 const UNUSED_BY_SHELL = ['run', 'sql.js', 'guarded-fetch', 'node-liblzma', '@mongodb-js/zstd'];
 
@@ -79,7 +78,7 @@ export async function bundleFunction(
     sourcesContent: false,
     metafile: true,
     logLevel: 'silent',
-    plugins: [entryModules(entries, project), external.plugin, ...(local ? [projectPaths] : [])],
+    plugins: [entryModules(entries, project), external.plugin, projectModules(local)],
   } satisfies BuildOptions;
   let { metafile } = await build(options).catch(rethrow);
   const files = Object.keys(metafile.inputs).map((file) => resolve(project, file));
@@ -128,28 +127,6 @@ function entryModules(entries: Readonly<Record<string, string>>, resolveDir: str
     },
   };
 }
-
-/** Gives the project's modules their original paths, so that they find the files next to them. */
-const projectPaths: Plugin = {
-  name: 'project-paths',
-  setup(bundler) {
-    bundler.onLoad({ filter: /\.[cm]?[jt]s$/, namespace: 'file' }, async ({ path }) => {
-      if (packageOf(path) !== undefined || path.startsWith(DIST + sep)) return undefined;
-      const define = {
-        __filename: JSON.stringify(path),
-        __dirname: JSON.stringify(dirname(path)),
-        'import.meta.filename': JSON.stringify(path),
-        'import.meta.dirname': JSON.stringify(dirname(path)),
-        'import.meta.url': JSON.stringify(pathToFileURL(path)),
-      };
-      const text = await readFile(path, 'utf8');
-      if (!Object.keys(define).some((name) => text.includes(name))) return undefined;
-      const loader = path.endsWith('ts') ? 'ts' : 'js';
-      const { code } = await transform(text, { define, loader, sourcefile: path, sourcemap: 'inline' });
-      return { contents: code, loader };
-    });
-  },
-};
 
 function rethrow(cause: unknown): never {
   const { errors } = cause as Partial<BuildFailure>;

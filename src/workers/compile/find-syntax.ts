@@ -1,0 +1,107 @@
+/** Finds the syntax whose meaning depends on tsconfig.json. */
+import type * as swc from '@swc/core';
+
+export type Syntax =
+  | 'jsx'
+  | 'decorator'
+  /** A decorator of anything but a class. */
+  | 'member decorator'
+  | 'field decorator'
+  | 'parameter decorator'
+  /** A decorated method has a parameter such as `@Query() page = 1` or `file: Express.Multer.File`. */
+  | 'complex parameter';
+
+type SyntaxNode = { readonly type?: string; readonly decorators?: readonly unknown[] };
+type Parameter = swc.Param | swc.TsParameterProperty;
+
+/** Skips most tags of doc comments, names of packages and mail addresses. A false match only costs time. */
+const POSSIBLE_DECORATOR = /(?<!\* |[\w'"`])@[\p{L}_$(]/u;
+const FIELDS = new Set(['ClassProperty', 'PrivateProperty', 'AutoAccessor']);
+
+/** Loads SWC on demand, because most projects do not need it. */
+export function loadSwc(): typeof swc {
+  return require('@swc/core') as typeof swc;
+}
+
+/** Throws SyntaxError for an invalid `.tsx` or `.jsx` file. The errors of other files are left to their compiler. */
+export function findSyntax(file: string, source: string): ReadonlySet<Syntax> {
+  const found = new Set<Syntax>();
+  const needsParsing = /[jt]sx$/.test(file) || (/\.[cm]?ts$/.test(file) && POSSIBLE_DECORATOR.test(source));
+  const program = needsParsing ? parse(file, source) : undefined;
+  if (program === undefined) return found;
+  const nodes = listNodes(program);
+  const values = new Set(nodes.flatMap(listValueNames));
+  for (const node of nodes) {
+    if (node.type?.startsWith('JSX')) found.add('jsx');
+    if (isDecorated(node)) found.add('decorator');
+    if (isDecorated(node) && !isClass(node)) found.add('member decorator');
+    if (isDecorated(node) && FIELDS.has(node.type ?? '') && !(node as swc.ClassProperty).isStatic)
+      found.add('field decorator');
+    const parameters = listParameters(node);
+    if (parameters.some(isDecorated)) found.add('parameter decorator');
+    if ([node, ...parameters].some(isDecorated) && parameters.some((one) => isComplex(one, values)))
+      found.add('complex parameter');
+  }
+  return found;
+}
+
+function parse(file: string, source: string): swc.Module | undefined {
+  const { parseSync } = loadSwc();
+  const allowsJsx = file.endsWith('x');
+  let problem: string | undefined;
+  // Earlier releases read `.tsx` without JSX, so such a file may have `<T>(value: T) => value`.
+  for (const tsx of allowsJsx ? [true, false] : [false]) {
+    try {
+      return parseSync(source, { syntax: 'typescript', tsx, decorators: true, target: 'esnext' });
+    } catch (error) {
+      problem ??= String(error).split('Caused by:')[0]?.trim();
+    }
+  }
+  if (allowsJsx) throw new SyntaxError(`Cannot parse ${file}: ${problem}`);
+  return undefined;
+}
+
+function listNodes(root: object): SyntaxNode[] {
+  const nodes = [root];
+  // The loop also visits the nodes that it adds.
+  for (const node of nodes) {
+    for (const child of Object.values(node) as unknown[])
+      if (typeof child === 'object' && child !== null) nodes.push(child);
+  }
+  return nodes;
+}
+
+function isClass({ type }: SyntaxNode): boolean {
+  return type === 'ClassDeclaration' || type === 'ClassExpression';
+}
+
+function isDecorated({ decorators }: SyntaxNode): boolean {
+  return Boolean(decorators?.length);
+}
+
+/** Returns the parameters of a function, or of the constructor of a class. */
+function listParameters(node: SyntaxNode): readonly Parameter[] {
+  if (isClass(node))
+    return (node as swc.Class).body.flatMap((member) => (member.type === 'Constructor' ? member.params : []));
+  return (node as Partial<swc.Fn>).params ?? [];
+}
+
+/** Returns the names that `node` declares, if they can qualify a type and exist at run time. */
+function listValueNames(node: SyntaxNode): string[] {
+  const item = node as swc.ModuleItem;
+  if (item.type === 'ImportDeclaration' && !item.typeOnly)
+    return item.specifiers.flatMap((one) => ('isTypeOnly' in one && one.isTypeOnly ? [] : one.local.value));
+  if (item.type === 'TsImportEqualsDeclaration') return [item.id.value];
+  const isNamespace = item.type === 'TsEnumDeclaration' || item.type === 'TsModuleDeclaration';
+  return isNamespace && !item.declare ? [item.id.value] : [];
+}
+
+function isComplex(parameter: Parameter, values: ReadonlySet<string>): boolean {
+  const pattern = parameter.type === 'Parameter' ? parameter.pat : parameter.param;
+  if (pattern.type !== 'Identifier' && pattern.type !== 'ObjectPattern') return isDecorated(parameter);
+  const type = (pattern as swc.BindingIdentifier).typeAnnotation?.typeAnnotation;
+  if (type?.type !== 'TsTypeReference' || type.typeName.type === 'Identifier') return false;
+  let root = type.typeName.left;
+  while (root.type !== 'Identifier') root = root.left;
+  return !values.has(root.value) && !(root.value in globalThis);
+}
