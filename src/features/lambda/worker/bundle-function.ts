@@ -83,6 +83,7 @@ export async function bundleFunction(
   let { metafile } = await build(options).catch(rethrow);
   const files = Object.keys(metafile.inputs).map((file) => resolve(project, file));
   if (external.addFileReaders(files)) ({ metafile } = await build(options).catch(rethrow));
+  while (external.addSharedPeers(metafile, project)) ({ metafile } = await build(options).catch(rethrow));
   // This script has only the SDK's code. The workflows have their own source map.
   await rm(join(folder, `${WORKFLOW_THREAD_FILE}.map`));
   if (source.hasShell) await bundleShell(options, project);

@@ -80,6 +80,23 @@ export class ExternalPackages {
     return readers.length > 0;
   }
 
+  /**
+   * Marks the bundled peer dependencies of copied packages for copying, if the project imports them too. Their
+   * classes would otherwise exist twice. Returns true if there are any. The bundle must then be built again.
+   */
+  addSharedPeers(metafile: Metafile, project: string): boolean {
+    const imported = findProjectPackages(metafile, project);
+    const peers = [...this.copied.values()]
+      .flatMap((folder) =>
+        Object.keys(manifestOf(folder).peerDependencies ?? {}).flatMap(
+          (name) => findPackage(name, folder) ?? [],
+        ),
+      )
+      .filter((peer) => imported.has(peer.folder) && !this.decisions.get(peer.folder) && canCopy(peer));
+    for (const { folder } of peers) this.decisions.set(folder, true);
+    return peers.length > 0;
+  }
+
   private async resolve(request: OnResolveArgs, build: PluginBuild): Promise<OnResolveResult | undefined> {
     const { path, importer, kind, resolveDir } = request;
     if (request.pluginData === this || isBuiltin(path)) return undefined;
@@ -146,6 +163,25 @@ export function findReorderedPackages({ inputs }: Metafile, project: string): st
   }
   found.delete(COPIES);
   return [...found];
+}
+
+/** Returns the folders of the bundled packages that the project imports, except those that must stay bundled. */
+function findProjectPackages({ inputs }: Metafile, project: string): Set<string> {
+  const imported = new Set<string>();
+  const kept = new Set<string>();
+  for (const [name, { imports }] of Object.entries(inputs)) {
+    const importer = resolve(project, name);
+    const owner = packageOf(importer)?.folder;
+    for (const { path, kind, external } of imports) {
+      const folder = external ? undefined : packageOf(resolve(project, path))?.folder;
+      if (folder === undefined || folder === owner) continue;
+      // Lambda cannot require a copied ES module, and copies of Cadre's dependencies would slow each cold start.
+      const requiresEsModule = kind === 'require-call' && inputs[path]?.format === 'esm';
+      if (requiresEsModule || importer.startsWith(DIST + sep)) kept.add(folder);
+      else if (owner === undefined) imported.add(folder);
+    }
+  }
+  return new Set([...imported].filter((folder) => !kept.has(folder)));
 }
 
 function canCopy(found: InstalledPackage): boolean {

@@ -1,4 +1,7 @@
-import { readdirSync } from 'node:fs';
+import { readdirSync, realpathSync } from 'node:fs';
+import { join } from 'node:path';
+import { build } from 'esbuild';
+import { ExternalPackages } from '../../../../src/features/lambda/worker/external-packages';
 import { checkSize } from '../../../../src/features/lambda/worker/function-size';
 import { checkFunctionStores } from '../../../../src/features/lambda/worker/function-stores';
 import { stackSettings } from '../../../../src/features/lambda/cli/stack/stack-settings';
@@ -60,4 +63,26 @@ describe('the stores of a function', () => {
   test('the build refuses a ledger in PostgreSQL for the same reason', () => {
     expect(() => stackSettings({ env: [`CADRE_LEDGER=${database}`] }, {})).toThrow('not support PostgreSQL');
   });
+});
+
+test('the project and a copied package share one copy of a peer dependency', async () => {
+  const project = realpathSync(folder.path);
+  folder.write('node_modules/adapter/package.json', '{ "peerDependencies": { "orm": "*", "modern": "*" } }');
+  for (const name of ['adapter', 'orm', 'other'])
+    folder.write(`node_modules/${name}/index.js`, 'exports.a = 1;');
+  folder.write('node_modules/modern/index.js', 'export const a = 1;');
+  folder.write('main.js', "import 'adapter'; import 'orm'; import 'other'; require('modern');");
+  const external = new ExternalPackages([], [join(project, 'node_modules', 'adapter')]);
+  for (const needsRebuild of [true, false]) {
+    const { metafile } = await build({
+      absWorkingDir: project,
+      entryPoints: ['main.js'],
+      bundle: true,
+      write: false,
+      metafile: true,
+      plugins: [external.plugin],
+    });
+    expect(external.addSharedPeers(metafile, project)).toBe(needsRebuild);
+  }
+  expect([...external.copied.keys()]).toEqual(['adapter', 'orm']);
 });
