@@ -116,6 +116,8 @@ class Answer {
   private lastEvent: unknown;
   /** True if the AI SDK has reported a complete stream as an error, because it has no finish reason. */
   private lacksReason = false;
+  /** True if the latest choice had `finish_reason: null`. Such a host ends a complete answer with a reason. */
+  private awaitsReason = false;
 
   add(part: LanguageModelV3StreamPart): void {
     switch (part.type) {
@@ -163,9 +165,23 @@ class Answer {
       case 'stream-start':
         return;
       case 'raw':
-        this.lastEvent = part.rawValue;
+        this.noteEvent(part.rawValue);
         this.refusal += refusalIn(part.rawValue);
     }
+  }
+
+  private noteEvent(event: unknown): void {
+    this.lastEvent = event;
+    const choices = valueAt(event, ['choices']);
+    if (Array.isArray(choices) && choices.length > 0)
+      this.awaitsReason = valueAt(choices[0], ['finish_reason']) === null;
+  }
+
+  private isCompleteWithoutReason(): boolean {
+    // A gateway may add the token counts to a stream that has broken off.
+    if (this.awaitsReason) return false;
+    const lacksArguments = this.content.some((part) => part.type === 'tool-call' && !part.input);
+    return !lacksArguments && isClosingEvent(this.lastEvent);
   }
 
   /** Returns the complete answer. Throws if the stream ended too early. */
@@ -175,7 +191,7 @@ class Answer {
     const finishReason = this.lacksReason ? NO_REASON : this.finish.finishReason;
     // The AI SDK reports this finish reason if the last event of the Responses API is missing.
     const hasNoReason = finishReason.unified === 'other' && !finishReason.raw;
-    if (hasNoReason && !isClosingEvent(this.lastEvent) && this.refusal === '') {
+    if (hasNoReason && !this.isCompleteWithoutReason() && this.refusal === '') {
       throw brokenOffError('the stream ended before the answer was complete');
     }
     const answer = {
@@ -208,16 +224,13 @@ function isMissingReason(error: unknown): boolean {
 }
 
 /**
- * Returns true for the event that ends a stream of Chat Completions: it has the token counts, and no content.
+ * Returns true for the event that ends a stream of Chat Completions: it has the token counts, and no choice.
  * Snowflake sends no finish reason, so only this event tells its complete stream from a broken one.
  */
 function isClosingEvent(event: unknown): boolean {
   const choices = valueAt(event, ['choices']);
-  if (!Array.isArray(choices) || !valueAt(event, ['usage', 'completion_tokens'])) return false;
-  return choices.every(
-    (choice) =>
-      valueAt(choice, ['finish_reason']) === '' &&
-      !Object.values(valueAt(choice, ['delta']) ?? {}).some(Boolean),
+  return (
+    Array.isArray(choices) && choices.length === 0 && Boolean(valueAt(event, ['usage', 'completion_tokens']))
   );
 }
 

@@ -917,6 +917,16 @@ const EFFECTS = [
     },
   },
   {
+    title: 'a broken stream runs no tool without arguments',
+    file: 'src/models/streamed.ts',
+    text: '!lacksArguments && ',
+    replacement: '',
+    test: {
+      file: 'test/models/providers/dialects.test.ts',
+      title: 'is retried if it has %s',
+    },
+  },
+  {
     title: 'a model agent reports its records before a write',
     file: 'src/activities/attempt/heartbeat.ts',
     text: "if (this.reporting !== 'atOnce' && this.confirmed !== this.details) this.sendRecords();",

@@ -154,7 +154,9 @@ export class ModelCalls {
   /** 1. Asks one model after the other, until one answers. */
   private async choose(candidates: readonly Candidate[], given: Request): Promise<Answer> {
     const { context, chatMemory, transcript } = this.conversation;
-    const request = chatMemory ? await chatMemory.adapt(given, transcript.earlier) : given;
+    // Middleware may remove the call that has saved a fact.
+    const adapts = chatMemory !== undefined && !candidates.some(({ model }) => hasMiddleware(model));
+    const request = adapts ? await chatMemory.adapt(given, transcript.earlier) : given;
     const errors: unknown[] = [];
     for (const choice of this.order.list(candidates)) {
       try {

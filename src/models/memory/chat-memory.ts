@@ -11,7 +11,8 @@ import { valueAt } from '../../core/values/json';
 import { formatMemory, parseMemory, readFactId } from './memory-paragraph';
 
 /** Ends the result of `remember` for a fact that rule 1 applies to. */
-export const NOT_REPEATED = ' Your instructions will not repeat it in this conversation.';
+export const NOT_REPEATED =
+  ' Your instructions will not repeat it in this conversation, and may still call the memory empty.';
 
 type Messages = readonly { readonly role: string; readonly content: unknown }[];
 
@@ -31,6 +32,7 @@ export class ChatMemory {
 
   /** `earlier`: the messages of earlier turns. The paragraph lacks the facts of this turn anyway. */
   async adapt(request: Request, earlier: Messages): Promise<Request> {
+    if (isTrimmedByProvider(request)) return request;
     const shown = listSaved(request.prompt);
     const saved = listSaved(earlier).filter((id) => shown.includes(id));
     if (saved.length === 0) return request;
@@ -45,7 +47,8 @@ export class ChatMemory {
   private async describeWithout(saved: readonly string[]): Promise<string> {
     const whole = parseMemory(this.paragraph);
     const listed = whole.lines.map(readFactId);
-    const lines = whole.lines.filter((line) => !saved.includes(readFactId(line)));
+    // The order shows which of two facts is newer, so only those at the end are left out.
+    const lines = whole.lines.slice(0, listed.findLastIndex((id) => !saved.includes(id)) + 1);
     const ids = whole.hasHidden ? await (this.allIds ??= this.readIds()) : listed;
     if (ids === null) return formatMemory({ lines, hasHidden: true });
     return formatMemory({
@@ -54,6 +57,12 @@ export class ChatMemory {
       deleted: saved.filter((id) => !ids.includes(id)),
     });
   }
+}
+
+function isTrimmedByProvider({ providerOptions = {} }: Request): boolean {
+  return Object.values(providerOptions).some(
+    (options) => options?.['truncation'] === 'auto' || options?.['contextManagement'] !== undefined,
+  );
 }
 
 /** Returns the ids in the results of `remember` that end with {@link NOT_REPEATED}. */

@@ -13,7 +13,7 @@ const KEPT_TOKENS = 16;
 /** Common windows and their halves are multiples of this number. */
 const WINDOW_STEP = 1024;
 /** Matches a piece of text that needs about one token or more. */
-const TOKEN = /[a-z]{1,8}|\p{sc=Han}{1,2}|[\p{L}\p{M}]{1,5}|\p{N}{1,3}|[^\s\p{L}\p{N}]{1,16}/giu;
+const TOKEN = /[a-z]{1,14}|\p{sc=Han}{1,2}|[\p{L}\p{M}]{1,5}|\p{N}{1,3}|[^\s\p{L}\p{N}]{1,16}/giu;
 /** Allows for tokenizers that join some of these pieces. */
 const MARGIN = 1.25;
 

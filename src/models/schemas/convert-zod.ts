@@ -2,6 +2,7 @@ import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type * as zod from 'zod';
 import type { JsonSchema } from '../../activities/json-schema';
 import { aiSdk } from '../ai-sdk';
+import { hasOtherThanJson } from './zod3-types';
 
 /** The treatment of a type that JSON Schema cannot describe. */
 type Unrepresentable = 'throw' | 'any';
@@ -13,6 +14,7 @@ export function convertZod(
 ): JsonSchema | undefined {
   if (schema['~standard'].vendor !== 'zod') return undefined;
   try {
+    if (unrepresentable === 'throw' && !('_zod' in schema) && hasOtherThanJson(schema)) return undefined;
     const text = '_zod' in schema ? convertZod4(schema, unrepresentable) : convertZod3(schema);
     return JSON.parse(text) as JsonSchema;
   } catch {

@@ -90,6 +90,20 @@ test('a schema without a JSON form warns once for an output and a delegate, and 
   expect(() => modelAgent({ ...common, tools })).toThrow('Zod 3.24');
 });
 
+test.each([
+  ['a date', z3.date().optional()],
+  ['a custom type', z3.array(z3.instanceof(URL))],
+  ['a pipe to another type', z3.string().transform(Number).pipe(z3.number())],
+])('a tool of Zod 3 with %s is refused', (_name, field) => {
+  const define = (from: z3.ZodTypeAny) =>
+    modelAgent({
+      ...common,
+      tools: { price: { description: 'Prices', input: z3.object({ from }), run: () => 1 } },
+    });
+  expect(() => define(field)).toThrow('only JSON types');
+  expect(define(z3.coerce.date()).name).toBe('lead');
+});
+
 test('a planning model without the input of an agent causes a warning', () => {
   const team = [modelAgent({ ...common, name: 'planner' }), modelAgent(common), makeHotel(stay)];
   const agents = team.slice(1).map(({ name }) => ({ name, description: name, skills: [], queue: { name } }));

@@ -127,7 +127,9 @@ test('the same name at another host still gets its reasoning', async () => {
 
 describe('a stream without a finish reason', () => {
   const usage = { prompt_tokens: 5, completion_tokens: 2 };
-  const piece = (finish_reason?: string) => ({ choices: [{ delta: { content: 'Open' }, finish_reason }] });
+  const piece = (finish_reason?: string | null) => ({
+    choices: [{ delta: { content: 'Open' }, finish_reason }],
+  });
   const closing = { choices: [], usage };
   const run = (events: readonly object[]) => {
     const body = events.map((event) => `data: ${JSON.stringify(event)}\n\n`).join('');
@@ -143,6 +145,15 @@ describe('a stream without a finish reason', () => {
   });
 
   test.each([
+    ['announced a reason', [piece(null), closing]],
+    [
+      'only the name of a tool',
+      [
+        { choices: [{ delta: { tool_calls: [{ index: 0, id: 'a', function: { name: 'hours' } }] } }] },
+        closing,
+      ],
+    ],
+    ['counts in an empty piece', [piece(''), { choices: [{ delta: {}, finish_reason: '' }], usage }]],
     ['no counts', [piece()]],
     ['an empty reason in each piece', [piece('')]],
     ['counts in each piece', [{ ...piece(''), usage }]],

@@ -1,5 +1,5 @@
 // A fact that a chat saves keeps its prompt cache, and the model still knows which facts are saved.
-import { ToolLoopAgent, pruneMessages } from 'ai';
+import { ToolLoopAgent, pruneMessages, wrapLanguageModel } from 'ai';
 import { z } from 'zod';
 import { defineAgent, defineTeam, modelAgent } from '../../../../src';
 import type { ScriptedRequest } from '../../../../src/testing/scripted-model';
@@ -7,6 +7,7 @@ import { digest } from '../../../../src/util/digest';
 import { modelOfFile } from '../../../models/scripted';
 import { Random } from '../../../support/random';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
+import { openModel } from '../../../../src/models/providers/providers';
 
 const model = modelOfFile();
 const MODEL = 'anthropic/claude-haiku-4-5';
@@ -30,6 +31,14 @@ const pruning = modelAgent({
     }),
   }),
 });
+const wrapped = modelAgent({
+  ...common,
+  ...settings,
+  name: 'wrapped',
+  prepare: async () => ({
+    model: wrapLanguageModel({ model: await openModel(MODEL), middleware: { specificationVersion: 'v3' } }),
+  }),
+});
 const front = defineAgent({
   name: 'front',
   description: 'Guards',
@@ -41,7 +50,7 @@ const front = defineAgent({
 let cadre: ServerCadre;
 let users = 0;
 beforeAll(async () => {
-  cadre = await startServerCadre(defineTeam({ agents: [desk, pruning, front] }).agents);
+  cadre = await startServerCadre(defineTeam({ agents: [desk, pruning, wrapped, front] }).agents);
 });
 afterAll(() => cadre.close());
 
@@ -128,11 +137,21 @@ test('a listed fact that is saved again stays in the instructions, as the newest
   expect(await readSystem()).toMatch(/Has a boat.*Likes tea/s);
 });
 
-test('a fact returns to the instructions if a hook removes its call', async () => {
-  const { say, readSystem } = openChat('pruning');
-  await say(remember('Likes tea'));
-  expect(await readSystem()).toContain('Likes tea');
+test('a newer fact from elsewhere follows that of the chat', async () => {
+  const { say, readSystem, memory } = openChat('desk');
+  await say(remember('Lives in Oslo'));
+  await memory.change((knowledge) => knowledge.set('facts').add('Lives in Bergen'));
+  expect(await readSystem()).toMatch(/Oslo.*Bergen/s);
 });
+
+test.each(['pruning', 'wrapped'])(
+  'the instructions of "%s" list a fact whose call may be removed',
+  async (agent) => {
+    const { say, readSystem } = openChat(agent);
+    await say(remember('Likes tea'));
+    expect(await readSystem()).toContain('Likes tea');
+  },
+);
 
 test('a handoff passes no facts on, and the next agent reads the memory', async () => {
   const { say, memory } = openChat('desk');
