@@ -22,6 +22,11 @@ export function usesLegacyDecorators(
   return syntax.has('parameter decorator') || (options.experimentalDecorators ?? !isComplete);
 }
 
+/** Returns false if the constructor assigns the fields, after its parameter properties. */
+export function definesFields({ options }: Tsconfig): boolean {
+  return options.useDefineForClassFields ?? !TARGET_WITHOUT_FIELDS.test(options.target ?? '');
+}
+
 export function compileSource(
   file: string,
   source: string,
@@ -46,8 +51,7 @@ export function compileSource(
       experimental: { keepImportAttributes: true },
       transform: {
         ...(isLegacy ? { legacyDecorator: true, decoratorMetadata } : { decoratorVersion: '2023-11' }),
-        useDefineForClassFields:
-          options.useDefineForClassFields ?? !TARGET_WITHOUT_FIELDS.test(options.target ?? ''),
+        useDefineForClassFields: definesFields(tsconfig),
         verbatimModuleSyntax: options.verbatimModuleSyntax ?? false,
         react: { ...selectJsxRuntime(options), throwIfNamespace: false },
       },

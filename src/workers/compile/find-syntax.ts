@@ -1,5 +1,6 @@
 /** Finds the syntax whose meaning depends on tsconfig.json. */
 import type * as swc from '@swc/core';
+import { valueAt } from '../../core/values/json';
 
 export type Syntax =
   | 'jsx'
@@ -8,6 +9,8 @@ export type Syntax =
   | 'member decorator'
   | 'field decorator'
   | 'parameter decorator'
+  /** The initializer of a field reads a parameter property, as in `url = this.config.url`. */
+  | 'dependent field'
   /** A decorated method has a parameter such as `@Query() page = 1` or `file: Express.Multer.File`. */
   | 'complex parameter';
 
@@ -16,6 +19,7 @@ type Parameter = swc.Param | swc.TsParameterProperty;
 
 /** Skips most tags of doc comments, names of packages and mail addresses. A false match only costs time. */
 const POSSIBLE_DECORATOR = /(?<!\* |[\w'"`])@[\p{L}_$(]/u;
+const POSSIBLE_PARAMETER_PROPERTY = /\bconstructor\s*\([^{]*\b(?:private|protected|public|readonly)\s/;
 const FIELDS = new Set(['ClassProperty', 'PrivateProperty', 'AutoAccessor']);
 
 /** Loads SWC on demand, because most projects do not need it. */
@@ -26,7 +30,8 @@ export function loadSwc(): typeof swc {
 /** Throws SyntaxError for an invalid `.tsx` or `.jsx` file. The errors of other files are left to their compiler. */
 export function findSyntax(file: string, source: string): ReadonlySet<Syntax> {
   const found = new Set<Syntax>();
-  const needsParsing = /[jt]sx$/.test(file) || (/\.[cm]?ts$/.test(file) && POSSIBLE_DECORATOR.test(source));
+  const mayDepend = POSSIBLE_DECORATOR.test(source) || POSSIBLE_PARAMETER_PROPERTY.test(source);
+  const needsParsing = /[jt]sx$/.test(file) || (/\.[cm]?ts$/.test(file) && mayDepend);
   const program = needsParsing ? parse(file, source) : undefined;
   if (program === undefined) return found;
   const nodes = listNodes(program);
@@ -37,6 +42,7 @@ export function findSyntax(file: string, source: string): ReadonlySet<Syntax> {
     if (isDecorated(node) && !isClass(node)) found.add('member decorator');
     if (isDecorated(node) && FIELDS.has(node.type ?? '') && !(node as swc.ClassProperty).isStatic)
       found.add('field decorator');
+    if (isClass(node) && hasDependentField(node as swc.Class)) found.add('dependent field');
     const parameters = listParameters(node);
     if (parameters.some(isDecorated)) found.add('parameter decorator');
     if ([node, ...parameters].some(isDecorated) && parameters.some((one) => isComplex(one, values)))
@@ -61,14 +67,29 @@ function parse(file: string, source: string): swc.Module | undefined {
   return undefined;
 }
 
-function listNodes(root: object): SyntaxNode[] {
+function listNodes(root: object, isSkipped?: (node: SyntaxNode) => boolean): SyntaxNode[] {
   const nodes = [root];
   // The loop also visits the nodes that it adds.
   for (const node of nodes) {
+    if (isSkipped?.(node)) continue;
     for (const child of Object.values(node) as unknown[])
       if (typeof child === 'object' && child !== null) nodes.push(child);
   }
   return nodes;
+}
+
+function hasDependentField(node: swc.Class): boolean {
+  const properties = listParameters(node).flatMap((parameter) => {
+    if (parameter.type !== 'TsParameterProperty') return [];
+    return valueAt(parameter.param, ['value']) ?? valueAt(parameter.param, ['left', 'value']);
+  });
+  const fields = node.body.filter(({ type }) => FIELDS.has(type));
+  // A function reads the property only when it is called.
+  return listNodes(fields, ({ type = '' }) => /Function|Method|[GS]etter/.test(type)).some(
+    (one) =>
+      valueAt(one, ['object', 'type']) === 'ThisExpression' &&
+      properties.includes(valueAt(one, ['property', 'value'])),
+  );
 }
 
 function isClass({ type }: SyntaxNode): boolean {

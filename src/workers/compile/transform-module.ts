@@ -2,14 +2,17 @@
  * Compiles a module for the loader. The hashes of teams and batches cover the text of functions, so SWC gets only
  * the files that jiti's own compiler, Babel, would break.
  */
+import { readFileSync } from 'node:fs';
+import { pathToFileURL } from 'node:url';
 import type { Jiti, TransformOptions } from 'jiti' with { 'resolution-mode': 'import' };
 import { digest } from '../../util/digest';
 import { allowCircularImports } from './circular-imports';
-import { compileSource, usesLegacyDecorators } from './compile-source';
+import { compileSource, definesFields, usesLegacyDecorators } from './compile-source';
 import { type Syntax, findSyntax } from './find-syntax';
 import { restoreLines } from './restore-lines';
 import { readTsconfig } from './tsconfig';
 
+const LEGACY_DECORATOR = /\b(?:(?:Typed)?PropertyDescriptor|MethodDecorator|descriptor\.value)\b/;
 /** A cycle of decorated classes may lead through an index file. */
 const RE_EXPORT = /\bexport\s*[*{]/;
 
@@ -17,18 +20,37 @@ const RE_EXPORT = /\bexport\s*[*{]/;
 export function transformModule(compiler: Jiti, options: TransformOptions): string {
   const { filename = '', source } = options;
   const syntax = findSyntax(filename, source);
-  const code = compiler.transform(needsSwc(options, syntax) ? precompile(options, syntax) : options);
+  const code = compiler.transform(
+    needsSwc(compiler, options, syntax) ? precompile(options, syntax) : options,
+  );
   return syntax.has('decorator') || RE_EXPORT.test(source) ? allowCircularImports(code) : code;
 }
 
-function needsSwc({ filename = '', source, jsx }: TransformOptions, syntax: ReadonlySet<Syntax>): boolean {
+function needsSwc(
+  compiler: Jiti,
+  { filename = '', source, jsx }: TransformOptions,
+  syntax: ReadonlySet<Syntax>,
+): boolean {
   // Babel compiles JSX if the user has set JITI_JSX.
   if (syntax.has('jsx') && !jsx) return true;
   if (syntax.has('field decorator') || syntax.has('complex parameter')) return true;
+  if (syntax.has('dependent field') && !definesFields(readTsconfig(filename))) return true;
+  if (!syntax.has('decorator') || usesLegacyDecorators(syntax, readTsconfig(filename))) return false;
+  const texts = [source, ...readImported(compiler, filename, source)].join('\n');
+  if (texts.includes('DecoratorContext')) return true;
+  // Earlier releases ran legacy decorators even without `experimentalDecorators`.
+  if (LEGACY_DECORATOR.test(texts)) return false;
   // Both kinds of class decorators get the class. Only the context of a standard one would be missing.
-  const dependsOnKind =
-    syntax.has('member decorator') || (syntax.has('decorator') && source.includes('DecoratorContext'));
-  return dependsOnKind && !usesLegacyDecorators(syntax, readTsconfig(filename));
+  return syntax.has('member decorator');
+}
+
+/** Returns the texts of the project's files that `source` imports, because they may define its decorators. */
+function readImported(compiler: Jiti, filename: string, source: string): string[] {
+  return [...source.matchAll(/\bfrom\s*['"]([^'"]+)['"]/g)].flatMap(([, name = '']) => {
+    const url = compiler.esmResolve(name, { parentURL: pathToFileURL(filename).href, try: true });
+    const isOwn = url?.startsWith('file:') === true && !url.includes('/node_modules/');
+    return isOwn ? readFileSync(new URL(url), 'utf8') : [];
+  });
 }
 
 /** Leaves only the imports and exports to Babel. The cache key is SWC's output, so it follows tsconfig.json. */

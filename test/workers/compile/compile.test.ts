@@ -125,6 +125,27 @@ test.each([
   },
 );
 
+test('a field can read a parameter property, and imported decorators keep their kind', () => {
+  writeFiles({
+    'tsconfig.json': configure({ target: 'ES2021' }),
+    'service.ts': 'export class Service { url = this.config.url; constructor(private config) {} }',
+    'legacy.ts':
+      'export const named = (_, name, method: PropertyDescriptor) => { method.value = () => name; };',
+    'old.ts': "import { named } from './legacy'; export class Old { @named greet() {} }",
+    'standard.ts':
+      'export const kinded = (value, { kind }: ClassDecoratorContext) => { value.kind = kind; };',
+    'new.ts': "import { kinded } from './standard.js'; @kinded export class New {}",
+    'main.ts': `import { Service } from './service'; import { Old } from './old'; import { New } from './new';
+      export const result = [new Service({ url: 'here' }).url, new Old().greet(), New.kind];`,
+  });
+  expect(evaluate(`${LOADER}.requireModule(path.resolve('main.ts')).result`)).toEqual([
+    'here',
+    'greet',
+    'class',
+  ]);
+  expect([...findSyntax('a.ts', 'class A { get = () => this.b; constructor(private b) {} }')]).toEqual([]);
+});
+
 test('the cache follows tsconfig.json, and stack traces have the lines of the source', () => {
   folder.write(
     'main.tsx',
