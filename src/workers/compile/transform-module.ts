@@ -2,7 +2,7 @@
  * Compiles a module for the loader. The hashes of teams and batches cover the text of functions, so SWC gets only
  * the files that jiti's own compiler, Babel, would break.
  */
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import type { Jiti, TransformOptions } from 'jiti' with { 'resolution-mode': 'import' };
 import { digest } from '../../util/digest';
@@ -49,7 +49,7 @@ function readImported(compiler: Jiti, filename: string, source: string): string[
   return [...source.matchAll(/\bfrom\s*['"]([^'"]+)['"]/g)].flatMap(([, name = '']) => {
     const url = compiler.esmResolve(name, { parentURL: pathToFileURL(filename).href, try: true });
     const isOwn = url?.startsWith('file:') === true && !url.includes('/node_modules/');
-    return isOwn ? readFileSync(new URL(url), 'utf8') : [];
+    return isOwn && existsSync(new URL(url)) ? readFileSync(new URL(url), 'utf8') : [];
   });
 }
 
