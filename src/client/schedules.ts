@@ -33,6 +33,7 @@ import { mapConcurrently } from '../util/map-concurrently';
 import { fairnessOf } from '../core/task/task-scope';
 import { opaquePriority } from '../core/naming/opaque-names';
 import { keyringOf } from './extensions/extend-client';
+import { escapedLine } from '../core/text/details-text';
 
 type Settings = DeclaredSchedule['settings'];
 
@@ -177,7 +178,7 @@ export class Schedules {
           [CRON_MEMO]: cron,
           ...(hasAttribute ? { [HAS_ATTRIBUTE]: true } : {}),
         },
-        staticSummary: goal,
+        staticSummary: escapedLine(goal),
         ...(hasAttribute ? { typedSearchAttributes: [{ key: NEEDS_ATTENTION_ATTRIBUTE, value: 'no' }] } : {}),
       },
     };

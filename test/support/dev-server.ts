@@ -31,7 +31,10 @@ const QUICK_DELETION = { key: 'history.transferProcessorUpdateAckInterval', valu
  * Tests never download one.
  */
 export async function startDevServer(
-  options: Pick<Partial<ServerArguments>, 'databaseFile' | 'port' | 'settings' | 'controller'> = {},
+  options: Pick<
+    Partial<ServerArguments>,
+    'databaseFile' | 'port' | 'uiPort' | 'settings' | 'controller'
+  > = {},
 ): Promise<DevServer> {
   const binary = await fetchServerBinary({
     cacheFolder: cacheFolder(),

@@ -33,6 +33,7 @@ import { refusedUpdate } from '../task/refused-update';
 import { listRunning } from '../listing/list-running';
 import { type WatchOptions, watchChanges } from '../watch';
 import { LATE, within } from '../../util/waiting';
+import { escapedLine } from '../../core/text/details-text';
 
 /** Time limit in ms for a report to a breaker. */
 const REPORT_TIME_LIMIT = 500;
@@ -236,7 +237,7 @@ export class TemporalBreakers {
       workflowIdReusePolicy: 'ALLOW_DUPLICATE',
       workflowTaskTimeout: WORKFLOW_TASK_TIMEOUT,
       memo: { ...breakerMemo({ key, state: newBreaker() }) },
-      staticSummary: `breaker ${key}`,
+      staticSummary: escapedLine(`breaker ${key}`),
     });
     return this.client.withDeadline(by, () =>
       this.client.workflow.executeUpdateWithStart<never, Answer, [BreakerReport | BreakerCommand]>(name, {

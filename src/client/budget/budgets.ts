@@ -31,6 +31,7 @@ import type { ArtifactStore } from '../../storage/artifact-store';
 import { ClosedAccounts } from '../../storage/closed-accounts';
 import { AccountIds } from './account-ids';
 import { sendSharedUpdate } from '../connection/shared-update';
+import { escapedLine } from '../../core/text/details-text';
 
 /** Time limit in ms for the answer of an account. */
 export const ACCOUNT_TIME_LIMIT = 5000;
@@ -150,7 +151,7 @@ export class TemporalBudgets {
       workflowIdReusePolicy: 'ALLOW_DUPLICATE',
       workflowTaskTimeout: WORKFLOW_TASK_TIMEOUT,
       memo: { ...accountMemo(account) },
-      staticSummary: `budget ${account}`,
+      staticSummary: escapedLine(`budget ${account}`),
     };
   }
 

@@ -17,6 +17,7 @@ import { traceMemo } from '../../core/tracing/task-trace';
 import { type TaskLabels, labelsOfStart, startLabelsMemo } from '../../core/task/labels';
 import { callerSpan } from '../caller-span';
 import { forgetAttentionAttribute, hasAttentionAttribute } from './attention-attribute';
+import { escapedLine } from '../../core/text/details-text';
 
 /** The id of a task or saga is never reused by default. */
 const TASK_OPTIONS = {
@@ -67,6 +68,7 @@ export async function startTaskWorkflow(
   const options: WorkflowStartOptions = {
     ...TASK_OPTIONS,
     ...given,
+    ...(given.staticSummary && { staticSummary: escapedLine(given.staticSummary) }),
     memo: { ...traceMemo(callerSpan()), ...startLabelsMemo(known), ...given.memo },
     workflowTaskTimeout: chooseWorkflowTaskTimeout(given.args),
     ...(startsEagerly(client) ? { requestEagerStart: true } : {}),

@@ -1,4 +1,4 @@
-import { WEB_UI_END, utc } from '../text/details-text';
+import { WEB_UI_END, escaped, utc } from '../text/details-text';
 import type { ElectionState, PastTerm, TermEnd } from './election';
 
 const ROWS_MAXIMUM = 10;
@@ -8,11 +8,13 @@ export function electionDetails({ term, leader, past }: ElectionState): string {
   const present =
     leader === undefined
       ? `**No leader**: term ${term} waits for a candidate`
-      : `**${leader.identity}** leads in term ${term}, since ${utc(leader.since)}`;
+      : `**${escaped(leader.identity)}** leads in term ${term}, since ${utc(leader.since)}`;
   const lines = [present];
   if (past.length > 0) lines.push('', '| term | leader | until | ended |', '|---|---|---|---|');
   for (const ended of past.slice(0, ROWS_MAXIMUM)) {
-    lines.push(`| ${ended.term} | ${ended.leader ?? '–'} | ${utc(ended.to)} | ${formatTermEnd(ended)} |`);
+    lines.push(
+      `| ${ended.term} | ${escaped(ended.leader ?? '–')} | ${utc(ended.to)} | ${escaped(formatTermEnd(ended))} |`,
+    );
   }
   return [...lines, WEB_UI_END].join('\n');
 }

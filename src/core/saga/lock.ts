@@ -8,12 +8,11 @@
  *    the same holder.
  * 3. If the holder is terminated, the lock stays held, because the holder's effects are not undone yet.
  */
-import { WEB_UI_END, utc } from '../text/details-text';
+import { WEB_UI_END, escaped, escapedLine, utc } from '../text/details-text';
 import { CadreError, inputInvalid } from '../errors/failures';
 import { isRecord } from '../values/json';
 import { validKey } from '../naming/key';
 import { HOLDER } from '../naming/names';
-import { oneLine } from '../text/one-line';
 import { omitUndefined } from '../values/omit-undefined';
 
 /** The saga that holds a key. */
@@ -116,16 +115,13 @@ export function firstRunOf({ workflowId, root }: LockHolder): { workflowId: stri
 
 /** Returns a one-line summary for lists in the Web UI. */
 export function lockSummary({ key, holder }: LockStart): string {
-  return oneLine(`${key}: held by ${holder.workflowId}`, SUMMARY_MAXIMUM_LENGTH);
+  return escapedLine(`${key}: held by ${holder.workflowId}`);
 }
-
-/** Temporal's limit is 400 bytes. */
-const SUMMARY_MAXIMUM_LENGTH = 100;
 
 /** Returns a lock's holder as short Markdown for the Web UI's current details. */
 export function lockDetails({ key, holder, since }: LockState): string {
   // The Web UI (2.42.1) clips the last line.
-  return `**${key}** is held by **${holder.workflowId}** since ${utc(since)}\n${WEB_UI_END}`;
+  return `**${escaped(key)}** is held by **${escaped(holder.workflowId)}** since ${utc(since)}\n${WEB_UI_END}`;
 }
 
 /**

@@ -3,7 +3,7 @@ import { ANSWERS } from './approval';
 import type { AskedQuestion } from './questions';
 import { formatWaits, waitsFor } from '../breaker/refusal';
 import { countOf } from '../text/count-of';
-import { WEB_UI_END, escaped } from '../text/details-text';
+import { WEB_UI_END, asCode, escaped, escapedLine } from '../text/details-text';
 import type { FailureInfo, FailureType } from '../errors/failures';
 import { assertNever } from '../values/json';
 import { oneLine } from '../text/one-line';
@@ -60,12 +60,14 @@ export function taskDetails(
   const steps = inCallOrder(state);
   const progress = formatProgress(state);
   const status = `${formatStatus(state)}${formatLeader(state)}${progress === undefined ? '' : ` · ${progress}`}`;
-  const lines = [`**${cell(state.goal)}**`, '', status];
+  const lines = [`**${escapedLine(state.goal)}**`, '', escaped(status)];
   if (steps.length > 0) lines.push('', '| step | agent | instruction | state |', '|---|---|---|---|');
   for (const step of shownSteps(state, steps)) {
     const name = step.call === undefined ? step.id : `${step.call.by} → ${step.id}`;
     const words = `${formatCallState(state, step) ?? formatEnding(state, step.id) ?? formatStep(stepState(state, step.id))}${formatKind(step)}`;
-    lines.push(`| ${name} | ${actorOf(state, step)} | ${cell(step.instruction)} | ${words} |`);
+    lines.push(
+      `| ${escaped(name)} | ${actorOf(state, step)} | ${escapedLine(step.instruction)} | ${escaped(words)} |`,
+    );
   }
   if (steps.length > ROWS_MAXIMUM) lines.push('', `and ${steps.length - ROWS_MAXIMUM} more steps`);
   lines.push(
@@ -103,7 +105,7 @@ function messageLines(state: TaskState, id: string): string[] {
   const lines = openWaits(state).flatMap((wait) =>
     wait.message === undefined
       ? []
-      : [`- ${escaped(formatWait(wait))}: \`${sendCommand(id, wait.message)}\``],
+      : [`- ${escaped(formatWait(wait))}: ${asCode(sendCommand(id, wait.message))}`],
   );
   return lines.length === 0 ? [] : ['', ...lines.slice(0, ROWS_MAXIMUM)];
 }
@@ -113,9 +115,13 @@ function compensationLines(state: TaskState): string[] {
   if (compensations.length === 0) return [];
   const rows = compensations.slice(0, ROWS_MAXIMUM).map((one) => {
     const why =
-      one.kind === 'failed' ? cell(one.failure.message) : one.kind === 'skipped' ? cell(one.note) : '';
+      one.kind === 'failed'
+        ? escapedLine(one.failure.message)
+        : one.kind === 'skipped'
+          ? escapedLine(one.note)
+          : '';
     const agent = isOfEarlierAgent(state, one) ? `${one.agent} (replaced)` : one.agent;
-    return `| ${one.step} | ${agent} | ${one.outcome} | ${one.kind}${formatUndoTiming(state, one)}${why === '' ? '' : `: ${why}`} |`;
+    return `| ${escaped(one.step)} | ${agent} | ${one.outcome} | ${one.kind}${formatUndoTiming(state, one)}${why === '' ? '' : `: ${why}`} |`;
   });
   return ['', '| undone step | agent | outcome | state |', '|---|---|---|---|', ...rows];
 }
@@ -252,7 +258,7 @@ function askingLines(state: TaskState, id: string): string[] {
   const more = asked.length - ROWS_MAXIMUM;
   const lines = asked.slice(0, ROWS_MAXIMUM).map((question) => {
     const { text, command } = formatQuestion(id, question);
-    return `- ${cell(text)}: \`${command}\``;
+    return `- ${escapedLine(text)}: ${asCode(command)}`;
   });
   return ['', ...lines, ...(more > 0 ? [`- and ${more} more`] : [])];
 }
@@ -349,9 +355,9 @@ function formatStep(step: StepState): string {
     case 'awaitingApproval':
       return 'waits for approval';
     case 'asking':
-      return `asks: ${cell(step.question)}`;
+      return `asks: ${oneLine(step.question, 120)}`;
     case 'refused':
-      return `${formatWaits(step)} ${Math.ceil(step.retryAfter / 1000)} s for ${cell(waitsFor(step))}`;
+      return `${formatWaits(step)} ${Math.ceil(step.retryAfter / 1000)} s for ${oneLine(waitsFor(step), 120)}`;
     case 'scheduled':
       return 'running';
     case 'voting':
@@ -366,9 +372,4 @@ function formatStep(step: StepState): string {
     default:
       return assertNever(step);
   }
-}
-
-/** Returns `text` on one line, truncated, with Markdown table characters escaped. */
-function cell(text: string): string {
-  return escaped(oneLine(text, 120));
 }

@@ -12,6 +12,7 @@ import type { EndCall, HookRequest, QuestionCall } from '../../core/hooks/hook-r
 import { HOOK_ACTIVITIES, HOOK_WORKFLOW } from '../../core/hooks/hook-names';
 import { maybeGetActivator } from '../sdk-activator';
 import { patched } from '../patches';
+import { escapedLine } from '../../core/text/details-text';
 
 /**
  * Returns true if the worker has the hook. A patch marker records a positive answer, so a replay does not depend on
@@ -36,7 +37,7 @@ export async function startHook(scope: TaskScope, call: QuestionCall | EndCall):
         workflowId: `${HOOK_WORKFLOW}.${idempotencyKey}`,
         args: [request],
         parentClosePolicy: ParentClosePolicy.ABANDON,
-        staticSummary: `${call.hook} of ${task}`,
+        staticSummary: escapedLine(`${call.hook} of ${task}`),
       }),
     );
   } catch (error) {

@@ -14,6 +14,7 @@ import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { fairnessOf } from '../../../core/task/task-scope';
 import { traceMemo } from '../../../core/tracing/task-trace';
 import { callerSpan } from '../../../client/caller-span';
+import { escapedLine } from '../../../core/text/details-text';
 
 type RunOptions = Pick<WorkflowOptions, 'workflowId' | 'taskQueue' | 'workflowIdReusePolicy'>;
 
@@ -30,7 +31,7 @@ export async function startRun(
       ...options,
       args,
       memo: { goal, [BATCH_MEMO]: input, ...traceMemo(callerSpan()) },
-      staticSummary: goal,
+      staticSummary: escapedLine(goal),
       ...fairnessOf(input),
     });
     return true;

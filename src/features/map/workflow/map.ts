@@ -35,6 +35,7 @@ import { fairnessOf } from '../../../core/task/task-scope';
 import { type BatchProgress, batchGoal } from '../../batch/core/batch';
 import type { cadreUndoBatch } from '../../undo/workflow/undo-batch';
 import type { MapActivities, MapBatch } from '../core/map-batch';
+import { escapedLine } from '../../../core/text/details-text';
 
 /** First and longest time in ms between two checks of rows that have not stopped. */
 const CHECK_INTERVALS = [500, 10 * 60_000] as const;
@@ -182,7 +183,7 @@ async function runBatch({ id, batch }: MapBatch, ...progress: BatchProgress[]): 
     parentClosePolicy: 'REQUEST_CANCEL',
     cancellationType: 'WAIT_CANCELLATION_COMPLETED',
     memo: { goal, [BATCH_MEMO]: batch },
-    staticSummary: goal,
+    staticSummary: escapedLine(goal),
     ...fairnessOf(batch),
   });
 }

@@ -50,6 +50,7 @@ import { UNTIL_STORED, untilPermitted } from '../../../workflows/until-permitted
 import { traceMemo } from '../../../core/tracing/task-trace';
 import { followCurrentVersion } from '../../../workflows/versions';
 import { backoff } from '../../../core/time/backoff';
+import { escapedLine } from '../../../core/text/details-text';
 
 /** History length at which a busy thread continues as new. */
 const HISTORY_MAXIMUM_EVENTS = 500;
@@ -133,7 +134,7 @@ async function runTurn({ turn: workflowId, caller }: QueuedTurn, input: TaskInpu
       parentClosePolicy: 'REQUEST_CANCEL',
       workflowTaskTimeout: '3s',
       memo: { goal: input.goal, ...traceMemo(caller) },
-      staticSummary: input.goal,
+      staticSummary: escapedLine(input.goal),
       ...fairnessOf(input),
     });
   } catch (error) {
