@@ -27,7 +27,7 @@ test.each<[string, Omit<ReturnType<typeof load>, 'cadre'>, string[]]>([
   expect(defaults.filter(([, value]) => value === 'deprecated').map(([field]) => field)).toEqual(expected);
 });
 
-test('test helpers warn once of deprecated defaults, and never for a team', async () => {
+test('the helpers for tests warn once of deprecated defaults, and never for a team', async () => {
   const warn = jest.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
   await callTask('complaint', {}, { config: team });
   for (const member of team.agents) await callAgent(member, 'Broken');

@@ -122,7 +122,11 @@ test.each([1, 2])(
 
 test.each([
   ['after untrusted text', 'desk', [use('browse'), remember('Likes tea')]],
-  ['beyond the room in the instructions', 'desk', [...'abcd'].map((letter) => remember(letter.repeat(1000)))],
+  [
+    'beyond the room in the instructions',
+    'desk',
+    ['a', 'b', 'c', 'd'].map((letter) => remember(letter.repeat(1000))),
+  ],
   ['behind a guard', 'front', [remember('Likes tea')]],
 ])('a fact that is saved %s keeps the instructions', async (_, agent, calls) => {
   const { say, readSystem } = openChat(agent);
