@@ -31,6 +31,7 @@ import type { Resolution } from '../../core/saga/compensation-stack';
 import type { StoredFile } from '../../core/values/stored-file';
 import type { ThreadMessage } from '../../core/thread/message';
 import type { ChatApi } from './chat-api';
+import type { AgentForm, StartRequest } from './start-api';
 import type { Field } from '../../format/field';
 import type { SaidMessage } from '../../client/task/say';
 import type { PromptMessage } from '../../core/prompts/prompt-message';
@@ -127,6 +128,7 @@ export interface TeamInfo {
   readonly version: string;
   /** Name of the person who runs the server. Answers are signed with it unless the page says otherwise. */
   readonly user: string;
+  readonly agentForms: readonly AgentForm[];
   readonly forms: readonly TaskForm[];
   /** The agents of the configuration. */
   readonly agents: readonly { readonly name: string; readonly description: string }[];
@@ -328,16 +330,6 @@ export interface ShownChange extends ChangedFile {
   readonly lines?: readonly string[];
   /** The reason if `lines` is absent or shortened. */
   readonly omitted?: 'binary' | 'size';
-}
-
-export interface StartRequest {
-  /** Name of a task of the configuration. Absent: the team plans for the goal. */
-  readonly task?: string;
-  readonly goal?: string;
-  /** Folder of documents for the goal, as a path on the workers. */
-  readonly docs?: string;
-  readonly input?: unknown;
-  readonly budget?: Budget;
 }
 
 export interface AnswerRequest extends StepRequest {

@@ -98,7 +98,7 @@ function View({ view, id }: ViewProps): JSX.Element {
   if (view === 'inbox') return <InboxView />;
   if (view === 'team') return <TeamView />;
   if (view === 'reports' || (view === 'tasks' && tokenOfId(id ?? ''))) return <ReportsView id={id} />;
-  if (view === 'new') return <StartView chosen={id} />;
+  if (view === 'new') return <StartView key={id} chosen={id} />;
   if (view === 'threads') return id === undefined ? <ThreadsView /> : <ThreadView key={id} threadKey={id} />;
   return id === undefined ? <TasksView /> : <TaskOrBatch key={taskPath(id)} id={id} />;
 }

@@ -7,7 +7,7 @@ import type { ChatAgent } from '../chat-api';
 import { readAgentSetup } from './agent-setup';
 
 const NEEDS_TEXT =
-  'This agent cannot chat, because a chat sends text and its `input` schema accepts no string. Let the schema accept a string, or chat with an agent that has this one in its `agents`.';
+  'This agent takes structured input, but a chat sends text. To chat with it, let its `input` schema accept a string.';
 
 /** Lists the user's agents, without those that Cadre adds for tools and questions. */
 export function listChatAgents(agents: readonly AnyAgent[]): ChatAgent[] {

@@ -21,6 +21,7 @@ import { CadreError, inputInvalid } from '../../../core/errors/failures';
 import { isDaily } from '../../../core/budget/account';
 import { omitUndefined } from '../../../core/values/omit-undefined';
 import type { TaskInput } from '../../../core/task/input';
+import { readScope } from '../../../core/task/task-scope';
 import { storeFile } from '../../../storage/store-file';
 import type {
   AnswerRequest,
@@ -33,7 +34,6 @@ import type {
   PageApi,
   ResultsItem,
   ResultsRequest,
-  StartRequest,
   TaskFacts,
   TaskRequest,
   TeamInfo,
@@ -47,6 +47,9 @@ import { listChatAgents } from './chat-agents';
 import { readFolderChanges } from './folder-changes';
 import { readInboxPage } from './inbox-page';
 import { resultsText } from './results-download';
+import type { TeamMembers } from './required-approval';
+import { listAgentForms, runAlone } from './run-alone';
+import type { StartRequest } from '../start-api';
 import { readScores } from './row-scores';
 import { storedValue } from './stored-value';
 import { taskFeed } from './task-feed';
@@ -108,7 +111,8 @@ export class TeamApi implements PageApi {
       description,
     }));
     const toolNames = listToolNames(this.options.agents?.() ?? []);
-    return { cadre: this.client.cadre, ...this.options.info, forms, agents, toolNames, plans };
+    const agentForms = listAgentForms(this.readMembers());
+    return { cadre: this.client.cadre, ...this.options.info, forms, agentForms, agents, toolNames, plans };
   }
 
   inbox: PageApi['inbox'] = ({ limit }) => readInboxPage(this.client, limit);
@@ -250,8 +254,14 @@ export class TeamApi implements PageApi {
       new File([Buffer.from(base64, 'base64')], name, { type }),
     );
 
-  async start({ task: name, goal = '', docs, input, budget }: StartRequest): Promise<TaskRequest> {
-    const options = omitUndefined({ budget });
+  private readMembers(): TeamMembers {
+    return { agents: this.options.agents?.() ?? [], tasks: this.options.tasks };
+  }
+
+  async start(request: StartRequest): Promise<TaskRequest> {
+    const { task: name, agent, goal = '', docs, input, budget } = request;
+    const options = { ...omitUndefined({ budget }), ...readScope(request) };
+    if (agent !== undefined) return { id: await runAlone(this.client, this.readMembers(), request, options) };
     if (name === undefined) {
       const given = { goal, ...omitUndefined({ docs }) };
       await this.options.checkGoal(given);

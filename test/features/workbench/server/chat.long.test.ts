@@ -121,7 +121,7 @@ import { api, bank, cadre, gates, press, restartServer, say, server } from './ch
     expect(await page.getByLabel('Context').inputValue()).toContain('cleo');
   });
 
-  test('a failed turn shows its error, and an agent that cannot chat says why', async () => {
+  test('a failed turn shows its error, and an agent that takes no text runs from a form', async () => {
     const page = await visit('/chat/broken');
     await say(page, 'Hello');
     await page.getByText('the database is gone').waitFor();
@@ -134,14 +134,16 @@ import { api, bank, cadre, gates, press, restartServer, say, server } from './ch
     await page.getByText('The context of this message was empty').waitFor({ state: 'detached' });
     await page.getByText('the database is gone').waitFor();
     expect(await page.getByText('The context of this message was empty').count()).toBe(0);
-    expect(await page.getByRole('option').allInnerTexts()).toEqual([
-      'support',
-      'broken',
-      'pricer (cannot chat)',
-    ]);
+    expect(await page.getByRole('option').allInnerTexts()).toEqual(['support', 'broken', 'pricer']);
     await page.getByLabel('Agent', { exact: true }).selectOption('pricer');
-    await page.getByText('Let the schema accept a string').waitFor();
+    await page.getByText('schema accept a string').waitFor();
     await page.getByText('A function returns them').waitFor();
+    await page.getByRole('link', { name: 'Run alone' }).click();
+    await page.getByText('Effects are real.').waitFor();
+    await checkAccessible(page);
+    await page.getByLabel('item').fill('lamp');
+    await press(page, 'Start');
+    await page.getByRole('heading', { name: 'Result' }).waitFor();
   });
 
   test("a user's thread shows its question, and takes the answer", async () => {

@@ -199,6 +199,7 @@ const api = {
       forms: [],
       agents: [],
       toolNames: {},
+      agentForms: [],
       plans: true,
     }),
   waiting: () => Promise.resolve(0),

@@ -1,11 +1,29 @@
-// Live updates and large values for the page, with a real server and without a browser.
+// Live updates, large values and single agents for the page, with a real server and without a browser.
 import { setTimeout as delay } from 'node:timers/promises';
 import type { FeedItem } from '../../../../src/features/workbench/api';
 import { taskFeed } from '../../../../src/features/workbench/server/task-feed';
 import { TeamApi } from '../../../../src/features/workbench/server/team-api';
+import { servePage } from '../../../../src/features/workbench/server/serve-page';
+import { defineTeam, modelAgent } from '../../../../src/index';
+import { ScriptedModel } from '../../../../src/testing/scripted-model';
 import { agent, step } from '../../../support/agents';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
 
+const paid: unknown[] = [];
+const payer = agent('payer', async (input, { context, tenant }) => {
+  paid.push(input);
+  return { context, tenant: tenant ?? null };
+});
+const lead = modelAgent({
+  name: 'lead',
+  description: 'Leads',
+  instructions: 'Lead.',
+  model: ScriptedModel.imitate('openai/gpt-6-luna', () => 'Done.'),
+  agents: [{ agent: payer, approval: true }],
+});
+const { agents } = defineTeam({ agents: [lead] });
+
+let api: TeamApi;
 let cadre: ServerCadre;
 let released = false;
 beforeAll(async () => {
@@ -16,7 +34,16 @@ beforeAll(async () => {
       await delay(100, undefined, { signal });
     }
   });
-  cadre = await startServerCadre([speaker]);
+  cadre = await startServerCadre([...defineTeam({ agents: [speaker] }).agents, ...agents], {
+    budget: { tokens: 1 },
+  });
+  api = new TeamApi(cadre.client, {
+    info: { version: '0', user: 'anna' },
+    checkGoal: () => Promise.resolve(),
+    tasks: [],
+    agents: () => agents,
+    webUi: () => undefined,
+  });
 });
 afterAll(() => cadre.close());
 
@@ -60,15 +87,44 @@ test('a feed repeats no text after its stream has failed', async () => {
 });
 
 test('the beginning of a large value is shown without reading the whole value', async () => {
-  const api = new TeamApi(cadre.client, {
-    info: { version: '0', user: 'anna' },
-    checkGoal: () => Promise.resolve(),
-    tasks: [],
-    webUi: () => undefined,
-  });
   const json = JSON.stringify('€'.repeat(1_000_000));
   const value = await cadre.client.artifacts.put(Buffer.from(json));
   const get = jest.spyOn(cadre.client.artifacts, 'get');
   expect(await api.stored({ value })).toEqual({ value: json.slice(0, 20_000), bytes: 3_000_002 });
   expect(get).not.toHaveBeenCalled();
+});
+
+test('an agent that runs alone waits for its approval, and runs once for repeated requests', async () => {
+  const scope = { context: { user: 'ada' }, tenant: 'acme' };
+  const request = { agent: 'payer', input: 40, idempotencyKey: 'one', ...scope };
+  const [first, second] = await Promise.all([api.start(request), api.start(request)]);
+  expect(second).toEqual(first);
+  const task = cadre.client.task(first.id);
+  for await (const item of taskFeed(task, 0, new AbortController().signal)) {
+    if (item.kind === 'events' && JSON.stringify(item.events).includes('"approvalRequested"')) break;
+  }
+  expect(paid).toEqual([]);
+  const { hash } = await task.question('payer');
+  await task.answer('payer', 'yes', { hash });
+  expect(await task.result()).toEqual(scope);
+  expect(await api.start(request)).toEqual(first);
+  expect(await cadre.client.task(first.id).result()).toEqual(scope);
+  expect(paid).toEqual([40]);
+});
+
+test("an agent that runs alone has the team's budget, and that of the form", async () => {
+  const run = async (budget: object): Promise<unknown> =>
+    cadre.client.task((await api.start({ agent: 'lead', input: 'Hi', budget })).id).result();
+  await expect(run({ tokens: 1_000_000 })).rejects.toMatchObject({ type: 'BudgetReached' });
+  await expect(run({ steps: 0 })).rejects.toThrow(/0 steps/);
+});
+
+test('running an agent alone needs the token', async () => {
+  const server = await servePage(api, { port: 0 });
+  const response = await fetch(new URL('/api/start', server.link()), {
+    method: 'POST',
+    headers: { 'content-type': 'application/json', authorization: 'Bearer wrong' },
+    body: JSON.stringify({ agent: 'lead', input: 'Hi' }),
+  }).finally(() => server.close());
+  expect(response.status).toBe(401);
 });

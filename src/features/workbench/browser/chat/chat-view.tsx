@@ -98,7 +98,7 @@ function Workbench({ id, agent, agents, team }: WorkbenchProps): JSX.Element {
           >
             {[...new Set([...agents, agent])].map(({ name, obstacle }) => (
               <option key={name} value={name}>
-                {obstacle === undefined ? name : `${name} (cannot chat)`}
+                {obstacle === REMOVED ? `${name} (removed)` : name}
               </option>
             ))}
           </select>

@@ -12,6 +12,7 @@ import { visibleText } from '../data/visible-text';
 import { Commands } from '../parts/commands';
 import { Failure } from '../parts/failure';
 import { Link } from '../parts/link';
+import { RunAloneLink } from '../parts/run-alone-link';
 import { ParkedUndos, ThreadQuestions } from '../parts/thread-questions';
 import { Composer } from './composer';
 import { LiveMessage } from './live-message';
@@ -86,6 +87,14 @@ export function Conversation({
               Send a message to try this agent. Each answer links to its task, which shows what the agent did.
             </p>
           )}
+          {agent.obstacle !== undefined && (
+            <div class="empty" role="status">
+              <p>
+                <Commands text={agent.obstacle} />
+              </p>
+              <RunAloneLink agent={agent.name} />
+            </div>
+          )}
           <ol class="chat" aria-label="Messages">
             {messages.map((message, index) => {
               const asked = messages[index - 1];
@@ -151,9 +160,9 @@ export function Conversation({
           )}
         </div>
       </div>
-      {(agent.obstacle ?? problem) !== undefined && (
+      {problem !== undefined && (
         <p class="failure" role="alert">
-          <Commands text={agent.obstacle ?? problem ?? ''} />
+          <Commands text={problem} />
         </p>
       )}
       <Composer

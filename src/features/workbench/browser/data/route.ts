@@ -52,6 +52,15 @@ export function chatPath(id: string): string {
   return `/chat/${encodeURIComponent(id)}`;
 }
 
+/** Returns the id of an agent's form. A task can have the same name as an agent. */
+export function agentFormId(agent: string): string {
+  return `agent:${agent}`;
+}
+
+export function runAlonePath(agent: string): string {
+  return `/new/${agentFormId(agent)}`;
+}
+
 export function taskPath(id: string): string {
   return `/tasks/${encodeURIComponent(id)}`;
 }

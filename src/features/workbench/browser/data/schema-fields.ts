@@ -40,6 +40,12 @@ export function schemaFields(schema: unknown): SchemaField[] | undefined {
   });
 }
 
+/** Returns one field for an input that is a single value, such as a text or a file. Otherwise returns undefined. */
+export function makeSingleField(schema: unknown): SchemaField | undefined {
+  const [field] = schemaFields({ properties: { Input: schema }, required: ['Input'] }) ?? [];
+  return field?.kind !== 'json' || field.file !== undefined || isFolderSchema(schema) ? field : undefined;
+}
+
 function needsFolder(schema: unknown): boolean {
   if (!isRecord(schema)) return false;
   const { items, properties, required } = schema;

@@ -1,46 +1,74 @@
-/** Starts a task: a goal for the team, or a task of the configuration with a form for its input. */
+/** Starts a task: a goal for the team, or a task or an agent with a form for its input. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { TaskForm } from '../../api';
+import type { TeamInfo } from '../../api';
+import type { AgentForm } from '../../start-api';
+import { parseContext } from '../chat/parse-context';
 import { type PageError, call } from '../data/call';
-import { go, taskPath } from '../data/route';
-import { type SchemaField, inputOf, jsonOrText, schemaFields } from '../data/schema-fields';
+import { agentFormId, go, taskPath } from '../data/route';
+import { type SchemaField, inputOf, jsonOrText, makeSingleField, schemaFields } from '../data/schema-fields';
 import { usePolled } from '../data/use-polled';
 import { Action } from '../parts/action';
 import { Failure } from '../parts/failure';
 import { FileInput } from '../parts/file-input';
+import { ScopeFields, type TypedScope } from '../parts/scope-fields';
 import { BudgetFields } from '../parts/budget-fields';
 import type { Budget } from '../../../../core/budget/budget';
 import { omitUndefined } from '../../../../core/values/omit-undefined';
 
 export function StartView(props: { readonly chosen: string | undefined }): JSX.Element {
   const { value: team, error } = usePolled(() => call('team'), 'team');
-  const [chosen, setName] = useState(props.chosen);
-  // Most teams have tasks of their own, and only some can plan for a goal.
-  const name = chosen ?? team?.forms[0]?.name ?? '';
-  const form = team?.forms.find((one) => one.name === name);
   return (
     <main class="start">
       <header class="head">
         <h1>New task</h1>
       </header>
       {error !== undefined && <Failure failure={error} />}
-      {team !== undefined && team.forms.length > 0 && (
+      {team !== undefined && <Choice team={team} initial={props.chosen} />}
+    </main>
+  );
+}
+
+function Choice({
+  team,
+  initial,
+}: {
+  readonly team: TeamInfo;
+  readonly initial: string | undefined;
+}): JSX.Element {
+  const tasks = team.forms.map((form) => ({ id: form.name, kind: 'task' as const, form }));
+  const agents = team.agentForms.map((form) => ({
+    id: agentFormId(form.name),
+    kind: 'agent' as const,
+    form,
+  }));
+  const all = [...tasks, ...agents];
+  // Most teams have their own tasks, and only some can plan for a goal.
+  const [id, setId] = useState(initial ?? (team.plans ? tasks : all)[0]?.id ?? '');
+  const chosen = all.find((one) => one.id === id);
+  const renderOption = (one: (typeof all)[number]): JSX.Element => (
+    <option key={one.id} value={one.id}>
+      {one.form.name}: {one.form.description}
+    </option>
+  );
+  return (
+    <>
+      {all.length > 0 && (
         <label>
-          Task
-          <select value={name} onChange={({ currentTarget }) => setName(currentTarget.value)}>
+          Task or agent
+          <select value={id} onChange={({ currentTarget }) => setId(currentTarget.value)}>
             {team.plans && <option value="">a question or goal for the team</option>}
-            {team.forms.map((one) => (
-              <option key={one.name} value={one.name}>
-                {one.name}: {one.description}
-              </option>
-            ))}
+            {tasks.map(renderOption)}
+            {agents.length > 0 && <optgroup label="Run an agent alone">{agents.map(renderOption)}</optgroup>}
           </select>
         </label>
       )}
-      {team !== undefined && form === undefined && (team.plans ? <GoalForm /> : <NoTasks />)}
-      {form !== undefined && <InputForm key={form.name} form={form} />}
-    </main>
+      {id === '' && (team.plans ? <GoalForm /> : <NoTasks />)}
+      {id !== '' && chosen === undefined && (
+        <p class="empty">This address names none of your tasks or agents.</p>
+      )}
+      {chosen !== undefined && <InputForm key={id} kind={chosen.kind} form={chosen.form} />}
+    </>
   );
 }
 
@@ -85,17 +113,30 @@ function GoalForm(): JSX.Element {
   );
 }
 
-function InputForm({ form }: { readonly form: TaskForm }): JSX.Element {
-  const fields = schemaFields(form.input);
+interface InputFormProps {
+  readonly kind: 'task' | 'agent';
+  /** A task has none of the optional fields. */
+  readonly form: AgentForm;
+}
+
+function InputForm({ kind, form }: InputFormProps): JSX.Element {
+  const single = makeSingleField(form.input);
+  const fields = single === undefined ? schemaFields(form.input) : [single];
+  const [idempotencyKey] = useState(() => crypto.getRandomValues(new Uint32Array(4)).join('-'));
+  const [scope, setScope] = useState<TypedScope>({ context: '', tenant: '' });
+  const { context, problem: contextProblem } = parseContext(scope.context);
   const [texts, setTexts] = useState<Readonly<Record<string, string>>>({});
   const [json, setJson] = useState('');
   const [pending, setPending] = useState<Readonly<Record<string, boolean>>>({});
   const [problems, setProblems] = useState<PageError['fields']>([]);
   const [budget, setBudget] = useState<Budget>();
   const start = async (): Promise<void> => {
-    const input = fields === undefined ? jsonOrText(json) : inputOf(fields, texts);
+    const values = fields && inputOf(fields, texts);
+    const input = single === undefined ? (values ?? jsonOrText(json)) : values?.[single.name];
+    const target = kind === 'task' ? { task: form.name } : { agent: form.name, idempotencyKey };
+    const options = omitUndefined({ budget, context, tenant: scope.tenant.trim() || undefined });
     try {
-      const { id } = await call('start', { task: form.name, input, ...omitUndefined({ budget }) });
+      const { id } = await call('start', { ...target, input, ...options });
       go(taskPath(id));
     } catch (error) {
       setProblems((error as PageError).fields);
@@ -107,7 +148,7 @@ function InputForm({ form }: { readonly form: TaskForm }): JSX.Element {
     <>
       {fields === undefined ? (
         <label>
-          Input, as JSON
+          Input, as text or JSON
           <textarea
             class="code"
             rows={8}
@@ -127,11 +168,19 @@ function InputForm({ form }: { readonly form: TaskForm }): JSX.Element {
           />
         ))
       )}
+      <ScopeFields scope={scope} userField={form.userField} problem={contextProblem} onChange={setScope} />
       <BudgetFields budget={budget} onChange={setBudget} />
+      <p>
+        <strong>Effects are real.</strong> Tools and delegates run, and model calls count against the team's
+        budget.
+      </p>
+      {form.approvalReason !== undefined && (
+        <p>The task asks for an approval first, because {form.approvalReason}.</p>
+      )}
       <div class="actions">
         <Action
           kind="primary"
-          disabled={missing === true || Object.values(pending).includes(true)}
+          disabled={missing === true || contextProblem !== undefined || Object.values(pending).includes(true)}
           run={start}
         >
           Start

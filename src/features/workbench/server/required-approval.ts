@@ -1,0 +1,92 @@
+/** Decides if an agent that runs alone needs an approval. A rule that depends on a caller's run counts as a yes. */
+import { hasBuiltInAct, readBuiltIn } from '../../../activities/built-in-mark';
+import type { AnyAgent } from '../../../activities/define-agent';
+import { listNamedHandoffs } from '../../../activities/model-agent-mark';
+import type { Task } from '../../../activities/tasks/define-task';
+import { fallbackOf } from '../../../core/attempt/policy';
+import type { Approval } from '../../../core/task/approval';
+import { isRecord, valueAt } from '../../../core/values/json';
+import { omitUndefined } from '../../../core/values/omit-undefined';
+import { makeToolName } from '../../../models/delegation/tool-texts';
+import { SdkApprovals } from '../../../models/tools/sdk-approvals';
+
+export interface TeamMembers {
+  readonly agents: readonly AnyAgent[];
+  readonly tasks: readonly Task[];
+}
+
+interface RequiredApproval {
+  readonly approval: Approval;
+  readonly reason: string;
+}
+
+/** Matches the option of `call` and `step` in source code. */
+const APPROVAL_OPTION = /\bapproval['"]?\s*[:,}]/;
+
+/** Returns the approval with the shortest time limits of all callers, or undefined if none is needed. */
+export function findRequiredApproval(agent: AnyAgent, team: TeamMembers): RequiredApproval | undefined {
+  const required = [
+    ...team.agents.flatMap((caller) => listDeclaredApprovals(caller, agent)),
+    // A step with an approval asks again for each agent that takes it over.
+    ...listReplacements(agent, team.agents).flatMap((other) =>
+      team.agents
+        .flatMap((caller) => listDeclaredApprovals(caller, other))
+        .map(({ approval }) => ({ approval, reason: `${other.name} needs one and can replace this agent` })),
+    ),
+    ...listDecidingCallers(agent, team).map(({ name }) => ({
+      approval: {},
+      reason: `the code of ${name} decides which of its calls need one`,
+    })),
+  ];
+  const [first] = required;
+  if (first === undefined) return undefined;
+  const findShortest = (field: keyof Approval): number | undefined => {
+    const limits = required.flatMap(({ approval }: RequiredApproval) => approval[field] ?? []);
+    return limits.length === 0 ? undefined : Math.min(...limits);
+  };
+  const limits = { answerWithin: findShortest('answerWithin'), validFor: findShortest('validFor') };
+  return { approval: omitUndefined(limits), reason: first.reason };
+}
+
+/** Reads the entries of a model agent's `agents`, which include its background jobs. */
+function listDeclaredApprovals(caller: AnyAgent, { name }: AnyAgent): RequiredApproval[] {
+  const entries: unknown[] = [valueAt(readBuiltIn(caller)?.options, ['agents']) ?? []].flat();
+  return entries.flatMap((entry) => {
+    const approval = valueAt(entry, ['approval']);
+    if (!approval || valueAt(entry, ['agent', 'name']) !== name) return [];
+    return { approval: isRecord(approval) ? approval : {}, reason: `${caller.name} needs one to call it` };
+  });
+}
+
+/** Returns the agents that can take over a step of `agent`, directly or after another replacement. */
+function listReplacements(agent: AnyAgent, agents: readonly AnyAgent[]): AnyAgent[] {
+  const hasAssigner = agents.some(({ name }) => name === 'assigner');
+  const found = new Set([agent]);
+  // The loop also visits the agents that it adds.
+  for (const { skills, resolvedPolicy } of found) {
+    for (const other of agents) {
+      const sharesSkill = other.skills.some((skill) => skills.includes(skill));
+      if (hasAssigner || sharesSkill || other.name === fallbackOf(resolvedPolicy)) found.add(other);
+    }
+  }
+  return [...found].slice(1);
+}
+
+/** Returns the callers that decide at run time. Code can call any agent of the team. */
+function listDecidingCallers(agent: AnyAgent, { agents, tasks }: TeamMembers): (AnyAgent | Task)[] {
+  const others = agents.filter((caller) => caller !== agent);
+  return [
+    ...others.filter((caller) => hasSdkRule(caller, agent)),
+    ...others.filter((caller) => !hasBuiltInAct(caller) && APPROVAL_OPTION.test(caller.act.toString())),
+    ...tasks.filter(({ planCode = '' }) => APPROVAL_OPTION.test(planCode)),
+  ];
+}
+
+/** Returns true if `toolApproval` of a ToolLoopAgent covers its call of the agent, or its handoff. */
+function hasSdkRule(caller: AnyAgent, { name }: AnyAgent): boolean {
+  const settings = valueAt(readBuiltIn(caller)?.options, ['agent', 'settings']);
+  const rules = isRecord(settings) ? SdkApprovals.of(settings) : undefined;
+  const callees = [...(caller.agents ?? []).map((callee) => callee.name), ...listNamedHandoffs(caller)];
+  const tools = [makeToolName(name, false), makeToolName(name, true)];
+  return callees.includes(name) && tools.some((tool) => rules?.hasRule(tool));
+}
