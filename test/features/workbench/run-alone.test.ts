@@ -7,7 +7,7 @@ import { person } from '../../../src/activities/person';
 import type { Task } from '../../../src/activities/tasks/define-task';
 import { researchTeam } from '../../../src/entries/research';
 import { listAgentForms, makeAgentTask } from '../../../src/features/workbench/server/run-alone';
-import { defineTask, defineTeam, modelAgent } from '../../../src/index';
+import { defineAgent, defineTask, defineTeam, modelAgent } from '../../../src/index';
 import { agent } from '../../support/agents';
 
 const LEAD = { name: 'lead', description: 'Leads', instructions: 'Lead.', model: 'openai/gpt-6-luna' };
@@ -48,6 +48,10 @@ test('an agent gets the strictest approval of its callers and jobs', async () =>
   expect(await readApproval('payer', callers)).toEqual({ validFor: 5000 });
   expect(await readApproval('payer', callers.slice(0, 1))).toBeUndefined();
   expect(await readApproval('lead', callers)).toBeUndefined();
+  const lasting = [{}, { validFor: 7 * 86_400_000 }].map((approval, index) =>
+    modelAgent({ ...LEAD, name: `lead-${index}`, agents: [{ agent: payer, approval }] }),
+  );
+  expect(await readApproval('payer', lasting)).toEqual({});
 });
 
 test('an agent asks if its replacement needs an approval', async () => {
@@ -71,7 +75,13 @@ test('an agent asks if a function of its caller decides about approvals', async 
   const callers = [
     modelAgent({ ...wrap({ toolApproval: rule }), agents: [payer] }),
     modelAgent({ ...wrap({ toolApproval: { transfer_to_payer: rule } }), handoffs: ['payer'] }),
-    agent('lead', async (given, { call }) => call(payer, given, { approval: true })),
+    defineAgent({
+      name: 'lead',
+      description: 'Leads',
+      input,
+      output: z.unknown(),
+      act: ({ item }, { call }) => call(payer, item, { approval: true }),
+    }),
   ];
   for (const caller of callers) expect(await readApproval('payer', [caller])).toEqual({});
   const task = defineTask({

@@ -4,7 +4,7 @@ import type { AnyAgent } from '../../../activities/define-agent';
 import { listNamedHandoffs } from '../../../activities/model-agent-mark';
 import type { Task } from '../../../activities/tasks/define-task';
 import { fallbackOf } from '../../../core/attempt/policy';
-import type { Approval } from '../../../core/task/approval';
+import { APPROVAL_VALID_FOR, type Approval } from '../../../core/task/approval';
 import { isRecord, valueAt } from '../../../core/values/json';
 import { omitUndefined } from '../../../core/values/omit-undefined';
 import { makeToolName } from '../../../models/delegation/tool-texts';
@@ -20,12 +20,12 @@ interface RequiredApproval {
   readonly reason: string;
 }
 
-/** Matches the option of `call` and `step` in source code. */
+/** Matches the option of `call` and `step` in source code. The source of a helper function is not available. */
 const APPROVAL_OPTION = /\bapproval['"]?\s*[:,}]/;
 
 /** Returns the approval with the shortest time limits of all callers, or undefined if none is needed. */
 export function findRequiredApproval(agent: AnyAgent, team: TeamMembers): RequiredApproval | undefined {
-  const required = [
+  const required: RequiredApproval[] = [
     ...team.agents.flatMap((caller) => listDeclaredApprovals(caller, agent)),
     // A step with an approval asks again for each agent that takes it over.
     ...listReplacements(agent, team.agents).flatMap((other) =>
@@ -40,11 +40,14 @@ export function findRequiredApproval(agent: AnyAgent, team: TeamMembers): Requir
   ];
   const [first] = required;
   if (first === undefined) return undefined;
-  const findShortest = (field: keyof Approval): number | undefined => {
-    const limits = required.flatMap(({ approval }: RequiredApproval) => approval[field] ?? []);
-    return limits.length === 0 ? undefined : Math.min(...limits);
+  const findShortest = (field: keyof Approval, byDefault: number): number | undefined => {
+    const shortest = Math.min(...required.map(({ approval }) => approval[field] ?? byDefault));
+    return shortest === byDefault ? undefined : shortest;
   };
-  const limits = { answerWithin: findShortest('answerWithin'), validFor: findShortest('validFor') };
+  const limits = {
+    answerWithin: findShortest('answerWithin', Infinity),
+    validFor: findShortest('validFor', APPROVAL_VALID_FOR),
+  };
   return { approval: omitUndefined(limits), reason: first.reason };
 }
 
