@@ -25,6 +25,7 @@ import type { CostKey } from '../../core/budget/cost';
 import type { ScheduleStatus } from '../../core/time/schedule';
 import type { TaskSelection } from '../../core/task/selection';
 import type { ListApi, ShownCost } from './list-api';
+import type { MemberApi } from './member-api';
 import type { Stored } from '../../core/values/stored';
 import type { LoggedTaskEvent } from '../../core/event-log/projection';
 import type { Resolution } from '../../core/saga/compensation-stack';
@@ -44,7 +45,7 @@ import type { ThreadJob } from '../../core/thread/job';
 import type { TryApi } from './try-api';
 
 /** Each function is a POST to `/api/NAME` with its request as JSON. */
-export interface PageApi extends ChatApi, ListApi, TryApi {
+export interface PageApi extends ChatApi, ListApi, MemberApi, TryApi {
   team(): Promise<TeamInfo>;
   status(): Promise<CadreStatus>;
   tasks(request: TasksRequest): Promise<TaskPage>;

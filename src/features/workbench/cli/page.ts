@@ -21,6 +21,7 @@ export function openPage(
     info: { version, user: userName(), server: { address: at.address, namespace: at.namespace } },
     tasks: config.tasks ?? [],
     agents: () => config.agents,
+    members: async () => (await import('./team-members.js')).listMembers(config.agents),
     // Loading the planner takes a moment, and only the form for new tasks needs it.
     checkGoal: async (input) => (await import('../../../cli/task/plan-check.js')).checkPlanner(config, input),
     configFile: config.file,

@@ -212,6 +212,7 @@ const CALLS: ReadonlySet<string> = new Set<keyof PageApi>([
   'input',
   'knowledge',
   'leader',
+  'members',
   'messages',
   'operate',
   'pauseSchedule',

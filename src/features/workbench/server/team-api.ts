@@ -73,6 +73,8 @@ export interface TeamOptions {
   readonly tasks: readonly Task[];
   /** Returns the agents of the configuration, which are loaded on first use. Default: none. */
   readonly agents?: () => readonly AnyAgent[];
+  /** Describes the agents for the team's graph. Default: none. */
+  readonly members?: PageApi['members'];
   /** Returns the link to a workflow in Temporal's Web UI. */
   readonly webUi: (id: string) => string | undefined;
 }
@@ -129,6 +131,7 @@ export class TeamApi implements PageApi {
     return budgets.map((one) => ({ ...one, ...omitUndefined({ thread: threads.get(one.account) }) }));
   };
   agents: PageApi['agents'] = () => this.client.agents.list();
+  members: PageApi['members'] = async () => this.options.members?.() ?? [];
   cost: PageApi['cost'] = ({ by }) => this.costs.read(by);
   days: PageApi['days'] = () => this.costs.readDays();
   rehearsals: PageApi['rehearsals'] = ({ single, limit }) => this.reports.listRehearsals(single, limit);

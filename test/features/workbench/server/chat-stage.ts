@@ -3,6 +3,7 @@ import { ApplicationFailure } from '@temporalio/common';
 import type { Page } from 'playwright-core';
 import { z } from 'zod';
 import { type PageServer, servePage } from '../../../../src/features/workbench/server/serve-page';
+import { listMembers } from '../../../../src/features/workbench/cli/team-members';
 import { TeamApi } from '../../../../src/features/workbench/server/team-api';
 import { defineTeam, modelAgent } from '../../../../src/index';
 import { ScriptedModel } from '../../../../src/testing/scripted-model';
@@ -100,6 +101,7 @@ beforeAll(async () => {
     info: { version: '1', user: 'ada' },
     tasks,
     agents: () => agents,
+    members: async () => listMembers(agents),
     checkGoal: () => Promise.resolve(),
     webUi: () => undefined,
   });

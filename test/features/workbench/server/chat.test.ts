@@ -45,6 +45,12 @@ test("the list of budgets names a thread's account", async () => {
   expect(await api.budgets({ tasks: 20 })).toMatchObject([{ thread: { id: 'limited' } }]);
 });
 
+test('the members of the team need the token', async () => {
+  const response = await fetch(new URL('/api/members', server.link()), { method: 'POST', body: '{}' });
+  expect(response.status).toBe(401);
+  expect(await response.text()).not.toContain('Help.');
+});
+
 test('the setup of an agent has no secrets', () => {
   const secretive = modelAgent({
     name: 'secretive',
@@ -87,6 +93,16 @@ test('an error of the handler itself reaches the developer', async () => {
   const open = useBrowser();
   const visit = (path: string, expected?: RegExp): Promise<Page> =>
     open(server.link().replace('/#', `${path}#`), expected && { expected });
+
+  test("the team's graph works with the keyboard, and shows an agent's definition", async () => {
+    const page = await visit('/team');
+    const panel = page.getByRole('region', { name: 'Selected member' });
+    await panel.getByText('refund before each call').waitFor();
+    await page.locator('[data-step="support"]').press('ArrowRight');
+    await panel.getByRole('heading', { name: 'broken' }).waitFor();
+    expect(await page.locator(':focus').getAttribute('data-step')).toBe('broken');
+    expect(new URL(page.url()).search).toBe('?agent=broken');
+  });
 
   test('an approval survives a reload, and the tool gets the typed context', async () => {
     const page = await visit('/chat');

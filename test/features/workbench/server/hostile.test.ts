@@ -159,6 +159,25 @@ function teamApi(): object {
       past: [],
       leader: { identity: at(textOf('bidirectional characters'), 100), since: 0 },
     }),
+    members: async () => [
+      {
+        id: 'writer',
+        name: 'writer',
+        kind: 'agent',
+        description: each(String).join(' '),
+        setup: {
+          models: each(String),
+          instructions: each(String).join(' '),
+          tools: each((name) => ({ name, description: name })),
+          servers: [],
+        },
+        links: [],
+        calls: [],
+        approvals: each((name) => ({ name, when: 'always' })),
+        undoableTools: [],
+        breakers: [],
+      },
+    ],
     breakers: async () => [],
     schedules: async () => [],
     budgets: async () => each((text) => ({ account: text, rows: [], short: { message: text } })),
@@ -387,6 +406,7 @@ browserTest('names, decisions, knowledge and questions of the whole team are har
       .locator(last)
       .nth(names.length - 1)
       .waitFor({ state: 'attached' });
+    if (path === '/team') await page.getByRole('region', { name: 'Selected member' }).waitFor();
     await page.evaluate('for (const one of document.querySelectorAll("details")) one.open = true');
     await expectHarmless(page, path);
     const main = page.locator('main');

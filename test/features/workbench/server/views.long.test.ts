@@ -11,6 +11,7 @@ import type { BatchHandle, BatchOptions } from '../../../../src/features/batch/c
 import { storedEvaluations } from '../../../../src/features/evaluation/client/read-evaluation';
 import type { RowsRequest } from '../../../../src/features/workbench/api';
 import { type PageServer, servePage } from '../../../../src/features/workbench/server/serve-page';
+import { listMembers } from '../../../../src/features/workbench/cli/team-members';
 import { TeamApi } from '../../../../src/features/workbench/server/team-api';
 import { checkAccessible } from '../../../support/accessible';
 import { agent } from '../../../support/agents';
@@ -55,6 +56,7 @@ beforeAll(async () => {
     info: { version: '1', user: 'ada' },
     tasks: [tickets],
     agents: () => agents,
+    members: async () => listMembers(agents),
     checkGoal: () => Promise.resolve(),
     webUi: (id) => `https://temporal.example/${id}`,
   });
@@ -309,7 +311,7 @@ describe('in a browser', () => {
     await page.getByRole('link', { name: 'Team', exact: true }).click();
     await page
       .getByRole('region', { name: 'Agents', exact: true })
-      .locator('strong', { hasText: 'idler' })
+      .getByRole('button', { name: 'idler' })
       .waitFor();
     await page
       .getByRole('region', { name: 'Tasks', exact: true })

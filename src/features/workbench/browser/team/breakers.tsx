@@ -3,23 +3,21 @@ import type { BreakerStatus } from '../../../../client/breaker/breakers';
 import type { BreakerCommandKind } from '../../../../core/breaker/report';
 import { NEXT, formatProbe, stateWord, whyLine } from '../../../../format/breaker';
 import { call } from '../data/call';
-import { usePolled } from '../data/use-polled';
+import type { Polled } from '../data/use-polled';
 import { Action } from '../parts/action';
 import { Failure } from '../parts/failure';
 import { Badge, type Tone } from '../parts/tone';
 import { Section } from './section';
 
-const INTERVAL = 3000;
-
-const BREAKER_TONES = {
+export const BREAKER_TONES = {
   closed: 'done',
   open: 'bad',
   halfOpen: 'busy',
   isolated: 'stopped',
 } as const satisfies Record<BreakerStatus['kind'], Tone>;
 
-export function Breakers(): JSX.Element {
-  const { value: breakers, error, reload } = usePolled(() => call('breakers'), 'breakers', INTERVAL);
+export function Breakers({ polled }: { readonly polled: Polled<readonly BreakerStatus[]> }): JSX.Element {
+  const { value: breakers, error, reload } = polled;
   const operate = async (key: string, how: BreakerCommandKind): Promise<void> => {
     await call('operate', { key, how, note: 'from the workbench' });
     reload();

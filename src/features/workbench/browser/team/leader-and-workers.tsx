@@ -4,6 +4,7 @@ import { formatTermEnd } from '../../../../core/election/details';
 import type { PastTerm } from '../../../../core/election/election';
 import { duration } from '../../../../format/units';
 import { call } from '../data/call';
+import { formatLeader } from '../data/format-leader';
 import { usePolled } from '../data/use-polled';
 import { Commands } from '../parts/commands';
 import { Failure } from '../parts/failure';
@@ -23,13 +24,7 @@ export function LeaderAndWorkers(): JSX.Element {
   return (
     <Section title="Leader and workers">
       {error !== undefined && <Failure failure={error} />}
-      {leader !== undefined && (
-        <p>
-          {leader.leader === undefined
-            ? 'There is no leader.'
-            : `${leader.leader.identity} leads in term ${leader.term}, for ${duration(Math.max(0, Date.now() - leader.leader.since))}.`}
-        </p>
-      )}
+      {leader !== undefined && <p>{formatLeader(leader, Date.now())}</p>}
       {status !== undefined &&
         shown(status.workers, ({ workers, waiting, functions }) => (
           <>

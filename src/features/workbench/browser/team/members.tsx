@@ -1,4 +1,4 @@
-/** The agents and tasks of the team. */
+/** The team's tasks, and the memories of its agents. */
 import type { JSX } from 'preact';
 import { useContext } from 'preact/hooks';
 import type { AgentStatus } from '../../../../client/crdt/replicas';
@@ -15,23 +15,18 @@ import { Section } from './section';
 const INTERVAL = 10_000;
 const DECISIONS_SHOWN = 20;
 
-/** Lists the agents of the configuration, and those of other workers that remember a task. */
-export function Agents(): JSX.Element {
-  const team = useContext(Team);
-  const { value: remembering, error } = usePolled(() => call('agents'), 'agents', INTERVAL);
-  const descriptions = new Map(team?.agents.map(({ name, description }) => [name, description]));
-  const memories = new Map(remembering?.map((status) => [status.agent, status]));
-  const names = [...new Set([...descriptions.keys(), ...memories.keys()])];
+/** Lists the agents that remember a task, including those of other workers. */
+export function Memories(): JSX.Element {
+  const { value: agents, error } = usePolled(() => call('agents'), 'agents', INTERVAL);
   return (
-    <Section title="Agents">
+    <Section title="Memories">
       {error !== undefined && <Failure failure={error} />}
-      {team !== undefined && names.length === 0 && <p class="faint">The configuration has no agents.</p>}
+      {agents?.length === 0 && <p class="faint">No agent remembers a task.</p>}
       <ul class="members">
-        {names.map((name) => (
-          <li key={name}>
-            <strong>{displayAgent(name)}</strong>
-            <p class="faint">{descriptions.get(name) ?? 'This agent is not in the configuration here.'}</p>
-            <Memory status={memories.get(name)} />
+        {agents?.map((status) => (
+          <li key={status.agent}>
+            <strong>{displayAgent(status.agent)}</strong>
+            <Memory status={status} />
           </li>
         ))}
       </ul>
@@ -39,8 +34,7 @@ export function Agents(): JSX.Element {
   );
 }
 
-function Memory({ status }: { readonly status: AgentStatus | undefined }): JSX.Element | null {
-  if (status === undefined) return null;
+function Memory({ status }: { readonly status: AgentStatus }): JSX.Element {
   const { remembered, decided, decisions } = status;
   const words = `Remembers ${countOf(remembered, 'task')} and ${countOf(decided, 'decision')}`;
   if (decisions.length === 0) return <p>{words}</p>;

@@ -1,0 +1,43 @@
+/** Lists the calls of a model agent that can need a person's approval. It runs none of the user's rules. */
+import type { AnyAgent } from '../../../activities/define-agent';
+import { hasTeamDefaults } from '../../../activities/team/team-mark';
+import { isRecord, valueAt } from '../../../core/values/json';
+import { readChecked } from '../../../models/act';
+import { listGatedDelegates } from '../../../models/delegation/delegates';
+import { type DeclaredTool, listDeclaredTools } from '../../../models/tools/declared-tools';
+import { NEVER_ASK } from '../../../models/workspace/options';
+import type { MemberApproval } from '../member-api';
+
+export function listApprovals(agent: AnyAgent): MemberApproval[] {
+  const checked = readChecked(agent);
+  if (checked === undefined) return [];
+  const { definition, delegates } = checked;
+  const settings = 'agent' in definition ? valueAt(definition.agent, ['settings']) : definition;
+  const approvals = new Map<string, MemberApproval['when']>();
+  for (const tool of listDeclaredTools(agent)) {
+    const when = classifyTool(tool, settings, hasTeamDefaults(agent));
+    if (when !== undefined) approvals.set(tool.name, when);
+  }
+  for (const name of listGatedDelegates(delegates)) approvals.set(name, 'always');
+  return [...approvals].map(([name, when]) => ({ name, when }));
+}
+
+/** `asksByDefault`: a write after untrusted text asks a person. With the deprecated defaults, it is refused. */
+function classifyTool(
+  { name, rights, approval, isRunByProvider }: DeclaredTool,
+  settings: unknown,
+  asksByDefault: boolean,
+): MemberApproval['when'] | undefined {
+  if (isRunByProvider) return undefined;
+  const ofAgent = valueAt(settings, ['toolApproval']);
+  const rules = [
+    rights.approval,
+    approval,
+    valueAt(settings, ['tools', name, 'needsApproval']),
+    isRecord(ofAgent) ? (valueAt(ofAgent, [name, 'type']) ?? ofAgent[name]) : ofAgent,
+  ];
+  if (rules.includes(true) || rules.includes('user-approval')) return 'always';
+  if (rules.some((rule) => typeof rule === 'function' && rule !== NEVER_ASK)) return 'byRule';
+  const isRestricted = rights.effect !== 'read' && rights.allowWritesAfterUntrusted !== true;
+  return isRestricted && (asksByDefault || rules.includes(NEVER_ASK)) ? 'afterUntrusted' : undefined;
+}
