@@ -78,10 +78,12 @@ export function isTeamwork({ plan, assignments }: TaskState): boolean {
 
 /** Returns the first values of `rows` that are in the artifact store and are small enough to read for a preview. */
 export function selectReads(rows: readonly TeamRow[]): ArtifactReference[] {
-  const references = rows
-    .flatMap(({ input, output }) => [input, output])
-    .filter(isArtifactReference)
-    .filter(({ bytes }) => bytes <= READ_MAXIMUM_BYTES);
+  return limitReads(rows.flatMap(({ input, output }) => [input, output]));
+}
+
+/** Applies the limits of {@link selectReads} to any values. */
+export function limitReads(values: readonly (Stored | undefined)[]): ArtifactReference[] {
+  const references = values.filter(isArtifactReference).filter(({ bytes }) => bytes <= READ_MAXIMUM_BYTES);
   return [...new Map(references.map((one) => [one.artifact, one])).values()].slice(0, READS_MAXIMUM);
 }
 

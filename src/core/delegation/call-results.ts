@@ -150,10 +150,15 @@ const OUTER_CALLERS = new RegExp(
   String.raw`^(?:(?:${FAILED_STEP}){6,}|${FAILED_STEP}\.\.\. )(?=${FAILED_STEP})`,
 );
 
+/** Returns the message of a failed call as its caller quotes it. */
+export function shortenCallers(message: string): string {
+  return message.replace(OUTER_CALLERS, '... ');
+}
+
 /** Returns the error that the caller of a failed call gets. */
 export function callError({ id, agent, wait }: CallRecord, failure: FailureInfo): CadreError {
   const timeout = wait || agent === PERSON ? TIMEOUTS.find((type) => type === failure.type) : undefined;
-  const cause = failure.message.replace(OUTER_CALLERS, '... ');
+  const cause = shortenCallers(failure.message);
   return new CadreError(timeout ?? 'StepFailed', `Step "${id}" (${agent}) failed: ${cause}`, {
     details: { failed: { step: id, agent, failure } },
   });

@@ -33,7 +33,22 @@ const trip = defineTask({
     return (await call(voters, plan, { choices: ['go', 'stay'] })).choice;
   },
 });
-module.exports = defineTeam({ agents: [lead, south, ...voters], tasks: [trip] });
+const car = code('car', (city) => { throw new Error(city + ' has no cars'); }, { compensate: () => undefined });
+const clerk = code('clerk', (city, { call }) => call(car, city));
+const hasty = agent('hasty', { tools: { search }, calls: { search: 1 } });
+const lazy = agent('lazy', { tools: { search }, calls: { search: 1 } });
+const rental = defineTask({
+  name: 'rental',
+  description: 'Rents a car',
+  input: z.object({}),
+  async run(_input, { call }) {
+    await call(hasty, 'Find a car.');
+    await call(lazy, 'Find a car.').catch(() => undefined);
+    await call(car, 'Capri').catch(() => undefined);
+    return call(clerk, 'Venice');
+  },
+});
+module.exports = defineTeam({ agents: [lead, south, ...voters, car, clerk, hasty, lazy], tasks: [trip, rental] });
 `;
 const REQUESTS = {
   flights: 'Find a flight to Oslo on 3 May.',
@@ -46,6 +61,8 @@ const ANSWERS: Readonly<Record<string, string>> = {
   lead: 'Fly on 3 May, and stay near the harbour.',
   flights: 'SK 812 leaves at 9:40.',
   hotels: 'All booked.',
+  hasty: 'Found one.',
+  lazy: 'Found one.',
   // It is too large for the history.
   guide: `Start at the Munch museum. ${'Then walk on. '.repeat(3000)}`,
   weather: 'Rain.\n\u001b[31m<img src=x> **Pack a coat.**',
@@ -66,7 +83,7 @@ function reply(name: string, turn: number): ScriptedReply | string {
     const toolCalls = Object.entries(REQUESTS).map(([agent, input]) => ({ name: agent, input: { input } }));
     return { kind: 'answer', toolCalls };
   }
-  if (name === 'hotels' && turn < 3)
+  if ((name === 'hotels' && turn < 3) || (name === 'hasty' && turn === 2))
     return { kind: 'answer', toolCalls: [{ name: 'search', input: { page: turn } }] };
   return ANSWERS[name] ?? '';
 }
@@ -161,6 +178,29 @@ test("Temporal's Web UI gets the same facts, without the text of a model", async
 
 describe('the workbench', () => {
   const open = useBrowser();
+
+  browserTest('shows each error once, and how the task corrected its agents', async () => {
+    await cli.run(['run', 'rental', '--input', '{}', '--id', 'venice', '--no-worker']);
+    const page = await open(server.link('venice'));
+    const team = page.getByRole('region', { name: 'Who called whom' });
+    const countErrors = (): Promise<number[]> =>
+      Promise.all(['Venice has no cars', 'Capri has no cars'].map((text) => page.getByText(text).count()));
+    await page.getByText('failed and undone').waitFor();
+    await team.getByRole('alert').getByText('Venice has no cars').waitFor();
+    await team.getByText('was sent back: required calls are missing: search').waitFor();
+    await team.getByText('after two reminders: required calls are missing: search').waitFor();
+    await team.getByText('undone before car ran again as clerk.car').waitFor();
+    await team.getByText('3 model calls, 1 tool call').waitFor();
+    await checkAccessible(page);
+    for (const name of ['Timeline', 'Undo', 'Agents']) {
+      await page.getByRole('tab', { name }).click();
+      await page.getByRole('tab', { name, selected: true }).waitFor();
+      expect([name, await countErrors()]).toEqual([name, [1, 1]]);
+    }
+    await page.getByRole('region', { name: 'Overview' }).getByRole('button', { name: 'clerk.car' }).click();
+    await page.getByRole('region', { name: 'Step clerk.car' }).getByText('Venice has no cars').waitFor();
+    expect(await countErrors()).toEqual([1, 1]);
+  });
 
   browserTest('opens on the agents, and shows their calls on demand', async () => {
     const page = await open(server.link('oslo'));

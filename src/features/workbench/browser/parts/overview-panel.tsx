@@ -1,29 +1,29 @@
 /** What matters about a task while no step is chosen: its result or failure, and what its agents are saying. */
-import type { JSX } from 'preact';
-import { fixFor } from '../../../../core/errors/failures';
+import type { ComponentChildren, JSX } from 'preact';
 import { type TaskState, resultOf } from '../../../../core/event-log/state';
 import { usageRows } from '../../../../core/task/usage';
 import { addRows, totalCost } from '../../../../core/budget/cost';
 import { formatCost } from '../../../../format/usage';
 import type { TaskModel } from '../data/task-model';
-import { Failure } from './failure';
-import { Saying, sourceOfTask } from './step-panel';
+import { Saying } from './step-panel';
 import { StoredValue } from './stored-value';
-import { displayAgent, displayMessage, displayStep } from '../../../../core/naming/display-names';
+import { displayAgent, displayStep } from '../../../../core/naming/display-names';
 
 interface OverviewPanelProps {
   readonly model: TaskModel;
   readonly state: TaskState;
   readonly live: boolean;
+  /** The task's failure. */
+  readonly children: ComponentChildren;
 }
 
-export function OverviewPanel({ model, state, live }: OverviewPanelProps): JSX.Element {
+export function OverviewPanel({ model, state, live, children }: OverviewPanelProps): JSX.Element {
   const { phase } = state;
   const failure = 'failure' in phase ? phase.failure : undefined;
   const said = live ? [...model.said] : [];
   return (
     <section class="panel" aria-label="Overview">
-      <TaskFailure model={model} state={state} />
+      {children}
       {phase.kind === 'completed' && <Result state={state} />}
       {said.map(([step, { agent, text }]) => (
         <Saying key={step} agent={`${displayStep(step)} (${displayAgent(agent)})`} text={text} />
@@ -34,16 +34,6 @@ export function OverviewPanel({ model, state, live }: OverviewPanelProps): JSX.E
       <Costs state={state} />
     </section>
   );
-}
-
-export function TaskFailure({ model, state }: Omit<OverviewPanelProps, 'live'>): JSX.Element | null {
-  const failure = 'failure' in state.phase ? state.phase.failure : undefined;
-  if (failure === undefined) return null;
-  const { type, short } = failure;
-  // The advice for a failed step is to look at it, which this view does.
-  const fix = type === 'StepFailed' ? undefined : fixFor(type, { task: model.id, short });
-  const message = displayMessage(failure.message, model.id);
-  return <Failure failure={{ type, message, fix, source: sourceOfTask(model, state) }} />;
 }
 
 function Result({ state }: { readonly state: TaskState }): JSX.Element {

@@ -2,7 +2,6 @@
 import type { JSX } from 'preact';
 import type { PendingStep } from '../../../../client/task/task-description';
 import type { Decision } from '../../../../core/event-log/decision';
-import { fixFor } from '../../../../core/errors/failures';
 import type { Stored } from '../../../../core/values/stored';
 import type { AgentStep, Step } from '../../../../core/task/plan';
 import { type TaskState, actorOf, planStep, stepState } from '../../../../core/event-log/state';
@@ -10,7 +9,7 @@ import { usageRows } from '../../../../core/task/usage';
 import { addUsage } from '../../../../core/budget/usage';
 import { formatUsage } from '../../../../format/usage';
 import type { TaskModel } from '../data/task-model';
-import { Failure, Source } from './failure';
+import { Source } from './failure';
 import { StoredValue } from './stored-value';
 import { Badge, stepLook } from './tone';
 import { Value } from './value';
@@ -20,25 +19,26 @@ import { StepLinks } from './step-links';
 import { stepRefusal, taskRefusal } from '../../../../core/task/steering-listeners';
 import { SayForm } from './say-form';
 import { useEffect, useRef } from 'preact/hooks';
-import { causingStep } from '../../../../core/source/causing-step';
-import { lastSource } from '../../../../core/source/error-source';
 import { lastCharacters } from '../../../../core/text/one-line';
 import type { Trace } from '../data/use-trace';
 import { listStepNotes } from '../../../../core/task/step-notes';
 import { CallList, SelectedCall } from './step-calls';
-import { displayAgent, displayMessage, displayStep } from '../../../../core/naming/display-names';
+import { displayAgent, displayStep } from '../../../../core/naming/display-names';
+import type { ErrorPlaces } from '../../../../format/error-places';
+import { StepFailure } from './run-failure';
 
 interface StepPanelProps {
   readonly model: TaskModel;
   readonly state: TaskState;
   readonly step: string;
   readonly trace: Trace;
+  readonly places: ErrorPlaces;
   /** True while the page follows the task. Text and attempts of earlier moments are not known. */
   readonly live: boolean;
   readonly onTry: (call: number) => void;
 }
 
-export function StepPanel({ model, state, step, trace, live, onTry }: StepPanelProps): JSX.Element {
+export function StepPanel({ model, state, step, trace, places, live, onTry }: StepPanelProps): JSX.Element {
   const onSelect = (other: string): void => trace.select({ step: other });
   const panel = useRef<HTMLElement>(null);
   useEffect(() => {
@@ -83,16 +83,13 @@ export function StepPanel({ model, state, step, trace, live, onTry }: StepPanelP
       {live && (taskRefusal(state) ?? stepRefusal(state, step)) === undefined && (
         <SayForm key={step} id={model.id} step={step} />
       )}
-      {'failure' in now && now.failure !== undefined && (
-        <Failure
-          failure={{
-            ...now.failure,
-            message: displayMessage(now.failure.message, model.id),
-            fix: fixFor(now.failure.type, { task: model.id, step }),
-            source: lastSource(model.events, step, now.failure),
-          }}
-        />
-      )}
+      <StepFailure
+        model={model}
+        state={state}
+        step={step}
+        onSelect={onSelect}
+        isAbove={places.get(step) !== 'panel'}
+      />
       {(live || trace.chosen?.call !== undefined) && (
         <SelectedCall id={model.id} step={step} trace={trace} onTry={onTry} />
       )}
@@ -125,12 +122,6 @@ export function StepPanel({ model, state, step, trace, live, onTry }: StepPanelP
       {live && <CallList trace={trace} />}
     </section>
   );
-}
-
-/** Returns the file and line of the exception that has failed the task. */
-export function sourceOfTask(model: TaskModel, state: TaskState): string | undefined {
-  const step = causingStep(state);
-  return step === undefined ? undefined : lastSource(model.events, step);
 }
 
 function formatKind(planned: Step): string {

@@ -4,13 +4,14 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { countOf } from '../../../../core/text/count-of';
 import { displayMessage, displayStep } from '../../../../core/naming/display-names';
 import { oneLine } from '../../../../core/text/one-line';
-import type { ArtifactReference } from '../../../../core/values/stored';
+import { type ArtifactReference, type Stored, isArtifactReference } from '../../../../core/values/stored';
 import { BallotBox } from '../../../../core/task/ballot-box';
 import { type TaskState, stepState } from '../../../../core/event-log/state';
 import {
   type ReadValues,
   type TeamRow,
   describeTeam,
+  limitReads,
   listPreviews,
   selectReads,
 } from '../../../../format/team';
@@ -20,6 +21,10 @@ import type { TimelineRow } from '../data/call-selection';
 import type { TaskModel } from '../data/task-model';
 import type { Trace } from '../data/use-trace';
 import { Badge, stepLook } from './tone';
+import { type ErrorPlaces, formatRowError, readStepFailure } from '../../../../format/error-places';
+import { describeEarlyUndos, listCorrections } from '../../../../format/corrections';
+import { inCallOrder } from '../../../../core/delegation/call-format';
+import { StepFailure } from './run-failure';
 
 const ROWS_SHOWN = 200;
 const DEPTH_MAXIMUM = 8;
@@ -29,14 +34,26 @@ interface TeamListProps {
   readonly model: TaskModel;
   /** Number of the last event of the chosen moment. */
   readonly at: number;
+  readonly places: ErrorPlaces;
   readonly trace: Trace;
 }
 
-export function TeamList({ model, at, trace }: TeamListProps): JSX.Element {
+/** Returns the steps that the list shows without a click. */
+export function listFirstSteps(state: TaskState): string[] {
+  return inCallOrder(state)
+    .slice(0, ROWS_SHOWN)
+    .map(({ id }) => id);
+}
+
+export function TeamList({ model, at, places, trace }: TeamListProps): JSX.Element {
   const state = model.at(at);
   const rows = useMemo(() => describeTeam(state, new BallotBox(model.events.slice(0, at))), [state]);
   const calls = useMemo(() => groupCalls(trace.rows), [trace.rows]);
-  const values = useValues(selectReads(rows));
+  const earlyUndos = useMemo(() => describeEarlyUndos(state, model.events.slice(0, at)), [state]);
+  const values = useValues([
+    ...selectReads(rows),
+    ...limitReads(rows.map(({ step }) => readDecisions(state, step.id))),
+  ]);
   const [shown, setShown] = useState(ROWS_SHOWN);
   return (
     <section class="team-list" aria-label="Who called whom">
@@ -46,7 +63,15 @@ export function TeamList({ model, at, trace }: TeamListProps): JSX.Element {
             key={row.step.id}
             style={{ marginInlineStart: `${Math.min(row.depth, DEPTH_MAXIMUM) * 0.9}rem` }}
           >
-            <Member row={row} state={state} values={values} trace={trace} />
+            <Member
+              row={row}
+              model={model}
+              places={places}
+              earlyUndo={earlyUndos.get(row.step.id)}
+              state={state}
+              values={values}
+              trace={trace}
+            />
             <Calls rows={calls.get(row.step.id) ?? []} trace={trace} />
           </li>
         ))}
@@ -62,16 +87,23 @@ export function TeamList({ model, at, trace }: TeamListProps): JSX.Element {
 
 interface MemberProps {
   readonly row: TeamRow;
+  readonly model: TaskModel;
+  readonly places: ErrorPlaces;
+  readonly earlyUndo: string | undefined;
   readonly state: TaskState;
   readonly values: ReadValues;
   readonly trace: Trace;
 }
 
-function Member({ row, state, values, trace }: MemberProps): JSX.Element {
+function Member({ row, model, places, earlyUndo, state, values, trace }: MemberProps): JSX.Element {
   const { step, agent, cost, ballots, notes } = row;
   const name = displayStep(trace.spell(step.id));
-  const now = stepState(state, step.id);
-  const failure = 'failure' in now ? now.failure : undefined;
+  const failure = readStepFailure(state, step.id);
+  const error = failure && formatRowError(state, places, step.id, failure.message);
+  const decisions = readDecisions(state, step.id);
+  const corrections = listCorrections(
+    isArtifactReference(decisions) ? values.get(decisions.artifact) : decisions?.value,
+  );
   return (
     <>
       <button
@@ -96,16 +128,27 @@ function Member({ row, state, values, trace }: MemberProps): JSX.Element {
           {text}
         </p>
       ))}
-      {failure !== undefined && (
-        <p class="why">{oneLine(displayMessage(failure.message), FAILURE_MAXIMUM_LENGTH)}</p>
+      {places.get(step.id) === 'row' && (
+        <StepFailure
+          model={model}
+          state={state}
+          step={step.id}
+          onSelect={(cause) => trace.select({ step: cause })}
+        />
       )}
-      {notes.map((note) => (
+      {error !== undefined && <p class="why">{oneLine(displayMessage(error), FAILURE_MAXIMUM_LENGTH)}</p>}
+      {[...corrections, ...notes, ...(earlyUndo === undefined ? [] : [earlyUndo])].map((note) => (
         <p key={note} class="caution">
           {note}
         </p>
       ))}
     </>
   );
+}
+
+function readDecisions(state: TaskState, step: string): Stored | undefined {
+  const now = stepState(state, step);
+  return 'decisions' in now ? now.decisions : undefined;
 }
 
 function Calls({

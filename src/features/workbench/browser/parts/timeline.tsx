@@ -9,6 +9,7 @@ import { useNow } from '../data/use-now';
 import { Sign, type Tone } from './tone';
 import type { Trace } from '../data/use-trace';
 import { displayMessage } from '../../../../core/naming/display-names';
+import { type ErrorPlaces, formatRowError } from '../../../../format/error-places';
 
 /** Longer timelines have a search field. */
 const SEARCH_MINIMUM = 20;
@@ -29,9 +30,11 @@ interface TimelineProps {
   /** Number of the last event of the chosen moment. Spans that began later are faint. */
   readonly at: number;
   readonly trace: Trace;
+  readonly places: ErrorPlaces;
 }
 
-export function Timeline({ model: { id, events }, at, trace }: TimelineProps): JSX.Element | null {
+export function Timeline({ model, at, trace, places }: TimelineProps): JSX.Element | null {
+  const { id, events } = model;
   const task = trace.rows[0]?.span;
   const now = useNow(task?.outcome === 'running');
   const [search, setSearch] = useState('');
@@ -42,6 +45,12 @@ export function Timeline({ model: { id, events }, at, trace }: TimelineProps): J
   if (task === undefined) return trace.error === undefined ? <p class="faint">Reading the calls…</p> : null;
 
   const nameOf = (span: TimelineSpan): string => spanName({ ...span, name: trace.spell(span.name) });
+  const formatNote = (span: TimelineSpan): string => {
+    const whole = spanOutcome(span);
+    if (span.error === undefined || whole === span.outcome) return displayMessage(whole, id);
+    const error = formatRowError(model.at(at), places, span.step, span.error);
+    return error === undefined ? span.outcome : displayMessage(spanOutcome({ ...span, error }), id);
+  };
   const wanted = search.trim().toLowerCase();
   const rows = trace.rows.filter(
     ({ span }) => wanted === '' || `${nameOf(span)} ${spanOutcome(span)}`.toLowerCase().includes(wanted),
@@ -87,7 +96,7 @@ export function Timeline({ model: { id, events }, at, trace }: TimelineProps): J
               aria-current={key === selected}
               onClick={() => select(span, key)}
             >
-              <Row task={id} name={nameOf(span)} span={span} depth={depth} scale={scale} />
+              <Row note={formatNote(span)} name={nameOf(span)} span={span} depth={depth} scale={scale} />
             </button>
           </li>
         ))}
@@ -110,7 +119,7 @@ function revealSelection(list: HTMLElement | null): void {
 }
 
 interface RowProps {
-  readonly task: string;
+  readonly note: string;
   readonly name: string;
   readonly span: TimelineSpan;
   readonly depth: number;
@@ -118,14 +127,13 @@ interface RowProps {
   readonly scale: { readonly began: number; readonly length: number; readonly now: number };
 }
 
-function Row({ task, name, span, depth, scale: { began, length, now } }: RowProps): JSX.Element {
+function Row({ note, name, span, depth, scale: { began, length, now } }: RowProps): JSX.Element {
   const { kind, outcome, startedAt } = span;
   const tone = kind === 'wait' && outcome === 'running' ? 'asks' : TONES[outcome];
   const share = (ms: number): number => Math.min(100, Math.max(0, (100 * ms) / length));
   const left = Math.min(99, share((startedAt ?? began) - began));
   const width = Math.min(100 - left, share(spanLength(span, now) ?? 0));
   const indent = { paddingInlineStart: `${Math.min(depth, DEPTH_MAXIMUM) * 0.7}rem` };
-  const note = displayMessage(spanOutcome(span), task);
   return (
     <>
       <span class={`what of-${kind}`} style={indent} title={name}>

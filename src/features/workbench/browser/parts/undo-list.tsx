@@ -6,6 +6,8 @@ import { countOf } from '../../../../core/text/count-of';
 import { duration } from '../../../../format/units';
 import { Badge, type Tone } from './tone';
 import { displayAgent, displayMessage, displayStep } from '../../../../core/naming/display-names';
+import type { TaskState } from '../../../../core/event-log/state';
+import { type ErrorPlaces, formatRowError } from '../../../../format/error-places';
 
 const LOOKS = {
   waiting: ['idle', 'waiting'],
@@ -26,28 +28,29 @@ const TIMINGS = {
 } as const;
 
 interface UndoListProps {
+  readonly state: TaskState;
+  readonly places: ErrorPlaces;
   readonly events: readonly LoggedTaskEvent[];
   readonly onSelect: (step: string) => void;
 }
 
-export function UndoList({ events, onSelect }: UndoListProps): JSX.Element {
+export function UndoList({ events, ...shared }: UndoListProps): JSX.Element {
   const { up, down } = sagaTimeline(events);
   return (
     <div class="undo">
-      <Column title="Done" entries={up} onSelect={onSelect} empty="No step has started." />
-      <Column title="Undone, in this order" entries={down} onSelect={onSelect} empty="Nothing was undone." />
+      <Column title="Done" entries={up} {...shared} empty="No step has started." />
+      <Column title="Undone, in this order" entries={down} {...shared} empty="Nothing was undone." />
     </div>
   );
 }
 
-interface ColumnProps {
+interface ColumnProps extends Omit<UndoListProps, 'events'> {
   readonly title: string;
   readonly entries: readonly TimelineEntry[];
   readonly empty: string;
-  readonly onSelect: (step: string) => void;
 }
 
-function Column({ title, entries, empty, onSelect }: ColumnProps): JSX.Element {
+function Column({ title, entries, empty, state, places, onSelect }: ColumnProps): JSX.Element {
   return (
     <section aria-label={title}>
       <h2>{title}</h2>
@@ -55,15 +58,18 @@ function Column({ title, entries, empty, onSelect }: ColumnProps): JSX.Element {
       <ol>
         {entries.map((entry) => {
           const [tone, text] = LOOKS[entry.state];
+          const message = entry.failure?.message;
+          const error =
+            message && entry.direction === 'up'
+              ? formatRowError(state, places, entry.step, message)
+              : message;
           return (
             <li key={`${entry.step} ${entry.agent}`}>
               <button type="button" class="row" onClick={() => onSelect(entry.step)}>
                 <strong>{displayStep(entry.step)}</strong>
                 <Badge tone={tone} text={text} />
                 <span class="faint">{formatAbout(entry)}</span>
-                {entry.failure !== undefined && (
-                  <span class="why">{displayMessage(entry.failure.message)}</span>
-                )}
+                {error !== undefined && <span class="why">{displayMessage(error)}</span>}
                 {entry.note !== undefined && <span class="why">{entry.note}</span>}
               </button>
             </li>

@@ -21,7 +21,7 @@ import { ComparePanel } from '../parts/compare-panel';
 import { Failure } from '../parts/failure';
 import { ForkDialog } from '../parts/fork-dialog';
 import { LogList } from '../parts/log-list';
-import { OverviewPanel, TaskFailure } from '../parts/overview-panel';
+import { OverviewPanel } from '../parts/overview-panel';
 import { PlanGraph } from '../parts/plan-graph';
 import { QuestionCard } from '../parts/question-card';
 import { ResumeDialog } from '../parts/resume-dialog';
@@ -35,7 +35,7 @@ import { isTurn } from '../../../../core/thread/turn-of-task';
 import { UndoList } from '../parts/undo-list';
 import { openWaits } from '../../../../core/delegation/call-format';
 import { MessageCard } from '../parts/message-card';
-import { TeamList } from '../parts/team-list';
+import { TeamList, listFirstSteps } from '../parts/team-list';
 import { isTeamwork } from '../../../../format/team';
 import { Timeline } from '../parts/timeline';
 import { UndoButton } from '../parts/undo-button';
@@ -45,6 +45,8 @@ import { useTrace } from '../data/use-trace';
 import { TryDialog } from '../try/try-dialog';
 import { omitUndefined } from '../../../../core/values/omit-undefined';
 import { listUnsettled } from '../../../../core/saga/compensation-stack';
+import { placeErrors, readTaskFailure } from '../../../../format/error-places';
+import { TaskFailure } from '../parts/run-failure';
 
 const TABS = { team: 'Agents', timeline: 'Timeline', log: 'Log', undo: 'Undo', compare: 'Compare' } as const;
 type Tab = keyof typeof TABS;
@@ -80,14 +82,24 @@ export function TaskView({ id, facts }: TaskViewProps): JSX.Element {
   // The timeline lacks the steps of a plan that have not started.
   const hasPlan = (state.plan?.steps ?? []).filter((one) => one.call === undefined).length > 1;
   const showsGraph = wantsGraph ?? (hasPlan || !hasModels);
+  const decisions = questions.filter((question) => question.kind === 'parked');
+  const hasPanel = tab !== 'compare';
+  const places = placeErrors(state, {
+    cards: decisions.filter(({ undoing }) => !undoing).map((question) => question.step),
+    panel: hasPanel ? step : undefined,
+    rows: tab === 'team' ? listFirstSteps(state) : [],
+  });
   // The card of a decision shows the failure itself.
-  const hasDecision = questions.some(({ kind }) => kind === 'parked');
+  const isOnCard = decisions.some(({ failure }) => failure.message === readTaskFailure(state)?.message);
+  const taskFailure = !isOnCard && (
+    <TaskFailure model={model} state={state} places={places} onSelect={setSelected} />
+  );
   const error = model.error ?? trace.error;
   return (
     <main class="task">
       <Head id={id} model={model} state={state} facts={facts} at={shown} selected={selected} live={live} />
       {error !== undefined && <Failure failure={error} />}
-      {step !== undefined && !hasDecision && <TaskFailure model={model} state={state} />}
+      {(step !== undefined || !hasPanel) && taskFailure}
       {questions.map((question) => (
         <QuestionCard key={`${question.step} ${question.kind}`} task={id} question={question} />
       ))}
@@ -129,7 +141,7 @@ export function TaskView({ id, facts }: TaskViewProps): JSX.Element {
           </div>
           {/* The first delegate of a running task must not change the tab that a person uses. */}
           <div role="tabpanel" tabIndex={0} onFocusIn={() => setTab(tab)}>
-            {tab === 'team' && <TeamList model={model} at={shown} trace={trace} />}
+            {tab === 'team' && <TeamList model={model} places={places} at={shown} trace={trace} />}
             {tab === 'log' && (
               <LogList
                 events={model.events}
@@ -139,14 +151,23 @@ export function TaskView({ id, facts }: TaskViewProps): JSX.Element {
                 onChange={setAt}
               />
             )}
-            {tab === 'timeline' && <Timeline model={model} at={shown} trace={trace} />}
-            {tab === 'undo' && <UndoList events={model.events.slice(0, shown)} onSelect={setSelected} />}
+            {tab === 'timeline' && <Timeline model={model} places={places} at={shown} trace={trace} />}
+            {tab === 'undo' && (
+              <UndoList
+                state={state}
+                places={places}
+                events={model.events.slice(0, shown)}
+                onSelect={setSelected}
+              />
+            )}
             {tab === 'compare' && <ComparePanel model={model} at={shown} relatives={relatives} />}
           </div>
         </div>
-        {tab !== 'compare' &&
+        {hasPanel &&
           (step === undefined ? (
-            <OverviewPanel model={model} state={state} live={live} />
+            <OverviewPanel model={model} state={state} live={live}>
+              {taskFailure}
+            </OverviewPanel>
           ) : (
             <StepPanel
               key={step}
@@ -154,6 +175,7 @@ export function TaskView({ id, facts }: TaskViewProps): JSX.Element {
               state={state}
               step={step}
               trace={trace}
+              places={places}
               live={live}
               onTry={(number) => setTried(referToCall(model, step, number))}
             />
