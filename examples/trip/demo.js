@@ -1,5 +1,6 @@
 // Runs the README's team with a scripted model and a local booking service. Kills the worker while it books the
 // hotel. The car is sold out, so the task undoes its bookings. Run it with `npm run demo:trip`.
+// In a terminal, it also serves the workbench until Ctrl-C.
 const { spawn } = require('node:child_process');
 const { once } = require('node:events');
 const { createServer } = require('node:http');
@@ -45,6 +46,20 @@ async function startService(bookings, onBooked) {
   return `http://127.0.0.1:${server.address().port}`;
 }
 
+/** Starts the workbench. Returns an id for the task, and the line with its link. */
+async function startWorkbench() {
+  const id = `trip-${Date.now().toString(36)}`;
+  const link = new URL((await start('ui', ...CONFIG)).url);
+  link.pathname = `/tasks/${id}`;
+  return { id, line: `Open it in the workbench: ${link.href}` };
+}
+
+function waitForInterrupt() {
+  return new Promise((resolve) => {
+    for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, resolve);
+  });
+}
+
 async function main() {
   const model = await ScriptedModel.start(
     ({ turn }) => ({
@@ -56,9 +71,12 @@ async function main() {
   const bookings = new Map();
   let made = 0;
   let worker;
+  let workbench;
   const service = await startService(bookings, async (what) => {
     made += 1;
-    if (what !== 'hotel') return;
+    if (made === 1 && workbench) console.log(`  ${workbench.line}`);
+    // Later bookings come from the workbench.
+    if (what !== 'hotel' || made > 2) return;
     worker.child.kill('SIGKILL');
     console.log('        (the demo kills the worker, and starts another one)');
     worker = await start('worker', ...CONFIG);
@@ -68,17 +86,28 @@ async function main() {
     const provider = { OPENAI_BASE_URL: model.url, OPENAI_API_KEY: 'any' };
     Object.assign(process.env, provider, { TEMPORAL_ADDRESS: address, TRAVEL_API: service });
     worker = await start('worker', ...CONFIG);
-    const run = cadre(['run', 'trip', '--city', 'Venice', '--no-worker', ...CONFIG], ['inherit', 'inherit']);
+    if (process.stdout.isTTY) workbench = await startWorkbench();
+    const id = workbench ? ['--id', workbench.id] : [];
+    const run = cadre(
+      ['run', 'trip', '--city', 'Venice', '--no-worker', ...id, ...CONFIG],
+      ['inherit', 'inherit'],
+    );
     await once(run, 'exit');
     console.log(
       `\nModel calls: ${model.calls.length}. Bookings made: ${made}. Bookings left: ${bookings.size}.`,
     );
-    console.log(
-      'The failure of the car is intended. To inspect such a trip, run: npm start -- log examples/trip/history.json',
-    );
+    const hint =
+      workbench?.line ?? 'To inspect such a trip, run: npm start -- log examples/trip/history.json';
+    console.log(`The failure of the car is intended. ${hint}`);
     process.exitCode = model.calls.length === 3 && made === 2 && bookings.size === 0 ? 0 : 1;
+    if (workbench) {
+      const interrupted = waitForInterrupt();
+      console.log('Press Ctrl-C to stop.');
+      await interrupted;
+    }
   } finally {
-    for (const child of children) child.kill('SIGTERM');
+    // Ctrl-C also reaches the children. SIGTERM would then cut their shutdown short.
+    for (const child of children) child.kill(workbench ? 'SIGHUP' : 'SIGTERM');
     await model.close();
   }
 }
