@@ -7,8 +7,6 @@ import { fallbackOf } from '../../../core/attempt/policy';
 import { APPROVAL_VALID_FOR, type Approval } from '../../../core/task/approval';
 import { isRecord, valueAt } from '../../../core/values/json';
 import { omitUndefined } from '../../../core/values/omit-undefined';
-import { makeToolName } from '../../../models/delegation/tool-texts';
-import { SdkApprovals } from '../../../models/tools/sdk-approvals';
 
 export interface TeamMembers {
   readonly agents: readonly AnyAgent[];
@@ -87,9 +85,10 @@ function listDecidingCallers(agent: AnyAgent, { agents, tasks }: TeamMembers): (
 
 /** Returns true if `toolApproval` of a ToolLoopAgent covers its call of the agent, or its handoff. */
 function hasSdkRule(caller: AnyAgent, { name }: AnyAgent): boolean {
-  const settings = valueAt(readBuiltIn(caller)?.options, ['agent', 'settings']);
-  const rules = isRecord(settings) ? SdkApprovals.of(settings) : undefined;
+  const rules = valueAt(readBuiltIn(caller)?.options, ['agent', 'settings', 'toolApproval']);
   const callees = [...(caller.agents ?? []).map((callee) => callee.name), ...listNamedHandoffs(caller)];
-  const tools = [makeToolName(name, false), makeToolName(name, true)];
-  return callees.includes(name) && tools.some((tool) => rules?.hasRule(tool));
+  if (!callees.includes(name)) return false;
+  if (!isRecord(rules)) return typeof rules === 'function';
+  // The tool of a handoff to a long name is shortened.
+  return Object.keys(rules).some((tool) => tool === name || `transfer_to_${name}`.startsWith(tool));
 }
