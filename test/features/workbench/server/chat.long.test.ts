@@ -143,7 +143,8 @@ import { api, bank, cadre, gates, press, restartServer, say, server } from './ch
     await checkAccessible(page);
     await page.getByLabel('item').fill('lamp');
     await press(page, 'Start');
-    await page.getByRole('heading', { name: 'Result' }).waitFor();
+    await page.waitForURL(/\/tasks\//);
+    expect(await cadre.client.task(page.url().split('/').at(-1) ?? '').result()).toContain('lamp');
   });
 
   test("a user's thread shows its question, and takes the answer", async () => {
