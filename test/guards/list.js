@@ -93,13 +93,103 @@ const MONEY = [
     },
   },
   {
+    title: 'run alone: the token',
+    file: 'src/features/workbench/server/guard.ts',
+    text: '!needsToken || this.hasToken',
+    replacement: 'true || this.hasToken',
+    test: {
+      file: 'test/features/workbench/server/team-api.test.ts',
+      title: 'running an agent alone needs the token',
+    },
+  },
+  {
+    title: 'run alone: no tool step or built-in agent',
+    file: 'src/features/workbench/server/run-alone.ts',
+    text: ' || !canRunAlone(agent)',
+    replacement: '',
+    test: {
+      file: 'test/features/workbench/run-alone.test.ts',
+      title: 'tool steps and built-in agents cannot run alone',
+    },
+  },
+  {
+    title: 'run alone: the approval of a caller',
+    file: 'src/features/workbench/server/run-alone.ts',
+    text: ', ...omitUndefined({ approval })',
+    replacement: '',
+    test: {
+      file: 'test/features/workbench/run-alone.test.ts',
+      title: 'an agent gets the strictest approval of its callers and jobs',
+    },
+  },
+  {
+    title: 'run alone: the approval of a replacement',
+    file: 'src/features/workbench/server/required-approval.ts',
+    text: 'listReplacements(agent, team.agents)',
+    replacement: 'listReplacements(agent, [])',
+    test: {
+      file: 'test/features/workbench/run-alone.test.ts',
+      title: 'an agent asks if its replacement needs an approval',
+    },
+  },
+  {
+    title: 'run alone: an approval that a function decides',
+    file: 'src/features/workbench/server/required-approval.ts',
+    text: 'listDecidingCallers(agent, team)',
+    replacement: 'listDecidingCallers(agent, { agents: [], tasks: [] })',
+    test: {
+      file: 'test/features/workbench/run-alone.test.ts',
+      title: 'an agent asks if a function of its caller decides about approvals',
+    },
+  },
+  {
+    title: 'run alone: one task for repeated requests',
+    file: 'src/features/workbench/server/run-alone.ts',
+    text: 'request.idempotencyKey ?',
+    replacement: 'false ?',
+    test: {
+      file: 'test/features/workbench/server/team-api.test.ts',
+      title: 'an agent that runs alone waits for its approval, and runs once for repeated requests',
+    },
+  },
+  {
+    title: 'run alone: the budget',
+    file: 'src/features/workbench/server/run-alone.ts',
+    text: '{ ...options, ',
+    replacement: '{ ',
+    test: {
+      file: 'test/features/workbench/server/team-api.test.ts',
+      title: "an agent that runs alone has the team's budget, and that of the form",
+    },
+  },
+  {
     title: 'the workbench starts a task with its budget',
     file: 'src/features/workbench/server/team-api.ts',
-    text: 'const options = omitUndefined({ budget });',
-    replacement: 'const options = {};',
+    text: '...omitUndefined({ budget }), ',
+    replacement: '',
     test: {
       file: 'test/features/workbench/server/chat.test.ts',
       title: 'a task gets the budget of the form',
+    },
+  },
+  {
+    title: "the team's graph gets no secrets of a definition",
+    file: 'src/features/workbench/cli/team-members.ts',
+    text: '{ ...setup, tools:',
+    replacement: '{ ...checked?.definition, ...setup, tools:',
+    test: {
+      file: 'test/features/workbench/team-graph.test.ts',
+      title: 'the members have no keys, headers or MCP settings',
+    },
+  },
+  {
+    title: "the team's instructions need the workbench's token",
+    file: 'src/features/workbench/server/serve-page.ts',
+    text: 'isChat || name !== undefined',
+    replacement: 'isChat',
+    test: {
+      file: 'test/features/workbench/server/chat.test.ts',
+      title: 'the members of the team need the token',
     },
   },
   {
