@@ -98,6 +98,11 @@ describe('the attempts of a task share a check', () => {
   test.each<[string, () => Promise<unknown>, number[]]>([
     ['that shows no news', listing({}), []],
     ['that shows later attempts', listing({ attempt: 2 }), [2000]],
+    [
+      'that shows a closed task',
+      async () => ({ ...(await listing({})()), workflowExecutionInfo: { closeTime: {} } }),
+      [2000],
+    ],
     ['that is refused', () => Promise.reject(new Error('PERMISSION_DENIED')), [2000]],
     ['that is not answered', () => new Promise(() => undefined), [3000]],
   ])('%s', async (runId, answer, expected) => {

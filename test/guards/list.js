@@ -163,6 +163,16 @@ const MONEY = [
     },
   },
   {
+    title: 'an agent that runs alone follows the approvals of higher callers',
+    file: 'src/features/workbench/server/required-approval.ts',
+    text: '...listApprovalsFromAbove(agent, team.agents),',
+    replacement: '',
+    test: {
+      file: 'test/features/workbench/run-alone.test.ts',
+      title: 'an agent asks if it would let work bypass the approval of a higher caller',
+    },
+  },
+  {
     title: 'the workbench starts a task with its budget',
     file: 'src/features/workbench/server/team-api.ts',
     text: '...omitUndefined({ budget }), ',
@@ -987,10 +997,10 @@ const EFFECTS = [
     },
   },
   {
-    title: 'a terminated task stops its attempts',
+    title: 'a cancellation stops an attempt between its heartbeats',
     file: 'src/activities/attempt/is-undisturbed.ts',
-    text: 'found.workflowExecutionInfo?.closeTime ? [] : found.pendingActivities',
-    replacement: 'found.pendingActivities',
+    text: 'Number(own?.state) === STARTED',
+    replacement: 'own !== undefined',
     test: {
       file: 'test/server/deployment/call-gate.test.ts',
       title: '%s reaches an attempt that sends no heartbeats',

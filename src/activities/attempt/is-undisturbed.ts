@@ -47,6 +47,6 @@ async function listPending(client: Client, execution: Execution): Promise<readon
   const found = await client.withDeadline(Date.now() + ANSWER_TIME, () =>
     client.workflowService.describeWorkflowExecution({ namespace, execution }),
   );
-  // A terminated task still lists its activities.
+  // A server may still list the activities of a terminated task.
   return found.workflowExecutionInfo?.closeTime ? [] : found.pendingActivities;
 }

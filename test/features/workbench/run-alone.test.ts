@@ -9,6 +9,7 @@ import { researchTeam } from '../../../src/entries/research';
 import { listAgentForms, makeAgentTask } from '../../../src/features/workbench/server/run-alone';
 import { defineAgent, defineTask, defineTeam, modelAgent } from '../../../src/index';
 import { agent } from '../../support/agents';
+import { listApprovals } from '../../../src/features/workbench/cli/member-approvals';
 
 const LEAD = { name: 'lead', description: 'Leads', instructions: 'Lead.', model: 'openai/gpt-6-luna' };
 const input = z.object({ item: z.string() });
@@ -64,6 +65,16 @@ test('an agent asks if its replacement needs an approval', async () => {
   expect(await readApproval('guarded', agents)).toEqual({});
 });
 
+test('an agent asks if it would let work bypass the approval of a higher caller', async () => {
+  const middle = modelAgent({ ...LEAD, name: 'middle', agents: [agent('junior', act, { skills: ['pay'] })] });
+  const bank = agent('bank', act, { policy: { breaker: { key: 'bank' }, onOpen: { fallback: 'backup' } } });
+  const gated = [payer, bank].map((one) => ({ agent: one, approval: true }));
+  const agents = [modelAgent({ ...LEAD, agents: [middle, ...gated] }), agent('backup', act)];
+  expect(await readApproval('middle', agents)).toEqual({});
+  expect(await readApproval('backup', agents)).toEqual({});
+  expect(await readApproval('lead', agents)).toBeUndefined();
+});
+
 test('an agent asks if a function of its caller decides about approvals', async () => {
   const model = createOpenAI({ apiKey: 'unused' })('gpt-6-luna');
   const wrap = (settings: object) => ({
@@ -83,6 +94,7 @@ test('an agent asks if a function of its caller decides about approvals', async 
       act: ({ item }, { call }) => call(payer, item, { approval: true }),
     }),
   ];
+  expect(listApprovals(callers[0] as AnyAgent)).toEqual([{ name: 'payer', when: 'byRule' }]);
   for (const caller of callers) expect(await readApproval('payer', [caller])).toEqual({});
   const task = defineTask({
     name: 'pay',

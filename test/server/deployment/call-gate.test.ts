@@ -265,7 +265,7 @@ test.each(['cancel', 'terminate'] as const)('%s reaches an attempt that sends no
     signal.addEventListener('abort', () => log.push('aborted'));
     await gates.pass('work');
   };
-  await startWorker(makeCoder(act, { policy: { heartbeatTimeout: '1 hour' } }));
+  await startWorker(makeCoder(act, { policy: { heartbeatTimeout: '1 hour', startToClose: '1 hour' } }));
   const task = await startTask();
   await until(
     () => checks.mock.calls.filter(([{ execution }]) => execution?.workflowId === task.id).length > 1,

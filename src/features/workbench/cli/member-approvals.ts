@@ -18,8 +18,19 @@ export function listApprovals(agent: AnyAgent): MemberApproval[] {
     const when = classifyTool(tool, settings, hasTeamDefaults(agent));
     if (when !== undefined) approvals.set(tool.name, when);
   }
+  for (const name of delegates.keys()) {
+    const rule = readSdkRule(settings, name);
+    if (rule === 'user-approval') approvals.set(name, 'always');
+    if (typeof rule === 'function') approvals.set(name, 'byRule');
+  }
   for (const name of listGatedDelegates(delegates)) approvals.set(name, 'always');
   return [...approvals].map(([name, when]) => ({ name, when }));
+}
+
+/** Returns the entry of a ToolLoopAgent's `toolApproval` for a tool. */
+function readSdkRule(settings: unknown, name: string): unknown {
+  const rules = valueAt(settings, ['toolApproval']);
+  return isRecord(rules) ? (valueAt(rules, [name, 'type']) ?? rules[name]) : rules;
 }
 
 /** `asksByDefault`: a write after untrusted text asks a person. With the deprecated defaults, it is refused. */
@@ -29,12 +40,11 @@ function classifyTool(
   asksByDefault: boolean,
 ): MemberApproval['when'] | undefined {
   if (isRunByProvider) return undefined;
-  const ofAgent = valueAt(settings, ['toolApproval']);
   const rules = [
     rights.approval,
     approval,
     valueAt(settings, ['tools', name, 'needsApproval']),
-    isRecord(ofAgent) ? (valueAt(ofAgent, [name, 'type']) ?? ofAgent[name]) : ofAgent,
+    readSdkRule(settings, name),
   ];
   if (rules.includes(true) || rules.includes('user-approval')) return 'always';
   if (rules.some((rule) => typeof rule === 'function' && rule !== NEVER_ASK)) return 'byRule';

@@ -27,10 +27,12 @@ export function findRequiredApproval(agent: AnyAgent, team: TeamMembers): Requir
     ...team.agents.flatMap((caller) => listDeclaredApprovals(caller, agent)),
     // A step with an approval asks again for each agent that takes it over.
     ...listReplacements(agent, team.agents).flatMap((other) =>
-      team.agents
-        .flatMap((caller) => listDeclaredApprovals(caller, other))
-        .map(({ approval }) => ({ approval, reason: `${other.name} needs one and can replace this agent` })),
+      explainApprovals(team.agents, other, 'can replace this agent'),
     ),
+    ...team.agents
+      .filter(({ resolvedPolicy }) => fallbackOf(resolvedPolicy) === agent.name)
+      .flatMap((other) => explainApprovals(team.agents, other, 'falls back to this agent')),
+    ...listApprovalsFromAbove(agent, team.agents),
     ...listDecidingCallers(agent, team).map(({ name }) => ({
       approval: {},
       reason: `the code of ${name} decides which of its calls need one`,
@@ -57,6 +59,38 @@ function listDeclaredApprovals(caller: AnyAgent, { name }: AnyAgent): RequiredAp
     if (!approval || valueAt(entry, ['agent', 'name']) !== name) return [];
     return { approval: isRecord(approval) ? approval : {}, reason: `${caller.name} needs one to call it` };
   });
+}
+
+function explainApprovals(
+  callers: readonly AnyAgent[],
+  other: AnyAgent,
+  relation: string,
+): RequiredApproval[] {
+  return callers
+    .flatMap((caller) => listDeclaredApprovals(caller, other))
+    .map(({ approval }) => ({ approval, reason: `${other.name} needs one and ${relation}` }));
+}
+
+/** The rules of higher callers keep their agents from replacing a delegate of `agent`. Its own task lacks these rules. */
+function listApprovalsFromAbove(agent: AnyAgent, agents: readonly AnyAgent[]): RequiredApproval[] {
+  const above = agents.filter((caller) => listBelow(caller, agents).includes(agent));
+  const replacements = new Set(listBelow(agent, agents).flatMap((one) => listReplacements(one, agents)));
+  return [...replacements].flatMap((other) => explainApprovals(above, other, 'can replace a delegate'));
+}
+
+/** Returns the delegates and handoffs of `agent`, at any depth. */
+function listBelow(agent: AnyAgent, agents: readonly AnyAgent[]): AnyAgent[] {
+  const found = new Set([agent]);
+  // The loop also visits the agents that it adds.
+  for (const caller of found) {
+    const callees = listCallees(caller);
+    for (const other of agents) if (callees.includes(other.name)) found.add(other);
+  }
+  return [...found].slice(1);
+}
+
+function listCallees(caller: AnyAgent): string[] {
+  return [...(caller.agents ?? []).map(({ name }) => name), ...listNamedHandoffs(caller)];
 }
 
 /** Returns the agents that can take over a step of `agent`, directly or after another replacement. */
@@ -86,8 +120,7 @@ function listDecidingCallers(agent: AnyAgent, { agents, tasks }: TeamMembers): (
 /** Returns true if `toolApproval` of a ToolLoopAgent covers its call of the agent, or its handoff. */
 function hasSdkRule(caller: AnyAgent, { name }: AnyAgent): boolean {
   const rules = valueAt(readBuiltIn(caller)?.options, ['agent', 'settings', 'toolApproval']);
-  const callees = [...(caller.agents ?? []).map((callee) => callee.name), ...listNamedHandoffs(caller)];
-  if (!callees.includes(name)) return false;
+  if (!listCallees(caller).includes(name)) return false;
   if (!isRecord(rules)) return typeof rules === 'function';
   // The tool of a handoff to a long name is shortened.
   return Object.keys(rules).some((tool) => tool === name || `transfer_to_${name}`.startsWith(tool));
