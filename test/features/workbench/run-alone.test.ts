@@ -68,7 +68,7 @@ test('an agent asks if its replacement needs an approval', async () => {
 test('an agent asks if it would let work bypass the approval of a higher caller', async () => {
   const middle = modelAgent({ ...LEAD, name: 'middle', agents: [agent('junior', act, { skills: ['pay'] })] });
   const bank = agent('bank', act, { policy: { breaker: { key: 'bank' }, onOpen: { fallback: 'backup' } } });
-  const gated = [payer, bank].map((one) => ({ agent: one, approval: true }));
+  const gated = [payer, bank].map((one) => ({ agent: one, approval: true as const }));
   const agents = [modelAgent({ ...LEAD, agents: [middle, ...gated] }), agent('backup', act)];
   expect(await readApproval('middle', agents)).toEqual({});
   expect(await readApproval('backup', agents)).toEqual({});

@@ -2,11 +2,21 @@ import { createOpenAI } from '@ai-sdk/openai';
 import { ToolLoopAgent } from 'ai';
 import { z } from 'zod';
 import { formatLeader } from '../../../src/features/workbench/browser/data/format-leader';
-import { layoutTeam } from '../../../src/features/workbench/browser/data/team-layout';
 import { listMembers } from '../../../src/features/workbench/cli/team-members';
 import { defineTask, defineTeam, modelAgent } from '../../../src/index';
 import { teamHash } from '../../../src/workers/team-hash';
 import { agent } from '../../support/agents';
+
+type Layout = {
+  nodes: { left: number; top: number }[];
+  edges: unknown[];
+  nodeWidth: number;
+  nodeHeight: number;
+};
+// The types of its library work only with the browser's tsconfig.json.
+const { layoutTeam } = jest.requireActual<{ layoutTeam: (members: unknown) => Layout }>(
+  '../../../src/features/workbench/browser/data/team-layout',
+);
 
 const BASE = { description: 'Works', instructions: 'Work.', model: 'openai/gpt-6-luna' };
 const input = z.object({});

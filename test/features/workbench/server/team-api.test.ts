@@ -125,6 +125,7 @@ test('running an agent alone needs the token', async () => {
     method: 'POST',
     headers: { 'content-type': 'application/json', authorization: 'Bearer wrong' },
     body: JSON.stringify({ agent: 'lead', input: 'Hi' }),
-  }).finally(() => server.close());
+  });
+  await server.close();
   expect(response.status).toBe(401);
 });
