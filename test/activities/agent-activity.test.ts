@@ -386,7 +386,7 @@ describe('checkpoints', () => {
 
   test('are in every later heartbeat, and heartbeats continue while the agent waits', async () => {
     jest.useFakeTimers({
-      doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask', 'setTimeout', 'clearTimeout'],
+      doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask'],
     });
     const beats = await heartbeats(async ({ checkpoint }) => {
       await wait();
