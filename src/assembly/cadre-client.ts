@@ -67,7 +67,7 @@ import { type CadreStatus, type StatusOptions, readStatus, watchStatus } from '.
 import { TaskHandle } from './task-handle';
 import { Thread, type ThreadOptions } from '../features/thread/client/thread';
 import type { TaskLog } from '../client/event-log/task-log';
-import { DeprecatedMethods } from './deprecated-methods';
+import { DeprecatedMethods } from './compat/deprecated-methods';
 import { type MethodGroup, methodGroup } from './method-group';
 import { Agents } from '../client/crdt/replicas';
 import { TemporalBreakers } from '../client/breaker/breakers';

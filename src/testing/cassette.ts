@@ -19,7 +19,7 @@ import {
   piecesOf,
   requestBody,
 } from './cassette/exchange';
-import { listBodiesWithoutJsonTool } from './cassette/earlier-zod';
+import { listBodiesWithoutJsonTool } from './compat/cassette/earlier-zod';
 import { forward } from './cassette/forward';
 import { secretsIn, withoutSecrets } from './cassette/secrets';
 import { type Nearest, Tape } from './cassette/tape';

@@ -7,7 +7,7 @@ import { hasTeamDefaults } from '../activities/team/team-mark';
 import { EARLIER_DIGITS, TEAM_DIGITS } from '../core/team/same-team';
 import { digest } from '../util/digest';
 import { hashDefinition } from './definition-hash';
-import { listEarlierHashes } from './earlier-hashes';
+import { listEarlierHashes } from './compat/earlier-hashes';
 
 /**
  * Returns the hex digits that identify a team, for `isSameTeam`. They cover what the user wrote in the definitions of

@@ -9,7 +9,7 @@ import { addReportLine, splitReportLine } from '../../src/core/delegation/report
 import { limitCounts } from '../../src/core/delegation/work-report';
 import type { TaskState } from '../../src/core/event-log/state';
 import { modelAgent } from '../../src/models/model-agent';
-import { normalizeText } from '../../src/testing/cassette/earlier-texts';
+import { normalizeText } from '../../src/testing/compat/cassette/earlier-texts';
 import type { ScriptedReply } from '../../src/testing/scripted-model';
 import { untrusted } from '../../src/util/untrusted';
 import { modelOfFile } from '../models/scripted';

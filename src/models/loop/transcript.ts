@@ -39,7 +39,7 @@ import { replacePromptText } from '../prompt';
 import type { Steering } from '../steering';
 import type { ToolRun } from '../tools/tool-run';
 import { identifyConversation } from './conversation-id';
-import { type ConversationImport, findImport, skipImported } from './earlier-release';
+import { type ConversationImport, findImport, skipImported } from '../compat/conversation-import';
 import { storeFixedInstructions } from './fixed-instructions';
 import { CALLS_TO_FINISH } from './last-call';
 import { OpenStep } from './open-step';

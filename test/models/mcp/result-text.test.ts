@@ -1,6 +1,6 @@
 import { formatResult } from '../../../src/models/mcp/result-text';
-import { normalizeResults } from '../../../src/testing/cassette/earlier-results';
-import { normalizeText } from '../../../src/testing/cassette/earlier-texts';
+import { normalizeResults } from '../../../src/testing/compat/cassette/earlier-results';
+import { normalizeText } from '../../../src/testing/compat/cassette/earlier-texts';
 import { untrusted } from '../../../src/util/untrusted';
 
 const NOTE = 'The ferry leaves at nine.\n'.repeat(10);

@@ -4,7 +4,7 @@ import { createAsk } from '../../../src/models/ask-model';
 import { toGrammarSchema, withGrammarSchemas } from '../../../src/models/output/grammar-schema';
 import { createModel } from '../../../src/models/providers/providers';
 import { ScriptedModel } from '../../../src/testing';
-import { convertSchemas } from '../../../src/testing/cassette/earlier-schemas';
+import { convertSchemas } from '../../../src/testing/compat/cassette/earlier-schemas';
 
 const toJson = (schema: z.ZodType): object => z.toJSONSchema(schema, { target: 'draft-7' });
 

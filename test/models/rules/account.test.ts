@@ -2,7 +2,7 @@
 import type { AnyAgent } from '../../../src/activities/define-agent';
 import { defineTeam } from '../../../src/activities/team/define-team';
 import { callTask } from '../../../src/testing/call-task';
-import { normalizeText } from '../../../src/testing/cassette/earlier-texts';
+import { normalizeText } from '../../../src/testing/compat/cassette/earlier-texts';
 import { type Move, begun, makeAgent, makeTask, standing, tools, useMoves } from './travel';
 
 const model = useMoves();

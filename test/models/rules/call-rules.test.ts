@@ -10,7 +10,7 @@ import { modelAgent } from '../../../src/models/model-agent';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { callAgent } from '../../../src/testing/call-agent';
 import { callTask } from '../../../src/testing/call-task';
-import { normalizeText } from '../../../src/testing/cassette/earlier-texts';
+import { normalizeText } from '../../../src/testing/compat/cassette/earlier-texts';
 import { crashTest } from '../../../src/testing/crash-test/crash-test';
 import { TemporaryFolder } from '../../support/temporary-folder';
 import { EARLY, type Move, begun, makeAgent, makeTask, resetWorld, standing, useMoves, visa } from './travel';

@@ -1,4 +1,4 @@
-// Replays the cassettes that each release has recorded. After a failure, add a rule to src/testing/cassette/earlier-texts.ts.
+// Replays the cassettes that each release has recorded. After a failure, add a rule to src/testing/compat/cassette/earlier-texts.ts.
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';

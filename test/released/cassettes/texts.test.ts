@@ -1,7 +1,7 @@
 // texts.json has released texts for models, including those that no scenario reaches. Only add to it.
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { normalizeText } from '../../../src/testing/cassette/earlier-texts';
+import { normalizeText } from '../../../src/testing/compat/cassette/earlier-texts';
 import { listTexts } from './list-texts';
 import released from './texts.json';
 

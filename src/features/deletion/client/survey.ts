@@ -45,7 +45,7 @@ import type { StoredCopies } from './stored-copies';
 import { ownedThreadRecord } from '../../../storage/thread/owner-index';
 import { mapWorkflowId } from '../../../core/delegation/map';
 import { jobOfTask } from '../../../core/thread/job';
-import { findEarlierActions } from './earlier-actions';
+import { findEarlierActions } from './compat/earlier-actions';
 import { NOTHING_STORED, type StoredTask, readStoredTask } from './stored-task';
 import { type ThreadParts, isInThread, readThreadParts } from './thread-parts';
 

@@ -9,7 +9,7 @@ import { runEvaluation } from '../../../../src/features/evaluation/client/evalua
 import type { EvaluationOptions } from '../../../../src/features/evaluation/client/evaluation-options';
 import type { ScorerInput } from '../../../../src/features/evaluation/core/judge-task';
 import { wholeTeam } from '../../../../src/activities/delegation/whole-team';
-import { listEarlierHashes } from '../../../../src/workers/earlier-hashes';
+import { listEarlierHashes } from '../../../../src/workers/compat/earlier-hashes';
 import { agent } from '../../../support/agents';
 import { until } from '../../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';

@@ -1,2 +1,2 @@
-export { legacyRowsOfFile } from './legacy-rows';
+export { legacyRowsOfFile } from '../compat/legacy-rows';
 export { type RowsOfFile, rowsOfFile } from './rows-of-file';
