@@ -17,11 +17,12 @@ import { BUDGET_FLAG, BUDGET_HELP } from '../options/budget-flag';
 import { type CommonFlags, withCommonOptions } from '../options/connection-options';
 import type { Execute } from '../execute';
 import { EXIT } from '../exit';
+import type { PageServer } from '../../features/workbench/server/serve-page';
 import { type TeamSession, withTeam, writeTask } from '../task/follow';
 import { webUiLink } from '../links';
 import type { Output } from '../output';
 import { checkGoalAllowed, checkPlanner } from '../task/plan-check';
-import { configOf } from '../session';
+import { type Session, configOf } from '../session';
 import { type Following, followToEnd } from '../task/task-end';
 import { fieldsUsage, readFields } from '../task/task-fields';
 import type { LoadedConfig } from '../../assembly/config';
@@ -114,8 +115,15 @@ async function run(args: readonly string[], flags: RunFlags, output: Output): Pr
     (session, signal) => runTask(start, options, { session, flags, output, signal }),
     {
       leader: start.led,
+      openPage: flags.ui && !flags.detach ? openWorkbench : undefined,
     },
   );
+}
+
+/** Loading the workbench's server takes a moment, so it is loaded only if it is needed. */
+async function openWorkbench(session: Session): Promise<PageServer> {
+  const { openPage } = await import('../../features/workbench/cli/page.js');
+  return openPage(session);
 }
 
 /**

@@ -5,7 +5,6 @@
 import type { TaskHandle } from '../../assembly/task-handle';
 import type { CadreWorker } from '../../assembly/cadre-worker';
 import type { TemporalServer } from '../../features/dev-server/worker';
-import type { PageServer } from '../../features/workbench/server/serve-page';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { CommonFlags } from '../options/connection-options';
 import type { WorkerFlags } from '../options/worker-flags';
@@ -25,9 +24,16 @@ import type { CutOffSteps } from './cut-off-steps';
 const SERVER_STOPS =
   'The server of this run stops, too. To continue the task, run `npx --no-install cadre server` and, in another terminal, `npx --no-install cadre worker`.';
 
+/** The served workbench. */
+interface Page {
+  /** Returns the link to a task. */
+  link(task: string): string;
+  close(): Promise<void>;
+}
+
 export type TeamSession = Session & {
   /** Present if the command has `--ui`. */
-  readonly page?: PageServer;
+  readonly page?: Page;
   /** Returns the worker in this process, if the command has started one. */
   readonly worker: () => CadreWorker | undefined;
 };
@@ -37,6 +43,8 @@ interface TeamOptions extends Partial<Pick<WorkerNeeds, 'leader'>> {
   readonly keepsLinks?: boolean;
   /** Returns the work that the command repairs. A repair starts no worker that would take other work. */
   readonly repair?: ((session: Session) => Repair | Promise<Repair>) | undefined;
+  /** Serves the workbench while the command runs. */
+  readonly openPage?: ((session: Session) => Promise<Page>) | undefined;
 }
 
 /** Interval in ms between checks for failed attempts. */
@@ -48,10 +56,10 @@ const LOOK_INTERVAL = 2000;
  * Returns the exit code.
  */
 export async function withTeam(
-  flags: CommonFlags & WorkerFlags & { readonly detach?: boolean; readonly ui?: boolean },
+  flags: CommonFlags & WorkerFlags & { readonly detach?: boolean },
   output: Output,
   work: (session: TeamSession, signal: AbortSignal) => Promise<number>,
-  { leader = true, keepsLinks = true, repair }: TeamOptions = {},
+  { leader = true, keepsLinks = true, repair, openPage }: TeamOptions = {},
 ): Promise<number> {
   let worker: CadreWorker | undefined;
   let server: TemporalServer | undefined;
@@ -71,11 +79,7 @@ export async function withTeam(
     const session = await openSessionWithServer(flags, output, interrupt.signal);
     server = session.server;
     output.line(serverLine(server, output));
-    // Loading the workbench's server takes a moment, so load it only if it is needed.
-    const page =
-      flags.ui && !flags.detach
-        ? await (await import('../../features/workbench/cli/page.js')).openPage(session)
-        : undefined;
+    const page = await openPage?.(session);
     try {
       const workThenLinger = async () => {
         if (interrupt.signal.aborted) return notStarted(output);
@@ -128,7 +132,7 @@ export function writeTask(
   { id }: TaskHandle<unknown>,
   link: string | undefined,
   output: Output,
-  page?: PageServer,
+  page?: Page,
 ): void {
   output.line(`  task    ${id}`);
   if (link !== undefined) output.line(`  Web UI  ${link}`);

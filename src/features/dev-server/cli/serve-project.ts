@@ -1,7 +1,7 @@
 import { CadreClient } from '../../../assembly/cadre-client';
 import type { CadreWorker } from '../../../assembly/cadre-worker';
 import type { LoadedConfig } from '../../../assembly/config';
-import { DEFAULT_GRACE, openWorker, reportReady } from '../../../cli/commands/worker';
+import { DEFAULT_GRACE, openWorker, reportReady } from '../../../cli/open-worker';
 import type { CommonFlags } from '../../../cli/options/connection-options';
 import type { Output } from '../../../cli/output';
 import { configOf } from '../../../cli/session';

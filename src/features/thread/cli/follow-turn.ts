@@ -7,7 +7,7 @@ import { orAborted } from '../../../core/time/or-aborted';
 import type { QuestionPart } from '../../../core/streams/part';
 import { ANSWERS, matchingOption } from '../../../core/task/approval';
 import { answerCommand } from '../../../core/task/details';
-import { writeQuestion } from '../../../cli/commands/answer';
+import { writeQuestion } from '../../../cli/task/write-question';
 import { EXIT } from '../../../cli/exit';
 import type { Output } from '../../../cli/output';
 import { type Advise, reportError } from '../../../cli/report-error';
