@@ -2,9 +2,9 @@
  * Fetches Temporal's server if `cadre run` without options would have to. A first `npm start` runs this script
  * while the workflows are bundled, so it must not need the bundle.
  */
-const { onInterrupt } = require('../dist/cli/interrupt');
+const { onInterrupt } = require('../dist/cli-kit/interrupt');
 const { resolveConnection } = require('../dist/client/connection/connection');
-const { fetchServerBinary, findRunningServer } = require('../dist/features/dev-server/worker');
+const { fetchServerBinary, findRunningServer } = require('../dist/workers/local-server');
 const { loadEnvFile } = require('../dist/storage/env-file');
 const { cacheFolder, dataFolder } = require('../dist/storage/folders');
 const { say } = require('./prepare');

@@ -24,7 +24,7 @@ async function main() {
   const { defineAgent, defineTask, step: stepOf } = require('../dist');
   const { CadreClient, connect, FileArtifactStore } = require('../dist/client');
   const { CadreWorker, embeddedAgents } = require('../dist/workers');
-  const { fetchServerBinary, pickPort, startEmbeddedServer } = require('../dist/features/dev-server/worker');
+  const { fetchServerBinary, pickPort, startEmbeddedServer } = require('../dist/workers/local-server');
   const { store } = require('../dist/storage/stored-values');
   const { cacheFolder } = require('../dist/storage/folders');
   const { installRuntime } = require('../dist/workers/runtime');

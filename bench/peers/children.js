@@ -5,7 +5,7 @@ const { writeFileSync } = require('node:fs');
 const { join } = require('node:path');
 const { Connection } = require('@temporalio/client');
 const { cacheFolder } = require('../../dist/storage/folders');
-const { fetchServerBinary, pickPort, startEmbeddedServer } = require('../../dist/features/dev-server/worker');
+const { fetchServerBinary, pickPort, startEmbeddedServer } = require('../../dist/workers/local-server');
 
 const START_TIMEOUT = 60_000;
 

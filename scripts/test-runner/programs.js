@@ -38,7 +38,7 @@ function checkPostgres() {
 
 /** Returns the variables that name the servers. `folder`: a temporary folder of this run. */
 async function fetchServers(folder) {
-  const { fetchTestServerBinary } = require('../../dist/features/dev-server/worker');
+  const { fetchTestServerBinary } = require('../../dist/workers/local-server');
   const { cacheFolder } = require('../../dist/storage/folders');
   const options = { cacheFolder: cacheFolder(), say };
   const server = await fetchServer(options);
@@ -54,7 +54,7 @@ async function fetchServers(folder) {
  * skipped. CI must not skip them, so there it is an error.
  */
 async function fetchServer(options) {
-  const { fetchServerBinary } = require('../../dist/features/dev-server/worker');
+  const { fetchServerBinary } = require('../../dist/workers/local-server');
   try {
     return { CADRE_TEMPORAL_BINARY: await fetchServerBinary({ ...options, minServer: CONTROLLER_SERVER }) };
   } catch (error) {

@@ -1,6 +1,6 @@
 import { CadreError, isCadreError } from '../core/errors/failures';
 import { plain } from '../format/agent';
-import type { Session } from './session';
+import type { Session } from '../cli-kit/session';
 
 /**
  * Returns the result of `read` for the agent `name`. Returns undefined if the agent is configured but has no

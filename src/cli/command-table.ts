@@ -1,5 +1,5 @@
 /** The commands of `cadre`. The help needs only this table, so import a command's code only in its `load`. */
-import type { AddCommand } from './execute';
+import type { AddCommand } from '../cli-kit/execute';
 
 export interface CommandEntry {
   /** The text after the name in `cadre --help`. A test compares it with the command's options and arguments. */

@@ -3,7 +3,7 @@ import type { TaskHandle } from '../assembly/task-handle';
 import { countOf } from '../core/text/count-of';
 import { type PromptMessage, type PromptPart, sharedLength } from '../core/prompts/prompt-message';
 import { formatFile } from '../format/timeline';
-import type { Output } from './output';
+import type { Output } from '../cli-kit/output';
 
 /** Writes the messages of each model call, without those that the call before also began with. */
 export async function showMessages(task: TaskHandle, step: string, output: Output): Promise<void> {

@@ -10,7 +10,7 @@ import { oneLine } from '../core/text/one-line';
 import { openQuestions, formatQuestion, formatStatus, isAboutUndo } from '../core/task/details';
 import { agreementLine } from '../format/agent';
 import { breakerCommandLine } from '../format/breaker';
-import { count, duration, stamp } from './output';
+import { count, duration, stamp } from '../cli-kit/output';
 import { formatProgress } from '../core/task/progress';
 import { displayStep } from '../core/naming/display-names';
 import { undoStep } from '../core/event-log/state';

@@ -3,7 +3,7 @@ import type { TaskHandle } from '../assembly/task-handle';
 import { oneLine } from '../core/text/one-line';
 import { flatSpans } from '../core/timeline/span';
 import { spanCost, spanDuration, spanName, spanOutcome } from '../format/timeline';
-import { type Output, duration, table } from './output';
+import { type Output, duration, table } from '../cli-kit/output';
 
 const NAME_MAXIMUM_LENGTH = 60;
 const OUTCOME_MAXIMUM_LENGTH = 160;

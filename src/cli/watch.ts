@@ -1,9 +1,9 @@
 import type { CadreClient } from '../assembly/cadre-client';
-import type { CommonFlags } from './options/connection-options';
-import { EXIT } from './exit';
-import { onInterrupt } from './interrupt';
-import type { Output } from './output';
-import { openSession } from './session';
+import type { CommonFlags } from '../cli-kit/options/connection-options';
+import { EXIT } from '../cli-kit/exit';
+import { onInterrupt } from '../cli-kit/interrupt';
+import type { Output } from '../cli-kit/output';
+import { openSession } from '../cli-kit/session';
 import { pause } from '../util/waiting';
 
 /** Time in ms before the next attempt if a server or a worker does not answer. */

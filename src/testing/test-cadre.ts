@@ -19,7 +19,7 @@ import { cacheFolder } from '../storage/folders';
 import { MemoryLedger } from '../storage/memory-ledger';
 import { CadreWorker } from '../assembly/cadre-worker';
 import { installRuntime } from '../workers/runtime';
-import { fetchTestServerBinary } from '../features/dev-server/worker';
+import { fetchTestServerBinary } from '../workers/local-server';
 import { omitUndefined } from '../core/values/omit-undefined';
 import { warnOfUnknown } from '../util/warn-of-options';
 import type { TenantBudget } from '../activities/budget/tenant-budget';

@@ -3,10 +3,10 @@ import type { Socket } from 'node:net';
 import { basename } from 'node:path';
 import { TestWorkflowEnvironment } from '@temporalio/testing';
 import { CadreError } from '../core/errors/failures';
-import { findOnPath } from '../features/dev-server/worker/install-methods';
+import { findOnPath } from '../workers/local-server/install-methods';
 import { pickPort } from '../workers/ports';
-import { probe } from '../features/dev-server/worker/probe';
-import { JAVA_START_SCRIPT } from '../features/dev-server/worker/test-server';
+import { probe } from '../workers/local-server/probe';
+import { JAVA_START_SCRIPT } from '../workers/local-server/test-server';
 import { pollFor } from '../util/waiting';
 
 /** Time limit of the start, and the interval between checks, in ms. */

@@ -1,4 +1,4 @@
-import { Output, duration } from '../../src/cli/output';
+import { Output, duration } from '../../src/cli-kit/output';
 
 /** Returns the text that `use` writes to stdout. */
 function captured(use: (output: Output) => void): string {

@@ -9,7 +9,7 @@ import { step } from '../support/agents';
 import { type CliProcess, type Ended, ROOT, json, jsonLines, sane, until } from '../support/cli';
 import { CliStage } from '../support/cli-stage';
 import { TcpProxy } from '../support/tcp-proxy';
-import { pickPort } from '../../src/features/dev-server/worker';
+import { pickPort } from '../../src/workers/local-server';
 
 let cli: CliStage;
 let client: CadreClient;

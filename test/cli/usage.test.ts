@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { step } from '../support/agents';
 import { COMMAND_NAMES } from '../../src/cli/command-table';
-import { pickPort } from '../../src/features/dev-server/worker';
+import { pickPort } from '../../src/workers/local-server';
 import { TRACE, json, sane } from '../support/cli';
 import { CliTeam } from '../support/cli-team';
 import { HostedCli } from '../support/hosted-cli';

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { defineAgent, defineTask } from '../../src';
 import { tenantLine } from '../../src/activities/budget/tenant-budget';
-import { takeScopeFlags } from '../../src/cli/options/scope-flags';
+import { takeScopeFlags } from '../../src/cli-kit/options/scope-flags';
 import { readScope } from '../../src/core/task/task-scope';
 import { foldTask } from '../../src/core/event-log/fold';
 import { parseTaskInput } from '../../src/core/task/input';

@@ -1,4 +1,4 @@
-import { selectionOfFlags } from '../../src/cli/options/selection-flags';
+import { selectionOfFlags } from '../../src/cli-kit/options/selection-flags';
 import { flagsOfSelection } from '../../src/format/selection-flags';
 import { type TaskSelection, fixSelection, isEmptySelection } from '../../src/core/task/selection';
 

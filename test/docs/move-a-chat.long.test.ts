@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { cpSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import type { Page } from 'playwright-core';
-import { pickPort } from '../../src/features/dev-server/worker';
+import { pickPort } from '../../src/workers/local-server';
 import { type Script, ScriptedModel } from '../../src/testing/scripted-model';
 import { png } from '../files/samples';
 import { browserTest, useBrowser } from '../support/browser';

@@ -8,7 +8,7 @@
  */
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
-import { fetchTestServerBinary } from '../../src/features/dev-server/worker';
+import { fetchTestServerBinary } from '../../src/workers/local-server';
 import { cacheFolder } from '../../src/storage/folders';
 import { CLI, Cli, type CliProcess, ROOT, until } from '../support/cli';
 import { startDevServer } from '../support/dev-server';

@@ -28,7 +28,7 @@ test('the pages of commands, errors and sizes are current; if not, run `npm run 
 });
 
 test('docs/reference/commands.md names every flag', () => {
-  const flags = found(sources('src/cli'), /'(--[a-z][a-z-]*)[ ']/g);
+  const flags = found(sources('src/cli') + sources('src/cli-kit'), /'(--[a-z][a-z-]*)[ ']/g);
   expect(flags.length).toBeGreaterThan(40);
   expect(flags.filter((flag) => !read('docs/reference/commands.md').includes(flag))).toEqual([]);
 });

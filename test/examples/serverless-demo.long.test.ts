@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { cacheFolder } from '../../src/storage/folders';
-import { fetchServerBinary } from '../../src/features/dev-server/worker';
+import { fetchServerBinary } from '../../src/workers/local-server';
 import { Cli, ROOT } from '../support/cli';
 import { TemporaryFolder } from '../support/temporary-folder';
 

@@ -14,7 +14,7 @@ test('each guard has its own title', () => {
 describe('an entry is refused', () => {
   const file = 'test/guards/list.test.ts';
   const valid = {
-    file: 'src/cli/exit.ts',
+    file: 'src/cli-kit/exit.ts',
     text: 'done: 0',
     replacement: 'done: 1',
     test: { file, title: 'each guard has its own title' },

@@ -2,8 +2,8 @@
 import { ApplicationFailure } from '@temporalio/common';
 import type { EndEvent, QuestionEvent } from '../../src';
 import { person } from '../../src/activities/person';
-import { reportFailedHooks } from '../../src/cli/failed-hooks';
-import { Output } from '../../src/cli/output';
+import { reportFailedHooks } from '../../src/cli-kit/failed-hooks';
+import { Output } from '../../src/cli-kit/output';
 import { failedHooksOf } from '../../src/client/task/failed-hooks';
 import type { TaskHandle } from '../../src/assembly/task-handle';
 import { TestCadre } from '../../src/testing/test-cadre';

@@ -137,9 +137,9 @@ describe('start.js', () => {
       const modules = {
         'cli/command-table': `exports.COMMAND_NAMES = ['doctor'];`,
         'cli/main': `console.log('ran');`,
-        'cli/interrupt': `exports.onInterrupt = () => new AbortController();`,
+        'cli-kit/interrupt': `exports.onInterrupt = () => new AbortController();`,
         'client/connection/connection': `exports.resolveConnection = () => ({ configured: ${configured} });`,
-        'features/dev-server/worker/index': `exports.fetchServerBinary = ${fetch};
+        'workers/local-server/index': `exports.fetchServerBinary = ${fetch};
           exports.findRunningServer = async () => (${running});`,
         'storage/env-file': `exports.loadEnvFile = () => {};`,
         'storage/folders': `exports.cacheFolder = exports.dataFolder = () => '/folder';`,
@@ -179,7 +179,7 @@ describe('test.js', () => {
 
   beforeEach(() => {
     checkout.write(
-      'dist/features/dev-server/worker/index.js',
+      'dist/workers/local-server/index.js',
       `exports.fetchServerBinary = async ({ say }) => { say('fetching'); return '/bin/temporal'; };
        exports.fetchTestServerBinary = async () => '/bin/test-server';`,
     );
@@ -250,7 +250,7 @@ describe('test.js', () => {
     beforeEach(() => {
       fakeJest(PASSED, 0);
       checkout.write(
-        'dist/features/dev-server/worker/index.js',
+        'dist/workers/local-server/index.js',
         `exports.fetchServerBinary = async ({ minServer }) => {
            if (minServer === undefined) return '/bin/old';
            throw new Error('no server ' + minServer);

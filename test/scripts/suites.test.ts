@@ -19,7 +19,7 @@ beforeEach(() => {
   checkout.write('dist/.built', '2999-01-01');
   checkout.write('dist/storage/folders.js', `exports.cacheFolder = () => '/cache';`);
   checkout.write(
-    'dist/features/dev-server/worker/index.js',
+    'dist/workers/local-server/index.js',
     `exports.fetchServerBinary = exports.fetchTestServerBinary = async () => '/no-server';`,
   );
   execFileSync('git', ['init', '-q'], { cwd: checkout.path });

@@ -20,7 +20,7 @@ import type { HistoryFact } from '../../src/core/event-log/history-facts';
 import { GOSSIP_SIGNAL, agentId } from '../../src/core/naming/names';
 import type { Role } from '../../src/core/team/roles';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
-import type { ServerArguments } from '../../src/features/dev-server/worker';
+import type { ServerArguments } from '../../src/workers/local-server';
 import { gossipSignal, rememberSignal } from '../../src/workflows/messages';
 import { Cli, type CliProcess, ROOT, until } from './cli';
 import { type DevServer, startDevServer } from './dev-server';

@@ -6,7 +6,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import type { Locator, Page } from 'playwright-core';
 import { supportScript } from '../../examples/chat/script';
-import { pickPort } from '../../src/features/dev-server/worker';
+import { pickPort } from '../../src/workers/local-server';
 import { cacheFolder } from '../../src/storage/folders';
 import { ScriptedModel } from '../../src/testing/scripted-model';
 import { useBrowser } from './browser';

@@ -16,7 +16,7 @@ const { Writable } = require('node:stream');
 
 const ROOT = join(__dirname, '..', '..');
 const MAIN = join(ROOT, 'dist', 'cli', 'main.js');
-const WORKER = join(ROOT, 'dist', 'cli', 'with-worker-here.js');
+const WORKER = join(ROOT, 'dist', 'cli-kit', 'with-worker-here.js');
 const KEPT = [join(ROOT, 'dist') + sep, join(ROOT, 'node_modules') + sep];
 
 const real = process;

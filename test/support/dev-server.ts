@@ -8,7 +8,7 @@ import {
   fetchServerBinary,
   pickPort,
   startEmbeddedServer,
-} from '../../src/features/dev-server/worker';
+} from '../../src/workers/local-server';
 
 /** A real Temporal server for a test file. */
 export interface DevServer {

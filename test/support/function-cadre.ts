@@ -6,7 +6,7 @@ import { deployFunction } from '../../src/features/lambda/client/functions';
 import { LOCAL_FUNCTIONS } from '../../src/core/naming/names';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { LambdaEmulator, type LambdaFunction } from '../../src/testing';
-import type { ServerArguments } from '../../src/features/dev-server/worker';
+import type { ServerArguments } from '../../src/workers/local-server';
 import { ROOT } from './cli';
 import { type DevServer, startDevServer } from './dev-server';
 import { TemporaryFolder } from './temporary-folder';

@@ -1,7 +1,7 @@
 import type { TestWorkflowEnvironment } from '@temporalio/testing';
 import { cacheFolder } from '../../src/storage/folders';
 import { startTimeSkippingServer } from '../../src/testing/time-skipping-server';
-import { fetchTestServerBinary } from '../../src/features/dev-server/worker';
+import { fetchTestServerBinary } from '../../src/workers/local-server';
 
 /**
  * Starts a test server that skips waiting times. All tests in the environment share its clock, so use one

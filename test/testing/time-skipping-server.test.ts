@@ -3,8 +3,8 @@ import { chmodSync, existsSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { cacheFolder } from '../../src/storage/folders';
 import { startTimeSkippingServer } from '../../src/testing/time-skipping-server';
-import { fetchTestServerBinary } from '../../src/features/dev-server/worker';
-import { probe } from '../../src/features/dev-server/worker/probe';
+import { fetchTestServerBinary } from '../../src/workers/local-server';
+import { probe } from '../../src/workers/local-server/probe';
 import { until } from '../support/cli';
 import { TemporaryFolder } from '../support/temporary-folder';
 

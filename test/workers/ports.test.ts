@@ -1,6 +1,6 @@
 // Unit tests with local sockets, without a server.
 import { type AddressInfo, type Server, createServer } from 'node:net';
-import { pickPort } from '../../src/features/dev-server/worker';
+import { pickPort } from '../../src/workers/local-server';
 
 async function listen(): Promise<{ server: Server; port: number }> {
   const server = createServer();

@@ -25,7 +25,7 @@ runs:
     - uses: actions/cache@v6
       with:
         path: ~/.cache/cadre
-        key: cadre-${{ runner.os }}-${{ hashFiles('src/features/dev-server/worker/*.ts', 'package-lock.json') }}
+        key: cadre-${{ runner.os }}-${{ hashFiles('src/workers/local-server/*.ts', 'package-lock.json') }}
     # Ubuntu restricts the user namespaces that the sandbox needs.
     - if: runner.os == 'Linux'
       run: |

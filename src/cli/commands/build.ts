@@ -6,12 +6,12 @@ import { installRuntime } from '../../workers/runtime';
 import { checkSdk, sdkVersion } from '../../client/sdk';
 import { buildWorkflowBundle } from '../../workers/workflow-bundle';
 import { buildLambdaCommand } from '../../features/lambda/cli/build-lambda';
-import type { CommonFlags } from '../options/connection-options';
-import type { Execute } from '../execute';
-import { EXIT } from '../exit';
-import { logLevel } from '../options/log-level';
-import type { Output } from '../output';
-import { configOf } from '../session';
+import type { CommonFlags } from '../../cli-kit/options/connection-options';
+import type { Execute } from '../../cli-kit/execute';
+import { EXIT } from '../../cli-kit/exit';
+import { logLevel } from '../../cli-kit/options/log-level';
+import type { Output } from '../../cli-kit/output';
+import { configOf } from '../../cli-kit/session';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { changesBundle } from '../../workers/extensions/bundle-extensions';
 

@@ -1,13 +1,13 @@
 import type { Command } from 'commander';
 import type { Budget } from '../../core/budget/budget';
-import { BUDGET_FLAG, BUDGET_HELP, budgetOf } from '../options/budget-flag';
-import { type CommonFlags, withCommonOptions } from '../options/connection-options';
-import { type WorkerFlags, withWorkerOptions } from '../options/worker-flags';
-import type { Execute } from '../execute';
-import { withTeam, writeTask } from '../task/follow';
-import { webUiLink } from '../links';
-import type { Output } from '../output';
-import type { Session } from '../session';
+import { BUDGET_FLAG, BUDGET_HELP, budgetOf } from '../../cli-kit/options/budget-flag';
+import { type CommonFlags, withCommonOptions } from '../../cli-kit/options/connection-options';
+import { type WorkerFlags, withWorkerOptions } from '../../cli-kit/options/worker-flags';
+import type { Execute } from '../../cli-kit/execute';
+import { withTeam, writeTask } from '../../cli-kit/task/follow';
+import { webUiLink } from '../../cli-kit/links';
+import type { Output } from '../../cli-kit/output';
+import type { Session } from '../../cli-kit/session';
 import { followToEnd } from '../task/task-end';
 
 interface ResumeFlags extends CommonFlags, WorkerFlags {

@@ -13,23 +13,28 @@ import { validatePlan } from '../../core/task/plan';
 import { readJsonFile } from '../../storage/text-file';
 import { openArtifacts } from '../../storage/open-artifacts';
 import { withStoredFiles } from '../task/file-fields';
-import { BUDGET_FLAG, BUDGET_HELP } from '../options/budget-flag';
-import { type CommonFlags, withCommonOptions } from '../options/connection-options';
-import type { Execute } from '../execute';
-import { EXIT } from '../exit';
+import { BUDGET_FLAG, BUDGET_HELP } from '../../cli-kit/options/budget-flag';
+import { type CommonFlags, withCommonOptions } from '../../cli-kit/options/connection-options';
+import type { Execute } from '../../cli-kit/execute';
+import { EXIT } from '../../cli-kit/exit';
 import type { PageServer } from '../../features/workbench/server/serve-page';
-import { type TeamSession, withTeam, writeTask } from '../task/follow';
-import { webUiLink } from '../links';
-import type { Output } from '../output';
-import { checkGoalAllowed, checkPlanner } from '../task/plan-check';
-import { type Session, configOf } from '../session';
+import { type TeamSession, withTeam, writeTask } from '../../cli-kit/task/follow';
+import { webUiLink } from '../../cli-kit/links';
+import type { Output } from '../../cli-kit/output';
+import { checkGoalAllowed, checkPlanner } from '../../assembly/plan-check';
+import { type Session, configOf } from '../../cli-kit/session';
 import { type Following, followToEnd } from '../task/task-end';
 import { fieldsUsage, readFields } from '../task/task-fields';
 import type { LoadedConfig } from '../../assembly/config';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { type StartFlags, startOptions } from '../task/start-options';
-import { warnOfFlag } from '../options/ignored-flags';
-import { CONTEXT_OPTION, TENANT_OPTION, scopeOfFlags, takeScopeFlags } from '../options/scope-flags';
+import { warnOfFlag } from '../../cli-kit/options/ignored-flags';
+import {
+  CONTEXT_OPTION,
+  TENANT_OPTION,
+  scopeOfFlags,
+  takeScopeFlags,
+} from '../../cli-kit/options/scope-flags';
 import { keyringFor } from '../../client/extensions/extend-client';
 import { PACKAGE } from '../../util/package-folders';
 import { withoutOwnerYet } from '../../storage/copies/upload';

@@ -1,10 +1,10 @@
 import type { Command } from 'commander';
 import { jsonSchemaOf } from '../../activities/json-schema';
-import { type CommonFlags, withCommonOptions } from '../options/connection-options';
-import type { Execute } from '../execute';
-import { EXIT } from '../exit';
-import type { Output } from '../output';
-import { configOf } from '../session';
+import { type CommonFlags, withCommonOptions } from '../../cli-kit/options/connection-options';
+import type { Execute } from '../../cli-kit/execute';
+import { EXIT } from '../../cli-kit/exit';
+import type { Output } from '../../cli-kit/output';
+import { configOf } from '../../cli-kit/session';
 import { choiceLines, fieldsUsage } from '../task/task-fields';
 import { omitUndefined } from '../../core/values/omit-undefined';
 

@@ -2,10 +2,10 @@
 import type { CrdtName } from '../../core/crdt/types';
 import { CadreError } from '../../core/errors/failures';
 import { plain } from '../../format/agent';
-import { EXIT } from '../exit';
-import type { CommonFlags } from '../options/connection-options';
-import { type Output, count, size } from '../output';
-import { openSession } from '../session';
+import { EXIT } from '../../cli-kit/exit';
+import type { CommonFlags } from '../../cli-kit/options/connection-options';
+import { type Output, count, size } from '../../cli-kit/output';
+import { openSession } from '../../cli-kit/session';
 import { crdtRows } from './crdt-rows';
 
 export interface ClearFlags extends CommonFlags {

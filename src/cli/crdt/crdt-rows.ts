@@ -8,7 +8,7 @@ import {
   newestOf,
   plain,
 } from '../../format/agent';
-import { stamp } from '../output';
+import { stamp } from '../../cli-kit/output';
 
 /** Number of entries of a collection shown without `--all`. */
 const ENTRIES_SHOWN = 3;

@@ -8,8 +8,8 @@ import type { CrdtStatus } from '../../client/crdt/knowledge-status';
 import type { TaskHandle } from '../../assembly/task-handle';
 import { memberFor } from '../../core/crdt/replicas/members';
 import { agreementLine } from '../../format/agent';
-import type { Output } from '../output';
-import type { Session } from '../session';
+import type { Output } from '../../cli-kit/output';
+import type { Session } from '../../cli-kit/session';
 
 /** Time limit for the replicas to agree, and the interval between two checks, in ms. */
 const TIME_LIMIT = 5000;

@@ -15,12 +15,12 @@ import {
   formatLack,
   plain,
 } from '../../format/agent';
-import { type CommonFlags, withCommonOptions } from '../options/connection-options';
-import type { Execute } from '../execute';
-import { EXIT } from '../exit';
-import { webUiLink } from '../links';
-import { type Output, count } from '../output';
-import { type Session, openSession } from '../session';
+import { type CommonFlags, withCommonOptions } from '../../cli-kit/options/connection-options';
+import type { Execute } from '../../cli-kit/execute';
+import { EXIT } from '../../cli-kit/exit';
+import { webUiLink } from '../../cli-kit/links';
+import { type Output, count } from '../../cli-kit/output';
+import { type Session, openSession } from '../../cli-kit/session';
 import { instant, watchUntilInterrupted } from '../watch';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { pause } from '../../util/waiting';

@@ -12,11 +12,11 @@ import {
   formatUserCommand,
   splitFacts,
 } from '../../format/user-knowledge';
-import { EXIT } from '../exit';
+import { EXIT } from '../../cli-kit/exit';
 import { crdtRows } from './crdt-rows';
-import type { CommonFlags } from '../options/connection-options';
-import { type Output, count, size, stamp } from '../output';
-import { openStoreClient } from '../session';
+import type { CommonFlags } from '../../cli-kit/options/connection-options';
+import { type Output, count, size, stamp } from '../../cli-kit/output';
+import { openStoreClient } from '../../cli-kit/session';
 
 export interface UserFlags extends CommonFlags {
   readonly per?: string;

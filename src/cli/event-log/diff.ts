@@ -3,12 +3,12 @@ import { isRecord } from '../../core/values/json';
 import type { Difference, Divergence } from '../../core/event-log/diff';
 import { truncate } from '../../core/text/one-line';
 import type { LoggedTaskEvent } from '../../core/event-log/projection';
-import { type CommonFlags, withCommonOptions } from '../options/connection-options';
-import type { Execute } from '../execute';
-import { EXIT } from '../exit';
+import { type CommonFlags, withCommonOptions } from '../../cli-kit/options/connection-options';
+import type { Execute } from '../../cli-kit/execute';
+import { EXIT } from '../../cli-kit/exit';
 import { openLog, writeProblems } from './log-source';
 import { formatEvent, formatValue } from './log-format';
-import { type Output, count } from '../output';
+import { type Output, count } from '../../cli-kit/output';
 import { parsePoint } from './point';
 import { omitUndefined } from '../../core/values/omit-undefined';
 

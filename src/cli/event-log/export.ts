@@ -1,12 +1,12 @@
 import type { Command } from 'commander';
 import { once } from 'node:events';
 import type { Exported } from '../../client/event-log/history-export';
-import { type CommonFlags, withCommonOptions } from '../options/connection-options';
-import type { Execute } from '../execute';
-import { EXIT } from '../exit';
-import { Output, count } from '../output';
-import { reportError } from '../report-error';
-import { openSession } from '../session';
+import { type CommonFlags, withCommonOptions } from '../../cli-kit/options/connection-options';
+import type { Execute } from '../../cli-kit/execute';
+import { EXIT } from '../../cli-kit/exit';
+import { Output, count } from '../../cli-kit/output';
+import { reportError } from '../../cli-kit/report-error';
+import { openSession } from '../../cli-kit/session';
 
 export function exportCommand(program: Command, execute: Execute): void {
   withCommonOptions(program.command('export').argument('<id>', 'id of the task')).action(

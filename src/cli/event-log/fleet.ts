@@ -5,10 +5,10 @@ import { inputInvalid } from '../../core/errors/failures';
 import type { SignalCount } from '../../core/event-log/fleet';
 import { oneLine } from '../../core/text/one-line';
 import { formatStatus } from '../../core/task/details';
-import type { CommonFlags } from '../options/connection-options';
-import { EXIT } from '../exit';
-import { type Output, count, stamp } from '../output';
-import { openSession } from '../session';
+import type { CommonFlags } from '../../cli-kit/options/connection-options';
+import { EXIT } from '../../cli-kit/exit';
+import { type Output, count, stamp } from '../../cli-kit/output';
+import { openSession } from '../../cli-kit/session';
 import { parseWhen } from '../../core/time/when';
 import { progressOf } from '../../core/task/progress';
 

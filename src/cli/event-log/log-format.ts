@@ -10,7 +10,7 @@ import { EventFormatter, whoOf } from '../../format/event';
 import { eventSentence } from '../../format/event-sentences';
 import { Replacements } from '../../format/replacements';
 import type { OpenLog } from './log-source';
-import { type Output, count, size } from '../output';
+import { type Output, count, size } from '../../cli-kit/output';
 import { displayAgent, displayStep } from '../../core/naming/display-names';
 
 /** Filter for the events of a log. Without a field, all events match. */

@@ -4,9 +4,9 @@ import { fileSource } from '../../client/event-log/history-file';
 import { type ReadProblem, ReadProblems } from '../../client/event-log/read-problems';
 import { type FactSource, type FollowOptions, TaskLog } from '../../client/event-log/task-log';
 import type { HistoryFact } from '../../core/event-log/history-facts';
-import type { CommonFlags } from '../options/connection-options';
-import type { Output } from '../output';
-import { type Session, openSession } from '../session';
+import type { CommonFlags } from '../../cli-kit/options/connection-options';
+import type { Output } from '../../cli-kit/output';
+import { type Session, openSession } from '../../cli-kit/session';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { fileDecoding } from '../../features/batch/cli/file-decoding';
 

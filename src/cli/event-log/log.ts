@@ -1,16 +1,16 @@
 import type { Command } from 'commander';
 import { rowLog } from '../../features/batch/client/row-log';
 import type { TaskLineage } from '../../client/task/task-lineage';
-import { type CommonFlags, withCommonOptions } from '../options/connection-options';
-import type { Execute } from '../execute';
-import { EXIT } from '../exit';
-import { warnOfFlag } from '../options/ignored-flags';
-import { onInterrupt } from '../interrupt';
+import { type CommonFlags, withCommonOptions } from '../../cli-kit/options/connection-options';
+import type { Execute } from '../../cli-kit/execute';
+import { EXIT } from '../../cli-kit/exit';
+import { warnOfFlag } from '../../cli-kit/options/ignored-flags';
+import { onInterrupt } from '../../cli-kit/interrupt';
 import { openLog, writeProblems } from './log-source';
 import { type LogFilter, filterOf, writeEvents } from './log-format';
-import type { Output } from '../output';
-import { openSession } from '../session';
-import { reportFailedHooks } from '../failed-hooks';
+import type { Output } from '../../cli-kit/output';
+import { openSession } from '../../cli-kit/session';
+import { reportFailedHooks } from '../../cli-kit/failed-hooks';
 import { formatUndo } from '../../format/undo';
 import { findUndo } from '../../client/task/undo-status';
 

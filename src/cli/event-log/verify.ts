@@ -1,9 +1,9 @@
 import type { Command } from 'commander';
 import { type ExportCheck, checkExport } from '../../client/event-log/export-check';
 import { inputInvalid } from '../../core/errors/failures';
-import type { Execute } from '../execute';
-import { EXIT } from '../exit';
-import { type Output, count, stamp } from '../output';
+import type { Execute } from '../../cli-kit/execute';
+import { EXIT } from '../../cli-kit/exit';
+import { type Output, count, stamp } from '../../cli-kit/output';
 import { fileDecoding } from '../../features/batch/cli/file-decoding';
 
 interface VerifyFlags {

@@ -3,12 +3,12 @@ import type { AnyAgent } from '../../activities/define-agent';
 import { loadSagaFile } from '../../client/saga/saga-file';
 import { type Step, stepNeeds } from '../../core/task/plan';
 import { type SagaInput, sagaPlan } from '../../core/saga/saga-input';
-import { type CommonFlags, withCommonOptions } from '../options/connection-options';
-import type { Execute } from '../execute';
-import { EXIT } from '../exit';
-import { type Output, limit } from '../output';
+import { type CommonFlags, withCommonOptions } from '../../cli-kit/options/connection-options';
+import type { Execute } from '../../cli-kit/execute';
+import { EXIT } from '../../cli-kit/exit';
+import { type Output, limit } from '../../cli-kit/output';
 import { inputTypes, problemsFor, writeProblems, writeWarnings } from './saga-source';
-import { configOf } from '../session';
+import { configOf } from '../../cli-kit/session';
 import { omitUndefined } from '../../core/values/omit-undefined';
 
 export function sagaCheckCommand(saga: Command, execute: Execute): void {

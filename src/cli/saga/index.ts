@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import type { Execute } from '../execute';
+import type { Execute } from '../../cli-kit/execute';
 import { sagaCheckCommand } from './check';
 import { sagaResolveCommand } from './resolve';
 import { sagaResumeCommand } from './resume';

@@ -1,14 +1,14 @@
 import { Argument, type Command } from 'commander';
 import { CadreError } from '../../core/errors/failures';
 import { RESOLUTIONS, type Resolution } from '../../core/saga/compensation-stack';
-import { type CommonFlags, withCommonOptions } from '../options/connection-options';
-import { type WorkerFlags, withWorkerOptions } from '../options/worker-flags';
-import type { Execute } from '../execute';
-import { EXIT } from '../exit';
-import type { Output } from '../output';
-import { warnIfAnswerWaits } from '../no-worker-warning';
-import { withRepairWorker } from '../repair/with-repair-worker';
-import { openSession } from '../session';
+import { type CommonFlags, withCommonOptions } from '../../cli-kit/options/connection-options';
+import { type WorkerFlags, withWorkerOptions } from '../../cli-kit/options/worker-flags';
+import type { Execute } from '../../cli-kit/execute';
+import { EXIT } from '../../cli-kit/exit';
+import type { Output } from '../../cli-kit/output';
+import { warnIfAnswerWaits } from '../../cli-kit/no-worker-warning';
+import { withRepairWorker } from '../../cli-kit/repair/with-repair-worker';
+import { openSession } from '../../cli-kit/session';
 import { displayStep } from '../../core/naming/display-names';
 
 interface ResolveFlags extends CommonFlags, WorkerFlags {

@@ -3,15 +3,15 @@ import { TaskFailedError } from '../../client/task/task-failed-error';
 import type { TaskHandle } from '../../assembly/task-handle';
 import type { FailureType } from '../../core/errors/failures';
 import { safeToResumeAt } from '../../core/saga/saga-resume';
-import { type CommonFlags, withCommonOptions } from '../options/connection-options';
-import { type WorkerFlags, withWorkerOptions } from '../options/worker-flags';
-import type { Execute } from '../execute';
-import { EXIT } from '../exit';
-import { follow, withTeam, writeTask } from '../task/follow';
-import { webUiLink } from '../links';
-import { type Output, duration } from '../output';
-import { reportError } from '../report-error';
-import type { Session } from '../session';
+import { type CommonFlags, withCommonOptions } from '../../cli-kit/options/connection-options';
+import { type WorkerFlags, withWorkerOptions } from '../../cli-kit/options/worker-flags';
+import type { Execute } from '../../cli-kit/execute';
+import { EXIT } from '../../cli-kit/exit';
+import { follow, withTeam, writeTask } from '../../cli-kit/task/follow';
+import { webUiLink } from '../../cli-kit/links';
+import { type Output, duration } from '../../cli-kit/output';
+import { reportError } from '../../cli-kit/report-error';
+import type { Session } from '../../cli-kit/session';
 import { formatUndone } from './undone';
 
 interface ResumeFlags extends CommonFlags, WorkerFlags {

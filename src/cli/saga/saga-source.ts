@@ -7,9 +7,9 @@ import { type SagaInput, sagaPlan } from '../../core/saga/saga-input';
 import type { AnyAgent } from '../../activities/define-agent';
 import { type JsonSchema, jsonSchemaOf } from '../../activities/json-schema';
 import { isRecord } from '../../core/values/json';
-import type { CommonFlags } from '../options/connection-options';
-import type { Output } from '../output';
-import { configOf } from '../session';
+import type { CommonFlags } from '../../cli-kit/options/connection-options';
+import type { Output } from '../../cli-kit/output';
+import { configOf } from '../../cli-kit/session';
 import { omitUndefined } from '../../core/values/omit-undefined';
 
 /**

@@ -1,10 +1,10 @@
 import type { Command } from 'commander';
 import type { SweepReport } from '../../client/task/resume';
-import { type CommonFlags, withCommonOptions } from '../options/connection-options';
-import type { Execute } from '../execute';
-import { EXIT } from '../exit';
-import type { Output } from '../output';
-import { openSession } from '../session';
+import { type CommonFlags, withCommonOptions } from '../../cli-kit/options/connection-options';
+import type { Execute } from '../../cli-kit/execute';
+import { EXIT } from '../../cli-kit/exit';
+import type { Output } from '../../cli-kit/output';
+import { openSession } from '../../cli-kit/session';
 
 export function sagaSweepCommand(saga: Command, execute: Execute): void {
   const sweep = saga

@@ -1,6 +1,6 @@
 import type { TaskDescription } from '../../client/task/task-description';
 import { needsResume } from '../../core/saga/saga-resume';
-import type { Output } from '../output';
+import type { Output } from '../../cli-kit/output';
 import { formatUndo } from '../../format/undo';
 
 /**

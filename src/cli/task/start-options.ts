@@ -1,7 +1,7 @@
 import type { StartOptions } from '../../assembly/cadre-client';
 import { validTaskId } from '../../core/naming/names';
-import { budgetOf } from '../options/budget-flag';
-import { type ScopeFlags, scopeOfFlags } from '../options/scope-flags';
+import { budgetOf } from '../../cli-kit/options/budget-flag';
+import { type ScopeFlags, scopeOfFlags } from '../../cli-kit/options/scope-flags';
 
 /** Options of the commands that start a task or saga. */
 export interface StartFlags extends ScopeFlags {

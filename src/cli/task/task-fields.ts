@@ -6,7 +6,7 @@ import { CadreError, inputInvalid } from '../../core/errors/failures';
 import { isRecord } from '../../core/values/json';
 import { correctNumber } from '../../core/text/typed-number';
 import { fileFieldOf } from '../../core/values/file-field';
-import { parseJsonOption } from '../options/json-option';
+import { parseJsonOption } from '../../cli-kit/options/json-option';
 import { isFolderSchema } from '../../core/values/stored-folder';
 
 /** Options of `cadre run`. A field with one of these names must be passed in `--input`. */

@@ -11,7 +11,7 @@ import { type ReadValues, type TeamRow, describeTeam, listPreviews, selectReads 
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { load } from '../../storage/stored-values';
 import { mapConcurrently } from '../../util/map-concurrently';
-import { type Output, table } from '../output';
+import { type Output, table } from '../../cli-kit/output';
 import { isOfEarlierAgent } from '../../core/saga/failed-undos';
 
 const INSTRUCTION_MAXIMUM_LENGTH = 60;

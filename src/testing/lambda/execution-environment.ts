@@ -9,7 +9,7 @@ import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { killGroup } from '../../features/dev-server/worker/run-command';
+import { killGroup } from '../../workers/local-server/run-command';
 import { type FunctionDefinition, REGION } from './function';
 import type { FunctionErrorBody, InvokeMessage, RuntimeMessage } from './runtime-messages';
 import { omitUndefined } from '../../core/values/omit-undefined';

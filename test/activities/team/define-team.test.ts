@@ -9,7 +9,7 @@ import {
   step,
 } from '../../../src';
 import { resolveConfig, workerOptions } from '../../../src/assembly/config';
-import { checkGoalAllowed } from '../../../src/cli/task/plan-check';
+import { checkGoalAllowed } from '../../../src/assembly/plan-check';
 import { researchTeam } from '../../../src/entries/research';
 import { callTask } from '../../../src/testing';
 

@@ -4,7 +4,7 @@ import type { AgentStatus } from '../../../src/client/crdt/replicas';
 import type { CadreClient } from '../../../src/assembly/cadre-client';
 import type { DatedDecision } from '../../../src/core/crdt/replicas/replica-state';
 import { MESSAGE_VERSION } from '../../../src/core/crdt/replicas/replica-messages';
-import { pickPort } from '../../../src/features/dev-server/worker';
+import { pickPort } from '../../../src/workers/local-server';
 import { step } from '../../support/agents';
 import { type CliProcess, type Ended, jsonLines, sane, until } from '../../support/cli';
 import { memorySource } from '../../support/cli-memory';

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import type { CadreClient } from '../../../src/assembly/cadre-client';
 import type { BreakerStatus } from '../../../src/client/breaker/breakers';
-import { pickPort } from '../../../src/features/dev-server/worker';
+import { pickPort } from '../../../src/workers/local-server';
 import { step } from '../../support/agents';
 import { waitForAnswers } from '../../support/breaker-answers';
 import { type CliProcess, type Ended, ROOT, json, jsonLines, sane, until } from '../../support/cli';

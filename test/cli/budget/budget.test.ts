@@ -1,6 +1,6 @@
 // Runs `cadre budget`, `cadre resume` and the flag `--budget` against a real server.
 import { join } from 'node:path';
-import { pickPort } from '../../../src/features/dev-server/worker';
+import { pickPort } from '../../../src/workers/local-server';
 import { step } from '../../support/agents';
 import { ROOT, json, sane, until } from '../../support/cli';
 import { CliStage } from '../../support/cli-stage';

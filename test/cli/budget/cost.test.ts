@@ -1,6 +1,6 @@
 // Runs `cadre cost` against a real server, with a real worker.
 import { join } from 'node:path';
-import { pickPort } from '../../../src/features/dev-server/worker';
+import { pickPort } from '../../../src/workers/local-server';
 import { step } from '../../support/agents';
 import { ROOT, json, sane, until } from '../../support/cli';
 import { CliStage } from '../../support/cli-stage';

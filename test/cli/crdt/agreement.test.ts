@@ -5,8 +5,8 @@ import type { KnowledgeCheck } from '../../../src/client/crdt/knowledge-check';
 import type { CadreClient } from '../../../src/assembly/cadre-client';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
 import { type Agreement, agreementAfter, writeAgreement } from '../../../src/cli/crdt/knowledge-agreement';
-import { Output } from '../../../src/cli/output';
-import type { Session } from '../../../src/cli/session';
+import { Output } from '../../../src/cli-kit/output';
+import type { Session } from '../../../src/cli-kit/session';
 import { memberOf, replicaIndex } from '../../../src/core/crdt/replicas/members';
 
 /** Runs the garbage collector, which Node.js exposes only on request. */

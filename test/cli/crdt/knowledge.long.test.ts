@@ -5,7 +5,7 @@ import type { KnowledgeStatus } from '../../../src/client/crdt/knowledge-status'
 import type { CadreClient } from '../../../src/assembly/cadre-client';
 import { MESSAGE_VERSION } from '../../../src/core/crdt/replicas/replica-messages';
 import { Replica } from '../../../src/knowledge/replica';
-import { pickPort } from '../../../src/features/dev-server/worker';
+import { pickPort } from '../../../src/workers/local-server';
 import { step } from '../../support/agents';
 import { type CliProcess, type Ended, json, jsonLines, sane, until } from '../../support/cli';
 import { memorySource } from '../../support/cli-memory';

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { msToTs } from '@temporalio/common/lib/time';
 import { type Script, ScriptedModel } from '../../../src/testing/scripted-model';
-import { pickPort } from '../../../src/features/dev-server/worker';
+import { pickPort } from '../../../src/workers/local-server';
 import { step } from '../../support/agents';
 import { json, sane, until } from '../../support/cli';
 import { CliStage } from '../../support/cli-stage';

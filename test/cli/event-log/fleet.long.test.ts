@@ -1,7 +1,7 @@
 // Runs `cadre state --fleet` against a real server, with real worker processes.
 import type { CadreClient } from '../../../src/assembly/cadre-client';
 import type { FleetCut } from '../../../src/client/deployment/fleet';
-import { pickPort } from '../../../src/features/dev-server/worker';
+import { pickPort } from '../../../src/workers/local-server';
 import { step } from '../../support/agents';
 import { type CliProcess, type Ended, json, sane, until } from '../../support/cli';
 import { memorySource } from '../../support/cli-memory';

@@ -1,6 +1,6 @@
 // Unit tests of the lines of a log over several runs. Logs of one run are tested in log-files.test.ts.
 import { writeEvents } from '../../../src/cli/event-log/log-format';
-import { Output } from '../../../src/cli/output';
+import { Output } from '../../../src/cli-kit/output';
 import type { LoggedTaskEvent } from '../../../src/core/event-log/projection';
 
 async function* eventsOf(...runs: readonly string[]): AsyncGenerator<LoggedTaskEvent> {

@@ -1,8 +1,8 @@
 // Every kind of file that a user gives to Cadre, as editors and Windows programs save it.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { readFileOption } from '../../../src/cli/options/file-option';
-import { parseJsonOption } from '../../../src/cli/options/json-option';
+import { readFileOption } from '../../../src/cli-kit/options/file-option';
+import { parseJsonOption } from '../../../src/cli-kit/options/json-option';
 import { readTemporalConfig } from '../../../src/client/connection/temporal-config';
 import { fileLines } from '../../../src/client/event-log/file-lines';
 import { loadSagaFile } from '../../../src/client/saga/saga-file';

@@ -1,5 +1,5 @@
-import { EventLines } from '../../../src/cli/task/event-lines';
-import { Output } from '../../../src/cli/output';
+import { EventLines } from '../../../src/cli-kit/task/event-lines';
+import { Output } from '../../../src/cli-kit/output';
 import type { Decision } from '../../../src/core/event-log/decision';
 import type { LoggedTaskEvent } from '../../../src/core/event-log/projection';
 import { EventFormatter } from '../../../src/format/event';

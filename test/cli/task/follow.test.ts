@@ -1,17 +1,17 @@
 // Tests what a command prints about the server that it started.
-import { EXIT } from '../../../src/cli/exit';
-import { withTeam } from '../../../src/cli/task/follow';
-import { Output } from '../../../src/cli/output';
+import { EXIT } from '../../../src/cli-kit/exit';
+import { withTeam } from '../../../src/cli-kit/task/follow';
+import { Output } from '../../../src/cli-kit/output';
 
 const stop = jest.fn(() => Promise.resolve());
 const close = jest.fn(() => Promise.resolve());
 let origin: 'started' | 'running';
 
-jest.mock('../../../src/cli/session', () => ({
+jest.mock('../../../src/cli-kit/session', () => ({
   openSessionWithServer: () =>
     Promise.resolve({ config: { cadre: 'press' }, server: { origin, address: 'here', stop }, close }),
 }));
-jest.mock('../../../src/cli/with-worker', () => ({ hasWorker: () => Promise.resolve(true) }));
+jest.mock('../../../src/cli-kit/with-worker', () => ({ hasWorker: () => Promise.resolve(true) }));
 
 async function linesAfter(code: number): Promise<string> {
   stop.mockClear();

@@ -1,5 +1,5 @@
-import { Output } from '../../../src/cli/output';
-import { StreamLines } from '../../../src/cli/task/stream-lines';
+import { Output } from '../../../src/cli-kit/output';
+import { StreamLines } from '../../../src/cli-kit/task/stream-lines';
 import type { StreamedText } from '../../../src/client/streams/task-stream';
 import type { LoggedTaskEvent } from '../../../src/core/event-log/projection';
 

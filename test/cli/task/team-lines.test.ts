@@ -1,5 +1,5 @@
 import type { TaskHandle } from '../../../src/assembly/task-handle';
-import { Output } from '../../../src/cli/output';
+import { Output } from '../../../src/cli-kit/output';
 import { formatTeam, readTeam } from '../../../src/cli/task/team-lines';
 import type { Stored } from '../../../src/core/values/stored';
 import { INITIAL_TASK_STATE, type StepState, type TaskState } from '../../../src/core/event-log/state';

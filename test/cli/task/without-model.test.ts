@@ -1,6 +1,6 @@
 // Unit tests of the note about work that was done without the model, at the end of a run.
-import { Output } from '../../../src/cli/output';
-import { WithoutModel } from '../../../src/cli/task/without-model';
+import { Output } from '../../../src/cli-kit/output';
+import { WithoutModel } from '../../../src/cli-kit/task/without-model';
 import type { LoggedTaskEvent } from '../../../src/core/event-log/projection';
 
 function linesAfter(events: readonly object[]): string[] {

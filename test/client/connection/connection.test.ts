@@ -1,7 +1,7 @@
 // Unit tests of connection settings. No connection is made.
-import { webUiLink } from '../../../src/cli/links';
+import { webUiLink } from '../../../src/cli-kit/links';
 import { connect, resolveConnection } from '../../../src/client/connection/connection';
-import { pickPort } from '../../../src/features/dev-server/worker';
+import { pickPort } from '../../../src/workers/local-server';
 import { TemporaryFolder } from '../../support/temporary-folder';
 
 const before = { ...process.env };

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { CadreClient } from '../../../src/assembly/cadre-client';
 import { connect } from '../../../src/client/connection/connection';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
-import type { ControllerOptions } from '../../../src/features/dev-server/worker/settings';
+import type { ControllerOptions } from '../../../src/workers/local-server/settings';
 import type { Cli, CliProcess } from '../../support/cli';
 import { startDevServer } from '../../support/dev-server';
 import type { TemporaryFolder } from '../../support/temporary-folder';

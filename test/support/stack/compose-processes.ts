@@ -2,7 +2,7 @@
 import { randomInt } from 'node:crypto';
 import { readFileSync, symlinkSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
-import { fetchServerBinary, pickPort } from '../../../src/features/dev-server/worker';
+import { fetchServerBinary, pickPort } from '../../../src/workers/local-server';
 import { cacheFolder } from '../../../src/storage/folders';
 import { findNode24 } from '../node-24';
 import { PostgresServer, runSql } from '../postgres-server';

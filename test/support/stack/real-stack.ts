@@ -5,7 +5,7 @@ import { startRedis } from '../../../scripts/redis-server';
 import { CadreClient } from '../../../src/assembly/cadre-client';
 import { assertNever } from '../../../src/core/values/json';
 import { addressOf, listen } from '../../../src/testing/loopback';
-import type { ControllerOptions } from '../../../src/features/dev-server/worker/settings';
+import type { ControllerOptions } from '../../../src/workers/local-server/settings';
 import type { Cli, CliProcess } from '../cli';
 import { RealS3 } from '../real-s3';
 import { TemporaryFolder } from '../temporary-folder';

@@ -7,12 +7,12 @@ import { temporal } from '@temporalio/proto';
 import { stringify } from 'yaml';
 import { freePort } from '../../../examples/fleet/s3-server';
 import { NEEDS_ATTENTION_ATTRIBUTE } from '../../../src/core/naming/names';
-import { pickPort } from '../../../src/features/dev-server/worker';
+import { pickPort } from '../../../src/workers/local-server';
 import {
   type ControllerOptions,
   controllerEnvironment,
   serverArguments,
-} from '../../../src/features/dev-server/worker/settings';
+} from '../../../src/workers/local-server/settings';
 import type { TemporaryFolder } from '../temporary-folder';
 import { type Certificates, SERVER_NAME, createCertificates } from './certificates';
 import { installTemporal, run } from './install';

@@ -1,13 +1,13 @@
 import type { Command } from 'commander';
 import { checkSchedules } from './schedules';
-import { type CommonFlags, withCommonOptions } from '../../options/connection-options';
-import type { Execute } from '../../execute';
-import { EXIT } from '../../exit';
+import { type CommonFlags, withCommonOptions } from '../../../cli-kit/options/connection-options';
+import type { Execute } from '../../../cli-kit/execute';
+import { EXIT } from '../../../cli-kit/exit';
 import { encryptArtifacts } from '../../../storage/encryption/encrypt-artifacts';
 import { openKeyring } from '../../../storage/encryption/keyring';
 import { openArtifacts } from '../../../storage/open-artifacts';
-import { type Output, table } from '../../output';
-import { configOf, locateServer } from '../../session';
+import { type Output, table } from '../../../cli-kit/output';
+import { configOf, locateServer } from '../../../cli-kit/session';
 import { checkAddresses } from './database';
 import { checkEncryption } from './encryption';
 import { type Finding, attempt, ok } from './finding';

@@ -5,7 +5,7 @@ import { withStatedCost } from '../../../models/cost/stated-cost';
 import { loadPrices, priceOf, usageOf } from '../../../models/prices';
 import { chosenModel, modelConfigError, requireModel } from '../../../models/providers/providers';
 import { retiredModels } from '../../../models/retired-models';
-import { duration } from '../../output';
+import { duration } from '../../../cli-kit/output';
 import { formatUsage } from '../../../format/usage';
 import { type Finding, attempt, ok } from './finding';
 import type { AnyAgent } from '../../../activities/define-agent';

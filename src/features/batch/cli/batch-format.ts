@@ -5,12 +5,12 @@ import { oneLine } from '../../../core/text/one-line';
 import { MICRO, totalOf } from '../../../core/budget/usage';
 import { hasStopped, writeStop } from './batch-stop';
 import { formatScore } from '../format/score';
-import { webUiLink } from '../../../cli/links';
-import { type Output, count, duration, table } from '../../../cli/output';
-import type { Session } from '../../../cli/session';
+import { webUiLink } from '../../../cli-kit/links';
+import { type Output, count, duration, table } from '../../../cli-kit/output';
+import type { Session } from '../../../cli-kit/session';
 import { formatContinue } from '../format/rows';
 import { dollars, formatCost, formatUsage } from '../../../format/usage';
-import { reportFailedHooks } from '../../../cli/failed-hooks';
+import { reportFailedHooks } from '../../../cli-kit/failed-hooks';
 import { formatUndo } from '../../../format/undo';
 import { displayMessage } from '../../../core/naming/display-names';
 

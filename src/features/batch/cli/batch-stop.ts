@@ -1,7 +1,7 @@
 /** Output of a batch that has stopped before its end. */
 import type { BatchStatus, HalfDoneRow } from '../client';
 import { continueAdvice, formatHalfDone, needsUndo, formatRows } from '../format/rows';
-import { type Output, count, table } from '../../../cli/output';
+import { type Output, count, table } from '../../../cli-kit/output';
 import { rowTaskId } from '../../../core/task/rows';
 import { displayMessage } from '../../../core/naming/display-names';
 

@@ -19,26 +19,26 @@ import { checkOnly, writeCheck } from './check';
 import { StartOutput } from './start-output';
 import { hasStopped, writeStop } from './batch-stop';
 import { writeCauses, writeProgress } from './batch-format';
-import { BUDGET_FLAG, BUDGET_HELP, budgetOf } from '../../../cli/options/budget-flag';
-import { type CommonFlags, withCommonOptions } from '../../../cli/options/connection-options';
-import { WORKER_OPTION, type WorkerFlags, formatWorkerFlag } from '../../../cli/options/worker-flags';
-import type { Execute } from '../../../cli/execute';
-import { EXIT } from '../../../cli/exit';
-import { type TeamSession, withTeam } from '../../../cli/task/follow';
-import { warnOfFlag } from '../../../cli/options/ignored-flags';
-import { onInterrupt } from '../../../cli/interrupt';
-import { webUiLink } from '../../../cli/links';
-import { type Output, count } from '../../../cli/output';
+import { BUDGET_FLAG, BUDGET_HELP, budgetOf } from '../../../cli-kit/options/budget-flag';
+import { type CommonFlags, withCommonOptions } from '../../../cli-kit/options/connection-options';
+import { WORKER_OPTION, type WorkerFlags, formatWorkerFlag } from '../../../cli-kit/options/worker-flags';
+import type { Execute } from '../../../cli-kit/execute';
+import { EXIT } from '../../../cli-kit/exit';
+import { type TeamSession, withTeam } from '../../../cli-kit/task/follow';
+import { warnOfFlag } from '../../../cli-kit/options/ignored-flags';
+import { onInterrupt } from '../../../cli-kit/interrupt';
+import { webUiLink } from '../../../cli-kit/links';
+import { type Output, count } from '../../../cli-kit/output';
 import { ResultsFile, checkResultsPath, checkWritable } from './results-file';
-import { configOf, openSessionWithServer } from '../../../cli/session';
-import { wholeNumber } from '../../../cli/options/whole-number';
-import { hasWorker } from '../../../cli/with-worker';
+import { configOf, openSessionWithServer } from '../../../cli-kit/session';
+import { wholeNumber } from '../../../cli-kit/options/whole-number';
+import { hasWorker } from '../../../cli-kit/with-worker';
 import {
   CONTEXT_OPTION,
   type ScopeFlags,
   TENANT_OPTION,
   scopeOfFlags,
-} from '../../../cli/options/scope-flags';
+} from '../../../cli-kit/options/scope-flags';
 import { pollUntil } from '../../../util/waiting';
 
 interface BatchFlags extends CommonFlags, ScopeFlags, WorkerFlags {

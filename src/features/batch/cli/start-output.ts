@@ -2,7 +2,7 @@ import { stripVTControlCharacters } from 'node:util';
 import type { BatchStart } from '../client';
 import { formatChanges } from '../format/batch-start';
 import type { BatchCheck } from '../worker/check-batch';
-import { Output, count } from '../../../cli/output';
+import { Output, count } from '../../../cli-kit/output';
 
 const KINDS = { new: 'new', continued: 'continued', done: 'already done' } as const;
 const ROWS_SHOWN = 20;

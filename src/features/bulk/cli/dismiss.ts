@@ -1,11 +1,11 @@
 import type { Command } from 'commander';
-import type { Execute } from '../../../cli/execute';
-import { EXIT } from '../../../cli/exit';
-import { warnIfAnswerWaits } from '../../../cli/no-worker-warning';
-import { withCommonOptions } from '../../../cli/options/connection-options';
-import type { Output } from '../../../cli/output';
-import { withRepairWorker } from '../../../cli/repair/with-repair-worker';
-import { type Session, openSession } from '../../../cli/session';
+import type { Execute } from '../../../cli-kit/execute';
+import { EXIT } from '../../../cli-kit/exit';
+import { warnIfAnswerWaits } from '../../../cli-kit/no-worker-warning';
+import { withCommonOptions } from '../../../cli-kit/options/connection-options';
+import type { Output } from '../../../cli-kit/output';
+import { withRepairWorker } from '../../../cli-kit/repair/with-repair-worker';
+import { type Session, openSession } from '../../../cli-kit/session';
 import { readIdleSince } from '../../../client/task/user-wait';
 import { CadreError } from '../../../core/errors/failures';
 import { isOpen } from '../../../core/event-log/state';

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
-import type { Execute } from '../../../cli/execute';
-import { withCommonOptions } from '../../../cli/options/connection-options';
+import type { Execute } from '../../../cli-kit/execute';
+import { withCommonOptions } from '../../../cli-kit/options/connection-options';
 import { CadreError } from '../../../core/errors/failures';
 import type { ConfirmFlags } from '../../undo/cli/confirmation';
 import { runBySelection, withBulkOptions } from './bulk';

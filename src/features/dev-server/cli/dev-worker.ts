@@ -2,9 +2,9 @@
  * Worker process of `cadre dev`. It runs a worker and serves the workbench, both with one version of the
  * configuration. It ends when its parent has disconnected and its agents have finished.
  */
-import { keepCompiled } from '../../../cli/compile-cache';
-import { untilAborted } from '../../../cli/interrupt';
-import { Output } from '../../../cli/output';
+import { keepCompiled } from '../../../cli-kit/compile-cache';
+import { untilAborted } from '../../../cli-kit/interrupt';
+import { Output } from '../../../cli-kit/output';
 import { assertNever } from '../../../core/values/json';
 import type { WorkerCommand } from './worker-messages';
 
@@ -35,7 +35,7 @@ async function start({ flags, page }: Extract<WorkerCommand, { type: 'start' }>)
       await untilAborted(disconnected.signal);
     });
   } catch (error) {
-    const { reportError } = await import('../../../cli/report-error.js');
+    const { reportError } = await import('../../../cli-kit/report-error.js');
     process.exitCode = reportError(error, output);
   }
   process.stdout.write('', () => process.exit());

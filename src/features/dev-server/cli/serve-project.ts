@@ -1,10 +1,10 @@
 import { CadreClient } from '../../../assembly/cadre-client';
 import type { CadreWorker } from '../../../assembly/cadre-worker';
 import type { LoadedConfig } from '../../../assembly/config';
-import { DEFAULT_GRACE, openWorker, reportReady } from '../../../cli/open-worker';
-import type { CommonFlags } from '../../../cli/options/connection-options';
-import type { Output } from '../../../cli/output';
-import { configOf } from '../../../cli/session';
+import { DEFAULT_GRACE, openWorker, reportReady } from '../../../cli-kit/open-worker';
+import type { CommonFlags } from '../../../cli-kit/options/connection-options';
+import type { Output } from '../../../cli-kit/output';
+import { configOf } from '../../../cli-kit/session';
 import { findOperatorWaits } from '../../../models/tools/operator-waits';
 import { extensionsIn } from '../../../storage/temporal-extensions';
 import { WorkflowThreads } from '../../../workers/workflow-worker-threads';

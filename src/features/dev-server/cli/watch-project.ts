@@ -2,7 +2,7 @@ import { statSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import { inputInvalid } from '../../../core/errors/failures';
 import { dataFolder } from '../../../storage/folders';
-import type { CommonFlags } from '../../../cli/options/connection-options';
+import type { CommonFlags } from '../../../cli-kit/options/connection-options';
 import { watchFiles } from './watch-files';
 import { RC_FILE, listEnvFiles, reloadEnvFile } from '../../../storage/env-file';
 import { CONFIG_FILES } from '../../../assembly/config-files';

@@ -1,5 +1,5 @@
 /** Messages between `cadre dev` and its worker processes. */
-import type { CommonFlags } from '../../../cli/options/connection-options';
+import type { CommonFlags } from '../../../cli-kit/options/connection-options';
 import type { OperatorWaitWarning } from '../../../models/tools/operator-waits';
 import type { ThreadSettings } from '../../../workers/workflow-worker-threads';
 

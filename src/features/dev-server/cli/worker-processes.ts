@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { dirname, join } from 'node:path';
-import type { CommonFlags } from '../../../cli/options/connection-options';
+import type { CommonFlags } from '../../../cli-kit/options/connection-options';
 import type { OperatorWaitWarning } from '../../../models/tools/operator-waits';
 import type { ThreadSettings } from '../../../workers/workflow-worker-threads';
 import type { PageProxy } from './page-proxy';

@@ -1,6 +1,6 @@
 /** Writes a line for each invocation of a function, with the total that AWS would bill. */
 import type { LambdaInvocation } from '../../../testing';
-import { type Output, duration, stamp } from '../../../cli/output';
+import { type Output, duration, stamp } from '../../../cli-kit/output';
 import { omitUndefined } from '../../../core/values/omit-undefined';
 
 /** Width of each column except the last. */

@@ -10,7 +10,7 @@ import { cannotLoad, configFile } from '../../../assembly/config';
 import { HANDLER_FILE } from '../worker/bundle-function';
 import { THIS_PLATFORM } from '../worker/copy-packages';
 import { writeFunction } from '../worker/write-function';
-import type { CommonFlags } from '../../../cli/options/connection-options';
+import type { CommonFlags } from '../../../cli-kit/options/connection-options';
 import { type FunctionCode, MANIFEST } from './function-code';
 import type { ConfigSummary, Inspection } from './inspect-config';
 import { functionWorkflows } from '../worker/function-workflows';

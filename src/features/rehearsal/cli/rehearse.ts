@@ -1,24 +1,24 @@
 import type { Command } from 'commander';
 import { listModels, namedModelOf } from '../../../models/agent-model';
 import { wholeTeam } from '../../../activities/delegation/whole-team';
-import type { Execute } from '../../../cli/execute';
-import { EXIT } from '../../../cli/exit';
-import { onInterrupt } from '../../../cli/interrupt';
-import { BUDGET_FLAG, budgetOf } from '../../../cli/options/budget-flag';
-import { type CommonFlags, withCommonOptions } from '../../../cli/options/connection-options';
-import { readFileOption } from '../../../cli/options/file-option';
-import { logLevel } from '../../../cli/options/log-level';
+import type { Execute } from '../../../cli-kit/execute';
+import { EXIT } from '../../../cli-kit/exit';
+import { onInterrupt } from '../../../cli-kit/interrupt';
+import { BUDGET_FLAG, budgetOf } from '../../../cli-kit/options/budget-flag';
+import { type CommonFlags, withCommonOptions } from '../../../cli-kit/options/connection-options';
+import { readFileOption } from '../../../cli-kit/options/file-option';
+import { logLevel } from '../../../cli-kit/options/log-level';
 import {
   type SelectionFlags,
   formatUnknownNames,
   selectionOfFlags,
   warnOfRetention,
   withSelectionOptions,
-} from '../../../cli/options/selection-flags';
-import { wholeNumber } from '../../../cli/options/whole-number';
-import type { Output } from '../../../cli/output';
-import { configOf, openSessionWithServer } from '../../../cli/session';
-import { writeRange } from '../../../cli/write-range';
+} from '../../../cli-kit/options/selection-flags';
+import { wholeNumber } from '../../../cli-kit/options/whole-number';
+import type { Output } from '../../../cli-kit/output';
+import { configOf, openSessionWithServer } from '../../../cli-kit/session';
+import { writeRange } from '../../../cli-kit/write-range';
 import { CadreError } from '../../../core/errors/failures';
 import { omitUndefined } from '../../../core/values/omit-undefined';
 import { AT_ONCE_MAXIMUM } from '../../../core/task/rows';

@@ -4,27 +4,27 @@ import { isDaily } from '../../../core/budget/account';
 import { CadreError, inputInvalid } from '../../../core/errors/failures';
 import { omitUndefined } from '../../../core/values/omit-undefined';
 import { STOP_REASONS, readStopReason } from '../../../core/thread/stop-reason';
-import { BUDGET_FLAG, BUDGET_HELP, budgetOf } from '../../../cli/options/budget-flag';
+import { BUDGET_FLAG, BUDGET_HELP, budgetOf } from '../../../cli-kit/options/budget-flag';
 import type { TaskHandle } from '../../../assembly/task-handle';
 import { ChatNotices, RECENT_MESSAGES, formatNoticeLine } from './chat-notices';
 import { Keyboard } from './keyboard';
 import { followTurn } from './follow-turn';
-import { type CommonFlags, withCommonOptions } from '../../../cli/options/connection-options';
-import { WORKER_OPTION, type WorkerFlags } from '../../../cli/options/worker-flags';
-import type { Repair } from '../../../cli/repair/repair';
+import { type CommonFlags, withCommonOptions } from '../../../cli-kit/options/connection-options';
+import { WORKER_OPTION, type WorkerFlags } from '../../../cli-kit/options/worker-flags';
+import type { Repair } from '../../../cli-kit/repair/repair';
 import { nextTurnWorkflowId, threadKey } from '../../../core/thread/turn';
-import type { Execute } from '../../../cli/execute';
-import { EXIT } from '../../../cli/exit';
-import { withTeam } from '../../../cli/task/follow';
-import type { Output } from '../../../cli/output';
+import type { Execute } from '../../../cli-kit/execute';
+import { EXIT } from '../../../cli-kit/exit';
+import { withTeam } from '../../../cli-kit/task/follow';
+import type { Output } from '../../../cli-kit/output';
 import {
   CONTEXT_OPTION,
   type ScopeFlags,
   TENANT_OPTION,
   scopeOfFlags,
-} from '../../../cli/options/scope-flags';
-import type { Advise } from '../../../cli/report-error';
-import { type Session, configOf } from '../../../cli/session';
+} from '../../../cli-kit/options/scope-flags';
+import type { Advise } from '../../../cli-kit/report-error';
+import { type Session, configOf } from '../../../cli-kit/session';
 
 interface ChatFlags extends CommonFlags, ScopeFlags, WorkerFlags {
   readonly thread?: string;

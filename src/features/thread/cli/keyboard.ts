@@ -1,6 +1,6 @@
 import { type Interface, createInterface } from 'node:readline';
 import { PassThrough, pipeline } from 'node:stream';
-import type { Output } from '../../../cli/output';
+import type { Output } from '../../../cli-kit/output';
 import { inputInvalid } from '../../../core/errors/failures';
 import { toUtf8 } from '../../../storage/text-file';
 

@@ -1,7 +1,7 @@
 /** `cadre list --owner`. */
 import type { CadreClient } from '../../../assembly/cadre-client';
-import { EXIT } from '../../../cli/exit';
-import { type Output, stamp } from '../../../cli/output';
+import { EXIT } from '../../../cli-kit/exit';
+import { type Output, stamp } from '../../../cli-kit/output';
 import { warnOfOtherTeams } from '../../../client/other-teams';
 import { oneLine } from '../../../core/text/one-line';
 import { listThreads } from '../client/list-threads';

@@ -1,7 +1,7 @@
 import { assertNever, shownJson } from '../../../core/values/json';
 import type { TaskPart } from '../../../core/streams/part';
 import { STOP_REASONS, type StopReason } from '../../../core/thread/stop-reason';
-import type { Output } from '../../../cli/output';
+import type { Output } from '../../../cli-kit/output';
 import { displayAgent } from '../../../core/naming/display-names';
 
 /** Prints the parts of one turn: the answer as it arrives, and a line per tool call. */

@@ -1,7 +1,7 @@
 /** The flags with which a command previews a selection, and confirms that preview. */
-import type { CommonFlags } from '../../../cli/options/connection-options';
-import { type SelectionFlags, selectionOfFlags } from '../../../cli/options/selection-flags';
-import { type WorkerFlags, formatWorkerFlag } from '../../../cli/options/worker-flags';
+import type { CommonFlags } from '../../../cli-kit/options/connection-options';
+import { type SelectionFlags, selectionOfFlags } from '../../../cli-kit/options/selection-flags';
+import { type WorkerFlags, formatWorkerFlag } from '../../../cli-kit/options/worker-flags';
 import { CadreError } from '../../../core/errors/failures';
 import { omitUndefined } from '../../../core/values/omit-undefined';
 import type { TaskSelection } from '../../../core/task/selection';

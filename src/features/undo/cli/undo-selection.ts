@@ -1,11 +1,11 @@
 /** `cadre undo` with a selection, and the parts of `cadre show` and `cadre cancel` for such an undo. */
-import { EXIT } from '../../../cli/exit';
-import type { CommonFlags } from '../../../cli/options/connection-options';
-import type { Repair } from '../../../cli/repair/repair';
-import type { Output } from '../../../cli/output';
-import type { Session } from '../../../cli/session';
-import { withTeam } from '../../../cli/task/follow';
-import { writeRange } from '../../../cli/write-range';
+import { EXIT } from '../../../cli-kit/exit';
+import type { CommonFlags } from '../../../cli-kit/options/connection-options';
+import type { Repair } from '../../../cli-kit/repair/repair';
+import type { Output } from '../../../cli-kit/output';
+import type { Session } from '../../../cli-kit/session';
+import { withTeam } from '../../../cli-kit/task/follow';
+import { writeRange } from '../../../cli-kit/write-range';
 import { CadreError } from '../../../core/errors/failures';
 import { validToken } from '../client/selection/preview-records';
 import { UndoRecords } from '../client/selection/undo-records';

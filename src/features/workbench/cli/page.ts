@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { type PageServer, type PageServerOptions, servePage } from '../server/serve-page';
 import { TeamApi } from '../server/team-api';
 import { omitUndefined } from '../../../core/values/omit-undefined';
-import { webUiLink } from '../../../cli/links';
-import type { Session } from '../../../cli/session';
+import { webUiLink } from '../../../cli-kit/links';
+import type { Session } from '../../../cli-kit/session';
 import { PACKAGE } from '../../../util/package-folders';
 
 /** Serves the page until it is closed. */
@@ -23,7 +23,7 @@ export function openPage(
     agents: () => config.agents,
     members: async () => (await import('./team-members.js')).listMembers(config.agents),
     // Loading the planner takes a moment, and only the form for new tasks needs it.
-    checkGoal: async (input) => (await import('../../../cli/task/plan-check.js')).checkPlanner(config, input),
+    checkGoal: async (input) => (await import('../../../assembly/plan-check.js')).checkPlanner(config, input),
     configFile: config.file,
     webUi: (id) => webUiLink(at, id),
   });

@@ -1,7 +1,7 @@
 /** Tries one recorded model call again, as a rehearsal. */
 import type { CadreClient } from '../../../assembly/cadre-client';
 import type { LoadedConfig } from '../../../assembly/config';
-import { logLevel } from '../../../cli/options/log-level';
+import { logLevel } from '../../../cli-kit/options/log-level';
 import { CadreError } from '../../../core/errors/failures';
 import { omitUndefined } from '../../../core/values/omit-undefined';
 import { CallRecords } from '../../rehearsal/call/call-records';

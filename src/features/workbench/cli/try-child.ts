@@ -1,8 +1,8 @@
 /** Entry point of the process that runs one try for the page. It stops if the page's process ends. */
 import { CadreClient } from '../../../assembly/cadre-client';
 import { importConfig } from '../../../assembly/config';
-import { EXIT } from '../../../cli/exit';
-import { onInterrupt } from '../../../cli/interrupt';
+import { EXIT } from '../../../cli-kit/exit';
+import { onInterrupt } from '../../../cli-kit/interrupt';
 import { connect, withConnectionPlugins } from '../../../client/connection/connection';
 import { useDevelopmentEnvFiles } from '../../../storage/env-file';
 import { extensionsIn } from '../../../storage/temporal-extensions';

@@ -1,14 +1,14 @@
 import type { Command } from 'commander';
-import { type CommonFlags, withCommonOptions } from '../../../cli/options/connection-options';
-import type { Execute } from '../../../cli/execute';
-import { EXIT } from '../../../cli/exit';
-import { serverLine } from '../../../cli/task/follow';
-import { onInterrupt, untilAborted } from '../../../cli/interrupt';
-import type { Output } from '../../../cli/output';
+import { type CommonFlags, withCommonOptions } from '../../../cli-kit/options/connection-options';
+import type { Execute } from '../../../cli-kit/execute';
+import { EXIT } from '../../../cli-kit/exit';
+import { serverLine } from '../../../cli-kit/task/follow';
+import { onInterrupt, untilAborted } from '../../../cli-kit/interrupt';
+import type { Output } from '../../../cli-kit/output';
 import { openPage } from './page';
-import { type Session, openSessionWithServer } from '../../../cli/session';
-import { wholeNumber } from '../../../cli/options/whole-number';
-import { hasWorker } from '../../../cli/with-worker';
+import { type Session, openSessionWithServer } from '../../../cli-kit/session';
+import { wholeNumber } from '../../../cli-kit/options/whole-number';
+import { hasWorker } from '../../../cli-kit/with-worker';
 
 interface UiFlags extends CommonFlags {
   readonly port?: number;

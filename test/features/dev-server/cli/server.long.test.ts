@@ -3,7 +3,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { cacheFolder } from '../../../../src/storage/folders';
-import { fetchServerBinary, pickPort } from '../../../../src/features/dev-server/worker';
+import { fetchServerBinary, pickPort } from '../../../../src/workers/local-server';
 import { CLI, Cli, type CliProcess, answers, sane, until } from '../../../support/cli';
 import { isAlive } from '../../../support/programs';
 import { TemporaryFolder } from '../../../support/temporary-folder';

@@ -9,7 +9,7 @@ import type { TaskHandle } from '../../../../src/assembly/task-handle';
 import { omitUndefined } from '../../../../src/core/values/omit-undefined';
 import { cacheFolder } from '../../../../src/storage/folders';
 import { FileArtifactStore } from '../../../../src/storage/artifact-store';
-import { fetchServerBinary, pickPort } from '../../../../src/features/dev-server/worker';
+import { fetchServerBinary, pickPort } from '../../../../src/workers/local-server';
 import { step } from '../../../support/agents';
 import { type CliProcess, ROOT, answers, jsonLines, sane, until } from '../../../support/cli';
 import { OLD_KEY } from '../../../support/encryption';

@@ -5,7 +5,7 @@ import { defaultPayloadConverter } from '@temporalio/common';
 import { DefaultLogger } from '@temporalio/worker';
 import { bundleWorkflowCode } from '../../../../src/workers/sdk-bundler';
 import { LambdaEmulator } from '../../../../src/testing';
-import { pickPort } from '../../../../src/features/dev-server/worker';
+import { pickPort } from '../../../../src/workers/local-server';
 import { controllerTest } from '../../../support/controller';
 import { type DevServer, startDevServer } from '../../../support/dev-server';
 import { DEPLOYMENT, TASK_QUEUE } from '../../../support/hello-function';

@@ -3,9 +3,9 @@ import { temporal } from '@temporalio/proto';
 import { CadreClient } from '../../../../src/assembly/cadre-client';
 import { currentVersion } from '../../../../src/client/deployment/queue';
 import { readVersions, versionSummaries } from '../../../../src/client/deployment/versions';
-import { Output } from '../../../../src/cli/output';
-import type { Session } from '../../../../src/cli/session';
-import { withWorker } from '../../../../src/cli/with-worker';
+import { Output } from '../../../../src/cli-kit/output';
+import type { Session } from '../../../../src/cli-kit/session';
+import { withWorker } from '../../../../src/cli-kit/with-worker';
 import { until } from '../../../support/cli';
 import { type DevServer, startDevServer } from '../../../support/dev-server';
 

@@ -1,8 +1,8 @@
 // Uses temporary files, without a server.
 import { existsSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
-import { withFileLock } from '../../../../src/features/dev-server/worker/file-lock';
-import { TemporaryFolder } from '../../../support/temporary-folder';
+import { withFileLock } from '../../../src/workers/local-server/file-lock';
+import { TemporaryFolder } from '../../support/temporary-folder';
 
 const folder = TemporaryFolder.ofEachTest();
 let path: string;

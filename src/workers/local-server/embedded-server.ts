@@ -6,9 +6,9 @@ import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Connection } from '@temporalio/client';
 import { temporal } from '@temporalio/proto';
-import { CadreError } from '../../../core/errors/failures';
-import { NEEDS_ATTENTION_ATTRIBUTE } from '../../../core/naming/names';
-import { msToTs } from '../../../core/time/sdk-time';
+import { CadreError } from '../../core/errors/failures';
+import { NEEDS_ATTENTION_ATTRIBUTE } from '../../core/naming/names';
+import { msToTs } from '../../core/time/sdk-time';
 import { listens, withLoopback } from './probe';
 import { killGroup } from './run-command';
 import {
@@ -21,7 +21,7 @@ import {
   serverArguments,
 } from './settings';
 import { isOlder, serverVersionOf } from './temporal-binary';
-import { LATE, within } from '../../../util/waiting';
+import { LATE, within } from '../../util/waiting';
 
 const START_TIMEOUT = 60_000;
 const GRACE = 10_000;

@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import { omitUndefined } from '../../../core/values/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 

@@ -1,13 +1,13 @@
 // Uses fake programs for temporal and go, without a server.
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import type { CadreError } from '../../../../src/core/errors/failures';
+import type { CadreError } from '../../../src/core/errors/failures';
 import {
   type BinaryOptions,
   type ServerBinaryOptions,
   fetchServerBinary,
-} from '../../../../src/features/dev-server/worker';
-import { TemporaryFolder } from '../../../support/temporary-folder';
+} from '../../../src/workers/local-server';
+import { TemporaryFolder } from '../../support/temporary-folder';
 
 const ANSWER = 'echo "temporal version 1.5.1 (Server 1.29.1, UI 2.42.1)"';
 const BUILT = 'temporal-v1.5.1';

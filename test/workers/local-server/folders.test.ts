@@ -1,5 +1,5 @@
 // Unit tests, without a server.
-import { cacheFolder, dataFolder } from '../../../../src/storage/folders';
+import { cacheFolder, dataFolder } from '../../../src/storage/folders';
 
 describe.each([
   ['cacheFolder', cacheFolder, 'CADRE_CACHE', 'XDG_CACHE_HOME', '/home/me/.cache/cadre'],

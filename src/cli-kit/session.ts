@@ -18,7 +18,7 @@ import {
   findOrStartServer,
   findRunningServer,
   recordedWebUi,
-} from '../features/dev-server/worker';
+} from '../workers/local-server';
 import { type CommonFlags, connectionFlags } from './options/connection-options';
 import type { Output } from './output';
 import { omitUndefined } from '../core/values/omit-undefined';

@@ -1,6 +1,6 @@
 // Runs small commands, without a server.
-import { runCommand } from '../../../../src/features/dev-server/worker/run-command';
-import { TemporaryFolder } from '../../../support/temporary-folder';
+import { runCommand } from '../../../src/workers/local-server/run-command';
+import { TemporaryFolder } from '../../support/temporary-folder';
 
 const environment = { PATH: process.env['PATH'] };
 const folder = TemporaryFolder.ofEachTest();

@@ -4,7 +4,7 @@
  */
 import type { TaskHandle } from '../../assembly/task-handle';
 import type { CadreWorker } from '../../assembly/cadre-worker';
-import type { TemporalServer } from '../../features/dev-server/worker';
+import type { TemporalServer } from '../../workers/local-server';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { CommonFlags } from '../options/connection-options';
 import type { WorkerFlags } from '../options/worker-flags';

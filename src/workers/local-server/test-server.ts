@@ -2,13 +2,13 @@ import { spawn } from 'node:child_process';
 import { chmod, mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { withFileLock } from './file-lock';
-import { pickPort } from '../../../workers/ports';
+import { pickPort } from '../ports';
 import { probe } from './probe';
 import { type Environment, killGroup, runCommand } from './run-command';
 import { downloadWithSdk } from './sdk-download';
 import { type BinaryOptions, givenBinary } from './temporal-binary';
 import { type InstallMethod, findOnPath, firstThatWorks, installAt, isExecutable } from './install-methods';
-import { pollUntil, within } from '../../../util/waiting';
+import { pollUntil, within } from '../../util/waiting';
 
 const JAVA_SERVER_VERSION = '1.38.0';
 const JAVA_MAIN_CLASS = 'io.temporal.testserver.TestServer';

@@ -1,12 +1,12 @@
 // Needs a real Temporal CLI in CADRE_TEMPORAL_BINARY, on PATH or in the cache. Its servers listen on free
 // ports.
-import { fixFor } from '../../../../src/core/errors/failures';
+import { fixFor } from '../../../src/core/errors/failures';
 import { readFileSync, rmSync } from 'node:fs';
 import { type AddressInfo, type Server, type Socket, createServer } from 'node:net';
 import { join } from 'node:path';
 import { Client, Connection } from '@temporalio/client';
-import type { CadreError } from '../../../../src/core/errors/failures';
-import { cacheFolder } from '../../../../src/storage/folders';
+import type { CadreError } from '../../../src/core/errors/failures';
+import { cacheFolder } from '../../../src/storage/folders';
 import {
   type EmbeddedServer,
   type FindServerOptions,
@@ -15,8 +15,8 @@ import {
   findOrStartServer,
   pickPort,
   startEmbeddedServer,
-} from '../../../../src/features/dev-server/worker';
-import { TemporaryFolder } from '../../../support/temporary-folder';
+} from '../../../src/workers/local-server';
+import { TemporaryFolder } from '../../support/temporary-folder';
 
 const DAY_SECONDS = 24 * 60 * 60;
 

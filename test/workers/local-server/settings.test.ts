@@ -1,5 +1,5 @@
 // Unit tests, without a server.
-import { EMBEDDED_SERVER_SETTINGS, serverArguments } from '../../../../src/features/dev-server/worker';
+import { EMBEDDED_SERVER_SETTINGS, serverArguments } from '../../../src/workers/local-server';
 
 /** Returns the values of a flag that can be repeated. */
 function valuesOf(flag: string, args: readonly string[]): string[] {

@@ -1,6 +1,6 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { CadreError } from '../../../core/errors/failures';
+import { CadreError } from '../../core/errors/failures';
 import { withFileLock } from './file-lock';
 import { type Environment, runCommand } from './run-command';
 import { downloadWithSdk } from './sdk-download';

@@ -1,10 +1,10 @@
 // Needs a real test server in CADRE_TEST_SERVER_BINARY or in the cache. Other tests use fake programs.
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import type { CadreError } from '../../../../src/core/errors/failures';
-import { type BinaryOptions, fetchTestServerBinary } from '../../../../src/features/dev-server/worker';
-import { createTimeSkippingEnvironment } from '../../../support/time-skipping';
-import { TemporaryFolder } from '../../../support/temporary-folder';
+import type { CadreError } from '../../../src/core/errors/failures';
+import { type BinaryOptions, fetchTestServerBinary } from '../../../src/workers/local-server';
+import { createTimeSkippingEnvironment } from '../../support/time-skipping';
+import { TemporaryFolder } from '../../support/temporary-folder';
 
 const folder = TemporaryFolder.ofEachTest();
 let said: string[];

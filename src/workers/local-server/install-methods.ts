@@ -1,6 +1,6 @@
 import { access, constants, mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
 import { delimiter, dirname, join } from 'node:path';
-import { CadreError } from '../../../core/errors/failures';
+import { CadreError } from '../../core/errors/failures';
 import type { Environment } from './run-command';
 
 /** A way to get a program. */

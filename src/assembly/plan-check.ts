@@ -1,11 +1,11 @@
-import { agentsByName } from '../../activities/agents-by-name';
-import { rosterAgents } from '../../activities/election/roster';
-import { candidatesOf, planWithoutPlanner } from '../../activities/election/without-planner';
-import { hasTeamDefaults } from '../../activities/team/team-mark';
-import { CadreError } from '../../core/errors/failures';
-import { shownJson } from '../../core/values/json';
-import type { TaskInput } from '../../core/task/input';
-import type { LoadedConfig } from '../../assembly/config';
+import { agentsByName } from '../activities/agents-by-name';
+import { rosterAgents } from '../activities/election/roster';
+import { candidatesOf, planWithoutPlanner } from '../activities/election/without-planner';
+import { hasTeamDefaults } from '../activities/team/team-mark';
+import { CadreError } from '../core/errors/failures';
+import { shownJson } from '../core/values/json';
+import type { TaskInput } from '../core/task/input';
+import type { LoadedConfig } from './config';
 
 /**
  * Throws InputInvalid if `goal` may be a misspelt task of a team from `defineTeam`. Such a team accepts a goal only if
@@ -34,7 +34,7 @@ export async function checkPlanner(
   const planner = agents.find(({ name }) => name === 'planner');
   const team = rosterAgents(agentsByName(agents));
   if (planner === undefined) return void planWithoutPlanner(goal, candidatesOf(team));
-  const embedded = await import('../../features/research/worker/agents/planner.js');
+  const embedded = await import('../features/research/worker/agents/planner.js');
   if (planner.act !== embedded.planner.act || docs !== undefined) return;
   const own = embedded.ownAgents(team);
   if (own.length > 0) planWithoutPlanner(goal, candidatesOf(own));
