@@ -100,6 +100,20 @@ const FORBIDDEN: readonly Import[] = [
   ['features/undo/client/selection', '../../../bulk/client/retry'],
   ['features/thread/client', '../../job/client'],
   ['features/dev-server/cli', '../../../features/lambda/cli/deploy'],
+  ['features/batch/cli', '../../../cli/command-table'],
+  ['features/batch/cli/rows', '../../../../cli/commands/run'],
+  ['features/workbench', '../../cli/command-table'],
+  ['cli-kit', '../cli/command-table'],
+  ['cli-kit/task', '../../features/workbench/cli/page'],
+  ['cli-kit', '../features/batch/client'],
+  ...['core', 'workflows', 'util', 'storage', 'activities', 'models', 'client', 'workers', 'format'].map(
+    (layer): Import => [layer, '../cli-kit/output'],
+  ),
+  ['assembly', '../cli-kit/output'],
+  ['testing', '../cli-kit/output'],
+  ...['core', 'workflow', 'storage', 'client', 'worker', 'format', 'http', 'server'].map(
+    (layer): Import => [`features/batch/${layer}`, '../../../cli-kit/output'],
+  ),
 ];
 
 const ALLOWED: readonly Import[] = [
@@ -123,6 +137,11 @@ const ALLOWED: readonly Import[] = [
   ['assembly', '../features/batch/worker/range-activity'],
   ['storage', '../util/digest'],
   ['workers/election', '../../client/connection'],
+  ['cli-kit', '../assembly/cadre-client'],
+  ['cli', '../cli-kit/output'],
+  ['cli', '../features/batch/cli/batch'],
+  ['features/batch/cli', '../../../cli-kit/output'],
+  ['features/undo/cli', '../../batch/cli/batch'],
 ];
 
 const planted = [...FORBIDDEN, ...ALLOWED].map(([layer, specifier], index) => ({
