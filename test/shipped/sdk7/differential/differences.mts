@@ -1,4 +1,4 @@
-// Removes the intended differences. See docs/reference/models.md and src/models/frameworks/README.md.
+// Removes the intended differences. See docs/reference/models.md.
 import type { UIMessage } from 'ai';
 import { ORIGIN } from './page.mts';
 import { cadreRoute } from './routes.mts';
