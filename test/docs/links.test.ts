@@ -52,3 +52,31 @@ test.each(PAGES)('the links of %s lead to files and headings', (page) => {
   const problems = links.filter((link) => !/^[a-z]+:/.test(link)).map((link) => problem(page, link));
   expect(problems.filter((one) => one !== undefined)).toEqual([]);
 });
+
+/** Pages for maintainers, which may name any file of the repository. */
+const FOR_MAINTAINERS = ['CONTRIBUTING.md', 'docs/design.md', 'test/released/README.md'];
+/** The last line of docs/guarantees.md names this page for maintainers. */
+const TEST_MATRIX = 'test/guarantees/README.md';
+
+/** Returns the Markdown pages of the repository that `page` names and the package lacks, also outside links. */
+function listUnpackedPages(page: string): string[] {
+  const text = readFileSync(join(ROOT, page), 'utf8').replace(/<!--.*?-->/gs, '');
+  const names = text.match(/[\w.-]+(?:\/[\w.-]+)+\.md\b/g) ?? [];
+  // A name is relative to its page, to the repository or to `src`. Other names are files of the reader.
+  const targets = names.map((name) =>
+    name.startsWith('src/')
+      ? name
+      : [dirname(page), '.', 'src']
+          .map((folder) => join(folder, name))
+          .find((path) => existsSync(join(ROOT, path))),
+  );
+  return targets.filter((path) => path !== undefined).filter((path) => !isPacked(path));
+}
+
+test.each(PAGES.filter((page) => isPacked(page) && !FOR_MAINTAINERS.includes(page)))(
+  '%s names only pages that the package has',
+  (page) => {
+    const allowed = page === 'docs/guarantees.md' ? [TEST_MATRIX] : [];
+    expect(listUnpackedPages(page).filter((path) => !allowed.includes(path))).toEqual([]);
+  },
+);
