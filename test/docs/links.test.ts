@@ -55,7 +55,7 @@ test.each(PAGES)('the links of %s lead to files and headings', (page) => {
 
 /** Pages for maintainers, which may name any file of the repository. */
 const FOR_MAINTAINERS = ['CONTRIBUTING.md', 'docs/design.md', 'test/released/README.md'];
-/** The last line of docs/guarantees.md names this page for maintainers. */
+/** The only exception: docs/guarantees.md names this page for maintainers. */
 const TEST_MATRIX = 'test/guarantees/README.md';
 
 /** Returns the Markdown pages of the repository that `page` names and the package lacks, also outside links. */
