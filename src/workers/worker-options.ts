@@ -47,8 +47,8 @@ export interface CadreWorkerOptions extends Hooks, TemporalExtensions {
   readonly tenantBudget?: TenantBudget;
   /**
    * Records the effects of agents and the compensated steps. All workers of a cadre must use the same ledger.
-   * Default: the result of `openLedger`. Workers on several machines share it only if it is in a
-   * bucket.
+   * Default: the result of `openLedger`. Workers on several machines share it only if it is in
+   * PostgreSQL or in a bucket.
    */
   readonly ledger?: EffectLedger;
   /**
@@ -64,9 +64,11 @@ export interface CadreWorkerOptions extends Hooks, TemporalExtensions {
   readonly deployment?: Deployment;
   /**
    * `elected`: one worker at a time is the leader. `server`: there is no election, and Temporal distributes
-   * the leader's work among all workers with the role `leader`. See `CadreConfig.leadership`. Default:
-   * `elected`, or `server` with a deployment, because an elected leader would also decide for tasks of other
-   * versions.
+   * the leader's work among all workers with the role `leader`. See `CadreConfig.leadership`.
+   *
+   * Default: `server` for a team of `defineTeam`, unless it has a leader agent or a `lease`. Otherwise, the
+   * default is `elected`. With a deployment, it is always `server`, because an elected leader would also decide
+   * for tasks of other versions.
    */
   readonly leadership?: Leadership;
   /** Time in ms after which a lost leader can be replaced. Default: 1,500. Maximum: 10 minutes. */
