@@ -5,30 +5,41 @@ const read = (path: string): string => readFileSync(join(__dirname, '../..', pat
 const changelog = read('CHANGELOG.md');
 const upgrading = read('docs/upgrading.md');
 
-/** Returns one column of the table under a heading, without links. */
-function readColumn(page: string, heading: string, column: number): (string | undefined)[] {
-  const section = page.split(`### ${heading}\n`)[1]?.split('\n#')[0] ?? '';
-  const rows = section.replace(/\[(.*?)\]\(.*?\)/g, '$1').match(/^\| .*/gm) ?? [];
-  return rows.slice(1).map((row) => row.split('|')[column]?.trim());
+const readSection = (page: string, heading: string): string =>
+  page.split(`\n### ${heading}\n`)[1]?.split('\n#')[0] ?? '';
+
+/** Returns the column "do this" of the table that the upgrade to a version has. */
+function readSteps(version: string): (string | undefined)[] {
+  const rows = readSection(upgrading, `Check your project for ${version}`).match(/^\| .*/gm) ?? [];
+  return rows.slice(1).map((row) => row.split('|')[2]?.trim());
 }
 
-test('the changelog says what to do about each breaking change of 0.3.0', () => {
-  expect(readColumn(changelog, 'Breaking', 3).filter(Boolean)).toHaveLength(19);
+const listBreakingChanges = (version: string): string[] =>
+  readSection(changelog, `Breaking in ${version}`).match(/^- .*/gm) ?? [];
+
+test('the page on upgrading says what to do about each breaking change of 0.3.0', () => {
+  expect(readSteps('0.3.0').filter(Boolean)).toHaveLength(listBreakingChanges('0.3.0').length);
 });
 
 // Never raise these numbers. Make your change compatible instead.
 test('the lists of breaking changes do not grow', () => {
-  expect(readColumn(changelog, 'Breaking', 1)).toHaveLength(19);
-  expect(readColumn(changelog, 'Check your project', 1)).toHaveLength(17);
-  expect(changelog.split('\n### Breaking in 0.4.0\n')[1]?.split('\n#')[0]?.match(/^- /gm)).toHaveLength(6);
+  expect(readSteps('0.2.0')).toHaveLength(17);
+  expect(listBreakingChanges('0.3.0')).toHaveLength(19);
+  expect(listBreakingChanges('0.4.0')).toHaveLength(6);
 });
 
 test('no later version has such a list', () => {
   expect(changelog.match(/^#+ .*\b(breaking|removed)\b.*/gim)).toEqual([
     '### Breaking in 0.4.0',
-    '### Breaking',
+    '### Breaking in 0.3.0',
   ]);
-  expect(changelog.match(/^\|.* if you \|/gm)).toHaveLength(2);
-  expect(upgrading).not.toMatch(/^\| if you \|/m);
+  expect(changelog).not.toMatch(/^\|.* if you \|/m);
+  expect(upgrading.match(/^\| if you \|/gm)).toHaveLength(2);
   expect(upgrading).not.toMatch(/^#+ .*\bbreak(s|ing)?\b/im);
+});
+
+test('each released version has a date', () => {
+  const headings = changelog.match(/^## (?!Unreleased$).*/gm) ?? [];
+  expect(headings.length).toBeGreaterThanOrEqual(5);
+  expect(headings.filter((heading) => !/^## \d+\.\d+\.\d+ - \d{4}-\d\d-\d\d$/.test(heading))).toEqual([]);
 });
