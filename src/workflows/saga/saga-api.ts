@@ -19,16 +19,17 @@ import { type TaskState } from '../../core/event-log/state';
 import { earliest, startEvents } from '../../core/event-log/start-events';
 import type { AgentInput, AgentName, AgentOutput, AnyTeam } from '../../core/team/team';
 import { HumanInput } from '../task/human-input';
-import { acquireTaskLock, releaseTaskLock } from './acquire-lock';
+import { acquireTaskLock } from './acquire-lock';
 import { ObservedPromise } from '../observed-promise';
 import { timeLimitReached } from '../../core/engine/ending';
+import { type Ending, startPhases, unlockPhases } from '../task/end-phases';
 import { endOf } from '../task/ending';
 import { pinPolicies } from '../task/pin';
-import { saveCompleted, saveFailed, savesUnderLock } from '../crdt/remembering';
+import { saveCompleted, saveFailed } from '../crdt/remembering';
 import { handleMessages } from '../task/task';
 import { TaskRecord } from '../event-log/task-record';
 import { startedAt, startTimeLimit } from '../task/time-limit';
-import { undoGivenUp, unwind } from './unwinding';
+import { type InputOfUndoing, undoGivenUp, unwind } from './unwinding';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { guard, handlersHaveSteps, noteStep } from './saga-guard';
 import type { SagaCompensation, SagaStep } from './saga-step';
@@ -73,6 +74,8 @@ export class Saga<Team = AnyTeam> {
   private closing = false;
   /** Error from a signal or update handler that fails the workflow. */
   private failedBy: unknown;
+  private readonly compensationInput: InputOfUndoing = (step, undoes) =>
+    this.steps.compensationInput(step.id, undoes);
 
   /**
    * Fails as InputInvalid if an option is out of range, if the workflow already has a saga, or if the worker
@@ -274,15 +277,15 @@ export class Saga<Team = AnyTeam> {
     if (this.overdue) throw toApplicationFailure(this.timeLimitFailure());
     const lost = this.rejected.find(({ promise }) => !promise.observed);
     if (lost !== undefined) throw lost.error;
-    await undoGivenUp(this.task, this.humanInput, (step, undoes) =>
-      this.steps.compensationInput(step.id, undoes),
-    );
-    this.stopTimer();
-    const keepsLock = savesUnderLock(this.task.state);
-    if (!keepsLock) await releaseTaskLock(this.task);
-    await saveCompleted(this.task, this.humanInput);
-    if (keepsLock) await releaseTaskLock(this.task);
-    this.task.record({ type: 'taskCompleted' });
+    const { task, humanInput } = this;
+    const ending: Ending = {
+      ...unlockPhases(task),
+      undo: () => undoGivenUp(task, humanInput, this.compensationInput),
+      stopTimer: this.stopTimer,
+      save: () => Promise.resolve(saveCompleted(task, humanInput)),
+      recordOutcome: () => task.record({ type: 'taskCompleted' }),
+    };
+    for (const { running } of startPhases(ending)) await running;
   }
 
   /**
@@ -295,14 +298,18 @@ export class Saga<Team = AnyTeam> {
     await CancellationScope.nonCancellable(() => this.settled());
     this.stopTimer();
     const reason = this.reasonOf(error);
-    await unwind(this.task, this.humanInput, failureInfo(reason), (step, undoes) =>
-      this.steps.compensationInput(step.id, undoes),
-    );
-    const keepsLock = savesUnderLock(this.task.state);
-    if (!keepsLock) await releaseTaskLock(this.task);
-    await saveFailed(this.task, this.humanInput, failureInfo(reason));
-    if (keepsLock) await releaseTaskLock(this.task);
-    return endOf(this.task, reason, guard.whole?.consideredCancelled);
+    const { task, humanInput } = this;
+    let failure: unknown;
+    const ending: Ending = {
+      ...unlockPhases(task),
+      undo: () => unwind(task, humanInput, failureInfo(reason), this.compensationInput),
+      save: () => saveFailed(task, humanInput, failureInfo(reason)),
+      recordOutcome: () => {
+        failure = endOf(task, reason, guard.whole?.consideredCancelled);
+      },
+    };
+    for (const { running } of startPhases(ending)) await running;
+    return failure;
   }
 
   /** Cancels the workflow's code and all running steps. Steps that handlers started have their own scopes. */

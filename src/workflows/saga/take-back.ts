@@ -7,6 +7,7 @@ import type { TaskResult, TaskState } from '../../core/event-log/state';
 import { UNDO_REQUESTED, completedEvent, countUndone } from '../../core/saga/take-back';
 import { hasSaves, selectAll } from '../../core/crdt/saving/saves';
 import { takeBackSaves } from '../crdt/remembering';
+import { type Ending, startPhases } from '../task/end-phases';
 import type { HumanInput } from '../task/human-input';
 import type { QueuePlace } from '../task/queue-place';
 import type { TaskRecord } from '../event-log/task-record';
@@ -20,17 +21,26 @@ export function takeBack(
   queue: QueuePlace,
   resume: Resume<TaskState>,
 ): Promise<TaskResult> {
+  const ending: Ending = {
+    undo: () => unwind(task, humanInput, UNDO_REQUESTED),
+    save: () => {
+      if (!hasSaves(task.state)) return undefined;
+      return Promise.resolve(takeBackSaves(task, humanInput, selectAll(task.state)));
+    },
+    unlockAfterSave: () => releaseTaskLock(task),
+    leaveQueue: () => (task.state.queue ? queue.leave() : undefined),
+    reportUndo: () => notifyThread(task.state),
+    recordOutcome: () => {
+      for (const event of [...resultEvents(task.state), completedEvent(task.state)]) task.record(event);
+    },
+  };
   return CancellationScope.nonCancellable(async () => {
+    // This undo first has to get the lock and its turn in the queue again, so it is announced before those waits.
     await notifyThread(task.state, true);
     await waitForTerminated(resume);
     await acquireTaskLock(task);
     if (queue.mustWait) await queue.waitForTurn();
-    await unwind(task, humanInput, UNDO_REQUESTED);
-    if (hasSaves(task.state)) await takeBackSaves(task, humanInput, selectAll(task.state));
-    await releaseTaskLock(task);
-    if (task.state.queue) await queue.leave();
-    await notifyThread(task.state);
-    for (const event of [...resultEvents(task.state), completedEvent(task.state)]) task.record(event);
+    for (const { running } of startPhases(ending)) await running;
     return { outputs: { undo: { value: countUndone(task.state) } }, term: task.state.term, result: 'undo' };
   });
 }

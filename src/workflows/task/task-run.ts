@@ -1,6 +1,6 @@
 /**
- * One run of a task or saga: the plan, its steps, then the result. `step-scheduler.ts` runs the steps.
- * `core/event-log/event.ts` defines the events.
+ * One run of a task or saga: the plan, its steps, then the result. `step-scheduler.ts` runs the steps, and
+ * `end-phases.ts` lists what happens after them. `core/event-log/event.ts` defines the events.
  *
  * 1. Every change of state is an event, recorded at the point where history records the same fact.
  * 2. After the pivot, neither a failure nor a cancellation stops the task.
@@ -14,7 +14,6 @@ import {
   setHandler,
   workflowInfo,
 } from '@temporalio/workflow';
-import { failureInfo } from '../../core/errors/failure-info';
 import { CadreError } from '../../core/errors/failures';
 import { type Stop, timeLimitReached } from '../../core/engine/ending';
 import { findEnding, nextActions } from '../../core/engine/next-actions';
@@ -28,7 +27,6 @@ import {
 } from '../../core/election/leader-requests';
 import { AGGREGATE_STEP, LONG_WORKFLOW_TASK_TIMEOUT, PLAN_STEP } from '../../core/naming/names';
 import { agentsOf, kindProblem } from '../../core/task/plan';
-import { isDismissed } from '../../core/thread/dismissal';
 import type { Resume } from '../../core/task/resume-input';
 import { parseSagaInput } from '../../core/saga/saga-input';
 import {
@@ -48,26 +46,21 @@ import { RowTask } from './row-task';
 import { TurnTask } from './turn-task';
 import type { TurnInput } from '../../core/thread/turn-task';
 import { HumanInput } from './human-input';
-import { acquireTaskLock, releaseTaskLock } from '../saga/acquire-lock';
-import { resultEvents } from '../../core/election/local-decisions';
+import { acquireTaskLock } from '../saga/acquire-lock';
+import { startPhases } from './end-phases';
 import { endOf } from './ending';
+import { type TaskParts, completedEnding, failedEnding } from './task-endings';
 import { decidesLocally, onLeader } from '../election/on-leader';
 import { pinPolicies } from './pin';
-import { saveCompleted, saveFailed, savesUnderLock, takeBackSaves } from '../crdt/remembering';
-import { selectGivenUp } from '../../core/crdt/saving/saves';
 import { TaskRecord } from '../event-log/task-record';
 import { startedAt, startTimeLimit } from './time-limit';
-import { undoGivenUp, unwind } from '../saga/unwinding';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { withRemainingSleep } from '../breaker/sleep-after-refusal';
 import { StepScheduler, errorOf, shieldPastPivot } from './step-scheduler';
 import { messageSignal } from '../messages';
 import { messageEvent } from '../../core/delegation/waits';
 import { isClosed } from '../../core/delegation/call-tree';
-import { outcomeOfError, startEndHook } from '../hooks/end-hook';
-import type { StoredOutcome } from '../../core/hooks/hook-request';
 import { takeBack, waitForTerminated } from '../saga/take-back';
-import { notifyThread, undoesResumedTurn } from '../saga/notify-thread';
 import { wakeThread } from './wake-thread';
 import { patched } from '../patches';
 import { EarlyUndos } from '../saga/early-undos';
@@ -121,38 +114,16 @@ export class TaskRun {
     }
     this.undos.stop();
     if (this.unfinished()) return this.continueAsNew();
-    // Awaits nothing if there is nothing to do: each promise costs a workflow about 0.1 ms.
-    if (this.state.stack !== undefined) await undoGivenUp(this.task, this.humanInput);
-    if (this.state.rowSaves) await takeBackSaves(this.task, this.humanInput, selectGivenUp(this.state));
-    const keepsLock = savesUnderLock(this.state);
-    if (this.state.locked && !keepsLock) await releaseTaskLock(this.task);
-    try {
-      const saving = this.savesItself() ? saveCompleted(this.task, this.humanInput) : undefined;
-      if (saving !== undefined) await saving;
-    } catch (error) {
-      throw await this.fail(error);
+    for (const { phase, running } of startPhases(completedEnding(this.parts))) {
+      try {
+        await running;
+      } catch (error) {
+        // The knowledge is full, or the task was cancelled while its save waited for a person.
+        if (phase === 'save') throw await this.fail(error);
+        throw error;
+      }
     }
-    if (keepsLock) await releaseTaskLock(this.task);
-    const reporting = this.row?.reportEnd();
-    if (reporting !== undefined) await reporting;
-    // The next task may read what this one has saved.
-    if (this.state.queue) await this.queue.leave();
-    for (const event of resultEvents(this.state)) this.task.record(event);
-    this.task.record({ type: 'taskCompleted' });
-    const result = resultOf(this.state);
-    const starting = this.endHook(() =>
-      isDismissed(this.state) ? { kind: 'cancelled' } : { kind: 'completed', ...result },
-    );
-    if (starting !== undefined) await starting;
-    if (this.turn !== undefined) await this.turn.close();
-    const waking = wakeThread();
-    if (waking !== undefined) await waking;
-    return result;
-  }
-
-  /** Starts `onEnd`. A batch does that once for all its rows. */
-  private endHook(outcome: () => StoredOutcome): Promise<void> | undefined {
-    return this.row === undefined && !this.turn?.isWithdrawn ? startEndHook(this.state, outcome) : undefined;
+    return resultOf(this.state);
   }
 
   /** Undoes the task after `error`. Returns the failure with which the workflow ends. */
@@ -163,28 +134,14 @@ export class TaskRun {
     if (this.row?.returnsToBatch(error)) return endOf(this.task, await this.row.returnToBatch());
     const isOverdue = (this.isOverdue || this.state.cancellation === 'timeLimit') && isCancellation(error);
     const reason = isOverdue ? timeLimitReached(this.state) : error;
-    const isAnnounced = undoesResumedTurn(this.state);
-    if (isAnnounced) await CancellationScope.nonCancellable(() => notifyThread(this.state, true));
-    const undo = unwind(this.task, this.humanInput, failureInfo(reason));
-    await (this.turn?.watchUndo(undo, reason) ?? undo);
-    const keepsLock = savesUnderLock(this.state);
-    if (this.state.locked && !keepsLock) await releaseTaskLock(this.task);
-    if (this.savesItself()) await saveFailed(this.task, this.humanInput, failureInfo(reason));
-    if (keepsLock) await releaseTaskLock(this.task);
-    await this.row?.reportEnd();
-    if (this.state.queue) await this.queue.leave();
-    if (isAnnounced) await CancellationScope.nonCancellable(() => notifyThread(this.state));
-    const failure = endOf(this.task, reason);
-    await this.endHook(() => outcomeOfError(failure));
-    if (this.turn !== undefined) await this.turn.close();
-    const waking = wakeThread();
-    if (waking !== undefined) await waking;
-    return failure;
+    const ending = failedEnding(this.parts, reason);
+    for (const { running } of startPhases(ending)) await running;
+    return ending.failure();
   }
 
-  /** A batch saves the knowledge of its rows. A row whose save has failed there tries again as a task. */
-  private savesItself(): boolean {
-    return this.row === undefined || this.state.saving !== undefined;
+  private get parts(): TaskParts {
+    const { task, humanInput, queue, row, turn } = this;
+    return { task, humanInput, queue, row, turn };
   }
 
   /** Records the start of the task. Returns the fields of its input from which the leader makes the plan. */
