@@ -8,9 +8,10 @@
 import { jsonBytes } from '../core/values/json';
 import type { GivenAnswer } from '../core/task/questions';
 import type { ArtifactStore } from '../storage/artifact-store';
-import { ownerFolder, ownerOfRoot, usesEarlierLayout } from '../storage/owner-folder';
+import { ownerFolder, ownerOfRoot } from '../storage/owner-folder';
 import { fromRecord, toRecord } from '../storage/record-list';
 import { digest } from '../util/digest';
+import { usesEarlierLayout } from '../storage/compat/earlier-layout';
 
 /** About 12 approvals. The answers of 200 steps then fit into the state of a task. */
 const INLINE_MAXIMUM_BYTES = 2 * 1024;

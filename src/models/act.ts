@@ -24,7 +24,7 @@ import { MEMORY_TOOLS, describeMemory, makeMemoryTools, openChatMemory } from '.
 import type { ModelAgentDefinition, WrappedAgentDefinition } from './model-definition';
 import { structured } from './output/structured';
 import { runPrepare } from './prepare';
-import { buildEarlierPrompt, buildMessage, buildPrompt, toMessages } from './prompt';
+import { buildMessage, buildPrompt, toMessages } from './prompt';
 import { type AcceptedPrompt, PromptFunctions } from './prompt-functions';
 import { Turn } from './thread/turn';
 import { checkActiveTools, keepActiveTools } from './tools/active-tools';
@@ -44,6 +44,7 @@ import { readInheritedCalls } from './rules/inherited-calls';
 import { withFailedCalls } from './delegation/failed-calls';
 import { modelName } from './providers/model-object';
 import { announceNextCall } from '../storage/transcript/view';
+import { buildEarlierPrompt } from './compat/earlier-prompt';
 
 /** A model agent after the checks of its options. */
 export interface CheckedAgent<Input, Output> {

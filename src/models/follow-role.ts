@@ -2,7 +2,7 @@
 import type { Role } from '../activities/election/role';
 import { failureInfo } from '../core/errors/failure-info';
 import { BROKEN_RULE, ROLE_RULES } from '../core/prompts/role-texts';
-import { usesEarlierLayout } from '../storage/owner-folder';
+import { usesEarlierLayout } from '../storage/compat/earlier-layout';
 import { canRepair } from './loop/read-answer';
 import type { Conversing } from './loop/transcript';
 

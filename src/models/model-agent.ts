@@ -1,17 +1,15 @@
 /** Defines agents that use a model. `act.ts` runs them. The AI SDK is loaded when an agent first acts. */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import type { ToolSet } from 'ai';
 import type { AgentContext } from '../activities/agent-context';
 import { findRole } from '../activities/attempt/attempt-state';
 import { ANYTHING, invalid, without } from '../activities/agent-fields';
 import { type Agent, defineAgent, type AnyAgent } from '../activities/define-agent';
 import { type JsonSchema, jsonSchemaOf } from '../activities/json-schema';
 import { CadreError } from '../core/errors/failures';
-import { canonicalJson, isRecord, valueAt } from '../core/values/json';
+import { isRecord, valueAt } from '../core/values/json';
 import { warnOfIgnored } from '../util/warn-of-options';
 import { act, markChecked } from './act';
-import type { AnyTools } from './tools/model-tools';
-import { type AcceptedModel, modelName } from './providers/model-object';
+import type { AcceptedModel } from './providers/model-object';
 import { modelPolicy, perCallLimits } from './policy';
 import { type AcceptedPrompt, allowSystemMessages } from './prompt-functions';
 import { withModel } from './agent-model';
@@ -29,20 +27,14 @@ import { checkNumber, makeAgentLoop, makeModelLoop } from './loop/loop-factory';
 import { DEFAULT_STEPS, STEPS_RANGE } from './loop/step-count';
 import type { Model } from './loop/conversation-options';
 import type { ModelAgentDefinition, WorkspaceField, WrappedAgentDefinition } from './model-definition';
-import type { ToolRights } from './tools/tool-types';
 import type { WithWorkspace } from '../core/values/stored-folder';
-import {
-  NEVER_ASK,
-  type WorkspaceSettings,
-  callLimitOf,
-  readWorkspace,
-  withWorkspaceSchema,
-} from './workspace/options';
+import { callLimitOf, readWorkspace, withWorkspaceSchema } from './workspace/options';
 import { readMemoryField } from './memory/user-memory';
 import { markBuiltIn } from '../activities/built-in-mark';
 import { JobTools } from './delegation/job-tools';
 import { readCallRules } from './rules/call-rules';
 import { checkDeclaredRules } from './rules/declared-rules';
+import { listHashedSettings } from './compat/hashed-settings';
 
 /** The result of an agent to which the conversation is handed. Its workspace becomes that of the step. */
 type HandedResult<Output> = Output extends WithWorkspace<infer Result> ? Result : Output;
@@ -220,19 +212,7 @@ export function modelAgent<Input, Output>(accepted: AnyDefinition<Input, Output,
     policy: modelPolicy(factory.model, space ? { startToClose: callLimitOf(space), ...policy } : policy),
     resumable: true,
     ...(agents.length === 0 ? {} : { agents }),
-    // Only the hashes of earlier releases read these, so they must not change.
-    settings: [
-      factory.model,
-      ...('agent' in definition ? [] : readSettings(definition)),
-      ...delegates.keys(),
-      ...[factory.option]
-        .flat()
-        .slice(1)
-        .map((one) => modelName(one as Model)),
-      ...readPromptFunctions(definition),
-      ...(per === undefined ? [] : [`memory: ${per}`]),
-      ...(space ? [readWorkspaceSetting(space)] : []),
-    ],
+    settings: listHashedSettings(definition, { factory, delegates: [...delegates.keys()], per, space }),
     act: actAsModel,
   });
   const resolvedPolicy = { ...agent.resolvedPolicy, perCall: perCallLimits(policy) };
@@ -271,54 +251,6 @@ function warnOfUnused(name: string, definition: Record<string, unknown>): void {
   if ('agent' in definition)
     warnOfIgnored(owner, definition, unused, 'set it on the ToolLoopAgent in `agent`');
   else warnOfIgnored(owner, definition, ['rights'], 'set the rights on each tool');
-}
-
-/** Returns the settings that distinguish two agents with the same `act` function. */
-function readSettings<Input, Output>({
-  instructions,
-  temperature,
-  maxOutputTokens,
-  reasoningEffort,
-  providerOptions,
-  tools,
-}: ModelAgentDefinition<Input, Output, unknown, Handoff, AcceptedPrompt>): (string | number | undefined)[] {
-  const effort = reasoningEffort === undefined ? [] : [reasoningEffort];
-  const options = providerOptions === undefined ? [] : [canonicalJson(providerOptions)];
-  const text = typeof instructions === 'string' ? instructions : undefined;
-  return [text, temperature, maxOutputTokens, ...Object.keys(tools ?? {}), ...effort, ...options];
-}
-
-/** Returns the source code of the prompt functions and the approval rules, each with its name. */
-function readPromptFunctions<Input, Output>(
-  definition:
-    | ModelAgentDefinition<Input, Output, unknown, Handoff, AcceptedPrompt>
-    | WrappedAgentDefinition<Input, Output, Handoff, AcceptedPrompt>,
-): string[] {
-  const { instructions, prompt } = definition;
-  const rights: [string, ToolRights][] =
-    'agent' in definition
-      ? Object.entries(definition.rights ?? {})
-      : [
-          ...Object.entries((definition.tools ?? {}) as AnyTools),
-          ...Object.values(definition.mcp ?? {}).flatMap(({ tools }) =>
-            tools === 'all' ? [] : Object.entries<ToolRights>(tools),
-          ),
-        ];
-  const own = 'agent' in definition ? Object.entries((definition.agent.tools ?? {}) as ToolSet) : [];
-  const rules = [
-    ...Object.entries({ instructions, prompt }),
-    ...rights.map(([tool, { approval }]) => [`${tool}.approval`, approval] as const),
-    ...own.map(([tool, { needsApproval }]) => [`${tool}.needsApproval`, needsApproval] as const),
-  ];
-  return rules.flatMap(([field, rule]) =>
-    rule === true || typeof rule === 'function' ? [`${field}: ${String(rule)}`] : [],
-  );
-}
-
-function readWorkspaceSetting(space: WorkspaceSettings): string {
-  const { approval } = space.rights;
-  const rule = approval === NEVER_ASK ? '() => false' : String(approval);
-  return `workspace: ${JSON.stringify(space)} ${String(space.from)} ${rule}`;
 }
 
 /**

@@ -55,7 +55,7 @@ export async function buildMessage<Input>(
  * steps in the input are marked as untrusted text. A generated goal is left out, because it quotes the input
  * of the task. After a handoff, the `conversation` so far replaces goal and instruction.
  */
-function stepPrompt(
+export function stepPrompt(
   input: unknown,
   {
     goal,
@@ -71,29 +71,6 @@ function stepPrompt(
   const opening = generatedGoal === true ? [] : [`Goal: ${goal}`];
   const part = showsInstruction ? [`Your part of it: ${instruction}`] : [];
   return [...opening, ...part, ...inputText(input, inputFrom)].join('\n\n') || EMPTY_PROMPT;
-}
-
-/** Returns the default prompt of 0.3.0, which also had a line for an empty instruction. Undefined if today's is the same. */
-export function buildEarlierPrompt<Input>(
-  { prompt }: { readonly prompt?: MessageFunction<Input> },
-  input: Input,
-  context: AgentContext,
-): string | undefined {
-  const differs = prompt === undefined && context.conversation === undefined && context.instruction === '';
-  return differs ? stepPrompt(input, context, undefined, true) : undefined;
-}
-
-/** Replaces the text of a default prompt, and keeps its files. */
-export function replacePromptText(
-  opening: readonly ModelMessage[],
-  text: string | undefined,
-): readonly ModelMessage[] {
-  const [first] = opening;
-  if (text === undefined || first?.role !== 'user') return opening;
-  const { content } = first;
-  return [
-    { ...first, content: typeof content === 'string' ? text : content.with(0, { type: 'text', text }) },
-  ];
 }
 
 function inputText(input: unknown, inputFrom: readonly string[]): string[] {

@@ -19,7 +19,8 @@ import { Buffer, isUtf8 } from 'node:buffer';
 import { CadreError } from '../core/errors/failures';
 import { digest } from '../util/digest';
 import type { ArtifactStore } from './artifact-store';
-import { ownerFolder, ownerOfAction, usesEarlierLayout } from './owner-folder';
+import { ownerFolder, ownerOfAction } from './owner-folder';
+import { usesEarlierLayout } from './compat/earlier-layout';
 
 /** The part of a store that holds the records of calls. */
 export type CallStore = Pick<ArtifactStore, 'record' | 'recall'>;

@@ -9,11 +9,6 @@ export const OWNERS_FOLDER = 'tasks';
 /** The subfolder of an owner with the answers of rehearsals. */
 export const REHEARSALS_FOLDER = 'rehearsals';
 
-/** Returns true while workers of earlier versions, which find no data under its owner, may continue our work. */
-export function usesEarlierLayout(): boolean {
-  return process.env['CADRE_FLAT_CALLS'] === '1';
-}
-
 export type DeletingStore = ArtifactStore &
   Required<Pick<ArtifactStore, 'listRecords' | 'removeRecords' | 'removeRecord'>>;
 

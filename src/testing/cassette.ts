@@ -9,7 +9,7 @@
 import type { IncomingHttpHeaders, IncomingMessage, Server, ServerResponse } from 'node:http';
 import { buffer } from 'node:stream/consumers';
 import { inputInvalid } from '../core/errors/failures';
-import { canonicalJson, isRecord } from '../core/values/json';
+import { canonicalJson } from '../core/values/json';
 import { type ProviderAccess, providerAccess } from '../models/providers/providers';
 import {
   CASSETTE_PROVIDERS,
@@ -19,12 +19,12 @@ import {
   piecesOf,
   requestBody,
 } from './cassette/exchange';
-import { listBodiesWithoutJsonTool } from './compat/cassette/earlier-zod';
 import { forward } from './cassette/forward';
 import { secretsIn, withoutSecrets } from './cassette/secrets';
 import { type Nearest, Tape } from './cassette/tape';
 import { addressOf, listen, writePiece } from './loopback';
 import { omitUndefined } from '../core/values/omit-undefined';
+import { refuseNewerFormat } from './compat/cassette/earlier-formats';
 
 const MODES = ['replay', 'record', 'auto'] as const;
 
@@ -179,7 +179,7 @@ export class Cassette {
     if (reply !== undefined) return play(response, reply);
     const { request } = asked;
     if (this.mode === 'replay') {
-      const older = this.refusalForOldFormat(request);
+      const older = refuseNewerFormat(this.tape, request);
       return older === undefined ? this.miss(request, response) : refuse(response, ...older);
     }
     const access = this.access[request.provider];
@@ -220,25 +220,6 @@ export class Cassette {
     }
   }
 
-  /**
-   * Returns an error that makes the agent repeat the request in an older format, if the cassette was recorded
-   * by an earlier version. Earlier versions used Chat Completions for OpenAI, requested JSON without a
-   * schema from compatible servers and after any rejected schema, and streamed in batch rows.
-   */
-  private refusalForOldFormat(
-    request: RecordedRequest,
-  ): readonly [status: 400 | 404, message: string] | undefined {
-    const { provider, path, body } = request;
-    if (provider === 'openai' && path === '/responses' && this.tape.hasOnlyChat) return [404, NO_RESPONSES];
-    if (isRecord(body) && body['stream'] === undefined) {
-      const usage = path === '/chat/completions' ? { stream_options: { include_usage: true } } : {};
-      if (this.tape.has({ ...request, body: { ...body, stream: true, ...usage } }))
-        return [400, ONLY_STREAMED];
-    }
-    const isRecorded = withWeakerFormats(body).some((weaker) => this.tape.has({ ...request, body: weaker }));
-    return isRecorded ? [400, NO_SCHEMA] : undefined;
-  }
-
   private miss(request: RecordedRequest, response: ServerResponse, why?: string): void {
     const nearest = this.mode === 'record' ? undefined : this.tape.nearest(request);
     const words = [why, this.mode === 'record' ? undefined : describeMiss(this.tape.name, nearest)];
@@ -246,17 +227,6 @@ export class Cassette {
     this.misses.push(miss);
     refuse(response, 400, miss.message);
   }
-}
-
-/** Returns the bodies that ask for the same answer as any JSON, and without a format. */
-function withWeakerFormats(body: unknown): Record<string, unknown>[] {
-  if (!isRecord(body)) return [];
-  const anyJson = { type: 'json_object' };
-  const { response_format: format, text, ...rest } = body;
-  if (format !== undefined) return [{ ...rest, response_format: anyJson }, rest];
-  return isRecord(text) && 'format' in text
-    ? [{ ...rest, text: { ...text, format: anyJson } }, rest]
-    : listBodiesWithoutJsonTool(body);
 }
 
 function modeOf(mode: string): CassetteMode {
@@ -284,9 +254,6 @@ function missOf(request: RecordedRequest, why: string, nearest?: Nearest): Casse
   return { provider, method, path, ...omitUndefined({ nearest }), message };
 }
 
-const NO_RESPONSES = 'The cassette has recordings of /chat/completions, and none of /responses';
-const NO_SCHEMA = 'The cassette has the request with another response_format';
-const ONLY_STREAMED = 'The cassette has this request only as a stream';
 const AGAIN = 'Record again with CADRE_CASSETTES=record';
 
 function describeMiss(name: string, nearest: Nearest | undefined): string {

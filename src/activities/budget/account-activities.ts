@@ -6,7 +6,7 @@ import {
   STORE_ACCOUNT_ACTIVITY,
 } from '../../core/budget/closed-account';
 import type { ClosedAccounts } from '../../storage/closed-accounts';
-import { usesEarlierLayout } from '../../storage/owner-folder';
+import { usesEarlierLayout } from '../../storage/compat/earlier-layout';
 import { SlowRequests } from './slow-requests';
 
 /** Makes the local activities with which the account of a task opens and closes. */

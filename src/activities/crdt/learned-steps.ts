@@ -6,7 +6,7 @@ import type { ArtifactReference, Stored } from '../../core/values/stored';
 import type { Change, ChangeChunk, LearnedStep, StepChanges } from '../../core/task/step-changes';
 import { referenceOf } from '../../storage/artifact-path';
 import type { ArtifactStore } from '../../storage/artifact-store';
-import { usesEarlierLayout } from '../../storage/owner-folder';
+import { usesEarlierLayout } from '../../storage/compat/earlier-layout';
 import { load, store } from '../../storage/stored-values';
 import { mapConcurrently } from '../../util/map-concurrently';
 import { scaleToHeap } from '../../util/scale-to-heap';

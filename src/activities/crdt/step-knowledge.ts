@@ -22,7 +22,7 @@ import type {
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { userKey } from '../../storage/knowledge/user-key';
 import { UserStore } from '../../storage/knowledge/user-store';
-import { ownerFolder, ownerOfRoot, usesEarlierLayout } from '../../storage/owner-folder';
+import { ownerFolder, ownerOfRoot } from '../../storage/owner-folder';
 import { fromRecord, toRecord } from '../../storage/record-list';
 import { keepFiles } from '../../storage/store-file';
 import { load, store } from '../../storage/stored-values';
@@ -31,6 +31,7 @@ import { type AttemptScope, teamOf } from '../attempt/scope';
 import { UNSAVED, type View } from './knowledge-draft';
 import { LIST_INLINE_BYTES, LearnedSteps } from './learned-steps';
 import type { KnowledgeSource } from './learning';
+import { usesEarlierLayout } from '../../storage/compat/earlier-layout';
 
 export interface StepKnowledgeOptions {
   readonly scope: Pick<AttemptScope, 'namespace' | 'taskQueue'>;

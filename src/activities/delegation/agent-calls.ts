@@ -23,7 +23,7 @@ import { reuseToolSteps } from './reuse-tool-steps';
 import { countOf } from '../../core/text/count-of';
 import { canonicalJson } from '../../core/values/json';
 import { omitUndefined } from '../../core/values/omit-undefined';
-import { usesEarlierLayout } from '../../storage/owner-folder';
+import { usesEarlierLayout } from '../../storage/compat/earlier-layout';
 import type { FinishedDelegate } from '../../storage/transcript/entries';
 import { digest } from '../../util/digest';
 import type { RemainingCall } from '../../core/delegation/call-tally';

@@ -1,17 +1,16 @@
 import { budgetReached } from '../../core/budget/budget';
 import { CadreError } from '../../core/errors/failures';
-import { isRecord, shownJson, valueAt } from '../../core/values/json';
+import { isRecord, shownJson } from '../../core/values/json';
 import type { ArbitrateOutcome, ArbitrateRequest } from '../../core/election/leader-requests';
 import { type CastBallot, ballotOf, ballotsNeeded, dependsOnAbsent, tallyOf } from '../../core/task/vote';
 import { type LeaderActivity, type LeaderDependencies, leaderActivity } from './leader-activity';
 import { inputSteps } from '../../core/task/step-inputs';
 import { loadInput } from '../agent-activity';
-import type { AnyAgent } from '../define-agent';
-import { jsonSchemaOf } from '../json-schema';
 import { type Role, describeChoices } from './role';
 import { countOf } from '../../core/text/count-of';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { warnOfSplitBallots } from './warn-of-ballots';
+import { refusesInput } from '../compat/strict-arbiter';
 
 type Choice = Omit<ArbitrateOutcome, 'term' | 'decisions'>;
 
@@ -44,12 +43,6 @@ async function makeArbitersInput(
     .sort((a, b) => a.voter - b.voter);
   if (voted === undefined || refusesInput(agents.get('arbiter'))) return { ...request, ballots };
   return { ...request, ballots, input: await loadInput(voted, artifacts) };
-}
-
-/** Returns true if the arbiter has a strict schema without the field `input`, which earlier releases did not pass. */
-function refusesInput(arbiter: AnyAgent | undefined): boolean {
-  const schema = arbiter && jsonSchemaOf(arbiter.input);
-  return schema?.['additionalProperties'] === false && valueAt(schema, ['properties', 'input']) === undefined;
 }
 
 function makeArbiterRole(request: ArbitrateRequest): Role<Choice> {

@@ -11,7 +11,6 @@ import { isTurn } from '../../core/thread/turn-of-task';
 import { oneLine } from '../../core/text/one-line';
 import type { Resume } from '../../core/task/resume-input';
 import { TaskFold } from '../../core/event-log/fold';
-import { makeGoal } from '../../core/task/input';
 import { TaskProjection } from '../../core/event-log/projection';
 import { readResume } from '../../core/task/resume';
 import { type TaskState, INITIAL_TASK_STATE, isUnwinding, pivotPassed } from '../../core/event-log/state';
@@ -21,6 +20,7 @@ import { omitUndefined } from '../../core/values/omit-undefined';
 import { callStep, isClosed } from '../../core/delegation/call-tree';
 import { type TaskScope, fairnessOf } from '../../core/task/task-scope';
 import { startTaskWorkflow } from './start-workflow';
+import { markGeneratedGoal } from '../compat/generated-goal';
 
 export interface ForkOptions {
   /**
@@ -190,14 +190,6 @@ export function forkMemo(
   return typeof id === 'string' && typeof runId === 'string' && typeof number === 'number'
     ? { id, runId, number }
     : undefined;
-}
-
-/** Marks a goal that an earlier version generated. A fork reuses no recorded calls, so its prompts may change. */
-function markGeneratedGoal(past: Past): Past {
-  const { input, state } = past;
-  if (!isRecord(input) || typeof input['task'] !== 'string') return past;
-  if (state.goal !== makeGoal(input['task'], input['input'])) return past;
-  return { ...past, input: { ...input, generatedGoal: true }, state: { ...state, generatedGoal: true } };
 }
 
 /** Returns the input of a task that had no plan yet, with the limits of `more`. */

@@ -23,7 +23,7 @@ import type { CallLimit, CallRecord } from '../../core/delegation/types';
 import { valueAt } from '../../core/values/json';
 import { formatHandoffResult } from './tool-texts';
 import { LIMIT_REASONS } from '../../core/delegation/call-limits';
-import { usesEarlierLayout } from '../../storage/owner-folder';
+import { usesEarlierLayout } from '../../storage/compat/earlier-layout';
 import { tooManyHandoffs } from '../../core/delegation/handoff-limits';
 import type { CallCount } from '../../core/delegation/work-report';
 

@@ -3,7 +3,7 @@ import type { ModelMessage } from 'ai';
 import { formatAccount, isWhollyUndone } from '../../core/delegation/account';
 import type { Remembering } from '../../core/delegation/types';
 import { type CallStore, openCallStore } from '../../storage/call-places';
-import { usesEarlierLayout } from '../../storage/owner-folder';
+import { usesEarlierLayout } from '../../storage/compat/earlier-layout';
 import { readAccount } from '../../storage/read-account';
 import { toMessages } from '../prompt';
 

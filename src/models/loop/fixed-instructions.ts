@@ -1,8 +1,9 @@
 /** Stores long instructions once for a task, a batch or a thread, so that its transcripts only refer to them. */
-import { ownerFolder, ownerOfAction, usesEarlierLayout } from '../../storage/owner-folder';
+import { ownerFolder, ownerOfAction } from '../../storage/owner-folder';
 import type { Sources } from '../../storage/transcript/packed';
 import { digest } from '../../util/digest';
 import type { Conversation } from './conversation-options';
+import { usesEarlierLayout } from '../../storage/compat/earlier-layout';
 
 /** Shorter instructions cost less in the entry than in a separate record. */
 const LENGTH_MINIMUM = 2048;

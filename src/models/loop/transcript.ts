@@ -14,7 +14,7 @@ import type { OpenedCalls, Placed } from '../../activities/calls/placed-call';
 import type { Decision } from '../../core/event-log/decision';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { Exchange } from '../../core/thread/records';
-import { usesEarlierLayout } from '../../storage/owner-folder';
+import { usesEarlierLayout } from '../../storage/compat/earlier-layout';
 import { earlierMessages } from '../../storage/thread/earlier-turns';
 import { readExchanges } from '../../storage/thread/history-blocks';
 import {
@@ -35,7 +35,7 @@ import { viewMessages, withEarlier } from '../../storage/transcript/view';
 import { digest } from '../../util/digest';
 import { readAhead } from '../../util/read-ahead';
 import { FileContents } from '../file-parts';
-import { replacePromptText } from '../prompt';
+import { replacePromptText } from '../compat/earlier-prompt';
 import type { Steering } from '../steering';
 import type { ToolRun } from '../tools/tool-run';
 import { identifyConversation } from './conversation-id';

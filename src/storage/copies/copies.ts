@@ -11,10 +11,11 @@ import type { ArtifactReference } from '../../core/values/stored';
 import { digest } from '../../util/digest';
 import { referenceOf } from '../artifact-path';
 import type { ArtifactStore } from '../artifact-store';
-import { canDelete, usesEarlierLayout } from '../owner-folder';
+import { canDelete } from '../owner-folder';
 import { toRecord } from '../record-list';
 import { copyFolder, copyRecord, listCopies, recallIntact } from './find-copy';
 import { isCadreError } from '../../core/errors/failures';
+import { usesEarlierLayout } from '../compat/earlier-layout';
 
 export const COPY_OWNERS_FOLDER = 'owners';
 

@@ -9,7 +9,7 @@ import { digest } from '../../util/digest';
 import type { ArtifactStore } from '../artifact-store';
 import { putOwned } from '../copies/owned-store';
 import { readJson } from '../large-json';
-import { usesEarlierLayout } from '../owner-folder';
+import { usesEarlierLayout } from '../compat/earlier-layout';
 import { load } from '../stored-values';
 import { transcriptFolder } from './thread-store';
 

@@ -55,20 +55,6 @@ export async function readActivity(artifacts: ArtifactStore, key: string): Promi
   return activity;
 }
 
-/** Returns the running first turn of a thread without claims, as earlier releases store it. Takes a listing. */
-export async function findUnclaimedTurn(
-  artifacts: ArtifactStore,
-  key: string,
-): Promise<Pick<ThreadActivity, 'at' | 'opening'> | undefined> {
-  const turns: string[] = [];
-  for await (const turn of new Transcript(artifacts, key).listTurns()) turns.push(turn);
-  const begun = turns.map(async (turn) =>
-    (await new TurnRecords(artifacts, turn).readProgress()).hasBegun ? readOpenTurn(artifacts, turn) : [],
-  );
-  const [running] = (await Promise.all(begun)).flat();
-  return running && { at: running.at, opening: running.message };
-}
-
 /** Entries are large, so this begins with the one that the last claim leads to. */
 async function readLastEntry(
   artifacts: ArtifactStore,
@@ -84,7 +70,8 @@ async function readLastEntry(
   return (await findLastRecord(known, read, readLimitsOf(artifacts).guesses)).value;
 }
 
-async function readOpenTurn(
+/** Returns the message of `turn` as the only item, or no item if the turn is not open. */
+export async function readOpenTurn(
   artifacts: ArtifactStore,
   turn: string,
 ): Promise<{ readonly at: number; readonly message: ThreadMessage }[]> {

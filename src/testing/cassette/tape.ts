@@ -4,37 +4,20 @@
  * 1. Each recording is used once, except for the repairs of a role that it lacks. Recordings of equal requests are used in order.
  * 2. Recordings are sorted by the time of the request, so the file does not depend on which reply came first.
  * 3. New recordings are not used in the same session.
+ * 4. A request also matches the forms in which earlier releases sent it. `compat/cassette` has those rules.
  */
 import { randomUUID } from 'node:crypto';
 import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import { z } from 'zod';
-import { canonicalJson, isRecord } from '../../core/values/json';
-import { wellFormed } from '../../models/providers/well-formed';
+import { canonicalJson } from '../../core/values/json';
 import { unicodeText } from '../../storage/text-file';
 import { type Difference, firstDifference, likeness } from './difference';
-import { unquoteArguments } from '../compat/cassette/earlier-arguments';
-import { hasPrintedDate, normalizeDates } from '../compat/cassette/earlier-dates';
-import { convertDocuments } from '../compat/cassette/earlier-documents';
-import { removeEffort, withTodaysEffort } from '../compat/cassette/earlier-effort';
-import { removeOwnFacts } from '../compat/cassette/earlier-facts';
-import { listBodiesWithoutFileNames } from '../compat/cassette/earlier-file-names';
-import { differInStorage, withoutStoredItems } from '../compat/cassette/earlier-history';
-import { removeAddedParagraphs, removeUntrustedRule } from '../compat/cassette/earlier-instructions';
-import { isEarlierLastCall } from '../compat/cassette/earlier-last-call';
-import { listBodiesWithoutPictures } from '../compat/cassette/earlier-pictures';
-import { hasSeparateRepair, removeBrokenAnswers } from '../compat/cassette/earlier-repairs';
-import { hasShortenedCalls, normalizeQuotes, removeEarlierCalls } from '../compat/cassette/earlier-quotes';
-import { normalizeResults } from '../compat/cassette/earlier-results';
-import { listBodiesWithoutRole, removeRoleRepairs, sortBallots } from '../compat/cassette/earlier-roles';
-import { convertSchemas } from '../compat/cassette/earlier-schemas';
-import { mapTexts, normalizeText, removeGeneratedGoal } from '../compat/cassette/earlier-texts';
-import { listBodiesWithoutSchemas, listUntypedDelegates } from '../compat/cassette/earlier-zod';
+import { createStorageBlindMatcher } from '../compat/cassette/earlier-history';
 import { type Exchange, type RecordedReply, type RecordedRequest, fileSchema } from './exchange';
 import { omitUndefined } from '../../core/values/omit-undefined';
-import { removeAddedSentences } from '../compat/cassette/added-sentences';
-import { listBodiesWithoutMarks } from '../compat/cassette/earlier-marks';
-import { createCommentaryRemover } from '../compat/cassette/earlier-commentary';
+import { essentialOf, without } from './essentials';
+import { EarlierRecordings, listTodaysForms } from '../compat/cassette/earlier-recordings';
 
 /** The `revision` of new recordings. */
 const REVISION = 3;
@@ -62,8 +45,11 @@ type Whole = Recording & { readonly reply: RecordedReply };
 
 export class Tape {
   private readonly recordings: Recording[] = [];
-  /** Names of the delegates that the file has without a schema. */
-  private readonly untyped = new Set<unknown>();
+  private readonly earlier = new EarlierRecordings<Whole>({
+    list: () => this.whole(),
+    toComparable: (request) => essentialOf(this.compared(request)),
+    findMatches: (request, normalize) => this.findMatches(request, normalize),
+  });
   private grew = false;
 
   private constructor(
@@ -85,11 +71,11 @@ export class Tape {
     const tape = new Tape(path, ignore);
     for (const exchange of bytes === undefined ? [] : exchangesOf(unicodeText(bytes), path)) {
       const request = tape.compared(exchange.request);
-      for (const name of listUntypedDelegates(request.body)) tape.untyped.add(name);
+      tape.earlier.note(request);
       tape.recordings.push({
         ...exchange,
         request,
-        forms: await listForms(request, exchange.revision),
+        forms: await listTodaysForms(request, exchange.revision),
         taken: false,
       });
     }
@@ -144,7 +130,7 @@ export class Tape {
    */
   nearest(request: RecordedRequest): Nearest | undefined {
     const whole = this.whole();
-    const same = this.same(request).at(-1);
+    const same = this.earlier.findAll(request).at(-1);
     if (same !== undefined) return { number: whole.indexOf(same) + 1 };
     const asked = essentialOf(this.compared(request));
     const scores = whole.map((one) => likeness(essentialOf(one.request), asked));
@@ -174,96 +160,14 @@ export class Tape {
   }
 
   private findReply(request: RecordedRequest): Whole | undefined {
-    const unused = this.same(request).find(({ taken }) => !taken);
-    if (unused !== undefined) return unused;
-    // A recording without a role has no repair, so its model repeats the answer, and the role fails as it did then.
-    return listAskedForms({ ...request, body: removeRoleRepairs(request.body) }, this.untyped)
-      .flatMap((form) => this.findWithoutRole(form))
-      .findLast(({ taken }) => taken);
-  }
-
-  private same(request: RecordedRequest): Whole[] {
-    return listAskedForms(request, this.untyped).flatMap((form) => [
-      ...this.findWithEarlierForms(form),
-      ...this.findWithoutRole(form),
-      ...this.findWithoutPictures(form),
-    ]);
-  }
-
-  private findWithoutPictures(request: RecordedRequest): Whole[] {
-    return listBodiesWithoutPictures(request.body).flatMap((body) =>
-      this.findWithEarlierForms({ ...request, body }),
-    );
-  }
-
-  private findWithoutRole(request: RecordedRequest): Whole[] {
-    return listBodiesWithoutRole(request.body).flatMap((body) =>
-      this.findWithEarlierForms({ ...request, body }),
-    );
-  }
-
-  private findWithEarlierForms(request: RecordedRequest): Whole[] {
-    const found = this.findMatches(request);
-    if (found.some(({ taken }) => !taken)) return found;
-    // Versions up to 0.3.0 dropped a `reasoning_effort` in `providerOptions`, so their recordings lack it.
-    const dropped = request.provider === 'compatible' ? [without(request.body, ['reasoning_effort'])] : [];
-    const earlier = [request.body, ...dropped]
-      .flatMap((body) => [body, removeUntrustedRule(body), removeAddedParagraphs(body)])
-      .flatMap((body) =>
-        this.findMatches({ ...request, body }, hasPrintedDate(body) ? normalizeDates : undefined),
-      )
-      .filter(({ revision }) => revision === undefined);
-    if (found.length > 0) return [...earlier, ...found];
-    return [
-      ...earlier,
-      ...this.findLastCalls(request),
-      ...this.findWithoutEffort(request),
-      ...this.findWithoutProviderCalls(request),
-      ...this.findWithEarlierQuotes(request),
-      ...this.findWithCommentary(request),
-    ];
-  }
-
-  private findWithEarlierQuotes(request: RecordedRequest): Whole[] {
-    return [
-      ...this.findMatches(request, normalizeQuotes),
-      ...this.findMatches(request, removeEarlierCalls).filter((one) => hasShortenedCalls(one.request.body)),
-    ].filter(({ revision = 0 }) => revision < 3);
-  }
-
-  private findWithCommentary(request: RecordedRequest): Whole[] {
-    const remove = createCommentaryRemover(this.whole().map(({ reply }) => reply));
-    return remove === undefined ? [] : this.findMatches(request, remove);
-  }
-
-  private findWithoutProviderCalls(request: RecordedRequest): Whole[] {
-    if (!hasSeparateRepair(essentialOf(request).body)) return [];
-    return this.findMatches(request, removeBrokenAnswers).filter(({ revision = 0 }) => revision < 2);
-  }
-
-  /** Versions up to 0.4.0 dropped the option `reasoning` of AI SDK 7 in a call of `context.model`. */
-  private findWithoutEffort(request: RecordedRequest): Whole[] {
-    return this.findMatches(removeEffort(request)).filter(({ revision = 0 }) => revision < 2);
-  }
-
-  private findLastCalls(request: RecordedRequest): Whole[] {
-    const asked = essentialOf(this.compared(request));
-    return this.whole().filter(({ forms }) => forms.some((form) => isEarlierLastCall(form, asked)));
+    return this.earlier.findAll(request).find(({ taken }) => !taken) ?? this.earlier.findRepeated(request);
   }
 
   /** `normalize` changes the bodies of the request and of the recordings before they are compared. */
   private findMatches(request: RecordedRequest, normalize = (body: unknown): unknown => body): Whole[] {
     const convert = (form: RecordedRequest): RecordedRequest => ({ ...form, body: normalize(form.body) });
-    const asked = convert(essentialOf(this.compared(request)));
-    const [whole, withoutItems] = [asked, withoutStoredItems(asked)].map((form) => canonicalJson(form));
-    return this.whole().filter((one) =>
-      one.forms.map(convert).some((form) => {
-        const [comparable, key] = differInStorage(form, asked)
-          ? [withoutStoredItems(form), withoutItems]
-          : [form, whole];
-        return canonicalJson(comparable) === key;
-      }),
-    );
+    const isSame = createStorageBlindMatcher(convert(essentialOf(this.compared(request))));
+    return this.whole().filter((one) => one.forms.map(convert).some(isSame));
   }
 
   /**
@@ -276,13 +180,6 @@ export class Tape {
   }
 }
 
-/** Returns a request of today, with and without the names of its files and its converted schemas. */
-function listAskedForms(request: RecordedRequest, untyped: ReadonlySet<unknown>): RecordedRequest[] {
-  return [request.body, ...listBodiesWithoutFileNames(request.body)]
-    .flatMap((body) => [body, ...listBodiesWithoutSchemas(body, untyped)])
-    .map((body) => ({ ...request, body }));
-}
-
 function exchangesOf(text: string, path: string): Exchange[] {
   try {
     return fileSchema.parse(JSON.parse(text)).exchanges;
@@ -290,48 +187,6 @@ function exchangesOf(text: string, path: string): Exchange[] {
     const why = error instanceof z.ZodError ? z.prettifyError(error) : String(error);
     throw new Error(`${path} is not a cassette: ${why}`, { cause: error });
   }
-}
-
-/** Returns a recorded request, and the requests that may be sent in its place today. */
-async function listForms(request: RecordedRequest, revision = 0): Promise<RecordedRequest[]> {
-  const unmarked = revision < 3 ? listBodiesWithoutMarks(request.body) : [];
-  const forms = [
-    request,
-    withTodaysEffort(request),
-    ...unmarked.map((body) => ({ ...request, body })),
-    { ...request, body: await convertDocuments(request.body) },
-  ]
-    .flatMap((form) => [form, { ...form, body: unquoteArguments(form.body) }])
-    .flatMap((form) => [form, mapTexts(form, removeGeneratedGoal)])
-    .flatMap((form) => [form, mapTexts(form, sortBallots)]);
-  return [...new Map(forms.map((form) => [canonicalJson(form), form])).values()].map(essentialOf);
-}
-
-/**
- * Removes all that depends on budgets and on Cadre's version: the output limit, cache breakpoints, earlier reasoning,
- * lone surrogates, and earlier forms of schemas, results and texts.
- */
-function essentialOf(request: RecordedRequest): RecordedRequest {
-  const body = [...LIMITS, ...BREAKPOINTS, ...REASONING].reduce(
-    (of: unknown, field) => without(of, field.split('.')),
-    request.body,
-  );
-  // An added sentence would hide the end of a result from `normalizeResults`.
-  const bare = mapTexts(removeOwnFacts(wellFormed(body) ?? null), removeAddedSentences);
-  return { ...request, body: mapTexts(normalizeResults(convertSchemas(bare)), normalizeText) };
-}
-
-const LIMITS = ['max_tokens', 'max_completion_tokens', 'max_output_tokens'] as const;
-const BREAKPOINTS = ['cache_control', 'system.cache_control', 'messages.content.cache_control'] as const;
-const REASONING = ['messages.reasoning_content', 'messages.reasoning_details'] as const;
-
-/** Removes the field at `path`. Applies to every item if a list is on the path. */
-function without(value: unknown, path: readonly string[]): unknown {
-  if (Array.isArray(value)) return value.map((item) => without(item, path));
-  const [name = '', ...rest] = path;
-  if (!isRecord(value) || !Object.hasOwn(value, name)) return value;
-  const { [name]: found, ...others } = value;
-  return rest.length === 0 ? others : { ...others, [name]: without(found, rest) };
 }
 
 /** Returns the first difference. Compares the provider, method and path before the body. */

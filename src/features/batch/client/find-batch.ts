@@ -3,12 +3,11 @@ import { realpath } from 'node:fs/promises';
 import { type BatchInput, batchId, workKey } from '../core/batch';
 import { failureInfo } from '../../../core/errors/failure-info';
 import { CadreError, inputInvalid } from '../../../core/errors/failures';
-import { legacyRowsOfFile } from './rows';
 import { type BatchClient, type KnownBatch, BatchIndex, hashOwner, ownerOfBatch } from './batch-index';
 import { type BatchOptions, acceptsChanges } from './batch-options';
-import { type GivenRows, sourceOf, storeGiven } from './given-rows';
+import { type GivenRows, sourceOf, storeGiven, givenRanges } from './given-rows';
 import { Upload } from '../../../storage/copies/upload';
-import { NO_STORE } from '../../../storage/store-file';
+import { findLegacyBatch } from './compat/find-legacy-batch';
 
 export interface FoundBatch extends GivenRows {
   readonly id: string;
@@ -20,11 +19,6 @@ export interface FoundBatch extends GivenRows {
   readonly earlier?: string;
   /** Names under which later starts find the batch. */
   readonly names: readonly string[];
-}
-
-/** Returns the hash of the rows that a batch was given last. */
-export function givenRanges(batch: Pick<BatchInput, 'ranges' | 'firstGiven' | 'updated'>): string {
-  return (batch.updated?.given ?? batch.firstGiven ?? batch.ranges).artifact;
 }
 
 /** Returns the hash of the rows that a batch was given first. */
@@ -60,9 +54,10 @@ async function findWithUpload(
     given = { ...given, warnings: [...given.warnings, ...warnings] };
   } catch (error) {
     const { type, message } = failureInfo(error);
-    const legacy = type === 'InputInvalid' && !asksForUpdate ? await findLegacy(client, options) : undefined;
-    if (legacy === undefined || legacy.known?.state === 'completed') throw error;
-    return { ...legacy, warnings: [...legacy.warnings, message] };
+    const legacy =
+      type === 'InputInvalid' && !asksForUpdate ? await findLegacyBatch(client, options) : undefined;
+    if (legacy === undefined || legacy.known.state === 'completed') throw error;
+    return { ...legacy, names: await nameOfFile(options), warnings: [...legacy.warnings, message] };
   }
   const work = { ...options, ranges: given.rows.ranges };
   // This was the default id up to 0.4.0.
@@ -88,8 +83,8 @@ async function findWithUpload(
     const reruns = options.rerunChanged && same.input.updated?.changes.outdated;
     return { ...found, id: same.id, known: same, ...(reruns ? { update: given } : {}) };
   }
-  const legacy = await findLegacy(client, options);
-  if (legacy !== undefined && !asksForUpdate) return legacy;
+  const legacy = await findLegacyBatch(client, options);
+  if (legacy !== undefined && !asksForUpdate) return { ...legacy, names: file };
   const known = continued ?? own ?? legacy?.known;
   if (known !== undefined && hasSameWork(known) && acceptsChanges(options)) {
     checkUpdate(known, given);
@@ -148,31 +143,6 @@ function checkUpdate({ id, input, state }: KnownBatch, { rows }: GivenRows): voi
       `An older release started the batch ${id}: run it to its end with the unchanged file, then update it`,
     );
   }
-}
-
-/** Finds a batch whose rows are those that f890a82 read from the file. */
-async function findLegacy(client: BatchClient, options: BatchOptions): Promise<FoundBatch | undefined> {
-  const { rows } = options;
-  if (typeof rows !== 'string' || options.fileField !== undefined) return undefined;
-  const given = await legacyRowsOfFile(rows)
-    // The batch has stored its rows already, so only their hashes are needed.
-    .then((source) => source && storeGiven({ ...NO_STORE, get: (one) => client.artifacts.get(one) }, source))
-    .catch((error: unknown) => {
-      if (['InputInvalid', 'InputTooLarge'].includes(failureInfo(error).type)) return undefined;
-      throw error;
-    });
-  if (given === undefined) return undefined;
-  const id = options.id ?? batchId({ ...options, ranges: given.rows.ranges });
-  const known = await new BatchIndex(client).ownById(id);
-  if (
-    known?.input.version !== 1 ||
-    workKey(known.input) !== workKey(options) ||
-    givenRanges(known.input) !== givenRanges(given.rows)
-  )
-    return undefined;
-  const warning =
-    'An older release started this batch and read the file differently. The batch keeps those rows. After its end, --update applies the difference.';
-  return { ...given, id, known, names: await nameOfFile(options), warnings: [warning] };
 }
 
 async function nameOfFile({ rows, ...work }: BatchOptions): Promise<[string] | []> {

@@ -58,3 +58,8 @@ export async function storeGiven(artifacts: RowStore, source: RowSource): Promis
     warnings: source.warnings?.() ?? [],
   };
 }
+
+/** Returns the hash of the rows that a batch was given last. */
+export function givenRanges(batch: Pick<BatchInput, 'ranges' | 'firstGiven' | 'updated'>): string {
+  return (batch.updated?.given ?? batch.firstGiven ?? batch.ranges).artifact;
+}

@@ -20,7 +20,7 @@ import { isPause, pauseAfter } from './batch-pause';
 import { BatchReader } from './batch-reader';
 import type { BatchStart } from './batch-start';
 import { errorOfRun, inputOfRun, startRun } from './batch-workflow';
-import { type FoundBatch, findBatch, givenRanges } from './find-batch';
+import { type FoundBatch, findBatch } from './find-batch';
 import type { TaskView } from './row-meanings';
 import { RowOrder } from './row-order';
 import { refuseLostRows } from './refuse-lost-rows';
@@ -30,6 +30,7 @@ import { scopeOf } from '../../../core/task/task-scope';
 import { Upload } from '../../../storage/copies/upload';
 import { AT_ONCE, resolveAtOnce } from '../../../core/task/rows';
 import { findCommonTeam, isSameTeam } from '../../../core/team/same-team';
+import { givenRanges } from './given-rows';
 
 /** The caller's part in the start of a batch. */
 export interface StartContext {

@@ -5,6 +5,7 @@ import { usageMemo } from '../../../core/budget/cost';
 import { type RunChange, RunState } from '../../../core/engine/run-state';
 import { mustComplete } from '../../../core/event-log/state';
 import type { BatchTotals } from '../../../core/task/rows';
+import { insertInOrder } from './compat/unordered-entries';
 
 type Usage = BatchTotals['usage'];
 
@@ -101,18 +102,7 @@ export function entriesByRow(entries: Iterable<RowEntry>): Map<number, RowEntry[
   for (const entry of entries) {
     const own = rows.get(entry.row) ?? [];
     rows.set(entry.row, own);
-    // In f890a82, two workers could record the same step, and the start of a row came after its steps.
-    if (entry.version === undefined && own.some((one) => subjectOf(one) === subjectOf(entry))) continue;
-    const isLate = isStart(entry) && !own.some(isStart);
-    own.splice(isLate ? 0 : own.length, 0, entry);
+    insertInOrder(own, entry);
   }
   return rows;
-}
-
-function isStart({ events }: RowEntry): boolean {
-  return events[0]?.type === 'taskStarted';
-}
-
-function subjectOf({ events: [first] }: RowEntry): string | undefined {
-  return first?.type === 'stepScheduled' ? `step ${first.step}` : first?.type;
 }

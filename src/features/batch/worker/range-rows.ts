@@ -1,9 +1,7 @@
 /** Reads the rows of a range, with all that earlier attempts and earlier runs of the batch have recorded. */
 import type { RowRange, RowRecord } from '../core/batch';
 import { isRemoved, keepsResult, removedRecord } from '../core/row-revisions';
-import { outcomeOfTask, resumedEvent } from '../core/row-snapshots';
 import { type RowEntry, RowState, entriesByRow } from '../core/row-state';
-import type { RowTasks } from '../core/row-tasks';
 import { CadreError } from '../../../core/errors/failures';
 import { rememberRequest } from '../../../core/crdt/saving/memory';
 import { EntryArchive } from '../storage/entry-archive';
@@ -13,6 +11,7 @@ import { abandonedBlocks } from './abandoned-blocks';
 import { readForkedRows } from './forked-rows';
 import { RowJournal } from './row-journal';
 import { type RowDependencies, RowRun } from './row-run';
+import { readFailedRowTask } from './compat/failed-row-task';
 
 export interface RangeRows {
   /** Results that are kept from earlier generations. */
@@ -119,19 +118,11 @@ async function startOf(
     return revision === range.revisions?.[row] ? { kind: 'continues' } : { kind: 'runs', earlier };
   }
   if (result.kind === 'task') {
-    const failed = batch.keepsFailed ? undefined : await failedTask(row, result.task, rowTasks);
+    const failed = batch.keepsFailed ? undefined : await readFailedRowTask(row, result.task, rowTasks);
     return failed ? { kind: 'runs', earlier: failed } : { kind: 'kept', result };
   }
   // A row whose task was lost may have completed.
   if (!handOver && !keepsResult(result, range, batch)) return { kind: 'runs', earlier };
   const hasUnsentKnowledge = end && rememberRequest(earlier.state) !== undefined;
   return hasUnsentKnowledge ? { kind: 'continues' } : { kind: 'kept', result };
-}
-
-/** Returns the last state of a task that f890a82 started, or undefined if it has not failed. */
-async function failedTask(row: number, task: string, rowTasks: RowTasks): Promise<RowState | undefined> {
-  const status = await rowTasks.status(task);
-  const state = status?.kind === 'ended' ? await rowTasks.state(status.id) : undefined;
-  if (state === undefined || outcomeOfTask(state).kind !== 'failed') return undefined;
-  return new RowState([{ row, at: 0, events: [resumedEvent(state)] }]);
 }

@@ -2,7 +2,7 @@
 import type { RowCallRecords } from '../../../activities/attempt/scope';
 import type { Draws } from '../../../activities/budget/budgets';
 import { RowCallStore } from '../../../storage/call-places';
-import { usesEarlierLayout } from '../../../storage/owner-folder';
+import { usesEarlierLayout } from '../../../storage/compat/earlier-layout';
 import type { RowChange, RowState } from '../core/row-state';
 import type { RangeBlocks } from './range-blocks';
 import type { RowJournal } from './row-journal';

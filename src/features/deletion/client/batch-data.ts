@@ -1,18 +1,11 @@
-/** Reads the journals of a batch, and finds out whether other teams use its records. */
+/** Reads the journals of a batch. */
 import { type BatchInput, batchRoot } from '../../batch/core/batch';
 import { type RowEntry, RowState, entriesByRow } from '../../batch/core/row-state';
 import { isCadreError } from '../../../core/errors/failures';
-import { BATCH_WORKFLOW } from '../../../core/naming/names';
-import { fromRecord } from '../../../storage/record-list';
 import { StoredRange, readRanges } from '../../batch/storage/stored-range';
-import { BATCH_INDEX_FOLDER, type BatchClient, BatchIndex } from '../../batch/client/batch-index';
-import { mapConcurrently } from '../../../util/map-concurrently';
-import type { Catalog } from './catalog';
+import type { BatchClient } from '../../batch/client/batch-index';
 import type { Footprint } from './footprint';
 import { rowTaskId } from '../../../core/task/rows';
-import type { DeletingStore } from '../../../storage/owner-folder';
-
-const READS_AT_ONCE = 16;
 
 export interface BatchRows {
   /** Ids of the rows that continued as tasks. */
@@ -54,29 +47,4 @@ export async function readRows(
 function noneIfMissing(error: unknown): never[] {
   if (isCadreError(error) && error.type === 'ArtifactMissing') return [];
   throw error;
-}
-
-/**
- * Returns the inputs in the index that belong to none of this team's listed batches. Earlier versions wrote no team
- * notes, so only such an input can show that another team shares a batch.
- */
-export async function readOtherInputs(
-  client: BatchClient,
-  store: DeletingStore,
-  catalog: Catalog,
-): Promise<Map<string, BatchInput>> {
-  const names = new Set<string>();
-  for await (const { name } of store.listRecords(BATCH_INDEX_FOLDER)) if (/-\d+$/.test(name)) names.add(name);
-  const ids = new Set(
-    (await catalog.all()).filter(({ type }) => type === BATCH_WORKFLOW).map(({ id }) => id),
-  );
-  const own = await mapConcurrently([...ids], READS_AT_ONCE, (id) => new BatchIndex(client).recordsOf(id));
-  for (const { name } of own.flat()) names.delete(name);
-  const inputs = new Map<string, BatchInput>();
-  await mapConcurrently([...names], READS_AT_ONCE, async (name) => {
-    const content = await store.recall(name);
-    // The other records contain an id, which cannot start with a brace.
-    if (content?.[0] === '{'.codePointAt(0) && content) inputs.set(name, fromRecord<BatchInput>(content));
-  });
-  return inputs;
 }

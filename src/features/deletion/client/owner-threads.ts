@@ -10,10 +10,11 @@ import {
   keyOfListing,
   threadsFolderOf,
 } from '../../../storage/thread/owner-index';
-import { JsonRecord, Transcript, TurnRecords, transcriptFolder } from '../../../storage/thread/thread-store';
+import { JsonRecord, Transcript, transcriptFolder } from '../../../storage/thread/thread-store';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import type { BatchClient } from '../../batch/client/batch-index';
 import { readHold } from '../../thread/client/thread-hold';
+import { readUnclaimedScopes } from './compat/unclaimed-turns';
 
 export interface OwnerThread {
   /** Undefined if a deletion has removed the thread since it was listed. */
@@ -93,13 +94,6 @@ async function readScopes(store: DeletingStore, key: string): Promise<TaskScope[
     if (/\/(?:first|[0-9a-f-]+-\d+)$/.test(name)) names.push(name);
   const claims = await mapConcurrently(names, READS_AT_ONCE, (name) => store.recall(name));
   const requests = claims.flatMap((content) => (content && fromRecord<Claim>(content).request) ?? []);
-  // The turns of earlier releases have no claims.
-  const claimed = new Set(requests.map(({ turn }) => turn));
-  const others: string[] = [];
-  for await (const turn of new Transcript(store, key).listTurns()) if (!claimed.has(turn)) others.push(turn);
-  const starts = await mapConcurrently(others, READS_AT_ONCE, (turn) =>
-    new TurnRecords(store, turn).start.read(),
-  );
-  const tasks = starts.flatMap((start) => (start?.kind === 'started' ? start.task : []));
-  return [...requests, ...tasks].map((one) => scopeOf(one));
+  const unclaimed = await readUnclaimedScopes(store, key, new Set(requests.map(({ turn }) => turn)));
+  return [...requests.map((one) => scopeOf(one)), ...unclaimed];
 }

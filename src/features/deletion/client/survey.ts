@@ -30,7 +30,7 @@ import { type BatchClient, BatchIndex } from '../../batch/client/batch-index';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { findRuns } from '../../../client/event-log/history-reader';
 import { mapConcurrently } from '../../../util/map-concurrently';
-import { readOtherInputs, readRows } from './batch-data';
+import { readRows } from './batch-data';
 import { type Run, describeRun } from '../../../client/workflow-runs';
 import { Catalog, baseId } from './catalog';
 import { Footprint, type RootData } from './footprint';
@@ -48,6 +48,7 @@ import { jobOfTask } from '../../../core/thread/job';
 import { findEarlierActions } from './compat/earlier-actions';
 import { NOTHING_STORED, type StoredTask, readStoredTask } from './stored-task';
 import { type ThreadParts, isInThread, readThreadParts } from './thread-parts';
+import { readOtherInputs } from './compat/other-batch-inputs';
 
 /** Time in ms after which the server's list has the tasks that an ended task started. */
 const LIST_DELAY = 2000;

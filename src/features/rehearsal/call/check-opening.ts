@@ -8,13 +8,7 @@ import { WORKFLOW_CODE } from '../../../core/task/step-inputs';
 import { FileContents } from '../../../models/file-parts';
 import { withHandedFiles } from '../../../models/delegation/handed-conversation';
 import { identifyOwn } from '../../../models/loop/conversation-id';
-import {
-  buildEarlierPrompt,
-  buildMessage,
-  buildPrompt,
-  replacePromptText,
-  toMessages,
-} from '../../../models/prompt';
+import { buildMessage, buildPrompt, toMessages } from '../../../models/prompt';
 import { identifyResult } from '../../../models/prompt-functions';
 import { Turn } from '../../../models/thread/turn';
 import { conversationAt } from '../../../storage/transcript/entries';
@@ -30,6 +24,7 @@ import { FAILED_CALLS_NOTE } from '../../../models/delegation/failed-calls';
 import type { Remembering } from '../../../core/delegation/types';
 import { replaceQuote } from '../../../storage/transcript/quotes';
 import { announceNextCall, withFiles } from '../../../storage/transcript/view';
+import { buildEarlierPrompt, replacePromptText } from '../../../models/compat/earlier-prompt';
 
 /** Returns a sentence about the change, or undefined if the local agent begins the conversation in the same way. */
 export async function findChangedOpening(

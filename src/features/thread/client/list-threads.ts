@@ -5,7 +5,7 @@ import type { ThreadMessage } from '../../../core/thread/message';
 import { threadKey } from '../../../core/thread/turn';
 import { userMessage } from '../../../core/thread/user-message';
 import type { ArtifactStore, ListedRecord } from '../../../storage/artifact-store';
-import { usesEarlierLayout } from '../../../storage/owner-folder';
+import { usesEarlierLayout } from '../../../storage/compat/earlier-layout';
 import { readLimitsOf } from '../../../storage/read-limits';
 import { deletionStateOf, readDeletionMark } from '../../../storage/thread/deletion-mark';
 import {
@@ -14,16 +14,13 @@ import {
   keyOfListing,
   threadsFolderOf,
 } from '../../../storage/thread/owner-index';
-import {
-  type ThreadActivity,
-  findUnclaimedTurn,
-  readActivity,
-} from '../../../storage/thread/thread-activity';
+import { type ThreadActivity, readActivity } from '../../../storage/thread/thread-activity';
 import { JsonRecord, Transcript } from '../../../storage/thread/thread-store';
 import { Titles } from '../../../storage/thread/titles';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { warnOfUnknown } from '../../../util/warn-of-options';
 import { type ThreadClient, checkLimit, validId } from './thread-client';
+import { findUnclaimedTurn } from '../../../storage/compat/unclaimed-turn';
 
 /** A thread in the list of its owner. */
 export interface ListedThread {

@@ -3,7 +3,7 @@ import { callerSpan } from '../../../client/caller-span';
 import { omitUndefined } from '../../../core/values/omit-undefined';
 import type { SentText, ThreadState } from '../../../core/thread/records';
 import { type QueuedTurn, QUEUE_MAXIMUM, threadIsFull } from '../../../core/thread/turn';
-import { usesEarlierLayout } from '../../../storage/owner-folder';
+import { usesEarlierLayout } from '../../../storage/compat/earlier-layout';
 import { AnswerIds } from '../../../storage/thread/answer-ids';
 import type { Claim, Claims } from '../../../storage/thread/claims';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';

@@ -43,7 +43,8 @@ import { toPageMessage } from './page-message';
 import { Refusal } from './refusal';
 import { continueAnswer, reconnect } from './continue-answer';
 import { type SentMessage, sendMessage } from './send-message';
-import { resumeWithoutPosition, sendWithoutPosition, streamJobs } from './without-position';
+import { resumeWithoutPosition, sendWithoutPosition } from './without-position';
+import { streamJobs } from './compat/jobs-stream';
 
 /** Options of `chatHandler`. Write `ChatHandlerOptions<ChatAuthorize>` if your `authorize` returns a `Response`. */
 export interface ChatHandlerOptions<Authorize extends ChatAuthorize = PlainAuthorize> extends AnswerOptions {

@@ -1,13 +1,10 @@
 /** Retries one wait of a task, for a repeated undo and for `cadre retry`. */
-import { QueryNotRegisteredError } from '@temporalio/client';
 import { TaskHandle } from '../../../assembly/task-handle';
-import { answeredByWorker } from '../../../client/deployment/no-worker';
-import { queryAwake } from '../../../client/deployment/query-awake';
 import type { SelectionSource } from '../../../client/listing/select-tasks';
 import { isCadreError } from '../../../core/errors/failures';
-import { BULK_RETRY_QUERY, taskQueue } from '../../../core/naming/names';
 import { resolveCommand } from '../../../core/task/details';
 import { readRunningTask } from './read-running-task';
+import { isSupported } from './compat/bulk-retry';
 
 interface RetryClient extends Pick<SelectionSource, 'temporal' | 'artifacts'> {
   readonly cadre: string;
@@ -53,16 +50,6 @@ export async function retryTarget(
   }
 }
 
-/** Workers of 0.3.0 take a bulk retry as a single one, which lets `once` repeat an unfinished effect. */
-function isSupported({ temporal, cadre }: RetryClient, id: string): Promise<boolean> {
-  return answeredByWorker(temporal, { id, queue: taskQueue(cadre) }, () =>
-    queryAwake(temporal, id, BULK_RETRY_QUERY).then(
-      (answer) => answer === true,
-      (error: unknown) => (isUnknownQuery(error) ? false : Promise.reject(error)),
-    ),
-  );
-}
-
 /** Returns undefined if the step is still in the wait of the preview. */
 async function findObstacle(
   { temporal }: RetryClient,
@@ -73,9 +60,4 @@ async function findObstacle(
   if (found === undefined || now === undefined) return { status: 'unneeded' };
   if (found.firstRunId === firstRunId && now.id === wait?.id) return undefined;
   return { status: 'changed', message: now.message, command: now.command };
-}
-
-/** The SDK uses this error class for every failed query. */
-function isUnknownQuery(error: unknown): boolean {
-  return error instanceof QueryNotRegisteredError && error.message.includes('did not register a handler');
 }

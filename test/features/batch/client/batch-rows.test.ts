@@ -1,8 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, readFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { legacyRowsOfFile, rowsOfFile } from '../../../../src/features/batch/client/rows';
+import { rowsOfFile } from '../../../../src/features/batch/client/rows';
 import { TemporaryFolder } from '../../../support/temporary-folder';
+import { legacyRowsOfFile } from '../../../../src/features/batch/client/compat/legacy-rows';
 
 const folder = new TemporaryFolder();
 afterAll(() => folder.remove());

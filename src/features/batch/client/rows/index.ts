@@ -1,2 +1,1 @@
-export { legacyRowsOfFile } from '../compat/legacy-rows';
 export { type RowsOfFile, rowsOfFile } from './rows-of-file';

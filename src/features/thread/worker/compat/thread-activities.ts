@@ -1,7 +1,7 @@
 /** The activities of the workflow that earlier releases start. Its turns take their places among the claims. */
 import { log } from '@temporalio/activity';
 import type { BeginTurn, BeginTurnRequest } from '../../../../core/thread/turn';
-import { usesEarlierLayout } from '../../../../storage/owner-folder';
+import { usesEarlierLayout } from '../../../../storage/compat/earlier-layout';
 import { Transcript, TurnRecords } from '../../../../storage/thread/thread-store';
 import { ThreadQueue } from '../../client/thread-queue';
 import { makeTurnInput } from '../../client/turn-input';

@@ -1,0 +1,28 @@
+/** Reproduces the default prompt of 0.3.0. Ids of conversations and keys of calls contain its hash. */
+import type { ModelMessage } from 'ai';
+import type { AgentContext } from '../../activities/agent-context';
+import type { MessageFunction } from '../prompt-functions';
+import { stepPrompt } from '../prompt';
+
+/** Returns the default prompt of 0.3.0, which also had a line for an empty instruction. Undefined if today's is the same. */
+export function buildEarlierPrompt<Input>(
+  { prompt }: { readonly prompt?: MessageFunction<Input> },
+  input: Input,
+  context: AgentContext,
+): string | undefined {
+  const differs = prompt === undefined && context.conversation === undefined && context.instruction === '';
+  return differs ? stepPrompt(input, context, undefined, true) : undefined;
+}
+
+/** Replaces the text of a default prompt, and keeps its files. */
+export function replacePromptText(
+  opening: readonly ModelMessage[],
+  text: string | undefined,
+): readonly ModelMessage[] {
+  const [first] = opening;
+  if (text === undefined || first?.role !== 'user') return opening;
+  const { content } = first;
+  return [
+    { ...first, content: typeof content === 'string' ? text : content.with(0, { type: 'text', text }) },
+  ];
+}
