@@ -5,69 +5,69 @@
 // oxlint-disable-next-line no-restricted-imports -- The rule sends all other workflow code to this table.
 import { patched as temporalPatched } from '@temporalio/workflow';
 
-/** The folder of a release in `test/released`, its version, or `unreleased`. */
-type Release = 'f890a82' | 'abab908d' | '9ef85176' | 'b730a9a5' | 'd0d9f378' | '0.5.0' | 'unreleased';
+/** A name from the table of releases in `test/released/README.md`, or `unreleased`. */
+type Release = '0.1.0+2' | '0.1.0+3' | '0.2.0' | '0.3.0' | '0.4.0' | '0.5.0' | 'unreleased';
 
 /** The first release with each patch. Its comment says how a history without the patch behaves. */
 const PATCHES = {
   /** Each term is the last one plus 1, so terms can repeat after a restored backup. */
-  'terms-follow-clock': 'f890a82',
+  'terms-follow-clock': '0.1.0+2',
 
   /** The run does not call `onEnd`. Only workers with that hook record this patch. */
-  cadreOnEnd: 'abab908d',
+  cadreOnEnd: '0.1.0+3',
   /** The run does not call `onQuestion`. Only workers with that hook record this patch. */
-  cadreOnQuestion: 'abab908d',
+  cadreOnQuestion: '0.1.0+3',
   /** Ids may contain user text. Only workers that encrypt record this patch. */
-  cadreOpaqueIds: 'abab908d',
+  cadreOpaqueIds: '0.1.0+3',
   /** The approval of a saga's step has the hash of an input that the code may have changed after the call. */
-  'copy-step': 'abab908d',
+  'copy-step': '0.1.0+3',
   /** A task can complete with a step that has failed or has cancelled itself. */
-  'ends-with-failed-step': 'abab908d',
+  'ends-with-failed-step': '0.1.0+3',
   /** A task from `defineTask` sends all decisions to the leader's queue. */
-  'local-decisions': 'abab908d',
+  'local-decisions': '0.1.0+3',
   /** A start by name does not look for a task that is a workflow. */
-  'start-by-name': 'abab908d',
+  'start-by-name': '0.1.0+3',
   /** A run ignores a step that is already failed at its start. */
-  'starts-with-failed-step': 'abab908d',
+  'starts-with-failed-step': '0.1.0+3',
   /** The first range that stops ends its batch, without stopping the other ranges. */
-  'stops-all-ranges': 'abab908d',
+  'stops-all-ranges': '0.1.0+3',
   /** Workflow code ignores the settings of its task, such as the budget. */
-  'workflow-settings': 'abab908d',
+  'workflow-settings': '0.1.0+3',
 
   /** An idle account stays open, and does not store its state. */
-  'close-idle-accounts': '9ef85176',
+  'close-idle-accounts': '0.2.0',
   /** A step that waits for a person keeps its slot and its run. See `compat/earlier-wait-rules.ts`. */
-  'detached-waits': '9ef85176',
+  'detached-waits': '0.2.0',
   /** The time limit of a caller applies to each of its activities, and does not include its delegates. */
-  'limit-includes-delegates': '9ef85176',
+  'limit-includes-delegates': '0.2.0',
   /** A step fails when its last attempt times out, even if a frozen worker never began its retries. */
-  'missed-retries': '9ef85176',
+  'missed-retries': '0.2.0',
   /** A replica merges two different writes that have the same dot. */
-  'refuse-conflicting-writes': '9ef85176',
+  'refuse-conflicting-writes': '0.2.0',
   /** The default time limit of a vote continues during an outage. */
-  'vote-limit-restarts': '9ef85176',
+  'vote-limit-restarts': '0.2.0',
 
   /** A thread is notified of the undo of a turn only at its end. */
-  'announce-undo': 'b730a9a5',
+  'announce-undo': '0.3.0',
   /** The task is not a background job. Only jobs record this patch. */
-  'job-wakes-thread': 'b730a9a5',
+  'job-wakes-thread': '0.3.0',
   /** A task that fails without a model call does not write its error to the memo. */
-  'memo-has-error': 'b730a9a5',
+  'memo-has-error': '0.3.0',
   /** A queue keeps the order of the joins, and does not check its holder. */
-  'queue-timers': 'b730a9a5',
+  'queue-timers': '0.3.0',
   /** A task releases its lock before it saves its knowledge. */
-  'saves-under-lock': 'b730a9a5',
+  'saves-under-lock': '0.3.0',
   /** The memo of a replica does not show its last write. */
-  'show-last-write': 'b730a9a5',
+  'show-last-write': '0.3.0',
 
   /** Calls of tasks with `queue` run in parallel within one task. */
-  'orders-queued-calls': 'd0d9f378',
+  'orders-queued-calls': '0.4.0',
   /** The resume of a terminated turn undoes its steps without notifying the thread. */
-  'reports-resumed-undo': 'd0d9f378',
+  'reports-resumed-undo': '0.4.0',
   /** A throttle serves its oldest steps first. Only runs with steps of several tenants record this patch. */
-  'tenants-take-turns': 'd0d9f378',
+  'tenants-take-turns': '0.4.0',
   /** The default time limit of a vote ends while a voter waits for a store. */
-  'vote-waits-for-store': 'd0d9f378',
+  'vote-waits-for-store': '0.4.0',
 
   /** A replaced agent shares its keys and is not undone, and an agent that has delegated is not replaced. */
   'separates-agents': '0.5.0',

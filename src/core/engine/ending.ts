@@ -38,7 +38,7 @@ export interface Driver {
   readonly reassigns: boolean;
   /** Present if the driver runs only this step of workflow code and its calls. */
   readonly within?: Step | undefined;
-  /** False for histories of abab908d, in which a pivot that waits for approval stops its caller. Default: true. */
+  /** False for histories of 0.1.0+3, in which a pivot that waits for approval stops its caller. Default: true. */
   readonly pivotYields?: boolean;
   /** Returns false for histories in which calls of tasks with `queue` ran in parallel. Default: they are ordered. */
   readonly ordersQueuedCalls?: () => boolean;

@@ -23,6 +23,7 @@ interface Texts {
 }
 
 interface Release {
+  /** `test/released/README.md` maps it to the release's name. */
   readonly commit: string;
   /** Fields of a resolved policy that the hash did not have. */
   readonly omitsPolicy: readonly string[];

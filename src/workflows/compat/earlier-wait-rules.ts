@@ -1,5 +1,5 @@
 /**
- * The rules for steps that wait for a person, which differ in histories of abab908d and earlier.
+ * The rules for steps that wait for a person, which differ in histories of 0.1.0+3 and earlier.
  *
  * 1. The first wait of a run chooses its rules, so a run without waits records no patch marker.
  * 2. Until then, the run must make the same commands as under the earlier rules.

@@ -265,7 +265,7 @@ export class BatchHandle implements AsyncIterable<RowResult> {
     if (error !== undefined && error.name !== 'Cancelled' && error.name !== 'BatchStopped') throw error;
   }
 
-  /** Tasks that f890a82 started do not stop with their batch. A cancellation undoes them. */
+  /** Tasks that 0.1.0+2 started do not stop with their batch. A cancellation undoes them. */
   private async cancelOldTasks(): Promise<void> {
     for await (const record of this.records()) {
       if (record.kind === 'task') await this.temporal.workflow.getHandle(record.task).cancel();

@@ -130,7 +130,7 @@ export class BatchReader {
     if (found === undefined) return undefined;
     const record = (await this.rows(range)).records.find((one) => one.row === row);
     const entries = (await this.history(range)).entries.get(row) ?? [];
-    // Until a row of f890a82 has ended, its journal has steps but no plan.
+    // Until a row of 0.1.0+2 has ended, its journal has steps but no plan.
     const hasStart = entries[0]?.version !== undefined || entries[0]?.events[0]?.type === 'taskStarted';
     return {
       row,

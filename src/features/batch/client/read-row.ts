@@ -24,7 +24,7 @@ export async function readRow(
   const found = await (await openReader(batchRoot(of.batch, input), input)).row(of.row);
   if (found === undefined) return undefined;
   const { record, run } = found;
-  // Workers of f890a82 did not record a hand-over.
+  // Workers of 0.1.0+2 did not record a hand-over.
   const isOld = input.version === 1 && run.state.plan === undefined;
   const mayHaveTask = record === undefined ? run.kind === 'task' || isOld : record.task !== undefined;
   const task = mayHaveTask && (await temporal.workflow.getHandle(id).describe().catch(unlessNotFound));

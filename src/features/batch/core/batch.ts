@@ -168,7 +168,7 @@ export interface OpenRange {
 export type RowOutcome =
   | { readonly kind: 'completed'; readonly output: Stored }
   | { readonly kind: 'failed'; readonly failure: FailureInfo }
-  /** The row was still in a task when its range finished: before a retry of the failed rows, or in f890a82. */
+  /** The row was still in a task when its range finished: before a retry of the failed rows, or in 0.1.0+2. */
   | { readonly kind: 'task'; readonly task: string };
 
 /** One line in the results of a range. */

@@ -78,7 +78,7 @@ export function lostTask(id: string): FailureInfo {
 /** Returns the result of a row from the last state of its task. */
 export function outcomeOfTask(state: TaskState): Exclude<RowOutcome, { kind: 'task' }> {
   const { phase } = state;
-  // Tasks of f890a82 could complete with a failed step.
+  // Tasks of 0.1.0+2 could complete with a failed step.
   const stop = stopOf(state, { running: new Set(), reassigns: false });
   if (stop?.kind === 'failed') return outcomeOfRow(state, stop);
   if (phase.kind === 'completed' || phase.kind === 'cancelled') return outcomeOfRow(state, phase);

@@ -44,7 +44,7 @@ export interface RowChange extends RunChange {
 
 /** One line of a journal. */
 export interface RowEntry extends RowEvents, Omit<RowChange, 'events'> {
-  /** Absent in entries of f890a82, which have only the start and the end of one step. */
+  /** Absent in entries of 0.1.0+2, which have only the start and the end of one step. */
   readonly version?: 2;
 }
 

@@ -4,7 +4,7 @@ import type { TaskState } from '../../../core/event-log/state';
 export interface RowTaskStatus {
   /** Id of the task, or of the task that resumed it after a terminate. */
   readonly id: string;
-  /** Name of the hand-over that started it. Undefined for a task that f890a82 started. */
+  /** Name of the hand-over that started it. Undefined for a task that 0.1.0+2 started. */
   readonly handOver: string | undefined;
   readonly kind: 'runs' | 'waitsForPerson' | 'waitsForSlot' | 'ended';
 }

@@ -397,7 +397,7 @@ class RecordParts implements Parts {
     }
   }
 
-  /** Looks past missing numbers, because f890a82 left a gap after each failed write. */
+  /** Looks past missing numbers, because 0.1.0+2 left a gap after each failed write. */
   private async readNew(): Promise<void> {
     for (let length = LOOK_AHEAD; ; length = READ_AT_ONCE) {
       const names = Array.from({ length }, (_, index) => this.nameOf(this.next + index));

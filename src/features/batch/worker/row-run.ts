@@ -75,7 +75,7 @@ export interface RowPast {
   readonly earlier?: RowState | undefined;
   /** The work that the row reuses, if its map belongs to a fork. */
   readonly forked?: ForkedRow | undefined;
-  /** Events that f890a82 recorded. It recorded neither the start of a row nor its hand-over. */
+  /** Events that 0.1.0+2 recorded. It recorded neither the start of a row nor its hand-over. */
   readonly unplanned?: readonly TaskEvent[] | undefined;
 }
 
@@ -190,7 +190,7 @@ export class RowRun {
     const old = mayHaveOldTask ? await rowTasks.status(this.id) : undefined;
     if (old !== undefined && old.handOver === undefined) return this.end({ kind: 'task', task: this.id });
     const { earlier, revision } = past;
-    // Workers of f890a82 made calls before they recorded anything about the row.
+    // Workers of 0.1.0+2 made calls before they recorded anything about the row.
     const calls = request.batch.version === 1 ? {} : inheritedCalls(earlier);
     try {
       const events = await planner.start(log.row, this.input);

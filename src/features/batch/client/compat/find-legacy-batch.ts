@@ -11,7 +11,7 @@ interface LegacyBatch extends GivenRows {
   readonly known: KnownBatch;
 }
 
-/** Finds a batch whose rows are those that f890a82 read from the file. */
+/** Finds a batch whose rows are those that 0.1.0+2 read from the file. */
 export async function findLegacyBatch(
   client: BatchClient,
   options: BatchOptions,

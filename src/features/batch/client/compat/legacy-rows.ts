@@ -1,5 +1,5 @@
 /**
- * The reader of release f890a82. A batch's id is a hash of its rows, so only this reader finds the batches
+ * The reader of release 0.1.0+2. A batch's id is a hash of its rows, so only this reader finds the batches
  * that the release started. Do not fix its faults, and do not use it for new batches.
  */
 import { createReadStream } from 'node:fs';

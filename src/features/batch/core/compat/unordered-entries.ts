@@ -1,4 +1,4 @@
-/** Orders the journals of f890a82. Two workers could record the same step, and the start of a row came after its steps. */
+/** Orders the journals of 0.1.0+2. Two workers could record the same step, and the start of a row came after its steps. */
 import type { RowEvents } from '../batch';
 
 type Entry = Pick<RowEvents, 'events'> & { readonly version?: number };

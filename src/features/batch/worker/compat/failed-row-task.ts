@@ -2,7 +2,7 @@ import { outcomeOfTask, resumedEvent } from '../../core/row-snapshots';
 import { RowState } from '../../core/row-state';
 import type { RowTasks } from '../../core/row-tasks';
 
-/** Returns the last state of a task that f890a82 started, or undefined if it has not failed. */
+/** Returns the last state of a task that 0.1.0+2 started, or undefined if it has not failed. */
 export async function readFailedRowTask(
   row: number,
   task: string,
