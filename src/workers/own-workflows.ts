@@ -9,7 +9,7 @@ import { CadreError } from '../core/errors/failures';
 import { isRecord } from '../core/values/json';
 import type { TemporalExtensions } from '../storage/temporal-extensions';
 import { extendBundle } from './extensions/bundle-extensions';
-import { bundleWorkflowCode } from './sdk-bundler';
+import { bundleWorkflowCode } from '../util/sdk-internals/sdk-bundler';
 import { CODE } from '../util/package-folders';
 
 const WORKFLOWS = join(CODE, 'workflows');

@@ -10,7 +10,7 @@ import { isRecord } from '../core/values/json';
 import { WORKFLOWS_FILE, builtFunction } from '../util/built-function';
 import { cacheFolder } from '../storage/folders';
 import { PREBUILT_BUNDLE, buildId } from './build-id';
-import { bundleWorkflowCode } from './sdk-bundler';
+import { bundleWorkflowCode } from '../util/sdk-internals/sdk-bundler';
 import { withoutStackTraces } from './stack-traces';
 import { sdkVersion } from '../client/sdk';
 

@@ -18,7 +18,7 @@ import {
   Worker,
   type WorkerOptions,
 } from '@temporalio/worker';
-import type { Bundle, Workflow, WorkflowCreator } from './sdk-workflows';
+import type { Bundle, Workflow, WorkflowCreator } from '../util/sdk-internals/sdk-worker';
 import { withStackTracesIfDebugging } from './stack-traces';
 import { createInstrumented } from './telemetry/instrument';
 

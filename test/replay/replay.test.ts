@@ -6,7 +6,7 @@ import { Worker } from '@temporalio/worker';
 import { DeterminismViolationError } from '@temporalio/workflow';
 import { PREBUILT_BUNDLE } from '../../src/workers/build-id';
 import { installRuntime } from '../../src/workers/runtime';
-import { bundleWorkflowCode } from '../../src/workers/sdk-bundler';
+import { bundleWorkflowCode } from '../../src/util/sdk-internals/sdk-bundler';
 
 const FOLDER = join(__dirname, 'histories');
 const files = readdirSync(FOLDER).filter((file) => file.endsWith('.json'));

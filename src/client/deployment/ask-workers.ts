@@ -2,7 +2,7 @@
 import type { Client } from '@temporalio/client';
 import { failureInfo } from '../../core/errors/failure-info';
 import { pollFor } from '../../util/waiting';
-import { decodeArrayFromPayloads } from '../extensions/sdk-payloads';
+import { decodeArrayFromPayloads } from '../../util/sdk-internals/sdk-client';
 import { hasFunction } from './awake';
 import { PROBE_ACTIVITY_ID, endProbe, readProbe, sendActivityProbe } from './probe';
 import { currentVersion, describeQueue, isGone } from './queue';

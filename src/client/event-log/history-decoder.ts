@@ -18,7 +18,10 @@ import { type FailureInfo, isHandedBack, isTermTooLow } from '../../core/errors/
 import type { HistoryFact } from '../../core/event-log/history-facts';
 import { isRecord } from '../../core/values/json';
 import { splitSettings } from '../../core/task/workflow-settings';
-import { decodeArrayFromPayloads, decodeOptionalFailureToOptionalError } from '../extensions/sdk-payloads';
+import {
+  decodeArrayFromPayloads,
+  decodeOptionalFailureToOptionalError,
+} from '../../util/sdk-internals/sdk-client';
 import { unreadablePayload } from '../extensions/unreadable-payload';
 import type { EventContext, SerializationContexts } from './serialization-contexts';
 import { type SourceField, sourceOfFailure } from '../../core/source/error-source';

@@ -10,7 +10,7 @@ import {
   extstoreInboundOptions,
   visit,
   walkGetWorkflowExecutionHistoryResponse,
-} from '../extensions/sdk-payloads';
+} from '../../util/sdk-internals/sdk-client';
 import { type HistoryEvent, factsOf } from './history-decoder';
 import { SerializationContexts } from './serialization-contexts';
 import { WaitingReader, readPage } from './waiting-reader';

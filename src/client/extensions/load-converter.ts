@@ -11,7 +11,7 @@ import { isRecord } from '../../core/values/json';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { Keyring } from '../../storage/encryption/keyring';
 import { CadreCodec } from './payload-codec';
-import { isLoadedDataConverter, loadDataConverter } from './sdk-payloads';
+import { isLoadedDataConverter, loadDataConverter } from '../../util/sdk-internals/sdk-client';
 
 /** Exports of the converter modules that a configuration has loaded, by path. They can be TypeScript. */
 export const CONVERTER_MODULES = new Map<string, unknown>();

@@ -6,7 +6,7 @@ import type { Client, ListOptions, WorkflowClient, WorkflowExecutionInfo } from 
 import type { LoadedDataConverter, Payload } from '@temporalio/common';
 import type { CadreError } from '../../core/errors/failures';
 import { SERVICE_WORKFLOWS } from '../../core/naming/names';
-import { decodeMapFromPayloads } from '../extensions/sdk-payloads';
+import { decodeMapFromPayloads } from '../../util/sdk-internals/sdk-client';
 import { orUnreadable } from './unreadable-task';
 
 export interface ListedExecution extends WorkflowExecutionInfo {

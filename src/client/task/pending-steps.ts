@@ -6,7 +6,7 @@ import { isEnvelope } from '../../core/attempt/envelope';
 import { LOCK_ACTIVITY } from '../../core/naming/names';
 import { isOpaqueName, opaqueName } from '../../core/naming/opaque-names';
 import { tsToMs } from '../../core/time/sdk-time';
-import { decodeOptionalFailureToOptionalError } from '../extensions/sdk-payloads';
+import { decodeOptionalFailureToOptionalError } from '../../util/sdk-internals/sdk-client';
 import { readFacts } from '../event-log/history-reader';
 import { type SourceField, sourceInStack } from '../../core/source/error-source';
 import type { StackEntry } from '../../core/saga/compensation-stack';

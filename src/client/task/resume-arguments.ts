@@ -19,7 +19,7 @@ import type { Resume } from '../../core/task/resume-input';
 import type { DatePaths } from '../../core/task/input-dates';
 import type { TaskState } from '../../core/event-log/state';
 import { splitSettings, withSettings } from '../../core/task/workflow-settings';
-import { decodeArrayFromPayloads } from '../extensions/sdk-payloads';
+import { decodeArrayFromPayloads } from '../../util/sdk-internals/sdk-client';
 import { factsOf } from '../event-log/history-decoder';
 import { readRun } from '../event-log/history-reader';
 import { SerializationContexts } from '../event-log/serialization-contexts';

@@ -2,7 +2,7 @@ import type { temporal } from '@temporalio/proto';
 import type { Client } from '@temporalio/client';
 import { CadreError } from '../../core/errors/failures';
 import { oneLine } from '../../core/text/one-line';
-import { decodeOptionalFailureToOptionalError } from '../extensions/sdk-payloads';
+import { decodeOptionalFailureToOptionalError } from '../../util/sdk-internals/sdk-client';
 
 type HistoryEvent = temporal.api.history.v1.IHistoryEvent;
 

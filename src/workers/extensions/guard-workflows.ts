@@ -7,7 +7,7 @@ import type { coresdk } from '@temporalio/proto';
 import type { Worker } from '@temporalio/worker';
 import { hideMessages } from '../../client/extensions/load-converter';
 import { opaquePriority } from '../../core/naming/opaque-names';
-import type { WorkflowCreator } from '../sdk-workflows';
+import type { WorkflowCreator } from '../../util/sdk-internals/sdk-worker';
 import type { UnreadableActivities } from './unreadable-activities';
 
 /** Call this before the worker runs. Returns false if this version of the SDK does not allow it. */

@@ -19,7 +19,7 @@ import {
 import type { coresdk } from '@temporalio/proto';
 import type { ActivityInterceptorsFactory } from '@temporalio/worker';
 import { EXEMPT_PAYLOADS, hasEncoding } from '../../client/extensions/payload-codec';
-import { visit, walkWorkflowActivation } from '../../client/extensions/sdk-payloads';
+import { visit, walkWorkflowActivation } from '../../util/sdk-internals/sdk-client';
 import { backoff } from '../../core/time/backoff';
 import { CadreError, type FailureType } from '../../core/errors/failures';
 import { type HandedBackUnread, handedBackIn } from '../../core/attempt/handed-back';

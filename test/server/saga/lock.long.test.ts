@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { Client, type WorkflowHandle } from '@temporalio/client';
 import { NativeConnection, Runtime, Worker } from '@temporalio/worker';
-import { bundleWorkflowCode } from '../../../src/workers/sdk-bundler';
+import { bundleWorkflowCode } from '../../../src/util/sdk-internals/sdk-bundler';
 import { lockActivity } from '../../../src/activities/saga/lock';
 import { connect } from '../../../src/client/connection/connection';
 import { TemporalLocks, staleLocks } from '../../../src/client/saga/locks';

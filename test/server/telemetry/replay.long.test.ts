@@ -4,7 +4,7 @@ import { Worker } from '@temporalio/worker';
 import { TELEMETRY_ACTIVITY } from '../../../src/core/tracing/task-trace';
 import { PREBUILT_BUNDLE } from '../../../src/workers/build-id';
 import { installRuntime } from '../../../src/workers/runtime';
-import { bundleWorkflowCode } from '../../../src/workers/sdk-bundler';
+import { bundleWorkflowCode } from '../../../src/util/sdk-internals/sdk-bundler';
 import { ROOT } from '../../support/cli';
 
 const FOLDER = join(ROOT, 'test', 'replay', 'histories');

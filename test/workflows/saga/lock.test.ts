@@ -9,7 +9,7 @@ import type { Envelope } from '../../../src/core/attempt/envelope';
 import type { LockRequest, LockStart, LockState } from '../../../src/core/saga/lock';
 import { lockId } from '../../../src/core/naming/names';
 import { TestCadre } from '../../../src/testing';
-import { bundleWorkflowCode } from '../../../src/workers/sdk-bundler';
+import { bundleWorkflowCode } from '../../../src/util/sdk-internals/sdk-bundler';
 import { holderQuery, releaseSignal } from '../../../src/workflows/messages';
 import { until } from '../../support/cli';
 import { type Holding, type holding, endSignal } from '../locking-saga';

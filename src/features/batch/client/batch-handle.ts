@@ -18,7 +18,7 @@ import { omitUndefined } from '../../../core/values/omit-undefined';
 import type { ModelUsage } from '../../../core/budget/usage';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { load } from '../../../storage/stored-values';
-import { decodeArrayFromPayloads } from '../../../client/extensions/sdk-payloads';
+import { decodeArrayFromPayloads } from '../../../util/sdk-internals/sdk-client';
 import { type ExecutionStatus, executionStatus } from '../../../client/listing/execution-status';
 import { BatchReader, type EndedRow, type HalfDoneRow } from './batch-reader';
 import { errorOfRun, startRun } from './batch-workflow';

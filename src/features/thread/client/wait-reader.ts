@@ -3,7 +3,7 @@ import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
 import { temporal } from '@temporalio/proto';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { isGone, livePollers } from '../../../client/deployment/queue';
-import { decodeArrayFromPayloads } from '../../../client/extensions/sdk-payloads';
+import { decodeArrayFromPayloads } from '../../../util/sdk-internals/sdk-client';
 import { contextOfPending } from '../../../client/task/pending-steps';
 import { describeTask } from '../../../client/task/task-description';
 import type { FailureType } from '../../../core/errors/failures';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { Client, Connection } from '@temporalio/client';
 import { defaultPayloadConverter } from '@temporalio/common';
 import { DefaultLogger } from '@temporalio/worker';
-import { bundleWorkflowCode } from '../../../../src/workers/sdk-bundler';
+import { bundleWorkflowCode } from '../../../../src/util/sdk-internals/sdk-bundler';
 import { LambdaEmulator } from '../../../../src/testing';
 import { pickPort } from '../../../../src/workers/local-server';
 import { controllerTest } from '../../../support/controller';

@@ -8,7 +8,7 @@ import type { CadreClient } from '../../../../src/assembly/cadre-client';
 import { withSettings } from '../../../../src/core/task/workflow-settings';
 import { defineAgent, defineTask, modelAgent, step } from '../../../../src/index';
 import { ScriptedModel } from '../../../../src/testing';
-import { bundleWorkflowCode } from '../../../../src/workers/sdk-bundler';
+import { bundleWorkflowCode } from '../../../../src/util/sdk-internals/sdk-bundler';
 import { agent } from '../../../support/agents';
 import { until } from '../../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
