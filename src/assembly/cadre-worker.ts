@@ -26,6 +26,8 @@ import { WorkflowThreads } from '../workers/workflow-worker-threads';
 import { StartingLedgerCheck, checkLedgerReach } from '../workers/local-ledger';
 import { deploymentOf } from '../workers/deployment';
 import { checkConnection, checkSdk } from '../client/sdk';
+import { keyringOf } from '../client/extensions/extend-client';
+import { checkNodeMembers, checkWorkflowMembers } from '../workers/check-sdk-members';
 import { workerTarget } from '../workers/worker-target';
 import { queueStatus } from '../workers/queue-status';
 import { scheduleCheck } from '../workers/schedule-check';
@@ -117,6 +119,7 @@ export class CadreWorker {
         `Expected \`lease\` as 1,500 to 600,000 ms, got ${JSON.stringify(lease)}`,
       );
     checkSdk();
+    checkNodeMembers();
     // The main pool runs the tasks of a batch's rows.
     const servesMain = roles.includes('agents') && (options.serve?.includes(MAIN) ?? true);
     if (roles.includes('workflows') || servesMain) checkRuntime(options.tasks ?? []);
@@ -125,6 +128,8 @@ export class CadreWorker {
       cadre,
       namespace,
     });
+    const hasHooks = options.onQuestion !== undefined || options.onEnd !== undefined;
+    if (roles.includes('workflows')) checkWorkflowMembers(keyringOf(client) !== undefined || hasHooks);
     const storeGate = new StoreGate(
       [artifacts, ledger],
       Runtime.instance().logger,

@@ -14,8 +14,8 @@ import {
   type WorkflowResultOptions,
   type WorkflowResultType,
 } from '@temporalio/client';
-import { msToTs } from '@temporalio/common';
 import type { TestWorkflowEnvironment } from '@temporalio/testing';
+import { msToTs } from '../core/time/sdk-time';
 import { omitUndefined } from '../core/values/omit-undefined';
 
 type TestConnection = TestWorkflowEnvironment['connection'];

@@ -9,7 +9,7 @@ import { CadreError } from '../core/errors/failures';
 import { isRecord } from '../core/values/json';
 import type { TemporalExtensions } from '../storage/temporal-extensions';
 import { extendBundle } from './extensions/bundle-extensions';
-import { bundleWorkflowCode } from '../util/sdk-internals/sdk-bundler';
+import { bundleWorkflowCode, withWorkflowsLoaded } from '../util/sdk-internals/sdk-bundler';
 import { CODE } from '../util/package-folders';
 
 const WORKFLOWS = join(CODE, 'workflows');
@@ -91,7 +91,7 @@ function nameProblem(code: string): string | undefined {
     console,
   });
   try {
-    runInContext(`${code}\n;__TEMPORAL__.importWorkflows();`, context, { timeout: LOAD_TIMEOUT });
+    runInContext(withWorkflowsLoaded(code), context, { timeout: LOAD_TIMEOUT });
   } catch (error) {
     if (isRecord(error) && error['name'] === WORKFLOW_NAME_TAKEN) return String(error['message']);
   }

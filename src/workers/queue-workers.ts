@@ -4,6 +4,7 @@ import type { AnyAgent } from '../activities/define-agent';
 import { CadreError } from '../core/errors/failures';
 import { MAIN, breakersQueue, poolQueue, taskQueue } from '../core/naming/names';
 import { builtFunction } from '../util/built-function';
+import { limitActivationTime } from '../util/sdk-internals/sdk-worker';
 import type { Role } from '../core/team/roles';
 import { PREBUILT_BUNDLE } from './build-id';
 import type { TemporalExtensions } from '../storage/temporal-extensions';
@@ -155,10 +156,10 @@ function workflowOptions(
 
 /**
  * The SDK aborts workflow code after 5 s on the clock, even if the process was frozen for most of that time.
- * On Node 20, that can end the process. The option is not part of the SDK's public types.
+ * On Node 20, that can end the process.
  */
-function freezeAllowance(): { readonly isolateExecutionTimeout?: string } {
+function freezeAllowance(): object {
   // In debug mode, the SDK has no limit.
   const isDebugMode = /^(1|t|true)$/i.test(process.env['TEMPORAL_DEBUG'] ?? '');
-  return isDebugMode ? {} : { isolateExecutionTimeout: '2m' };
+  return isDebugMode ? {} : limitActivationTime('2m');
 }

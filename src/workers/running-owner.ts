@@ -1,5 +1,5 @@
 /** Finds the task, thread or batch for which the current activity stores data. */
-import { asyncLocalStorage } from '@temporalio/activity';
+import { findActivityInfo } from '../util/sdk-internals/sdk-activity';
 import { SERVICE_WORKFLOWS, THREAD_WORKFLOW, originalId } from '../core/naming/names';
 import { threadWorkflowId } from '../core/thread/turn';
 import { isTurn } from '../core/thread/turn-of-task';
@@ -12,7 +12,7 @@ export async function findRunningOwner(
   artifacts: ArtifactStore,
   cadre: string,
 ): Promise<CopyOwner | undefined> {
-  const { namespace, workflowExecution, workflowType = '' } = asyncLocalStorage.getStore()?.info ?? {};
+  const { namespace, workflowExecution, workflowType = '' } = findActivityInfo() ?? {};
   if (namespace === undefined || workflowExecution === undefined) return undefined;
   if (workflowType !== THREAD_WORKFLOW && SERVICE_WORKFLOWS.includes(workflowType)) return undefined;
   const id = originalId(workflowExecution.workflowId);

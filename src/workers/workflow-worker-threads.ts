@@ -5,20 +5,24 @@
  *    time and 40 MB.
  * 2. A thread ends with the last worker that uses it. If threads are kept, it ends in
  *    {@link WorkflowThreads.close}.
- *
- * The SDK calls the two overridden methods when it creates a worker. If a version of the SDK does not call
- * them, each worker has its own thread.
+ * 3. Sharing needs the SDK's private API. Without it, each worker has its own thread.
  */
 import { readFile } from 'node:fs/promises';
 import { url as debuggerUrl } from 'node:inspector';
 import {
   type CompiledWorkerOptions,
   DefaultLogger,
-  type Logger,
-  Worker,
+  type Worker,
   type WorkerOptions,
 } from '@temporalio/worker';
-import type { Bundle, Workflow, WorkflowCreator } from '../util/sdk-internals/sdk-worker';
+import {
+  type Bundle,
+  type Workflow,
+  type WorkflowCreator,
+  definesImportWorkflows,
+  makeWorkerClass,
+} from '../util/sdk-internals/sdk-worker';
+import { reportMissingMembers } from './check-sdk-members';
 import { withStackTracesIfDebugging } from './stack-traces';
 import { createInstrumented } from './telemetry/instrument';
 
@@ -43,47 +47,19 @@ export class WorkflowThreads {
   /** The bundles, by file or code. */
   private readonly bundles = new Map<string, Promise<Bundle | undefined>>();
   private readonly threads = new Map<string, SharedWorkerThread>();
-  private readonly workers: typeof Worker & {
-    prepare(options: CompiledWorkerOptions, logger: Logger): Promise<void>;
-  };
+  private readonly workers = makeWorkerClass({
+    loadBundle: (options, original) => this.loadBundle(options, original),
+    startThread: (bundle, options, original) => {
+      this.settings ??= readSettings(options);
+      return this.share([bundle.filename, ...options.activities.keys()].join('\n'), () => {
+        checkBundle(bundle);
+        return original();
+      });
+    },
+  });
 
   /** `keep`: true to keep threads for later workers after their last worker has ended. */
-  constructor(private readonly keep = false) {
-    const { bundles } = this;
-    const share = this.share.bind(this);
-    const record = (options: CompiledWorkerOptions): void => void (this.settings ??= readSettings(options));
-    this.workers = class extends Worker {
-      static async prepare(options: CompiledWorkerOptions, logger: Logger): Promise<void> {
-        const bundle = await this.getOrCreateBundle(options, logger);
-        if (bundle !== undefined) await this.createWorkflowCreator(bundle, options, logger);
-      }
-
-      protected static override getOrCreateBundle(
-        options: CompiledWorkerOptions,
-        logger: Logger,
-      ): Promise<Bundle | undefined> {
-        const { codePath, code }: { codePath?: string; code?: string } = options.workflowBundle ?? {};
-        const name = codePath ?? code;
-        if (name === undefined) return super.getOrCreateBundle(options, logger);
-        // The SDK's own method also prepares the code for a debugger, which doubles the time.
-        const isPlain = codePath !== undefined && debuggerUrl() === undefined;
-        const bundle =
-          bundles.get(name) ?? (isPlain ? readBundle(codePath) : super.getOrCreateBundle(options, logger));
-        bundles.set(name, bundle);
-        return bundle;
-      }
-
-      protected static override createWorkflowCreator(
-        bundle: Bundle,
-        options: CompiledWorkerOptions,
-        logger: Logger,
-      ): Promise<WorkflowCreator> {
-        record(options);
-        const name = [bundle.filename, ...options.activities.keys()].join('\n');
-        return share(name, () => super.createWorkflowCreator(bundle, options, logger));
-      }
-    };
-  }
+  constructor(private readonly keep = false) {}
 
   /** Creates a Temporal worker whose workflows run in a shared thread. */
   create(options: WorkerOptions): Promise<Worker> {
@@ -107,6 +83,20 @@ export class WorkflowThreads {
     await Promise.allSettled(threads.map(async ({ creator }) => (await creator).destroy()));
   }
 
+  private loadBundle(
+    { workflowBundle }: CompiledWorkerOptions,
+    original: () => Promise<Bundle | undefined>,
+  ): Promise<Bundle | undefined> {
+    const { codePath, code }: { codePath?: string; code?: string } = workflowBundle ?? {};
+    const name = codePath ?? code;
+    if (name === undefined) return original();
+    // The SDK's own method also prepares the code for a debugger, which doubles the time.
+    const isPlain = codePath !== undefined && debuggerUrl() === undefined;
+    const bundle = this.bundles.get(name) ?? (isPlain ? readBundle(codePath) : original());
+    this.bundles.set(name, bundle);
+    return bundle;
+  }
+
   private async share(name: string, make: () => Promise<WorkflowCreator>): Promise<WorkflowCreator> {
     const thread = this.threads.get(name) ?? { creator: make(), users: 0 };
     this.threads.set(name, thread);
@@ -125,6 +115,13 @@ export class WorkflowThreads {
       },
     };
   }
+}
+
+/** Warns if workflow code cannot list the workflows of its bundle. */
+function checkBundle(bundle: Bundle): void {
+  if (definesImportWorkflows(bundle)) return;
+  const effect = 'tasks that are started by name may fail at their start';
+  reportMissingMembers([{ name: '__TEMPORAL__.importWorkflows', effect, isRequired: false }]);
 }
 
 function readSettings(options: CompiledWorkerOptions): ThreadSettings | undefined {

@@ -18,7 +18,8 @@ import type { TaskState } from '../core/event-log/state';
 import { type WorkflowSettings, splitSettings, withSettings } from '../core/task/workflow-settings';
 import { timeLimitReached } from '../core/engine/ending';
 import { guard } from './saga/saga-guard';
-import { delayUpdates, restoreSignals } from './early-messages';
+import { delayUpdates } from './early-messages';
+import { prependSignals } from './sdk-activator';
 import { resolveTask } from './task/resolve-task';
 import { thisRun } from './this-run';
 import { scopeOf } from '../core/task/task-scope';
@@ -31,7 +32,7 @@ export const applySettings: WorkflowInboundCallsInterceptor = {
     guard.start = args[0];
     if (settings === undefined || !patched('workflow-settings')) return next(input);
     guard.settings = settings;
-    restoreSignals(settings.signals ?? []);
+    prependSignals(settings.signals ?? []);
     const run = (given: unknown[], dates?: DatePaths): Promise<unknown> =>
       withinDeadline(startState(settings), () =>
         next({ ...input, args: dates === undefined ? given : [restoreDates(given[0], dates)] }),

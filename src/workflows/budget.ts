@@ -34,7 +34,7 @@ import {
 import { accountDetails } from '../core/budget/format';
 import { withApplicationFailure } from '../core/errors/failure-info';
 import type { Resume } from '../core/task/resume-input';
-import { maybeGetActivator } from './sdk-activator';
+import { workerHasActivity } from './sdk-activator';
 import { sleepOrUntil } from './sleep-or-until';
 import { patched } from './patches';
 import { isHistoryLong } from './history-bound';
@@ -82,7 +82,7 @@ const { [STORE_ACCOUNT_ACTIVITY]: storeAccount } = proxyLocalActivities<AccountA
 
 /** Returns true if this run stores its state. Earlier versions cannot replay such a run. */
 function storesState(): boolean {
-  const keepsOpen = maybeGetActivator()?.registeredActivityNames.has(KEEPS_ACCOUNTS_OPEN) === true;
+  const keepsOpen = workerHasActivity(KEEPS_ACCOUNTS_OPEN);
   return (workflowInfo().unsafe.isReplaying || !keepsOpen) && patched('close-idle-accounts');
 }
 

@@ -6,9 +6,8 @@ import {
   setDefaultSignalHandler,
   setDefaultUpdateHandler,
 } from '@temporalio/workflow';
-// SDK 1.24 has no public function that calls a handler.
 import type { EarlySignal } from '../core/task/workflow-settings';
-import { getActivator } from './sdk-activator';
+import { findUpdateHandler } from './sdk-activator';
 
 /** Removes the signals that have no handler yet, and returns them. */
 export function takeSignals(): EarlySignal[] {
@@ -16,17 +15,6 @@ export function takeSignals(): EarlySignal[] {
   setDefaultSignalHandler((name, ...args) => void signals.push({ name, args }));
   setDefaultSignalHandler(undefined);
   return signals;
-}
-
-/** Queues signals of the previous run, in front of those of this run. */
-export function restoreSignals(signals: readonly EarlySignal[]): void {
-  const { bufferedSignals, payloadConverter } = getActivator();
-  bufferedSignals.unshift(
-    ...signals.map(({ name, args }) => ({
-      signalName: name,
-      input: args.map((one) => payloadConverter.toPayload(one)),
-    })),
-  );
 }
 
 /** Delays updates until `work` has ended. The SDK would reject them, because they have no handler yet. */
@@ -46,12 +34,8 @@ export async function delayUpdates<Result>(work: () => Promise<Result>): Promise
 }
 
 function runUpdate(name: string, args: unknown[]): unknown {
-  const { updateHandlers, defaultUpdateHandler } = getActivator();
-  const entry = updateHandlers.get(name);
-  if (entry === undefined) {
-    if (defaultUpdateHandler !== undefined) return defaultUpdateHandler(name, ...args);
-    throw ApplicationFailure.nonRetryable(`No registered handler for update: ${name}`);
-  }
+  const entry = findUpdateHandler(name);
+  if (entry === undefined) throw ApplicationFailure.nonRetryable(`No registered handler for update: ${name}`);
   try {
     entry.validator?.(...args);
   } catch (error) {

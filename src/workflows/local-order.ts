@@ -3,7 +3,7 @@
  * replay delivers all known results in one. Their continuations would then interleave, and make other commands.
  */
 import { CancellationScope, condition, workflowInfo } from '@temporalio/workflow';
-import { getActivator } from './sdk-activator';
+import { getRunKey } from './sdk-activator';
 
 /** More than the longest chain of conditions in which each one makes the next true. */
 const SETTLING_ROUNDS = 4;
@@ -19,14 +19,14 @@ const orders = new WeakMap<object, Order>();
 
 /** True once this run has used {@link inOrder}. Always false for histories of f890a82. */
 export function ordersResults(): boolean {
-  return orders.has(getActivator());
+  return orders.has(getRunKey());
 }
 
 /** Returns the result of a local activity after the workflow has handled all earlier events. */
 export async function inOrder<Result>(activity: Promise<Result>): Promise<Result> {
   const { historyLength } = workflowInfo();
-  const order = orders.get(getActivator()) ?? { started: 0, open: 0 };
-  orders.set(getActivator(), order);
+  const order = orders.get(getRunKey()) ?? { started: 0, open: 0 };
+  orders.set(getRunKey(), order);
   const number = (order.started += 1);
   const isFirst = (order.open += 1) === 1;
   try {

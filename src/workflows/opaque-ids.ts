@@ -1,6 +1,6 @@
 import { workflowInfo } from '@temporalio/workflow';
 import { OPAQUE_IDS, opaqueActivityId } from '../core/naming/opaque-names';
-import { maybeGetActivator } from './sdk-activator';
+import { hasUsedPatch, workerHasActivity } from './sdk-activator';
 import { patched } from './patches';
 
 /**
@@ -8,11 +8,8 @@ import { patched } from './patches';
  * records the answer for replays.
  */
 export function usesOpaqueIds(): boolean {
-  // SDK 1.24 has no public list of the worker's activities or of the run's patches.
-  const sdk = maybeGetActivator();
-  const isPatched = (sdk as { sentPatches?: Set<string> } | undefined)?.sentPatches?.has(OPAQUE_IDS);
-  const mayUse = workflowInfo().unsafe.isReplaying || sdk?.registeredActivityNames.has(OPAQUE_IDS);
-  return (isPatched === true || mayUse === true) && patched(OPAQUE_IDS);
+  const mayUse = workflowInfo().unsafe.isReplaying || workerHasActivity(OPAQUE_IDS);
+  return (mayUse || hasUsedPatch(OPAQUE_IDS)) && patched(OPAQUE_IDS);
 }
 
 /** Returns the id under which Temporal stores the activity `id`. */

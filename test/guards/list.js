@@ -647,6 +647,36 @@ const ACCESS = [
 /** @type {Guard[]} */
 const ENCRYPTION = [
   {
+    title: 'opaque ids: a worker refuses an SDK without the list of activities',
+    file: 'src/workers/check-sdk-members.ts',
+    text: 'listsActivities ? [] : [activityNames]',
+    replacement: '[]',
+    test: {
+      file: 'test/server/extensions/sdk-members.test.ts',
+      title: 'a worker does not start if the list of activities that hides ids %s',
+    },
+  },
+  {
+    title: 'opaque ids: a worker with keys refuses an SDK that it cannot check',
+    file: 'src/assembly/cadre-worker.ts',
+    text: 'keyringOf(client) !== undefined || hasHooks',
+    replacement: 'hasHooks',
+    test: {
+      file: 'test/server/extensions/sdk-members.test.ts',
+      title: 'a worker with %s does not start if the activator cannot be checked',
+    },
+  },
+  {
+    title: 'opaque ids: a workflow learns that its worker has keys',
+    file: 'src/workflows/sdk-activator.ts',
+    text: 'registeredActivityNames.has(name)',
+    replacement: 'registeredActivityNames.has(`${name}?`)',
+    test: {
+      file: 'test/server/extensions/encryption.test.ts',
+      title: 'the database has no user text with keys, and clear histories stay readable',
+    },
+  },
+  {
     title: 'require_auth refuses a server that omits its SCRAM proof',
     file: 'src/storage/postgres/login-guard.ts',
     text: "&& !this.hasServerProof ? 'none'",

@@ -1,7 +1,8 @@
 /** Runs the attempts and pauses of one step or compensation inside another activity. */
-import { Context, asyncLocalStorage } from '@temporalio/activity';
+import type { Context } from '@temporalio/activity';
 import { TimeoutFailure } from '@temporalio/common';
 import { type AttemptScope, type RowCallRecords, makeActivityScope } from '../attempt/scope';
+import { makeNestedContext, runInContext } from '../../util/sdk-internals/sdk-activity';
 import { TIMER_MAXIMUM } from '../../util/waiting';
 import { makeGetterAdder } from '../../util/make-getter-adder';
 
@@ -103,9 +104,10 @@ export class Work {
           timer = setTimeout(timeOut, Math.min(ms, TIMER_MAXIMUM));
         };
         startTimer(timeout);
-        asyncLocalStorage
-          .run(this.makeContext(info, signal), activity, this.makeScope(info, signal))
-          .then(resolve, reject);
+        runInContext(this.makeContext(info, signal), activity, this.makeScope(info, signal)).then(
+          resolve,
+          reject,
+        );
       });
     } finally {
       clearTimeout(timer);
@@ -141,8 +143,8 @@ export class Work {
   private makeContext({ id, agent, task, timeout, onHeartbeat }: AttemptInfo, signal: AbortSignal): Context {
     const { host } = this;
     const { heartbeatTimeoutMs: _heartbeatTimeoutMs, ...info } = host.info;
-    return new Context(
-      {
+    return makeNestedContext(host, {
+      info: {
         ...info,
         activityId: id,
         activityType: agent,
@@ -151,13 +153,12 @@ export class Work {
         startToCloseTimeoutMs: timeout,
         workflowExecution: { workflowId: task, runId: info.workflowExecution?.runId ?? '' },
       },
-      host.cancelled,
       signal,
       onHeartbeat,
-      undefined,
-      host.log,
-      host.metricMeter,
-      withDetails({}, () => host.cancellationDetails as NonNullable<Context['cancellationDetails']>),
-    );
+      cancellation: withDetails(
+        {},
+        () => host.cancellationDetails as NonNullable<Context['cancellationDetails']>,
+      ),
+    });
   }
 }

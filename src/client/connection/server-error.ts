@@ -1,7 +1,5 @@
 import { CadreError } from '../../core/errors/failures';
-
-/** The mark by which `instanceof` recognises a `ServiceError` of Temporal's SDK. */
-const SERVICE_ERROR = Symbol.for('__temporal_isServiceError');
+import { SERVICE_ERROR } from '../../util/sdk-internals/sdk-client';
 
 /** The error of a request to Temporal, with the remedy for its cause. One failure type has several causes. */
 export class ServerError extends CadreError {

@@ -8,7 +8,6 @@ import {
   arrayFromPayloads,
   defaultPayloadConverter,
 } from '@temporalio/common';
-import { historyFromJSON } from '@temporalio/common/lib/proto-utils';
 import { temporal } from '@temporalio/proto';
 import { isQuestionFailure } from '../../core/task/questions';
 import { isRefusal } from '../../core/breaker/refusal';
@@ -21,6 +20,7 @@ import { splitSettings } from '../../core/task/workflow-settings';
 import {
   decodeArrayFromPayloads,
   decodeOptionalFailureToOptionalError,
+  historyFromJSON,
 } from '../../util/sdk-internals/sdk-client';
 import { unreadablePayload } from '../extensions/unreadable-payload';
 import type { EventContext, SerializationContexts } from './serialization-contexts';

@@ -4,11 +4,11 @@
  */
 import type { Client } from '@temporalio/client';
 import type { LoadedDataConverter } from '@temporalio/common';
-import { historyToJSON } from '@temporalio/common/lib/proto-utils';
 import { CadreError } from '../../core/errors/failures';
 import { EXPORT_FORMAT, type ExportHeader, ExportLines } from '../../core/event-log/export-format';
 import { HashChain } from '../../core/event-log/hash-chain';
 import { logProjection } from '../../core/event-log/logged-types';
+import { historyToJSON } from '../../util/sdk-internals/sdk-client';
 import { isNotFound } from '../connection/grpc-status';
 import { type HistoryEvent, factsOf } from './history-decoder';
 import { findRuns, readRun } from './history-reader';

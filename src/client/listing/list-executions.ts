@@ -6,7 +6,7 @@ import type { Client, ListOptions, WorkflowClient, WorkflowExecutionInfo } from 
 import type { LoadedDataConverter, Payload } from '@temporalio/common';
 import type { CadreError } from '../../core/errors/failures';
 import { SERVICE_WORKFLOWS } from '../../core/naming/names';
-import { decodeMapFromPayloads } from '../../util/sdk-internals/sdk-client';
+import { decodeMapFromPayloads, withDataConverter } from '../../util/sdk-internals/sdk-client';
 import { orUnreadable } from './unreadable-task';
 
 export interface ListedExecution extends WorkflowExecutionInfo {
@@ -29,7 +29,7 @@ function withoutDecoding({ workflow, options: { loadedDataConverter } }: Client)
     payloadCodecs: [],
     payloadConverter: { toPayload: () => ({}), fromPayload: () => undefined as never },
   };
-  return Object.create(workflow, { dataConverter: { value: converter } }) as WorkflowClient;
+  return withDataConverter(workflow, converter);
 }
 
 async function decodeMemo(client: Client, execution: WorkflowExecutionInfo): Promise<ListedExecution> {

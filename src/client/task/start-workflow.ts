@@ -1,10 +1,5 @@
 /** Starts the workflow of a task, a saga or a batch. */
-import {
-  type Client,
-  InternalConnectionLikeSymbol,
-  type WorkflowHandleWithFirstExecutionRunId,
-  type WorkflowStartOptions,
-} from '@temporalio/client';
+import type { Client, WorkflowHandleWithFirstExecutionRunId, WorkflowStartOptions } from '@temporalio/client';
 import { isRecord } from '../../core/values/json';
 import {
   BUILT_IN_WORKFLOWS,
@@ -15,6 +10,7 @@ import {
 import { GRPC_STATUS } from '../connection/grpc-status';
 import { traceMemo } from '../../core/tracing/task-trace';
 import { type TaskLabels, labelsOfStart, startLabelsMemo } from '../../core/task/labels';
+import { supportsEagerStart } from '../../util/sdk-internals/sdk-client';
 import { callerSpan } from '../caller-span';
 import { forgetAttentionAttribute, hasAttentionAttribute } from './attention-attribute';
 import { escapedLine } from '../../core/text/details-text';
@@ -45,15 +41,6 @@ function chooseWorkflowTaskTimeout([input]: readonly unknown[] = []):
 const FEW_STEPS = 100;
 
 /**
- * Returns true if the client uses the connection of a worker in this process. That worker can then start new
- * workflows at once (Temporal's eager start).
- */
-function startsEagerly({ connection }: Client): boolean {
-  type Internal = { readonly [InternalConnectionLikeSymbol]?: { readonly supportsEagerStart?: boolean } };
-  return (connection as Internal)[InternalConnectionLikeSymbol]?.supportsEagerStart === true;
-}
-
-/**
  * Starts a task or saga. Sets the search attribute to `no` if the namespace has it. If the server rejects the
  * attribute, starts without it: the attribute may be new or just removed. Throws what the start throws.
  * `labels`: those that the arguments do not contain.
@@ -71,7 +58,7 @@ export async function startTaskWorkflow(
     ...(given.staticSummary && { staticSummary: escapedLine(given.staticSummary) }),
     memo: { ...traceMemo(callerSpan()), ...startLabelsMemo(known), ...given.memo },
     workflowTaskTimeout: chooseWorkflowTaskTimeout(given.args),
-    ...(startsEagerly(client) ? { requestEagerStart: true } : {}),
+    ...(supportsEagerStart(client.connection) ? { requestEagerStart: true } : {}),
   };
   if (!(await hasAttentionAttribute(client))) return client.workflow.start(type, options);
   try {

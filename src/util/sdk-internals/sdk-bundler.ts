@@ -1,3 +1,4 @@
+/** The private API of the bundler in Temporal's SDK. `sdk-client.ts` has the rules of this folder. */
 import * as sdk from '@temporalio/worker';
 
 /**
@@ -17,4 +18,9 @@ export async function bundleWorkflowCode(
     >;
     return bundler.bundleWorkflowCode(options);
   }
+}
+
+/** Returns a script that runs the code of a bundle, and then loads its workflows. */
+export function withWorkflowsLoaded(code: string): string {
+  return `${code}\n;__TEMPORAL__.importWorkflows();`;
 }

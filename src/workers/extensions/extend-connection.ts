@@ -7,12 +7,13 @@ import type { NativeConnection, WorkerInterceptors, WorkerOptions } from '@tempo
 import { telemetry } from '../../activities/telemetry/telemetry';
 import { withPlugins } from '../../client/extensions/extend-client';
 import { loadConverter } from '../../client/extensions/load-converter';
-import { CadreError } from '../../core/errors/failures';
 import { electionId } from '../../core/naming/names';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { OPAQUE_IDS } from '../../core/naming/opaque-names';
 import type { Keyring } from '../../storage/encryption/keyring';
 import type { TemporalExtensions, TemporalPlugin } from '../../storage/temporal-extensions';
+import { replaceConverter } from '../../util/sdk-internals/sdk-worker';
+import { reportMissingMembers } from '../check-sdk-members';
 import { allowFixedSlots } from '../slots/slot-options';
 import { guardWorkflows } from './guard-workflows';
 import type { UnreadableActivities } from './unreadable-activities';
@@ -96,13 +97,11 @@ function converterPlugin({
     runWorker(worker, next) {
       const converter = worker.options.dataConverter as LoadedDataConverter;
       const isGuarded = guardWorkflows(worker, converter, keyring !== undefined, unreadable);
-      if (!isGuarded && keyring !== undefined)
-        throw new CadreError(
-          'SdkMismatch',
-          'Cadre cannot encrypt failures with this version of the Temporal SDK',
-        );
-      // The SDK's worker loads converters only from files, which a built function does not have.
-      Object.assign(worker.options.loadedDataConverter, isGuarded ? unreadable.defer(converter) : converter);
+      if (!isGuarded) {
+        const effect = 'Cadre cannot encrypt failures, or return activities for which it has no key';
+        reportMissingMembers([{ name: 'Worker.workflowCreator', effect, isRequired: keyring !== undefined }]);
+      }
+      replaceConverter(worker, isGuarded ? unreadable.defer(converter) : converter);
       return next(worker);
     },
   };

@@ -7,7 +7,7 @@ import type { coresdk } from '@temporalio/proto';
 import type { Worker } from '@temporalio/worker';
 import { hideMessages } from '../../client/extensions/load-converter';
 import { opaquePriority } from '../../core/naming/opaque-names';
-import type { WorkflowCreator } from '../../util/sdk-internals/sdk-worker';
+import { findWorkflowCreator } from '../../util/sdk-internals/sdk-worker';
 import type { UnreadableActivities } from './unreadable-activities';
 
 /** Call this before the worker runs. Returns false if this version of the SDK does not allow it. */
@@ -18,7 +18,7 @@ export function guardWorkflows(
   unreadable: UnreadableActivities,
 ): boolean {
   if (worker.options.workflowBundle === undefined) return true;
-  const { workflowCreator: creator } = worker as unknown as { workflowCreator?: WorkflowCreator };
+  const creator = findWorkflowCreator(worker);
   if (creator === undefined) return false;
   const create = creator.createWorkflow.bind(creator);
   creator.createWorkflow = async (options) => {

@@ -2,7 +2,7 @@ import { CancellationScope, condition, defineSignal, setHandler, sleep } from '@
 import { type Refusal, isWakeable, refusalTimer } from '../../core/breaker/refusal';
 import { WAKE_STEP_SIGNAL } from '../../core/naming/names';
 import type { TaskState } from '../../core/event-log/state';
-import { getActivator } from '../sdk-activator';
+import { getRunKey } from '../sdk-activator';
 
 const wakeSignal = defineSignal<[step: string]>(WAKE_STEP_SIGNAL);
 
@@ -17,8 +17,8 @@ interface Sleepers {
 const sleepersByRun = new WeakMap<object, Sleepers>();
 
 function getSleepers(): Sleepers {
-  const sleepers = sleepersByRun.get(getActivator()) ?? { woken: new Set(), sleepsUntil: new Map() };
-  sleepersByRun.set(getActivator(), sleepers);
+  const sleepers = sleepersByRun.get(getRunKey()) ?? { woken: new Set(), sleepsUntil: new Map() };
+  sleepersByRun.set(getRunKey(), sleepers);
   return sleepers;
 }
 

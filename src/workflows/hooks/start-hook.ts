@@ -10,7 +10,7 @@ import { type TaskScope, scopeOf } from '../../core/task/task-scope';
 import { failureInfo } from '../../core/errors/failure-info';
 import type { EndCall, HookRequest, QuestionCall } from '../../core/hooks/hook-request';
 import { HOOK_ACTIVITIES, HOOK_WORKFLOW } from '../../core/hooks/hook-names';
-import { maybeGetActivator } from '../sdk-activator';
+import { workerHasActivity } from '../sdk-activator';
 import { patched } from '../patches';
 import { escapedLine } from '../../core/text/details-text';
 
@@ -20,10 +20,8 @@ import { escapedLine } from '../../core/text/details-text';
  */
 export function hasHook(hook: (QuestionCall | EndCall)['hook']): boolean {
   const activity = HOOK_ACTIVITIES[hook];
-  // SDK 1.24 has no public list of the worker's activities.
-  const mayHave =
-    workflowInfo().unsafe.isReplaying || maybeGetActivator()?.registeredActivityNames.has(activity);
-  return mayHave === true && patched(activity);
+  const mayHave = workflowInfo().unsafe.isReplaying || workerHasActivity(activity);
+  return mayHave && patched(activity);
 }
 
 /** Starts the workflow of a hook. Resolves when the server has it, and never rejects. */

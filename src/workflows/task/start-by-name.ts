@@ -18,6 +18,7 @@ import { withSettings } from '../../core/task/workflow-settings';
 import { takeSignals } from '../early-messages';
 import { resolveTask } from './resolve-task';
 import { thisRun } from '../this-run';
+import { listBundledWorkflows } from '../sdk-activator';
 import { patched } from '../patches';
 
 export const startByName: WorkflowInboundCallsInterceptor = {
@@ -34,10 +35,7 @@ function mayBeWorkflow(): boolean {
 }
 
 function hasOwnWorkflows(): boolean {
-  const bundle = Reflect.get(globalThis, '__TEMPORAL__') as { importWorkflows(): object };
-  return Object.keys(bundle.importWorkflows()).some(
-    (name) => name !== 'Saga' && !BUILT_IN_WORKFLOWS.includes(name),
-  );
+  return listBundledWorkflows().some((name) => name !== 'Saga' && !BUILT_IN_WORKFLOWS.includes(name));
 }
 
 async function continueIfWorkflow(task: string, start: unknown): Promise<void> {

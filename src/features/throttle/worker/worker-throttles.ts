@@ -5,7 +5,7 @@
  * 2. A key without claims has no timer and sends nothing.
  */
 import { createHash, randomUUID } from 'node:crypto';
-import { asyncLocalStorage } from '@temporalio/activity';
+import { findActivityInfo } from '../../../util/sdk-internals/sdk-activity';
 import type { AnyAgent } from '../../../activities/define-agent';
 import type { ThrottlePermit, Throttles } from '../../../activities/throttle';
 import type { Envelope } from '../../../core/attempt/envelope';
@@ -131,7 +131,7 @@ function hashTenant(tenant: string): string {
 
 /** Returns the address of a step that is an activity. The steps of batch rows run within the activity of their range. */
 function findAddress({ kind, step }: Envelope): StepAddress | undefined {
-  const info = asyncLocalStorage.getStore()?.info;
+  const info = findActivityInfo();
   const workflowId = info?.workflowExecution?.workflowId;
   if (workflowId === undefined || info?.workflowType === BATCH_WORKFLOW) return undefined;
   return kind === 'act' ? { workflowId, step } : undefined;
