@@ -76,7 +76,8 @@ export function runStep(
   const work: AttemptWork<unknown, ActOutcome> = {
     agent,
     envelope,
-    start: { ...request, learning, answers, delegation },
+    start: { ...request, answers },
+    access: { learning, delegation },
     async act(attempt, onStart) {
       limits.attempt = attempt;
       if (request.knowledgeOf !== undefined) await knowledge.inherit();
@@ -131,7 +132,7 @@ async function suspend(
 ): Promise<ActOutcome> {
   if (attempt.endedBy !== undefined) throw attempt.endedBy;
   attempt.abort(new Error('The step waits for the agents that it called'));
-  attempt.keepInCache();
+  attempt.records.keepInCache();
   const waiting = await delegation.suspension();
   const suspension = { ...waiting, calls: await knowledge.passOn(waiting.calls), handedBack: attempt.kept() };
   return {
@@ -207,7 +208,8 @@ export function runCompensation(
   const work: AttemptWork<void, UndoOutcome> = {
     agent,
     envelope,
-    start: { ...request, learning },
+    start: request,
+    access: { learning },
     async act(attempt, onStart) {
       limits.attempt = attempt;
       const { context } = attempt;

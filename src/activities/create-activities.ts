@@ -18,7 +18,7 @@ import {
   compensateActivity,
 } from './agent-activity';
 import { agentsByName } from './agents-by-name';
-import { withEarlierAttempts } from './attempt/attempt';
+import { withEarlierAttempts } from './attempt/attempt-failure';
 import type { AnyAgent } from './define-agent';
 import { Memory } from './crdt/memory';
 import {

@@ -204,7 +204,7 @@ const MONEY = [
   },
   {
     title: 'calls before the first heartbeat count',
-    file: 'src/activities/attempt/attempt.ts',
+    file: 'src/activities/attempt/attempt-records.ts',
     text: ' || mayBeUnreported;',
     replacement: ';',
     test: {
@@ -834,8 +834,8 @@ const EFFECTS = [
   },
   {
     title: 'dead worker: an open `once` keeps its timeout',
-    file: 'src/activities/attempt/attempt.ts',
-    text: 'this.note?.runEffect(effect) ?? effect()',
+    file: 'src/activities/attempt/attempt-context.ts',
+    text: 'worker.note?.runEffect(effect) ?? effect()',
     replacement: 'effect()',
     test: {
       file: 'test/activities/attempt-note.test.ts',
@@ -944,8 +944,8 @@ const EFFECTS = [
   },
   {
     title: 'the gate lets a stopping worker begin no call',
-    file: 'src/activities/attempt/attempt.ts',
-    text: 'return lifetime === undefined || this.hasRecorded;',
+    file: 'src/activities/attempt/hand-back.ts',
+    text: 'return lifetime === undefined || hasRecorded;',
     replacement: 'return false;',
     test: {
       file: 'test/server/deployment/call-gate.test.ts',
@@ -984,7 +984,7 @@ const EFFECTS = [
   },
   {
     title: 'the gate confirms an effect',
-    file: 'src/activities/attempt/attempt.ts',
+    file: 'src/activities/attempt/attempt-records.ts',
     text: 'confirm: () => this.gate.confirmWrite(),',
     replacement: '',
     test: { file: 'test/server/deployment/call-gate.test.ts', title: 'keeps an effect of %s from beginning' },

@@ -1,7 +1,7 @@
 import { toApplicationFailure } from '../../core/errors/failure-info';
 import { CadreError } from '../../core/errors/failures';
 import { begunAttempts } from '../../core/attempt/missed-retries';
-import type { AttemptStart } from './attempt';
+import type { AttemptStart } from './attempt-options';
 import { readDetails } from './heartbeat';
 import type { AttemptScope } from './scope';
 

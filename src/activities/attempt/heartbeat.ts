@@ -75,7 +75,7 @@ export class Heartbeat {
     >,
     last: unknown,
     begun?: number,
-    private readonly reporting: CallReporting = 'atOnce',
+    readonly reporting: CallReporting = 'atOnce',
   ) {
     this.details = { ...readDetails(last), ...omitUndefined({ begun }) };
     this.lastCheckpoint = this.details.checkpoint;

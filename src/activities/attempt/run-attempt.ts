@@ -3,7 +3,8 @@ import { type Envelope, idempotencyKey } from '../../core/attempt/envelope';
 import { orAborted } from '../../core/time/or-aborted';
 import type { ActRequest } from '../../core/task/activity-payloads';
 import type { ArtifactStore } from '../../storage/artifact-store';
-import { Attempt, type AttemptStart } from './attempt';
+import { Attempt } from './attempt';
+import type { AttemptAccess, AttemptLimits, AttemptStart } from './attempt-options';
 import type { PartWriters } from '../part-writers';
 import type { OpenModelAccess } from './attempt-models';
 import type { Breakers } from '../breaker/breakers';
@@ -80,7 +81,8 @@ export interface AgentDependencies extends AgentStores {
 export interface AttemptWork<Output, Result> {
   readonly agent: AnyAgent;
   readonly envelope: Envelope;
-  readonly start: Omit<AttemptStart, 'artifacts'> & Pick<ActRequest, 'undoable'>;
+  readonly start: AttemptStart & Pick<ActRequest, 'undoable'>;
+  readonly access: Pick<AttemptAccess, 'learning' | 'delegation'>;
   /** Loads the input, and runs the agent's `act` or `compensate`. Calls `onStart` just after it has called that function. */
   act(attempt: Attempt, onStart: () => void): Promise<Output>;
   /** Stores the output, and returns the result of the activity. */
@@ -98,7 +100,7 @@ async function runAttempt<Output, Result>(
   // A compensation starts again without a pause, and only a limited number of times.
   const storeGate = envelope.kind === 'act' ? dependencies.storeGate : undefined;
   const { name, throttle } = agent;
-  const onBusy: OnBusy = (account, waited) => attempt.leaveBusyAccount(account, waited);
+  const onBusy: OnBusy = (account, waited) => attempt.handBack.leaveBusyAccount(account, waited);
   const charge = budgets?.openCharge(agent, envelope, scope.signal, scope.rowCalls?.draws, onBusy);
   // A compensation does not ask the breaker.
   const guard = envelope.kind === 'act' ? breakers?.findGuard(agent) : undefined;
@@ -111,9 +113,10 @@ async function runAttempt<Output, Result>(
     permit?.reportStart();
   };
   // After an agent's own code has started, it may have done work that no store knows of.
+  // Only the code before `once` or a recorded call must be safe to repeat.
   if (storeRetries !== undefined && storeGate !== undefined)
     storeRetries.mayLeave = () =>
-      !storeGate.isOpen && (!hasStarted || isModelAgent(agent) || attempt.isRepeatable);
+      !storeGate.isOpen && (!hasStarted || isModelAgent(agent) || attempt.records.isUsed);
   const isUndoable = agent.compensate !== undefined || start.undoable === true;
   const act = async (): Promise<Output> => {
     const output = await work.act(attempt, onStart);
@@ -124,7 +127,7 @@ async function runAttempt<Output, Result>(
   };
   const actAndStore = async (): Promise<Result> => {
     permit?.begin();
-    return work.store(attempt, await attempt.withinCallLimit(act()));
+    return work.store(attempt, await attempt.clock.withinCallLimit(act()));
   };
   // A function is killed at its time limit. An agent that ignores its signal must not keep it running until then.
   const run = (): Promise<Result> =>
@@ -147,7 +150,7 @@ async function runAttempt<Output, Result>(
     if (performance.now() - waitBegan > NOTABLE_WAIT && !scope.isLocal) {
       // The calls of a model agent pass the gate one by one. Other agents may write at once.
       if (!recordsAllWork(agent)) await attempt.gate.confirmWrite();
-      if (dependencies.stopping?.aborted) attempt.leaveWorker();
+      if (dependencies.stopping?.aborted) attempt.handBack.leaveWorker();
     }
     // 3. The tombstone comes after both, because the step may have been undone while they answered.
     await checkTombstone(envelope, isUndoable, ledger);
@@ -157,7 +160,7 @@ async function runAttempt<Output, Result>(
     const rest = permit === undefined ? scope : { ...scope, timeLimit: attempt.timeLeft };
     return await runGuarded(guard, rest, attempt, start.handedBack?.waited === true, run);
   } catch (error) {
-    attempt.keepInCache();
+    attempt.records.keepInCache();
     if (permit?.lost !== undefined) throw await attempt.toFailure(permit.lost);
     throw await attempt.toFailure(callGuard === undefined ? error : await attempt.guard.classify(error));
   } finally {
@@ -185,9 +188,9 @@ export function observeAndRunAttempt<Output, Result>(
 /** Makes the agent's context, and starts the heartbeats. Its stores and the returned ledger wait through an outage. */
 function openAttempt(
   scope: AttemptScope,
-  { agent, envelope, start }: Pick<AttemptWork<unknown, unknown>, 'agent' | 'envelope' | 'start'>,
+  { agent, envelope, start, access }: Omit<AttemptWork<unknown, unknown>, 'act' | 'store'>,
   dependencies: AgentDependencies,
-  limits: Pick<AttemptStart, 'charge' | 'callGuard'>,
+  limits: AttemptLimits,
 ): { attempt: Attempt; ledger: EffectLedger; storeRetries: StoreRetries | undefined } {
   const { artifacts, ledger, breakers, streams, lifetime, models, waitsForStores, cache, jobs } =
     dependencies;
@@ -199,23 +202,30 @@ function openAttempt(
   // A compensation or a code agent would repeat its unrecorded writes, and a local activity cannot change its worker.
   const leavesBetweenCalls = recordsAllWork(agent) && envelope.kind === 'act' && !scope.isLocal;
   const attempt = new Attempt(scope, envelope, {
-    ...start,
-    ...limits,
-    // Voters and compensations cannot ask.
-    asksBeforeWrites: hasTeamDefaults(agent) && start.answers !== undefined,
-    isOnlyAttempt: dependencies.isOnlyAttempt,
-    note: openAttemptNote(scope, { agent, envelope, start }, dependencies.notes),
-    cache,
-    jobs,
-    streams,
-    lifetime,
-    stopping: leavesBetweenCalls ? dependencies.stopping : undefined,
-    artifacts: storeRetries?.artifacts(artifacts) ?? artifacts,
-    storeRetries,
-    effects,
-    models: {
-      open: models,
-      findGuard: async (model) => breakers?.findModelGuard(model, agent, envelope.kind),
+    start,
+    limits,
+    stores: {
+      artifacts: storeRetries?.artifacts(artifacts) ?? artifacts,
+      effects,
+      streams,
+      cache,
+      storeRetries,
+      isOnlyAttempt: dependencies.isOnlyAttempt,
+    },
+    access: {
+      ...access,
+      jobs,
+      // Voters and compensations cannot ask.
+      asksBeforeWrites: hasTeamDefaults(agent) && start.answers !== undefined,
+      models: {
+        open: models,
+        findGuard: async (model) => breakers?.findModelGuard(model, agent, envelope.kind),
+      },
+    },
+    worker: {
+      lifetime,
+      stopping: leavesBetweenCalls ? dependencies.stopping : undefined,
+      note: openAttemptNote(scope, { agent, envelope, start }, dependencies.notes),
     },
   });
   return { attempt, ledger: effects.ledger, storeRetries };

@@ -121,7 +121,7 @@ export function leaderActivity<Asking extends WorkRequest, Body>(
     }
     const payer = agents.get(AGENT_FOR_WORK[envelope.kind as LeaderWork]);
     const signal = AbortSignal.any([scope.signal, over]);
-    const onBusy: OnBusy = (account, waited) => attempt.leaveBusyAccount(account, waited);
+    const onBusy: OnBusy = (account, waited) => attempt.handBack.leaveBusyAccount(account, waited);
     const charge = payer && budgets?.openCharge(payer, envelope, signal, undefined, onBusy);
     const { waited, held, voted } = request;
     const handedBack = {
@@ -133,18 +133,21 @@ export function leaderActivity<Asking extends WorkRequest, Body>(
       scope,
       { ...envelope, term },
       {
-        // The arbiter gets the input of the vote, so the same text is untrusted for it as for the voters.
-        ...omitUndefined({ input: voted?.input, outputs: voted?.outputs, untrusted: voted?.untrusted }),
-        ...goalFields(request),
-        instruction,
-        signal: over,
-        lifetime,
-        stopping: payer !== undefined && recordsAllWork(payer) ? stopping : undefined,
-        charge,
-        handedBack,
-        streams,
-        artifacts: storeRetries.artifacts(artifacts),
-        storeRetries,
+        start: {
+          // The arbiter gets the input of the vote, so the same text is untrusted for it as for the voters.
+          ...omitUndefined({ input: voted?.input, outputs: voted?.outputs, untrusted: voted?.untrusted }),
+          ...goalFields(request),
+          instruction,
+          handedBack,
+        },
+        stores: { artifacts: storeRetries.artifacts(artifacts), streams, storeRetries },
+        limits: { charge },
+        access: {},
+        worker: {
+          lifetime,
+          stopping: payer !== undefined && recordsAllWork(payer) ? stopping : undefined,
+          signal: over,
+        },
       },
     );
     let { workload } = request;
