@@ -55,8 +55,6 @@ test.each(PAGES)('the links of %s lead to files and headings', (page) => {
 
 /** Pages for maintainers, which may name any file of the repository. */
 const FOR_MAINTAINERS = ['CONTRIBUTING.md', 'docs/design.md', 'test/released/README.md'];
-/** The only exception: docs/guarantees.md names this page for maintainers. */
-const TEST_MATRIX = 'test/guarantees/README.md';
 
 /** Returns the Markdown pages of the repository that `page` names and the package lacks, also outside links. */
 function listUnpackedPages(page: string): string[] {
@@ -76,7 +74,6 @@ function listUnpackedPages(page: string): string[] {
 test.each(PAGES.filter((page) => isPacked(page) && !FOR_MAINTAINERS.includes(page)))(
   '%s names only pages that the package has',
   (page) => {
-    const allowed = page === 'docs/guarantees.md' ? [TEST_MATRIX] : [];
-    expect(listUnpackedPages(page).filter((path) => !allowed.includes(path))).toEqual([]);
+    expect(listUnpackedPages(page)).toEqual([]);
   },
 );

@@ -12,7 +12,7 @@ import { RELEASES, connectModels, listScenarios, makeKit } from './scenarios';
 
 type Scenario = ReturnType<typeof listScenarios>[number];
 
-/** Since 0.2.0, these requests offer other tools. CHANGELOG.md names both cases. Never add another one. */
+/** Since 0.2.0, these requests offer other tools. docs/upgrading.md names both cases. Never add another one. */
 const RECORD_AGAIN = /^0\.1\.0: (last call|output with tools, compatible)/;
 
 const folder = TemporaryFolder.ofEachTest();

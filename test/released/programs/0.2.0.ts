@@ -29,7 +29,7 @@ export async function list(client: CadreClient): Promise<TaskSummary[]> {
   return found;
 }
 
-// The following programs have the changes that CHANGELOG.md asks for.
+// The following programs have the changes that docs/upgrading.md asks for.
 export const double: Pick<ToolContext, 'stream'> = { stream: (text: string) => void shown.push(text) };
 export const mask = (context: AgentContext): AgentContext => ({
   ...context,
