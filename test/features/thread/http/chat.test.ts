@@ -2,6 +2,8 @@
 import { validateUIMessages } from 'ai';
 import { z } from 'zod';
 import { modelAgent } from '../../../../src';
+import { CadreClient } from '../../../../src/assembly/cadre-client';
+import { connect } from '../../../../src/client/connection/connection';
 import { type ChatAccess, type ChatHandler, chatHandler } from '../../../../src/entries/http';
 import type { ScriptedAnswer, ScriptedReply } from '../../../../src/testing/scripted-model';
 import { modelOfFile } from '../../../models/scripted';
@@ -182,6 +184,30 @@ test('a closed connection leaves the turn running, and a reload shows its text o
     2,
     ['First half, second half.'],
   ]);
+});
+
+test('an answer continues on another web server, after the one that started it has ended', async () => {
+  replies('First half, second half.');
+  const { address, namespace } = cadre.server;
+  const temporal = await connect({ address, namespace, configured: true });
+  const client = new CadreClient(temporal, { artifacts: cadre.client.artifacts });
+  const ending = chatHandler({
+    client: () => client,
+    authorize: (_request, { chatId }) => ({ thread: chatId, agent: 'support' }),
+    onError: () => undefined,
+  });
+  const [chat, paused] = [new BrowserChat(ending, { id }), gate.pauseAfter('First half')];
+  const sent = chat.sendMessage({ text: 'Hello' });
+  await until(() => chat.shown.join().includes('First half'));
+  await chat.stop();
+  await sent;
+  await temporal.connection.close();
+  const other = await load();
+  const resumed = other.resumeStream();
+  await until(() => other.shown.join().includes('First half'));
+  (await paused).release();
+  await resumed;
+  expect([other.status, other.shown]).toEqual(['ready', ['First half, second half.']]);
 });
 
 test('a retry makes the stream outdated, and one resume shows only the new text', async () => {
