@@ -17,7 +17,7 @@ interface Order {
 /** The order of each run. All workflows of a worker share this module, and must not wait for each other. */
 const orders = new WeakMap<object, Order>();
 
-/** True once this run has used {@link inOrder}. Always false for histories of f890a82. */
+/** True once this run has used {@link inOrder}. Always false for histories of 0.1.0+2. */
 export function ordersResults(): boolean {
   return orders.has(getRunKey());
 }

@@ -780,7 +780,7 @@ const ERASURE = [
   },
   {
     title: 'a batch does not run again after another team has taken its id',
-    file: 'src/features/batch/client/find-batch.ts',
+    file: 'src/features/batch/client/compat/find-by-content-id.ts',
     text: 'if ((await index.recordsOf(id)).length === 0) return undefined;',
     replacement: 'if (true) return undefined;',
     test: {
@@ -1078,7 +1078,7 @@ const EFFECTS = [
   },
   {
     title: 'a team never adopts the batch of another team',
-    file: 'src/features/batch/client/find-batch.ts',
+    file: 'src/features/batch/client/compat/find-by-content-id.ts',
     text: 'if (known === undefined || known.cadre === client.cadre) return known;',
     replacement: 'if (true) return known;',
     test: {
@@ -1113,7 +1113,7 @@ const EFFECTS = [
   {
     title: 'a bulk retry does not reach a worker of 0.3.0',
     file: 'src/features/undo/client/retry-target.ts',
-    text: 'if (!(await isSupported(client, id)))',
+    text: 'if (!(await supportsBulkRetry(client, id)))',
     replacement: 'if (false)',
     test: {
       file: 'test/features/bulk/server/bulk.test.ts',

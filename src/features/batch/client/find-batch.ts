@@ -8,6 +8,7 @@ import { type BatchOptions, acceptsChanges } from './batch-options';
 import { type GivenRows, sourceOf, storeGiven, givenRanges } from './given-rows';
 import { Upload } from '../../../storage/copies/upload';
 import { findLegacyBatch } from './compat/find-legacy-batch';
+import { findByContentId } from './compat/find-by-content-id';
 
 export interface FoundBatch extends GivenRows {
   readonly id: string;
@@ -113,19 +114,6 @@ async function findWithUpload(
   if (ofFile === undefined) return found;
   const warning = `An earlier batch of this file exists: ${ofFile.id}${ofFile.state === 'running' ? ', which still runs' : ''}. This new batch runs all rows again. To keep the earlier results, stop it with \`cadre cancel ${id}\` and use --update --id ${ofFile.id} instead.`;
   return { ...found, earlier: ofFile.id, warnings: [warning, ...given.warnings] };
-}
-
-/** Returns the team's batch with a default id of 0.4.0. Throws TaskExists if two teams may have run it. */
-async function findByContentId(client: BatchClient, id: string): Promise<KnownBatch | undefined> {
-  const index = new BatchIndex(client);
-  const known = await index.byId(id);
-  if (known === undefined || known.cadre === client.cadre) return known;
-  if ((await index.recordsOf(id)).length === 0) return undefined;
-  // Either our batch expired before the other team took its id, or 0.4.0 listed the other team's batch as ours.
-  throw new CadreError(
-    'TaskExists',
-    `The team "${client.cadre}" may have run these rows as the batch "${id}", which now belongs to the team "${known.cadre}". To run all rows, choose another id (--id)`,
-  );
 }
 
 function checkUpdate({ id, input, state }: KnownBatch, { rows }: GivenRows): void {

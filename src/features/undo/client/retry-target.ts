@@ -4,7 +4,7 @@ import type { SelectionSource } from '../../../client/listing/select-tasks';
 import { isCadreError } from '../../../core/errors/failures';
 import { resolveCommand } from '../../../core/task/details';
 import { readRunningTask } from './read-running-task';
-import { isSupported } from './compat/bulk-retry';
+import { supportsBulkRetry } from './compat/bulk-retry';
 
 interface RetryClient extends Pick<SelectionSource, 'temporal' | 'artifacts'> {
   readonly cadre: string;
@@ -32,7 +32,7 @@ export async function retryTarget(
   const { temporal, artifacts } = client;
   const obstacle = await findObstacle(client, target);
   if (obstacle !== undefined || wait === undefined) return obstacle ?? { status: 'unneeded' };
-  if (!(await isSupported(client, id)))
+  if (!(await supportsBulkRetry(client, id)))
     return {
       status: 'failed',
       message:

@@ -7,7 +7,7 @@ import { BULK_RETRY_QUERY, taskQueue } from '../../../../core/naming/names';
  * Returns false if a worker of 0.3.0 runs the task `id`. It takes a bulk retry as a single one, which lets `once` repeat
  * an unfinished effect.
  */
-export function isSupported(
+export function supportsBulkRetry(
   { temporal, cadre }: { readonly temporal: Client; readonly cadre: string },
   id: string,
 ): Promise<boolean> {
