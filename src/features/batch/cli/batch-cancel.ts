@@ -28,7 +28,7 @@ export async function cancelBatch(
   const { id } = batch;
   let status = await batch.status();
   if (undo) refuseMapped(id, status.mappedBy);
-  // A batch of f890a82 could complete before the tasks of its rows.
+  // A batch of 0.1.0+2 could complete before the tasks of its rows.
   const cancelRequested = status.status === 'running' || (status.status === 'completed' && status.tasks > 0);
   if (cancelRequested) {
     // The request comes first, because a worker that starts here would continue the batch.
