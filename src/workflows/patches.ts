@@ -6,7 +6,7 @@
 import { patched as temporalPatched } from '@temporalio/workflow';
 
 /** A name from the table of releases in `test/released/README.md`, or `unreleased`. */
-type Release = '0.1.0+2' | '0.1.0+3' | '0.2.0' | '0.3.0' | '0.4.0' | '0.5.0' | 'unreleased';
+type Release = `${number}.${number}.${string}` | 'unreleased';
 
 /** The first release with each patch. Its comment says how a history without the patch behaves. */
 const PATCHES = {

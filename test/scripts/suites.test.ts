@@ -1,4 +1,4 @@
-// Runs scripts/test.js with the real Jest and this repository's environment, on a few small test files.
+// Runs scripts/test.js and scripts/release.js with the real Jest and this repository's environment, on a few small test files.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, existsSync, readFileSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
@@ -26,10 +26,10 @@ beforeEach(() => {
 });
 
 /** Returns the exit code, the output, and the names of the tests that have run. */
-function runWith(variables: Record<string, string>, ...args: string[]) {
+function runScript(script: string, variables: Record<string, string>, args: string[]) {
   const log = join(checkout.path, 'ran.log');
   rmSync(log, { force: true });
-  const { status, stdout, stderr } = spawnSync(process.execPath, ['scripts/test.js', ...args], {
+  const { status, stdout, stderr } = spawnSync(process.execPath, [script, ...args], {
     cwd: checkout.path,
     encoding: 'utf8',
     env: {
@@ -43,6 +43,8 @@ function runWith(variables: Record<string, string>, ...args: string[]) {
   return { status, stdout, stderr, ran };
 }
 
+const runWith = (variables: Record<string, string>, ...args: string[]) =>
+  runScript('scripts/test.js', variables, args);
 const run = (...args: string[]) => runWith({}, ...args);
 
 /** Jest's cache goes there. Git ignores it. */
@@ -179,6 +181,83 @@ test.each([
   [['--long', '--keep-passes', '--restart'], 'contradict each other'],
 ])('%j is refused', (args, message) => {
   expect(run(...args)).toMatchObject({ status: 1, stderr: expect.stringContaining(message) });
+});
+
+describe('the release command', () => {
+  const RELEASED = [
+    'package.json',
+    'README.md',
+    'CHANGELOG.md',
+    'docs/getting-started.md',
+    'docs/upgrading.md',
+    'src/workflows/patches.ts',
+  ];
+  const release = (...args: string[]) => runScript('scripts/release.js', {}, args);
+  const read = (file: string): string => readFileSync(join(checkout.path, file), 'utf8');
+  const readAll = (): string[] => [...RELEASED, 'package-lock.json'].map(read);
+
+  beforeEach(() => {
+    const own = { name: 'cadre', version: '1.9.0' };
+    checkout.write('package.json', JSON.stringify(own, null, 2));
+    checkout.write('package-lock.json', JSON.stringify({ ...own, packages: { '': own } }, null, 2));
+    for (const page of ['README.md', 'docs/getting-started.md'])
+      checkout.write(page, 'npm install ./cadre-1.9.0.tgz\n');
+    checkout.write('CHANGELOG.md', '## Unreleased\n[Upgrading](docs/upgrading.md#from-190)\n');
+    checkout.write('docs/upgrading.md', '## From 1.9.0\n## From 1.8.0 to 1.9.0\n');
+    checkout.write('src/workflows/patches.ts', "a: '1.9.0', b: 'unreleased', c: 'unreleased',");
+    checkout.write('test/a.long.test.ts', logging('a'));
+  });
+
+  test('refuses until each long file has passed, and keeps passes after a fix and without the cache', () => {
+    checkout.write('test/b.long.test.ts', logging('b', 'expect(1).toBe(2);'));
+    checkout.write('test/c.long.test.ts', "test.skip('c', () => {});");
+    const before = readAll();
+    expect(release('1.10.0', '--test')).toMatchObject({ status: 1, ran: ['a', 'b'] });
+    const refused = release('1.10.0');
+    expect(refused.status).toBe(1);
+    expect(refused.stderr).toContain('(2):\n  test/b.long.test.ts\n  test/c.long.test.ts\n');
+    expect(readAll()).toEqual(before);
+
+    for (const name of ['b', 'c']) checkout.write(`test/${name}.long.test.ts`, logging(name));
+    rmSync(join(checkout.path, '.cache'), { recursive: true });
+    expect(release('1.10.0', '--test')).toMatchObject({ status: 0, ran: ['b', 'c'] });
+    expect(readAll()).toEqual(before);
+    expect(release('2.0.0').stderr).toContain('lack a pass for 2.0.0 (3)');
+
+    expect(release('1.10.0')).toMatchObject({ status: 0, ran: [] });
+    expect(read('package.json')).toContain('"version": "1.10.0"');
+    expect(read('package-lock.json').match(/"version": "1\.10\.0"/g)).toHaveLength(2);
+    expect(read('README.md') + read('docs/getting-started.md')).not.toContain('1.9.0');
+    expect(read('CHANGELOG.md')).toMatch(/^## 1\.10\.0 - \d{4}-\d\d-\d\d\n.*#from-190-to-1100\)\n$/);
+    expect(read('docs/upgrading.md')).toBe('## From 1.9.0 to 1.10.0\n## From 1.8.0 to 1.9.0\n');
+    expect(read('src/workflows/patches.ts')).toBe("a: '1.9.0', b: '1.10.0', c: '1.10.0',");
+  });
+
+  test('gives no pass to a file that `--minutes` has stopped', () => {
+    release('1.10.0', '--test');
+    checkout.write('test/endless.long.test.ts', logging('endless', 'await new Promise(() => {});'));
+    const { status, stderr } = release('1.10.0', '--test', '--minutes', '0.05');
+    expect(status).toBe(2);
+    expect(stderr).toContain('(1):\n  test/endless.long.test.ts\n');
+  });
+
+  test('changes no file if the changelog has nothing to release', () => {
+    release('1.10.0', '--test');
+    checkout.write('CHANGELOG.md', '## 1.9.0 - 2027-01-01\n');
+    const before = readAll();
+    expect(release('1.10.0')).toMatchObject({ status: 1, stderr: expect.stringContaining('CHANGELOG.md') });
+    expect(readAll()).toEqual(before);
+  });
+
+  test.each([
+    [[], 'got nothing'],
+    [['1.9.0'], 'after 1.9.0, got 1.9.0'],
+    [['v2.0.0'], 'got v2.0.0'],
+    [['2.0.0', '--minutes', '5'], 'only with --test'],
+    [['2.0.0', '--test', '--minutes', 'soon'], 'got soon'],
+  ])('refuses %j', (args, message) => {
+    expect(release(...args)).toMatchObject({ status: 1, ran: [], stderr: expect.stringContaining(message) });
+  });
 });
 
 test('each test file of this repository is in one suite', () => {
