@@ -34,7 +34,7 @@ import {
 import { type AnswerEnding, type LoopEnd, SdkLoop } from './loop/sdk-loop';
 import type { SummaryRequest } from './loop/summary';
 import type { Conversing, StepTranscript } from './loop/transcript';
-import { readAnswerText } from './output/answer-text';
+import { hasFinalText, readAnswerText } from './output/answer-text';
 import { toMessages } from './prompt';
 import { Steering } from './steering';
 import {
@@ -225,7 +225,9 @@ function sendBack<Value>(
   state.repairs += 1;
   context.decide({ type: 'answerSentBack', rationale: `An answer of the model was sent back: ${problem}` });
   const isCut = answer.finishReason === 'length';
-  const continues = isLimitFixed && output === undefined && isCutText(answer) && final !== true;
+  // Continued commentary would become the beginning of the output.
+  const isCutAnswer = isCutText(answer) && hasFinalText(answer.content);
+  const continues = isLimitFixed && output === undefined && isCutAnswer && final !== true;
   state.before = continues ? text : undefined;
   if (!continues && isBroken(answer)) removeAnswer(transcript, answer);
   const writes = listProviderWrites(conversation, transcript.messages.slice(lastAnswerAt(transcript)));

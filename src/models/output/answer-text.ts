@@ -15,6 +15,11 @@ export function readAnswerText(parts: readonly Part[]): string {
   return (final.length > 0 ? final : texts).map(({ text }) => text).join('');
 }
 
+/** Returns true if an answer has text that is not commentary. */
+export function hasFinalText(parts: readonly Part[]): boolean {
+  return parts.some((part) => part.type === 'text' && !isCommentary(part));
+}
+
 /** The key of the metadata depends on the host, such as `openai` or `azure`. */
 function isCommentary({ providerMetadata, providerOptions }: Part): boolean {
   const metadata = providerMetadata ?? providerOptions;

@@ -63,6 +63,12 @@ describe.each([
     expect(step.requests[1]?.messages[1]?.text).toBe('One moment.');
   });
 
+  test('does not continue an answer that was cut off before its final text', async () => {
+    const script = inOrder(answer({ commentary: 'One moment.', text: '', finish: 'length' }), answer({}));
+    const limited = agent('openai/gpt-6-luna', { maxOutputTokens: 100 });
+    expect((await step.run(limited, script)).output).toBe('Open');
+  });
+
   test.each(['gpt-oss-120b', 'magistral-medium-latest'])(
     'sends no reasoning to %s, but keeps it for DeepSeek',
     async (id) => {
