@@ -53,7 +53,7 @@ export function prependSignals(signals: readonly EarlySignal[]): void {
   );
 }
 
-/** Returns the handler of an update, or else the default handler. */
+/** Returns the handler of an update, or the default handler if it has none. */
 export function findUpdateHandler(name: string): UpdateHandler | undefined {
   const { updateHandlers, defaultUpdateHandler } = getActivator();
   const fallback = defaultUpdateHandler && {

@@ -77,7 +77,7 @@ export interface SampleActivator {
 
 /**
  * Creates an activator outside of any workflow, for a worker with one activity. It has the same class as those in the
- * workflow bundle, because the SDK accepts only a bundle of its own version. Returns undefined if the SDK does not allow this.
+ * workflow bundle, because the SDK accepts only a bundle with the same version. Returns undefined if the SDK does not allow this.
  */
 export function createSampleActivator(activity: string): SampleActivator | undefined {
   try {
