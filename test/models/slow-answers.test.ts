@@ -87,3 +87,15 @@ test('the next model gets a call that receives only keep-alives', async () => {
   const silent = slowModel({ ...WORD, delta: '' }, 8);
   expect(await runStep(silent, slowModel(WORD, 1))).toMatchObject({ output: { value: 'aaaa' } });
 });
+
+test('the next model gets a hanging call, even if the worker stalls until after the time limit', async () => {
+  const hanging: LanguageModelV3 = {
+    ...slowModel(WORD, 8),
+    doStream: async ({ abortSignal }) => {
+      // Both timers fire before any other work, as after a stall.
+      jest.advanceTimersByTime(5 * MINUTE + 1000);
+      throw abortSignal?.reason;
+    },
+  };
+  expect(await runStep(hanging, slowModel(WORD, 1))).toMatchObject({ output: { value: 'aaaa' } });
+});

@@ -355,8 +355,11 @@ export class ModelCalls {
     const abort = (reason: Error): void => controller.abort(reason);
     this.attempt?.restartTime();
     const limit = HANGS_AFTER * (this.attempt?.callLimit ?? Infinity);
-    const onHang = (): void =>
+    const onHang = (): void => {
+      // On a busy worker, the time limit could otherwise end the attempt before the next model gets the call.
+      this.attempt?.restartTime();
       abort(new Error(`The call made no progress for ${Math.round(limit / 1000)} s`));
+    };
     const signal = given === undefined ? controller.signal : AbortSignal.any([given, controller.signal]);
     return { signal, abort, timer: limit <= TIMER_MAXIMUM ? setTimeout(onHang, limit) : undefined };
   }
