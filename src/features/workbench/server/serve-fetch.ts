@@ -14,7 +14,7 @@ export async function serveFetch(
   const answer = await handle(
     new Request(`http://${headers.host}${url}`, {
       method,
-      headers: { 'content-type': headers['content-type'] ?? '' },
+      headers: readHeaders(request),
       signal: gone.signal,
       ...(method === 'POST' && { body: request.iterator({ destroyOnReturn: false }), duplex: 'half' }),
     }),
@@ -24,4 +24,12 @@ export async function serveFetch(
   response.writeHead(answer.status, Object.fromEntries(answer.headers)).flushHeaders();
   if (answer.body === null) response.end();
   else await pipeline(Readable.fromWeb(answer.body), response);
+}
+
+function readHeaders({ headersDistinct }: IncomingMessage): Headers {
+  const headers = new Headers();
+  for (const [name, values = []] of Object.entries(headersDistinct)) {
+    for (const value of values) headers.append(name, value);
+  }
+  return headers;
 }

@@ -6,7 +6,7 @@ import { makeChatId } from '../../../../src/features/workbench/chat-api';
 import { readAgentSetup } from '../../../../src/features/workbench/server/agent-setup';
 import { modelAgent } from '../../../../src/index';
 import { browserTest, useBrowser } from '../../../support/browser';
-import { TOKEN, api, bank, broken, cadre, input, press, say, server } from './chat-stage';
+import { TOKEN, api, bank, broken, cadre, gates, input, press, say, server } from './chat-stage';
 
 function post(body: object, token = TOKEN): Promise<Response> {
   return fetch(new URL('/api/chat', server.link()), {
@@ -102,6 +102,22 @@ test('an error of the handler itself reaches the developer', async () => {
     await panel.getByRole('heading', { name: 'broken' }).waitFor();
     expect(await page.locator(':focus').getAttribute('data-step')).toBe('broken');
     expect(new URL(page.url()).search).toBe('?agent=broken');
+  });
+
+  test('a message that is sent during an answer follows that answer', async () => {
+    const page = await visit('/chat');
+    await say(page, 'call find lamp');
+    await page.getByText('Calling find').waitFor();
+    await say(page, 'Thank you');
+    await page.getByText('Waiting for its turn: Thank you').waitFor();
+    gates.open('lamp');
+    await page.getByText('Echo: Thank you').waitFor();
+    await page.getByRole('button', { name: 'Answer again' }).waitFor();
+    const texts = ['call find lamp', 'Result: found lamp', 'Thank you', 'Echo: Thank you'];
+    expect(await page.locator('.chat > li').allInnerTexts()).toEqual(
+      texts.map((text) => expect.stringContaining(text)),
+    );
+    expect(await page.getByText('Waiting for its turn').count()).toBe(0);
   });
 
   test('an approval survives a reload, and the tool gets the typed context', async () => {
