@@ -7,7 +7,7 @@
 const { parseArgs } = require('node:util');
 const { endWithParent } = require('./end-with-parent');
 const { exitOnFailure, prepare, say } = require('./prepare');
-const { PASSES_FILE, listWithoutPass, recordPasses } = require('./release/passes');
+const { PASSES_FILE, checkRecord, listWithoutPass, recordPasses } = require('./release/passes');
 const { checkVersion, setVersion } = require('./release/set-version');
 const { recordTimes } = require('./test-runner/long-times');
 const { parseOptions } = require('./test-runner/options');
@@ -37,6 +37,7 @@ function release(version) {
 }
 
 async function runMissingTests(version, minutes) {
+  checkRecord(version);
   const files = listWithoutPass(version);
   let run = { results: [], isStopped: false };
   if (files.length > 0) {
@@ -44,13 +45,18 @@ async function runMissingTests(version, minutes) {
     // With CI, a test fails instead of being skipped if a program that it needs is missing.
     Object.assign(process.env, { CI: 'true', CADRE_TEST_LONG: '1' });
     const signal = minutes === undefined ? undefined : AbortSignal.timeout(Math.ceil(minutes * 60_000));
-    run = await runTests({ files, signal });
-    recordPasses(version, run.results);
-    recordTimes(run.results);
+    const record = (results) => {
+      recordPasses(version, results);
+      recordTimes(results);
+    };
+    run = await runTests({ files, signal, onResults: record });
+    record(run.results);
     say(`Commit ${PASSES_FILE} to keep the passes.`);
   }
   const failed = run.results.filter((result) => result.failed > 0).map(({ file }) => file);
+  const skipped = run.results.filter((result) => result.skipped > 0).map(({ file }) => file);
   const isMissing = reportMissingPasses(version);
+  if (skipped.length > 0) say(['These files have skipped tests:', ...skipped].join('\n  '));
   if (failed.length > 0) say(['Failed:', ...failed].join('\n  '));
   if (isMissing) return run.isStopped && failed.length === 0 ? UNFINISHED : 1;
   say(`All long tests have passed. \`npm run release -- ${version}\` sets the version.`);

@@ -4,6 +4,7 @@ const { createHash, randomUUID } = require('node:crypto');
 const { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } = require('node:fs');
 const path = require('node:path');
 const { ROOT, say } = require('../prepare');
+const { PASSES_FILE } = require('../release/passes');
 const { TIMES_FILE } = require('./long-times');
 const { readResults, runTests } = require('./run-tests');
 const { COMMANDS, listSuite } = require('./suites');
@@ -96,8 +97,8 @@ function hashTree() {
   const variables = Object.keys(process.env).filter((name) => /^(CI$|CADRE_TEST_)/.test(name));
   for (const name of variables.sort()) hash.update(`\0${name}=${process.env[name]}`);
   for (const name of [...new Set(names.split('\0'))].sort()) {
-    // The long suite writes this file itself, and must still be able to continue.
-    if (name === TIMES_FILE) continue;
+    // Runs of the long tests write these files, and a suite must still be able to continue.
+    if (name === TIMES_FILE || name === PASSES_FILE) continue;
     const file = path.join(ROOT, name);
     if (!statSync(file, { throwIfNoEntry: false })?.isFile()) continue;
     const content = readFileSync(file);

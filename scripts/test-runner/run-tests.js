@@ -1,6 +1,14 @@
 /** Runs Jest, and collects the result of each test file. */
 const { spawn } = require('node:child_process');
-const { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } = require('node:fs');
+const {
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  unwatchFile,
+  watchFile,
+  writeFileSync,
+} = require('node:fs');
 const { tmpdir } = require('node:os');
 const path = require('node:path');
 const { ROOT, say } = require('../prepare');
@@ -12,8 +20,9 @@ const LOGS = path.join(ROOT, '.cache', 'test-logs');
 /**
  * Runs the tests that `files` and `jestArgs` select. Without `jestArgs`, it shows only the output of failing files.
  * `resultsFile` gets a line for each file that ends. Jest is stopped when `signal` aborts.
+ * `onResults` gets the results so far, within a second after a file has ended.
  */
-async function runTests({ files, jestArgs = [], nodeFlags, resultsFile, signal }) {
+async function runTests({ files, jestArgs = [], nodeFlags, resultsFile, signal, onResults }) {
   checkBrowser();
   checkBubblewrap();
   checkPostgres();
@@ -30,13 +39,14 @@ async function runTests({ files, jestArgs = [], nodeFlags, resultsFile, signal }
       CADRE_TEST_RESULTS: file,
       CADRE_TEST_LOGS: isQuiet ? LOGS : '',
     };
+    if (onResults) watchFile(file, { interval: 500 }, () => onResults(readResults(file).slice(before)));
     const { code, isStopped } = await runJest([...jestArgs, ...reporters], {
       folder,
       files,
       variables,
       signal,
       nodeFlags,
-    });
+    }).finally(() => unwatchFile(file));
     const results = readResults(file).slice(before);
     if (results.length === 0 && !isStopped) say('Jest ended without a result.');
     return { code, isStopped, results };

@@ -241,6 +241,33 @@ describe('the release command', () => {
     expect(stderr).toContain('(1):\n  test/endless.long.test.ts\n');
   });
 
+  test('records a pass while later files still run', () => {
+    const record = 'test/release-passes.json';
+    const isRecorded = `fs.existsSync('${record}') && fs.readFileSync('${record}', 'utf8').includes('a.long')`;
+    const waiting = `const fs = require('fs'); while (!(${isRecorded})) await new Promise((done) => setTimeout(done, 50));`;
+    checkout.write('test/long-times.json', '{"test/a.long.test.ts":1}');
+    checkout.write('test/later.long.test.ts', logging('later', waiting));
+    expect(release('1.10.0', '--test')).toMatchObject({ status: 0, ran: ['a', 'later'] });
+  });
+
+  test('gives no pass to a file with a skipped test', () => {
+    checkout.write('test/a.long.test.ts', `${logging('a')}test.skip('other', () => {});`);
+    const { status, stderr } = release('1.10.0', '--test');
+    expect(status).toBe(1);
+    expect(stderr).toContain('skipped tests:\n  test/a.long.test.ts\n');
+  });
+
+  test('replaces only the passes of the released version, and names a damaged record', () => {
+    const record = 'test/release-passes.json';
+    checkout.write(record, '{"version":"1.9.0","passes":{"test/a.long.test.ts":"v24.0.0"}}');
+    expect(release('1.10.0', '--test')).toMatchObject({ status: 0, ran: ['a'] });
+    const before = read(record);
+    expect(release('1.10.1', '--test')).toMatchObject({ status: 1, stderr: expect.stringContaining(record) });
+    expect(read(record)).toBe(before);
+    checkout.write(record, before.replace('}', ',}'));
+    expect(release('1.10.0')).toMatchObject({ status: 1, stderr: expect.stringContaining(record) });
+  });
+
   test('changes no file if the changelog has nothing to release', () => {
     release('1.10.0', '--test');
     checkout.write('CHANGELOG.md', '## 1.9.0 - 2027-01-01\n');

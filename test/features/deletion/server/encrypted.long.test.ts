@@ -19,7 +19,7 @@ const needsContext: PayloadCodec = {
   decode: async (payloads, context) => (context ? payloads : Promise.reject(new Error('no context'))),
 };
 
-(hasRedis() ? describe : describe.skip)('with encryption', () => {
+(hasRedis() || process.env['CI'] ? describe : describe.skip)('with encryption', () => {
   const folder = new TemporaryFolder();
   const artifacts = new FileArtifactStore(join(folder.path, 'artifacts'));
   const ledger = new FileLedger(join(folder.path, 'ledger.db'));
