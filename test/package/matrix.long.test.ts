@@ -159,7 +159,9 @@ test.each(SOAK ? ['npm', 'npm 12'] : ['npm 12'])(
   async (manager) => {
     const project = newProject(manager);
     const [command = '', ...args] = MANAGERS[manager] ?? [];
-    await project.install(command, ...args, GIT_OPTION, `git+file://${ROOT}`, 'zod@4');
+    // npm also applies this limit to `git clone`, so the test needs npm's default.
+    const patience = `--fetch-timeout=${5 * MINUTES}`;
+    await project.install(command, ...args, patience, GIT_OPTION, `git+file://${ROOT}`, 'zod@4');
     expect(JSON.parse(await project.cadre('run', '--json'))).toMatchObject({ status: 'completed' });
   },
   10 * MINUTES,
