@@ -1,5 +1,6 @@
 import type { Attempt } from './attempts';
 import type { Fault } from './faults';
+import type { Part } from './program';
 import { FAILURE_RULE, RULES, USUAL_MEDIAN, checkMedian } from './rules';
 import { Dossier } from './world';
 
@@ -96,6 +97,32 @@ test.each([
   const others = { attempts: [], faults: [], completed: new Set<string>(), ahead: [], throttled: [] };
   const rule = RULES['the end of a background job reaches its thread exactly once'];
   expect(rule?.({ ended, dossier, ...others })).toHaveLength(count);
+});
+
+test.each([
+  ['+a +caught -caught +b -b -a', 1, []],
+  ['+a +caught -caught +b -a -b', 1, ['a,b']],
+  ['+a +caught +b -caught -b -a', 1, ['b before the undo of caught']],
+  ['+a +caught +b -caught -b -a', 31, []],
+])('the effects %s, %i s apart, break the order of undos in %j', (order, seconds, expected) => {
+  const parts: Part[] = [
+    { kind: 'book', id: 'a' },
+    { kind: 'book', id: 'caught', fails: 'after', isCaught: true },
+    { kind: 'book', id: 'b', fails: 'after' },
+  ];
+  const job = { id: 'job1', parts, customer: 'customer1' };
+  const dossier = new Dossier(job);
+  for (const [index, text] of order.split(' ').entries()) {
+    const what = text.startsWith('+') ? 'done' : 'undone';
+    const by = { job: job.id, key: text, attempt: 1, resolutions: 0, machine: 'a' };
+    dossier.effects.push({ ...by, id: text.slice(1), what, at: index * seconds * SECOND });
+  }
+  const ended = { job, task: job.id, start: 0, end: 0 };
+  const others = { attempts: [], faults: [], completed: new Set<string>(), ahead: [], throttled: [] };
+  const rules = Object.entries(RULES).filter(([name]) =>
+    /^(effects are|a caught failure is) undone/.test(name),
+  );
+  expect(rules.flatMap(([, rule]) => rule({ ended, dossier, ...others }))).toEqual(expected);
 });
 
 describe('the median duration', () => {

@@ -22,6 +22,8 @@ const STALL = 10_000;
 /** Stalls that are less than one heartbeat interval apart count as one. */
 const HEARTBEAT_INTERVAL = 4000;
 const DEFAULT_ATTEMPTS = 3;
+/** Time in ms after which a task continues next to the undo of a caught failure. */
+const UNDO_PATIENCE = 30_000;
 /** Median duration of a task in s, in a long run with {@link USUAL_CORES} cores. */
 export const USUAL_MEDIAN = 52;
 const USUAL_CORES = 2;
@@ -156,20 +158,28 @@ export const RULES: Readonly<Record<string, (evidence: Evidence) => string[]>> =
       .filter(({ id, what }) => count(dossier, id, what) > 1)
       .map((effect) => JSON.stringify(effect)),
 
-  'effects are undone in reverse order'({ ended: { job, used }, dossier }) {
-    const position = (id: string): number =>
-      job.parts.findIndex((part) => flatten(part).some((one) => 'id' in one && one.id === id));
+  'effects are undone in reverse order'({ ended: { job }, dossier }) {
+    const position = (id: string): number => findPosition(job, id);
     // The loser of a race runs at the same time as later parts, and is undone in parallel with them.
     const all = listUndone(dossier).filter((id) => job.parts[position(id)]?.kind !== 'race');
-    // A row that fails is undone at once, before later parts run.
-    const failed = listRows(job.parts).flatMap((row) => row.filter((one) => 'isCaught' in one));
-    const undone = all.filter((id) => !failed.some((one) => one.id === id));
-    // A task that completes undoes its caught failures itself. A requested undo then starts again at the last step.
-    const caught = job.parts.flatMap(flatten).flatMap((one) => ('isCaught' in one ? [one.id] : []));
-    const isOwn = (id: string): boolean => used === undefined || caught.includes(id);
-    return [undone.filter(isOwn), undone.filter((id) => !isOwn(id))]
-      .filter((ids) => ids.some((id, index) => position(id) > position(ids[index - 1] ?? id)))
-      .map((ids) => ids.join());
+    // Caught failures and failed rows follow the next rule instead.
+    const undone = all.filter((id) => !listCaught(job).includes(id));
+    const isWrong = undone.some((id, index) => position(id) > position(undone[index - 1] ?? id));
+    return isWrong ? [undone.join()] : [];
+  },
+
+  'a caught failure is undone before a later part has an effect, unless its undo is late'({
+    ended: { job },
+    dossier: { effects },
+  }) {
+    const done = effects.filter(({ what }) => what === 'done');
+    const caught = done.filter(({ id }) => listCaught(job).includes(id));
+    return caught.flatMap(({ id, at }) => {
+      const undone = effects.find((one) => one.id === id && one.what === 'undone');
+      const earliest = Math.min(undone?.at ?? Infinity, at + UNDO_PATIENCE);
+      const later = done.filter((one) => findPosition(job, one.id) > findPosition(job, id));
+      return later.filter((one) => one.at < earliest).map((one) => `${one.id} before the undo of ${id}`);
+    });
   },
 
   'the effects of a row are undone in reverse order': ({ ended: { job }, dossier }) =>
@@ -287,6 +297,15 @@ function listUndone({ effects }: Dossier): string[] {
 
 function count({ effects }: Dossier, id: string, what: string): number {
   return effects.filter((one) => one.id === id && one.what === what).length;
+}
+
+/** Returns the index of the job's part that has the step `id`. */
+function findPosition({ parts }: Job, id: string): number {
+  return parts.findIndex((part) => flatten(part).some((one) => 'id' in one && one.id === id));
+}
+
+function listCaught({ parts }: Job): string[] {
+  return parts.flatMap(flatten).flatMap((one) => ('isCaught' in one ? [one.id] : []));
 }
 
 /** True if faults explain each step that timed out. Its callers fail with `StepFailed` instead. */
