@@ -65,11 +65,11 @@ export async function takeBackGroup(
     sendReversals(dependencies, list, { ...options, target, receipt, group: id, id: name });
   const sentChains = new Set<string>();
   /** Sends the reversals of keys with undone earlier values, until no concurrent undo has added such a value. */
-  const sendChains = async (): Promise<TakeBackResult> => {
+  const sendChains = async (prefix: string): Promise<TakeBackResult> => {
     for (;;) {
       const chain = await tolerate(undone.readChain(reversals.filter(hasKey)), []).catch(unlessOutage);
       if (!Array.isArray(chain)) return chain;
-      const name = `${id}-${digest(JSON.stringify(chain), 16)}`;
+      const name = `${prefix}-${digest(JSON.stringify(chain), 16)}`;
       if (chain.length === 0 || sentChains.has(name)) return undefined;
       sentChains.add(name);
       const result = await send(name, chain);
@@ -77,7 +77,8 @@ export async function takeBackGroup(
     }
   };
   // If two undos run at once, one sees the note of the other after its own write, or finds the restored value.
-  return (await sendChains()) ?? (await send(id, reversals)) ?? sendChains();
+  // An unchanged chain is sent again afterwards: it had no effect if the other undo's value still covered this one's.
+  return (await sendChains(id)) ?? (await send(id, reversals)) ?? sendChains(`${id}-after`);
 }
 
 interface SendOptions extends TakeBackOptions, Pick<Save, 'target' | 'receipt'> {

@@ -18,6 +18,7 @@ import { pruneUndoneWrites } from '../../../src/storage/knowledge/undone-writes'
 import { UserStore } from '../../../src/storage/knowledge/user-store';
 import { idFolder } from '../../../src/storage/owner-folder';
 import { MemoryArtifacts } from '../../../src/testing/memory-artifacts';
+import { Gates } from '../../support/gates';
 import { rounds } from '../../support/size';
 import { TemporaryFolder } from '../../support/temporary-folder';
 import { operationOf } from '../../core/crdt/operations';
@@ -139,6 +140,39 @@ test.each([undefined, 'ada'])(
     );
   },
 );
+
+test('an undone value does not return if another undo uncovers the value above it', async () => {
+  const stage = new Stage();
+  await stage.save(1, 'a', 'lwwRegister');
+  await stage.save(2, 'a', 'lwwRegister');
+  await stage.save(3, 'b', 'lwwRegister');
+  await stage.undo(1);
+  const { team } = stage;
+  const remember = team.remember.bind(team);
+  const gates = new Gates();
+  let undoOfSecond: Promise<void> | undefined;
+  jest
+    .spyOn(team, 'remember')
+    // The undo of 3 has found no note of 2. It restores that value, and the other replica learns it.
+    .mockImplementationOnce(async (member, message) => {
+      undoOfSecond = stage.undo(2);
+      await gates.pass('chain of 2');
+      await remember(member, message);
+      await team.catchUp('a');
+    })
+    // The chain of 2 arrives while 3 still covers the value.
+    .mockImplementationOnce(remember)
+    // The reversal of 2 arrives last, and restores 1.
+    .mockImplementationOnce(async (member, message) => {
+      gates.open('chain of 2');
+      await undoOfThird;
+      await remember(member, message);
+    });
+  const undoOfThird = stage.undo(3);
+  await undoOfThird;
+  await undoOfSecond;
+  expect(await stage.read('lwwRegister')).toEqual([]);
+});
 
 test('an undo for one user changes nothing for another who wrote at the same time', async () => {
   const clock = jest.spyOn(Date, 'now').mockReturnValue(1000);
