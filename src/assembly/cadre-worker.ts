@@ -151,6 +151,7 @@ export class CadreWorker {
       undefined,
       options.tenantBudget,
       (account) => new ClosedAccounts(artifacts, namespace, cadre).read(account),
+      (account) => accounts.isUnserved(account),
     );
     const replicas = new TemporalReplicas(client, cadre, membersOf(options.agents));
     replicas.onSave = createKnowledgeWarning((message) => Runtime.instance().logger.warn(message, { cadre }));

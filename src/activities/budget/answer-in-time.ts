@@ -35,7 +35,7 @@ export async function answerInTime<Answer>(
     throw storeIsLate();
   throw new CadreError(
     'NoWorker',
-    `The budget "${account}" does not answer, because no worker runs workflows${isDaily(account) ? '' : ', or none can read the artifact store'}`,
+    `The budget "${account}" does not answer, because no worker runs workflows, or its workflow keeps failing`,
     isStopping?.() ? { details: { isStopping: true } } : {},
   );
 }

@@ -18,6 +18,7 @@ import {
 } from '../../core/budget/budget';
 import { type Envelope, idempotencyKey } from '../../core/attempt/envelope';
 import { CadreError, isCadreError } from '../../core/errors/failures';
+import { orAborted } from '../../core/time/or-aborted';
 import type { Amount } from '../../core/budget/usage';
 import type { Charge } from '../calls/charge';
 import type { AnyAgent } from '../define-agent';
@@ -28,6 +29,9 @@ import { digest } from '../../util/digest';
 import { within } from '../../util/waiting';
 import { type PostToAccount, PostedCosts } from './posted-costs';
 import { WorkflowBusy } from '../../core/task/tickets';
+
+/** Time in ms for the server to say whether a silent account has a worker. After that, the server counts as the cause. */
+const WORKER_CHECK_TIME_LIMIT = 10_000;
 
 /**
  * Makes the dependencies of accounts with a new worker id. An account ignores messages of a worker that
@@ -72,6 +76,8 @@ export class Budgets {
     dependencies: AccountDependencies = newDependencies(),
     private readonly tenants?: TenantBudget,
     private readonly readStored?: ReadStored,
+    /** Returns true if no worker can answer for an account. */
+    private readonly isUnserved?: (account: string) => Promise<boolean>,
   ) {
     this.accounts = new LocalAccounts(tell, dependencies);
     this.posted = new PostedCosts(dependencies);
@@ -218,12 +224,23 @@ export class Budgets {
       return await answerInTime(account, answer, signal, this.readStored, () => this.isStopping);
     } catch (error) {
       const isLate = isCadreError(error) && error.type === 'NoWorker';
-      // The account has answered others during this wait, so it has a worker.
-      if (isLate && wasBusy) throw findBusyFailure() ?? error;
+      if (!isLate) throw error;
+      // An account that has answered others during this wait has a worker.
+      const hasWorker = wasBusy || (await this.isOnlySlow(account, signal));
+      if (hasWorker) throw findBusyFailure() ?? error;
       throw error;
     } finally {
       isWaiting = false;
     }
+  }
+
+  /** Returns true if a silent account will answer later, because its workers or the server are only overloaded. */
+  private async isOnlySlow(account: string, signal: AbortSignal): Promise<boolean> {
+    // A stopping worker hands the attempt back in any case.
+    if (this.isUnserved === undefined || this.isStopping) return false;
+    const check = this.isUnserved(account).catch(() => false);
+    const isUnserved = await within(orAborted(check, signal), WORKER_CHECK_TIME_LIMIT);
+    return isUnserved !== true;
   }
 
   /** Is not posted early like a cost: the call may reserve under the same id again, so the order matters. */

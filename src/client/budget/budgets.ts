@@ -22,10 +22,12 @@ import {
 } from '../../core/naming/names';
 import { taskRoot } from '../../core/event-log/start-events';
 import { isNotFound, readError } from '../connection/grpc-status';
+import { hasNoWorker } from '../deployment/no-worker';
 import { readAccountHistory } from '../event-log/account-history';
 import { NOT_A_SERVICE, listed } from '../listing/listed';
 import { mapConcurrently } from '../../util/map-concurrently';
 import { refusedUpdate } from '../task/refused-update';
+import { throwIfStuck } from '../task/stuck-workflow';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { ClosedAccounts } from '../../storage/closed-accounts';
@@ -140,6 +142,16 @@ export class TemporalBudgets {
         signal: SETTLE_SIGNAL,
         signalArgs: [message],
       }),
+    );
+  }
+
+  /** @internal Returns true if no worker runs the account's workflow, or if it keeps failing on its workers. */
+  async isUnserved(account: string): Promise<boolean> {
+    const id = await this.ids.current(account);
+    if (await hasNoWorker(this.client, { id, queue: taskQueue(this.cadre) })) return true;
+    return throwIfStuck(this.client, id, 'the call waits').then(
+      () => false,
+      () => true,
     );
   }
 

@@ -246,6 +246,20 @@ describe('if an account does not answer', () => {
     expect(isUnansweredInStop(await failure)).toBe(false);
   });
 
+  test.each([
+    ['Paced', 'reports a worker', () => Promise.resolve(false)],
+    ['Paced', 'cannot be reached', () => Promise.reject(new Error('down'))],
+    ['Paced', 'is silent too', () => new Promise<boolean>(() => undefined)],
+    ['NoWorker', 'reports no worker', () => Promise.resolve(true)],
+  ] as const)('the attempt ends as %s if the server %s', async (type, _how, isUnserved) => {
+    const budgets = new Budgets(silent, { calls: 1 }, undefined, undefined, undefined, isUnserved);
+    const onBusy = () => new CadreError('Paced', 'The step waits');
+    const charge = budgets.openCharge({ name: 'writer' }, envelope(undefined), signal, undefined, onBusy);
+    const failure = charge?.reserve('0.1', ASKED).catch((error: unknown) => error);
+    await jest.advanceTimersByTimeAsync(40_000);
+    expect(await failure).toMatchObject({ type });
+  });
+
   test('a message is not repeated after a minute, and its cost still counts once', async () => {
     const charge = new Budgets(accounts.tell, { calls: 5 }).openCharge(
       { name: 'writer' },

@@ -14,6 +14,7 @@ import type { ModelUsage } from '../../../src/core/budget/usage';
 import { CadreWorker } from '../../../src/assembly/cadre-worker';
 import { agent } from '../../support/agents';
 import { until } from '../../support/cli';
+import { Gates } from '../../support/gates';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 import { logOf } from '../../support/team-processes';
 import { Budgets } from '../../../src/activities/budget/budgets';
@@ -124,6 +125,7 @@ beforeAll(async () => {
       budget: { calls: 2 },
       policy: { startToClose: 12_000, retry: { maximumAttempts: 1 } },
     }),
+    agent('overtaken', makeCalls, { budget: { calls: 2 }, policy: { retry: { maximumAttempts: 1 } } }),
     agent('lingering', (input, context) =>
       makeCalls(input, context).catch(async (error: unknown) => {
         await gates.get('lingering');
@@ -290,6 +292,33 @@ test('a step waits for a busy account, and uses up no attempt', async () => {
   );
   expect(paid.calls).toBe(1);
   const stateOf = async () => (await cadre.client.budget(agentAccount('jostled'))).state;
+  await until(async () => (await stateOf()).reserved.calls === 0);
+  expect((await stateOf()).used).toMatchObject({ calls: 1, tokens: 7 });
+}, 120_000);
+
+test('a step waits for an account that is late while workers run workflows, and uses up no attempt', async () => {
+  // oxlint-disable-next-line typescript/unbound-method -- The spy calls it with its own `this`.
+  const { exchange } = TemporalBudgets.prototype;
+  const backlog = new Gates();
+  const late = jest.spyOn(TemporalBudgets.prototype, 'exchange').mockImplementation(async function (
+    this: TemporalBudgets,
+    account,
+    message,
+  ) {
+    if (account === agentAccount('overtaken')) await backlog.pass(account);
+    return exchange.call(this, account, message);
+  });
+  const task = await start(undefined, step('one', { calls: 1, tokens: 7 }, 'overtaken'));
+  const isWaiting = async () => (await task.describe()).state.steps['one']?.kind === 'refused';
+  try {
+    await Promise.race([until(isWaiting, 90_000), task.result()]);
+  } finally {
+    backlog.openAll();
+    late.mockRestore();
+  }
+  await task.result();
+  expect(paid.calls).toBe(1);
+  const stateOf = async () => (await cadre.client.budget(agentAccount('overtaken'))).state;
   await until(async () => (await stateOf()).reserved.calls === 0);
   expect((await stateOf()).used).toMatchObject({ calls: 1, tokens: 7 });
 }, 120_000);
