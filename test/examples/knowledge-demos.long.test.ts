@@ -131,9 +131,13 @@ test('the researchers lose no finding and read no page twice, although a worker 
   const stdout = await runDemo('researchers');
   expect(stdout).toMatch(/kills worker [AB], which runs [34] of/);
   expect(stdout).toMatch(/first-\d +completed on worker [AB], after a retry/);
-  const listChecks = (text = ''): string[] => text.match(/^[✓✗].*/gm) ?? [];
-  expect(listChecks(stdout)).toHaveLength(5);
-  expect(listChecks(stdout)).toEqual(listChecks(findOutput('knowledge', 'npm run demo:researchers')));
+  expect(stdout.match(/^[✓✗].*/gm)).toEqual([
+    '✓ Findings that the first round saw: 0, 0, 0, 0, 0.',
+    '✓ Findings that the second round saw: 10, 10, 10, 10, 10.',
+    '✓ Findings that the writer saw: 20.',
+    '✓ Researchers asked for the same pages, and the claims refused them.',
+    '✓ The library sent 20 pages in 20 responses.',
+  ]);
 }, 300_000);
 
 test('the assistant prints the lines of the guide', async () => {
