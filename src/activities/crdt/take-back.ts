@@ -1,7 +1,13 @@
 /** Takes back saves with the reversals in their receipts. A repeated call counts once. */
 import { MESSAGE_VERSION } from '../../core/crdt/replicas/replica-messages';
 import { memberFor } from '../../core/crdt/replicas/members';
-import { type KeyReversal, type Reversal, newestFirst, reverseCounters } from '../../core/crdt/reversal';
+import {
+  type KeyReversal,
+  type Reversal,
+  isSameTime,
+  newestFirst,
+  reverseCounters,
+} from '../../core/crdt/reversal';
 import { CadreError, type FailureInfo } from '../../core/errors/failures';
 import { jsonBytes } from '../../core/values/json';
 import type { Save } from '../../core/crdt/saving/save-state';
@@ -69,7 +75,8 @@ export async function takeBackGroup(
     for (;;) {
       const chain = await tolerate(undone.readChain(reversals.filter(hasKey)), []).catch(unlessOutage);
       if (!Array.isArray(chain)) return chain;
-      const name = `${prefix}-${digest(JSON.stringify(chain), 16)}`;
+      // A second application would mistake the other write of a tie for the undone one.
+      const name = `${chain.some(hasTie) ? id : prefix}-${digest(JSON.stringify(chain), 16)}`;
       if (chain.length === 0 || sentChains.has(name)) return undefined;
       sentChains.add(name);
       const result = await send(name, chain);
@@ -182,6 +189,11 @@ function split(reversals: readonly Reversal[]): Reversal[][] {
 
 function withAllCopies(reversal: Reversal): Reversal {
   return 'written' in reversal ? { ...reversal, allCopies: true } : reversal;
+}
+
+/** Returns true if two replicas wrote replaced values at the same time. A restored value is known only by its time. */
+function hasTie({ replaced }: KeyReversal): boolean {
+  return replaced.some((one) => replaced.some((other) => other !== one && isSameTime(one, other)));
 }
 
 function hasKey(reversal: SavedReversal): reversal is SavedReversal<KeyReversal> {

@@ -33,7 +33,7 @@ type Pause = () => Promise<unknown>;
 /** Replicas that exchange knowledge only if a worker asks for that. */
 class Team extends NotingReplicas {
   pause: Pause = async () => {};
-  private now = 0;
+  now = 0;
   private readonly states = new Map(['a', 'b'].map((name) => [name, newAgent('cadre', name, name)]));
   private readonly applied = new Map<string, Applied | undefined>();
 
@@ -173,6 +173,26 @@ test('an undone value does not return if another undo uncovers the value above i
   await undoOfSecond;
   expect(await stage.read('lwwRegister')).toEqual([]);
 });
+
+test.each(['lwwRegister', 'mvRegister', 'lwwMap', 'orMap'] as const)(
+  'an undo restores the value that another replica wrote to a %s at the same time as an undone one',
+  async (type) => {
+    const stage = new Stage();
+    const { team } = stage;
+    const catchUp = jest.spyOn(team, 'catchUp').mockResolvedValue();
+    const merged = jest.spyOn(team, 'merged').mockReturnValue(ReplicaState.create('none'));
+    team.now = 100;
+    await stage.save(1, 'a', type);
+    team.now = 100;
+    await stage.save(2, 'b', type);
+    catchUp.mockRestore();
+    merged.mockRestore();
+    await stage.save(3, 'a', type);
+    await stage.undo(1);
+    await stage.undo(3);
+    expect(await stage.read(type)).toEqual([2]);
+  },
+);
 
 test('an undo for one user changes nothing for another who wrote at the same time', async () => {
   const clock = jest.spyOn(Date, 'now').mockReturnValue(1000);
