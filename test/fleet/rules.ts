@@ -283,10 +283,14 @@ export function listOpen(calls: readonly ThrottledCall[], time: number): Throttl
 }
 
 /** Returns the value that a note reads from its job's counters. Parallel steps do not see each other. */
-function predictCount({ parts, isolatesSteps }: Job, note: string): number {
+function predictCount({ parts, isolatesSteps, called }: Job, note: string): number {
   const has = (part: Part): boolean => listNotes([part]).includes(note);
   const steps = parts.flatMap((part) => ('parts' in part ? part.parts : [part]));
-  const earlier = isolatesSteps ? [] : listNotes(parts.slice(0, parts.findIndex(has)));
+  const position = parts.findIndex(has);
+  // The called task shares knowledge among its own steps, even if its caller does not.
+  const isCalled = called !== undefined && called.from <= position && position < called.to;
+  const firstShared = isCalled ? called.from : position;
+  const earlier = listNotes(parts.slice(isolatesSteps ? firstShared : 0, position));
   return earlier.length + listNotes(steps.filter(has)).indexOf(note);
 }
 
