@@ -10,7 +10,14 @@ import type { HandedBack } from '../../core/attempt/handed-back';
 import { CALLS_PER_ATTEMPT } from '../../core/attempt/policy';
 import { CadreError } from '../../core/errors/failures';
 import { omitUndefined } from '../../core/values/omit-undefined';
-import { deferForBudget, deferForBusy, hasWaitedEnough, nextRetryDelay } from '../budget/waiting';
+import type { BusyAccount } from '../budget/budgets';
+import {
+  deferForBudget,
+  deferForBusy,
+  deferForSilence,
+  hasWaitedEnough,
+  nextRetryDelay,
+} from '../budget/waiting';
 import type { AttemptBasis } from './attempt-basis';
 
 export class HandBack {
@@ -73,10 +80,14 @@ export class HandBack {
   }
 
   /** Ends the attempt if a call has waited too long for a busy account. Returns that failure. */
-  leaveBusyAccount(account: string, waited: number): Error | undefined {
+  leaveBusyAccount({ account, waited, isSilent }: BusyAccount): Error | undefined {
     if (!hasWaitedEnough(waited, this.timeToWait)) return undefined;
-    const failure = deferForBusy(account, this.keptWithResults(), this.basis.envelope.kind === 'undo');
-    this.basis.controller.end(failure);
+    const kept = this.keptWithResults();
+    const isUndo = this.basis.envelope.kind === 'undo';
+    const failure = isSilent
+      ? deferForSilence(account, kept, waited, isUndo)
+      : deferForBusy(account, kept, isUndo);
+    if (failure !== undefined) this.basis.controller.end(failure);
     return failure;
   }
 

@@ -100,7 +100,7 @@ async function runAttempt<Output, Result>(
   // A compensation starts again without a pause, and only a limited number of times.
   const storeGate = envelope.kind === 'act' ? dependencies.storeGate : undefined;
   const { name, throttle } = agent;
-  const onBusy: OnBusy = (account, waited) => attempt.handBack.leaveBusyAccount(account, waited);
+  const onBusy: OnBusy = (busy) => attempt.handBack.leaveBusyAccount(busy);
   const charge = budgets?.openCharge(agent, envelope, scope.signal, scope.rowCalls?.draws, onBusy);
   // A compensation does not ask the breaker.
   const guard = envelope.kind === 'act' ? breakers?.findGuard(agent) : undefined;

@@ -35,7 +35,7 @@ export async function answerInTime<Answer>(
     throw storeIsLate();
   throw new CadreError(
     'NoWorker',
-    `The budget "${account}" does not answer, because no worker runs workflows, or its workflow keeps failing`,
+    `The budget "${account}" does not answer, because no worker runs workflows, or its workflow keeps failing${isDaily(account) ? '' : ' or cannot read the artifact store'}`,
     isStopping?.() ? { details: { isStopping: true } } : {},
   );
 }

@@ -60,8 +60,16 @@ export interface Draws {
   use(call: string, amount: Spent): boolean;
 }
 
-/** Called while an account has no room for a reservation, which has `waited` ms. Returns the failure that ends the wait. */
-export type OnBusy = (account: string, waited: number) => Error | undefined;
+export interface BusyAccount {
+  readonly account: string;
+  /** Time in ms that the reservation has waited. */
+  readonly waited: number;
+  /** True if the account has a worker, but has not even said that it is busy. */
+  readonly isSilent: boolean;
+}
+
+/** Called while an account has no room for a reservation. Returns the failure that ends the wait. */
+export type OnBusy = (busy: BusyAccount) => Error | undefined;
 
 export class Budgets {
   private readonly accounts: LocalAccounts;
@@ -211,7 +219,8 @@ export class Budgets {
     const began = performance.now();
     let wasBusy = false;
     let isWaiting = true;
-    const findBusyFailure = (): Error | undefined => onBusy?.(account, performance.now() - began);
+    const findBusyFailure = (): Error | undefined =>
+      onBusy?.({ account, waited: performance.now() - began, isSilent: !wasBusy });
     const answer = new Promise<Shortfall | undefined>((resolve, reject) => {
       const noteBusy = (): void => {
         wasBusy = true;

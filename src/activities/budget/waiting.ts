@@ -73,3 +73,19 @@ export function deferForBusy(account: string, kept: HandedBack, isUndo: boolean)
   const details: Refusal = { ...cause, retryAfter, ...kept, began: true };
   return new CadreError('Paced', `${message}; next try in ${Math.ceil(retryAfter / 1000)} s`, { details });
 }
+
+/**
+ * Returns the failure with which work waits for an account that has a worker, but was silent for `waited` ms.
+ * Undefined if the work has reached its maximum wait, because a lasting fault looks like overload.
+ */
+export function deferForSilence(
+  account: string,
+  kept: HandedBack,
+  waited: number,
+  isUndo: boolean,
+): CadreError | undefined {
+  const before = kept.held ?? 0;
+  if (before + waited >= STEP_WAIT_MAXIMUM) return undefined;
+  const held = Math.round(before + waited) + (isUndo ? 0 : BUSY_STEP_WAIT);
+  return deferForBusy(account, { ...kept, held }, isUndo);
+}

@@ -121,7 +121,7 @@ export function leaderActivity<Asking extends WorkRequest, Body>(
     }
     const payer = agents.get(AGENT_FOR_WORK[envelope.kind as LeaderWork]);
     const signal = AbortSignal.any([scope.signal, over]);
-    const onBusy: OnBusy = (account, waited) => attempt.handBack.leaveBusyAccount(account, waited);
+    const onBusy: OnBusy = (busy) => attempt.handBack.leaveBusyAccount(busy);
     const charge = payer && budgets?.openCharge(payer, envelope, signal, undefined, onBusy);
     const { waited, held, voted } = request;
     const handedBack = {

@@ -25,7 +25,7 @@ export interface HandedBack {
   readonly recorded?: Recorded;
   /** Present if a breaker refused the step, and the step has waited since. */
   readonly waited?: true;
-  /** Time in ms that the step has waited for reserved budget to be released. Default 0. */
+  /** Time in ms that the step has waited for reserved budget to be released, or for a silent account. Default 0. */
   readonly held?: number;
   /** Number of hand-backs in a row because of retries that never began. Default 0. */
   readonly missed?: number;

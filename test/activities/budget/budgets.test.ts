@@ -18,6 +18,10 @@ import {
 import type { Envelope } from '../../../src/core/attempt/envelope';
 import { readExchange } from '../../../src/core/budget/start';
 import { CadreError } from '../../../src/core/errors/failures';
+import { HandBack } from '../../../src/activities/attempt/hand-back';
+import type { AttemptBasis } from '../../../src/activities/attempt/attempt-basis';
+import { type HandedBack, readHandedBack } from '../../../src/core/attempt/handed-back';
+import { readRefusal } from '../../../src/core/breaker/refusal';
 import { isUnansweredInStop } from '../../../src/activities/budget/answer-in-time';
 
 const T = Date.UTC(2026, 0, 31, 12);
@@ -259,6 +263,43 @@ describe('if an account does not answer', () => {
     await jest.advanceTimersByTimeAsync(40_000);
     expect(await failure).toMatchObject({ type });
   });
+
+  test.each([
+    ['act', readRefusal, 15],
+    ['undo', readHandedBack, 19],
+  ] as const)(
+    'the wait of an %s for an account that stays silent ends as NoWorker',
+    async (kind, read, rounds) => {
+      const budgets = new Budgets(silent, { calls: 1 }, undefined, undefined, undefined, async () => false);
+      const ends: string[] = [];
+      let handedBack: HandedBack | undefined;
+      while (ends.at(-1) !== 'NoWorker' && ends.length < 100) {
+        const handBack = new HandBack({
+          start: { handedBack },
+          number: 1,
+          envelope: { kind },
+          heartbeat: {},
+          stores: {},
+          scope: {},
+          clock: { timeLeft: 90_000 },
+          controller: { end: () => undefined },
+        } as unknown as AttemptBasis);
+        const charge = budgets.openCharge(
+          { name: 'writer' },
+          envelope(undefined, kind),
+          signal,
+          undefined,
+          (busy) => handBack.leaveBusyAccount(busy),
+        );
+        const failure = charge?.reserve('0.1', ASKED).catch((error: unknown) => error);
+        await jest.advanceTimersByTimeAsync(200_000);
+        const { type, details } = (await failure) as CadreError;
+        ends.push(type);
+        handedBack = read(details);
+      }
+      expect(ends).toEqual([...Array(rounds).fill(kind === 'act' ? 'Paced' : 'HandedBack'), 'NoWorker']);
+    },
+  );
 
   test('a message is not repeated after a minute, and its cost still counts once', async () => {
     const charge = new Budgets(accounts.tell, { calls: 5 }).openCharge(

@@ -312,6 +312,8 @@ test('a step waits for an account that is late while workers run workflows, and 
   const isWaiting = async () => (await task.describe()).state.steps['one']?.kind === 'refused';
   try {
     await Promise.race([until(isWaiting, 90_000), task.result()]);
+    // The recorded state counts the wait towards its limit.
+    expect((await task.describe()).state.steps['one']).toMatchObject({ held: expect.any(Number) });
   } finally {
     backlog.openAll();
     late.mockRestore();
