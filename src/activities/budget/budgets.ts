@@ -154,7 +154,7 @@ export class Budgets {
     for (const line of lines) {
       const block: AccountOperation = { do: 'reserve', id, amount: size, isBlock: true };
       // If the account is busy, the rows ask for themselves, because they know how long they can wait.
-      const short = await this.askInTime(line, block, signal, (account) => new WorkflowBusy(account));
+      const short = await this.askInTime(line, block, signal, () => new WorkflowBusy(line.account));
       if (short !== undefined) return false;
     }
     return true;
