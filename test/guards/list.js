@@ -1135,7 +1135,10 @@ const EFFECTS = [
     file: 'src/workflows/saga/unwinding.ts',
     text: "task.envelope(entry.step, 'undo', entry.agent)",
     replacement: "task.envelope(entry.step, 'undo')",
-    test: { file: 'test/run/replacement.test.ts', title: 'is undone in a task with a plan' },
+    test: {
+      file: 'test/run/replacement.test.ts',
+      title: 'is undone alone if its undo is retried after the replacement has completed',
+    },
   },
   {
     title: 'a replacement asks before it repeats a write tool',

@@ -13,6 +13,7 @@ import type { TaskState } from '../../src/core/event-log/state';
 import { modelAgent } from '../../src/models/model-agent';
 import type { ScriptedToolCall } from '../../src/testing/scripted-model';
 import { modelOfFile } from '../models/scripted';
+import { until } from '../support/cli';
 import { type ServerCadre, startServerCadre } from '../support/server-cadre';
 
 const model = modelOfFile();
@@ -230,6 +231,18 @@ describe('the work of a replaced agent', () => {
 
   test('is undone in a task with a plan', async () => {
     await finish(await cadre.client.start('planned', {}));
+    expect(standing()).toEqual(['south']);
+  });
+
+  test('is undone alone if its undo is retried after the replacement has completed', async () => {
+    jest.spyOn(service.bookings, 'delete').mockImplementationOnce(fail);
+    const task = await cadre.client.start('planned', {});
+    const workflow = cadre.client.temporal.workflow.getHandle(task.id);
+    await until(async () => (await task.describe()).state.steps['north']?.kind === 'completed');
+    await until(async () => (await workflow.describe()).memo?.['needsAttention'] === 'north');
+    expect(standing()).toEqual(['north', 'south']);
+    await task.resolve('north', 'retry');
+    await finish(task);
     expect(standing()).toEqual(['south']);
   });
 
