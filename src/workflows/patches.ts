@@ -75,17 +75,17 @@ const PATCHES = {
   'stopped-turn-leaves': '0.5.0',
 
   /** A breaker that continues as new forgets its running probes. Only such runs record this patch. */
-  'keeps-permits': 'unreleased',
+  'keeps-permits': '0.6.0',
   /** A full replica refuses a merge whose result would fit. Only runs with such a merge record this patch. */
-  'measures-merges': 'unreleased',
+  'measures-merges': '0.6.0',
   /** A replica on standby keeps that mark in its memo when it joins the gossip. */
-  'leaves-standby': 'unreleased',
+  'leaves-standby': '0.6.0',
   /** A shared workflow continues as new only after 250 to 5,000 events. */
-  'short-histories': 'unreleased',
+  'short-histories': '0.6.0',
   /** Failed work is undone only when the task ends. */
-  'undoes-early': 'unreleased',
+  'undoes-early': '0.6.0',
   /** Each handoff is a level of delegation. Only tasks with a handoff near that limit record this patch. */
-  'flattens-handoffs': 'unreleased',
+  'flattens-handoffs': '0.6.0',
 } as const satisfies Record<string, Release>;
 
 /** Calls Temporal's `patched`. It records a marker and returns true, except in the replay of a history without one. */
