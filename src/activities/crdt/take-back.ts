@@ -75,8 +75,9 @@ export async function takeBackGroup(
     for (;;) {
       const chain = await tolerate(undone.readChain(reversals.filter(hasKey)), []).catch(unlessOutage);
       if (!Array.isArray(chain)) return chain;
-      // A second application would mistake the other write of a tie for the undone one.
-      const name = `${chain.some(hasTie) ? id : prefix}-${digest(JSON.stringify(chain), 16)}`;
+      // A chain with a tie keeps its first name, so that it is sent once. A repeat would remove the tie's other value too.
+      const namePrefix = chain.some(hasTie) ? id : prefix;
+      const name = `${namePrefix}-${digest(JSON.stringify(chain), 16)}`;
       if (chain.length === 0 || sentChains.has(name)) return undefined;
       sentChains.add(name);
       const result = await send(name, chain);
