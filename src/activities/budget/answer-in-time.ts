@@ -33,9 +33,10 @@ export async function answerInTime<Answer>(
   const reading = isDaily(account) ? undefined : readStored?.(account);
   if (reading !== undefined && (await within(orAborted(reading, signal), STORE_TIME_LIMIT)) === LATE)
     throw storeIsLate();
+  const aboutStore = isDaily(account) ? '' : ' Those workers must also be able to read the artifact store.';
   throw new CadreError(
     'NoWorker',
-    `The budget "${account}" does not answer, because no worker runs workflows, or its workflow keeps failing${isDaily(account) ? '' : ' or cannot read the artifact store'}`,
+    `The budget "${account}" does not answer. Check that workers run workflows and are not overloaded, and that the budget's workflow is not failing.${aboutStore}`,
     isStopping?.() ? { details: { isStopping: true } } : {},
   );
 }
