@@ -4,9 +4,10 @@ const { join } = require('node:path');
 const { z } = require('zod');
 const { CONVERSATION_SCENARIOS } = require('./conversation-scenarios');
 const { googleModel } = require('./google-model');
+const { RULE_SCENARIOS } = require('./rule-scenarios');
 const { TEAM_SCENARIOS } = require('./team-scenarios');
 
-const RELEASES = ['0.1.0', 'f890a82', 'abab908d', '9ef85176', 'b730a9a5', 'd0d9f378', 'bc352c14'];
+const RELEASES = ['0.1.0', 'f890a82', 'abab908d', '9ef85176', 'b730a9a5', 'd0d9f378', 'bc352c14', '5615c2b3'];
 const MODELS = ['openai/gpt-5-mini', 'anthropic/claude-sonnet-4-6', 'compatible/local'];
 const WORKBOOK = join(__dirname, '../../features/batch/client/fixtures/orders.xlsx');
 const order = z.object({ order: z.string() });
@@ -144,6 +145,7 @@ const SCENARIOS = {
   },
   ...TEAM_SCENARIOS,
   ...CONVERSATION_SCENARIOS,
+  ...RULE_SCENARIOS,
 };
 
 /** Returns the scenarios of a release, once per model. */
