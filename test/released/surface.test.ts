@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import first from './0.1.0/exports.json';
+import eighth from './5615c2b3/exports.json';
 import fourth from './9ef85176/exports.json';
 import third from './abab908d/exports.json';
 import fifth from './b730a9a5/exports.json';
@@ -17,6 +18,7 @@ const RELEASES = {
   b730a9a5: fifth,
   d0d9f378: sixth,
   bc352c14: seventh,
+  '5615c2b3': eighth,
 };
 
 const programs = Object.keys(RELEASES)
