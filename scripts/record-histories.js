@@ -169,6 +169,13 @@ async function main() {
       for (const counter of counters) counter.increment();
       return Promise.all(counters.map((counter) => counter.value()));
     }),
+    agent('mentor', async (_input, { knowledge, call }) => {
+      const counter = knowledge.counter('steps');
+      counter.increment();
+      await call({ name: 'learner' }, 1);
+      knowledge.per('user').counter('steps').increment();
+      return call({ name: 'learner' }, await counter.value());
+    }),
     agent('releaser', () => null),
     agent('asker', (_input, { ask }) => ask({ name: 'go', question: 'Shall I?', options: ['yes', 'no'] })),
     agent('hasty', (_input, { ask }) =>
@@ -217,6 +224,18 @@ async function main() {
       await call({ name: 'learner' }, 1);
       await Promise.all([call({ name: 'learner' }, 2), call({ name: 'learner' }, 3)]);
       return call({ name: 'learner' }, 4);
+    },
+  });
+  const mentoring = defineTask({
+    name: 'mentoring',
+    description: 'Shares knowledge with delegates, the rows of a map, and voters',
+    input: z.unknown(),
+    sharesKnowledge: true,
+    async run(_input, { call, map }) {
+      await call({ name: 'mentor' }, 1);
+      await map(chain, [{ names: ['learner'] }]);
+      await call([{ name: 'yes' }, { name: 'yes' }], 1);
+      return call({ name: 'learner' }, 2);
     },
   });
   const mapping = defineTask({
@@ -315,6 +334,7 @@ async function main() {
     },
     ...Object.fromEntries(runs.map(({ name }) => [name, { goal: name, task: name, input: {} }])),
     'shared-knowledge': { goal: 'share knowledge', task: 'learning', input: {}, context: { user: 'ada' } },
+    'shared-delegates': { goal: 'mentor', task: 'mentoring', input: {}, context: { user: 'eve' } },
     'delegate-failed': { goal: 'delegate', plan: { steps: [step('a', 'delegator', { input: 'broken' })] } },
     // `handoffs-refused` is the same task before the patch `flattens-handoffs`.
     handoffs: { goal: 'hand off', plan: { steps: [step('a', 'relay', { input: 6 })] } },
@@ -469,7 +489,7 @@ async function main() {
     const worker = await CadreWorker.create({
       connection,
       agents,
-      tasks: [chain, count, twice, learning, mapping, queued, section, ...runs],
+      tasks: [chain, count, twice, learning, mentoring, mapping, queued, section, ...runs],
       artifacts,
     });
     mkdirSync(FOLDER, { recursive: true });

@@ -136,6 +136,7 @@ test('there is a recording for every kind of workflow', () => {
       'saga-undone',
       'saves',
       'saves-undone',
+      'shared-delegates',
       'shared-knowledge',
       'thread',
       'throttle',
