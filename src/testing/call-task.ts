@@ -1,6 +1,6 @@
 import { FunctionCache } from '../activities/run/function-cache';
 import { resultOutput } from '../core/engine/ending';
-import { rememberRequest } from '../core/crdt/saving/memory';
+import { rememberRequest, withoutRows } from '../core/crdt/saving/memory';
 import { selectAll, selectGivenUp } from '../core/crdt/saving/saves';
 import type { LocalOutcome } from '../activities/local-run/local-run';
 import type { TaskEvent } from '../core/event-log/event';
@@ -84,7 +84,8 @@ export async function callTask<Task extends TypedTask>(
     await saves.takeBack(log.state, (outcome?.kind === 'completed' ? selectGivenUp : selectAll)(log.state));
   }
   const request = outcome.kind === 'blocked' ? undefined : rememberRequest(log.state);
-  if (request !== undefined) await saves.save(request, outcome.kind === 'completed');
+  const isCompleted = outcome.kind === 'completed';
+  if (request !== undefined) await saves.save(isCompleted ? request : withoutRows(request), isCompleted);
   if (outcome.kind !== 'completed') throw outcomeError(log.state, outcome);
   local.checkApprovals(log.state);
   return load(stores.artifacts, resultOutput(log.state));

@@ -9,6 +9,7 @@ import { CadreError, type FailureInfo, type FailureType } from '../core/errors/f
 import { type RememberOutcome, type RememberRequest, takeBackRequest } from '../core/crdt/saving/memory';
 import type { SaveSelection } from '../core/crdt/saving/saves';
 import type { TaskState } from '../core/event-log/state';
+import { omitUndefined } from '../core/values/omit-undefined';
 import type { Replica } from '../knowledge/replica';
 import type { ArtifactStore } from '../storage/artifact-store';
 
@@ -26,11 +27,18 @@ export class LocalSaves {
   }
 
   async save(
-    { agents, undone = [] }: Pick<RememberRequest, 'agents' | 'undone'>,
+    steps: Pick<RememberRequest, 'agents' | 'undone' | 'earlier' | 'replaced'>,
     isCompleted: boolean,
   ): Promise<RememberOutcome> {
     const completed = isCompleted ? { completion: { startedAt: Infinity } } : {};
-    const request = { root: randomUUID(), task: '', agents, undone, ...completed };
+    const { agents, undone, earlier, replaced } = steps;
+    const request = {
+      root: randomUUID(),
+      task: '',
+      agents,
+      ...omitUndefined({ undone, earlier, replaced }),
+      ...completed,
+    };
     const outcome = (await saveTask(this.dependencies, request)) as RememberOutcome;
     if (outcome.failed !== undefined) throw toError(outcome.failed.failure);
     return outcome;

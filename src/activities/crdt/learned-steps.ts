@@ -3,7 +3,14 @@
  * each artifact once, so storage and reads grow linearly with the steps.
  */
 import type { ArtifactReference, Stored } from '../../core/values/stored';
-import type { Change, ChangeChunk, LearnedStep, StepChanges } from '../../core/task/step-changes';
+import type { ReplacedKeys } from '../../core/task/causes';
+import type {
+  Change,
+  ChangeChunk,
+  EarlierExecutions,
+  LearnedStep,
+  StepChanges,
+} from '../../core/task/step-changes';
 import { referenceOf } from '../../storage/artifact-path';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { usesEarlierLayout } from '../../storage/compat/earlier-layout';
@@ -22,6 +29,11 @@ const CACHE_MAXIMUM_BYTES = scaleToHeap(64 * 1024 * 1024);
 const cache = new Map<string, { readonly value: unknown; readonly bytes: number }>();
 let cachedBytes = 0;
 
+/** A step with its changes. `artifact`: the hash of those. */
+export interface CompletedStep extends Omit<LearnedStep, 'changes'>, StepChanges {
+  readonly artifact: string;
+}
+
 export class LearnedSteps {
   /** `root`: the task that owns the artifacts. */
   constructor(
@@ -29,14 +41,44 @@ export class LearnedSteps {
     private readonly root: string,
   ) {}
 
+  /** Returns the steps of another task, such as the one that has started a row. */
+  ofTask(root: string): LearnedSteps {
+    return new LearnedSteps(this.artifacts, root);
+  }
+
   /** Returns `latest` and all steps before them with their changes, in the order of their completion. */
-  async read(
-    latest: readonly LearnedStep[],
-  ): Promise<(LearnedStep & Omit<StepChanges, 'changes'> & { made: readonly Change[] })[]> {
-    return mapConcurrently(await this.list(latest, 0), READS_AT_ONCE, async (step) => {
-      const { changes, ...stored } = await this.load<StepChanges>(step.changes);
-      return { ...stored, ...step, made: changes };
+  async read(latest: readonly LearnedStep[]): Promise<CompletedStep[]> {
+    return mapConcurrently(await this.list(latest, 0), READS_AT_ONCE, async ({ changes, ...order }) => ({
+      ...(await this.load<StepChanges>(changes)),
+      ...order,
+      artifact: changes.artifact,
+    }));
+  }
+
+  /** Returns the steps of earlier executions that still stand, in the order of their completion. */
+  async readEarlier(
+    earlier: EarlierExecutions | undefined,
+  ): Promise<(CompletedStep & { readonly areUsersSaved: boolean })[]> {
+    const dropped = new Set(earlier?.dropped);
+    const all = await mapConcurrently(earlier?.executions ?? [], 1, async ({ latest, areUsersSaved }) => {
+      const steps = await this.read(latest);
+      return steps.map((step) => ({ ...step, areUsersSaved: areUsersSaved === true }));
     });
+    return all.flat().filter(({ at }) => !dropped.has(at));
+  }
+
+  /** Returns `latest` and all that they follow. */
+  async readReplaced(latest: readonly ArtifactReference[]): Promise<ReplacedKeys[]> {
+    const found = new Map<string, ReplacedKeys>();
+    const open = [...latest];
+    // The loop also visits the references that it adds.
+    for (const reference of open) {
+      if (found.has(reference.artifact)) continue;
+      const replaced = await this.load<ReplacedKeys>(reference);
+      found.set(reference.artifact, replaced);
+      open.push(...replaced.follows);
+    }
+    return [...found.values()];
   }
 
   /** Returns the fields with which the changes of a step lead to the steps that it saw. */
@@ -48,19 +90,15 @@ export class LearnedSteps {
     };
   }
 
-  /** Stores the changes of a caller for its tools, as one chain of chunks for each owner. */
-  handOver(changes: readonly Change[]): Promise<ArtifactReference[]> {
-    const owners = [...new Set(changes.map(({ user }) => user))];
-    return mapConcurrently(owners, READS_AT_ONCE, async (owner) => {
-      const own = changes.filter(({ user }) => user === owner);
-      let previous: ArtifactReference | undefined;
-      for (let start = 0; start < own.length; start += BLOCK)
-        previous = await this.storeOnce({
-          changes: own.slice(start, start + BLOCK),
-          ...(previous && { previous }),
-        });
-      return previous as ArtifactReference;
-    });
+  /** Stores a caller's changes for one owner as a chain of chunks, and returns the last. `changes` must not be empty. */
+  async handOver(changes: readonly Change[]): Promise<ArtifactReference> {
+    let previous: ArtifactReference | undefined;
+    for (let start = 0; start < changes.length; start += BLOCK)
+      previous = await this.storeOnce({
+        changes: changes.slice(start, start + BLOCK),
+        ...(previous && { previous }),
+      });
+    return previous as ArtifactReference;
   }
 
   /** Inverse of {@link handOver}. */

@@ -13,6 +13,7 @@ import type { Stored } from '../values/stored';
 import type { StepInputs } from '../task/activity-payloads';
 import type { StepOutcome } from '../saga/compensation-stack';
 import type { Save } from '../crdt/saving/save-state';
+import type { ReplacedReference, TaskView } from '../task/causes';
 import type { MapCall } from './types';
 
 export const MAP_ITEMS_MAXIMUM = 100_000;
@@ -42,6 +43,8 @@ export interface MapRequest extends MapCall, Pick<StepInputs, 'input' | 'storedI
   readonly isRetried?: true;
   /** Present if the rows are undone. */
   readonly outcome?: StepOutcome;
+  /** @internal Present if the task has unsaved changes to knowledge, which the rows see. */
+  readonly view?: TaskView;
 }
 
 /** The rows of a map after a run or an undo. Each report replaces the earlier one. */
@@ -59,6 +62,8 @@ export interface RowCounts {
   readonly isSettled?: true;
   /** The saves of the completed rows, which the task takes back if it fails. Absent if there are none. */
   readonly saves?: Stored<readonly Save[]>;
+  /** @internal Present if rows have changed keys of the knowledge that the task had changed before. */
+  readonly replaced?: ReplacedReference;
 }
 
 /** The result of the workflow. It also returns after a failure or a cancellation, so that the cost is not lost. */

@@ -258,6 +258,7 @@ function common(state: TaskState, known: ReadonlySet<string>): Record<string, un
     leftovers: _leftovers,
     term: _term,
     learning: _learning,
+    changedInOrder: _changedInOrder,
     lateUndos: _lateUndos,
     ...rest
   } = keyed(state);

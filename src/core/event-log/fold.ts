@@ -32,6 +32,7 @@ import { omitUndefined } from '../values/omit-undefined';
 import { CALL_CHANGES, settleCalls, withoutSuspended } from './fold/calls';
 import { withRecorded } from './fold/records';
 import { orderOf, withoutView } from '../crdt/saving/learned';
+import { withRoundsOf } from '../crdt/saving/rounds';
 
 /** Returns the state after `event`. */
 export function evolve(state: TaskState, event: TaskEvent): TaskState {
@@ -159,7 +160,8 @@ export function restoreStep(state: TaskState, step: string, before: TaskState): 
   const stack = (state.stack ?? []).filter(
     (entry) => entry.step !== step || was.some((one) => sameEntry(one, entry)),
   );
-  const restored = withStack(orderOf(before, step) ? state : withoutView(state, step), stack);
+  const withView = orderOf(before, step) ? withRoundsOf(state, step, before) : withoutView(state, step);
+  const restored = withStack(withView, stack);
   if (planStep(before, step) === undefined) return withoutStep(restored, step);
   const assignment = assignmentOf(before, step);
   const assignments = assignment && copied(restored.assignments, step, assignment);

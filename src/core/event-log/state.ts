@@ -205,6 +205,8 @@ export interface TaskState extends TaskScope, SaveState {
   };
   /** Decides what each step sees in a plan with `sharesKnowledge`. */
   readonly learning?: LearningState;
+  /** @internal In other plans, the steps that have completed with changes to knowledge, in that order. */
+  readonly changedInOrder?: readonly string[];
   /** Present if the task's agents have stored their decisions and new knowledge. */
   readonly remembered?: true;
   /**

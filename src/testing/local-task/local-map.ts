@@ -22,8 +22,9 @@ import { planStep } from '../../core/event-log/state';
 import { type BatchInput, addByAgent, batchRoot, idOfRow } from '../../features/batch/core/batch';
 import { outcomeOfRow } from '../../features/batch/core/row-snapshots';
 import type { RowPlanner } from '../../features/batch/worker/row-planner';
-import { type MapBatch, makeMapBatch } from '../../features/map/core/map-batch';
+import { type MapBatch, makeMapBatch, viewOfRows } from '../../features/map/core/map-batch';
 import { storeOutcomes } from '../../features/map/storage/mapped-rows';
+import { reportReplacedKeys } from '../../features/map/worker/replaced-keys';
 import { loadItems, storeItems } from '../../features/map/worker/store-items';
 import { hasStepsToUndo } from '../../features/undo/client/task-undo';
 import type { ArtifactStore } from '../../storage/artifact-store';
@@ -50,7 +51,14 @@ export function localMap(dependencies: LocalMapDependencies): LocalAgent {
     const step = planStep(log.state, envelope.step) as Step;
     const request: MapRequest = mapRequest(log.state, step, step.map as MapCall);
     const items = await orAborted(loadItems(artifacts, request), signal);
-    const map = makeMapBatch(envelope, request, 'test', await storeItems(NO_STORE, items));
+    const view = viewOfRows(envelope, request);
+    const map = makeMapBatch(
+      envelope,
+      request,
+      'test',
+      await storeItems(NO_STORE, items),
+      view && { value: view },
+    );
     return new LocalRows(step.id, map, items, signal, dependencies);
   };
   return {
@@ -97,12 +105,12 @@ class LocalRows {
       }
     });
     await this.saveEnded();
-    if (signal.aborted) return { ...this.report(true), cancelled: true };
-    if (this.failure !== undefined)
-      return { ...this.report(true), failure: { ...this.failure, began: true } };
+    const report = await this.reportSaved();
+    if (signal.aborted) return { ...report, cancelled: true };
+    if (this.failure !== undefined) return { ...report, failure: { ...this.failure, began: true } };
     const parts = this.ended.length === 0 ? [] : [this.ended.sort((a, b) => a.row - b.row)];
     const value = await orAborted(storeOutcomes(dependencies.artifacts, parts), signal);
-    return { ...this.report(true), output: { value } };
+    return { ...report, output: { value } };
   }
 
   async undo(): Promise<MapOutcome> {
@@ -137,6 +145,17 @@ class LocalRows {
     const failure = 'failure' in phase ? phase.failure : failureInfo(outcomeError(record.state, outcome));
     this.failure ??= { ...failure, needsPerson: true };
     return undefined;
+  }
+
+  private async reportSaved(): Promise<MapOutcome> {
+    const { artifacts } = this.dependencies;
+    const ended = this.ended.map(({ row, kind }) => ({
+      state: (this.records[row - 1] as RunRecord).state,
+      isCompleted: kind === 'completed',
+    }));
+    const replaced = await reportReplacedKeys(artifacts, artifacts, this.map.batch.mapped, [ended]);
+    const report = this.report(true);
+    return { ...report, rows: { ...report.rows, ...replaced } };
   }
 
   private report(isStopped: boolean): MapOutcome {

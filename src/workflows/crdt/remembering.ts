@@ -14,8 +14,9 @@ import {
   saveEvent,
   savesKnowledge,
   takeBackRequest,
+  withoutRows,
 } from '../../core/crdt/saving/memory';
-import { SAVE_STEP, type SaveSelection, selectAfterFailure } from '../../core/crdt/saving/saves';
+import { SAVE_STEP, type SaveSelection, mayContinue, selectAfterFailure } from '../../core/crdt/saving/saves';
 import type { TaskState } from '../../core/event-log/state';
 import type { HumanInput } from '../task/human-input';
 import type { TaskRecord } from '../event-log/task-record';
@@ -46,7 +47,7 @@ export function savesUnderLock(state: TaskState): boolean {
  * awaits nothing. Rejects with KnowledgeFull, or if the task is cancelled while the save waits for a person.
  */
 export function saveCompleted(task: TaskRecord, humanInput: HumanInput): Promise<void> | undefined {
-  return rememberRequest(task.state) && save(task, humanInput, true);
+  return rememberRequest(task.state) && save(task, humanInput, undefined);
 }
 
 /** Saves what a failed task keeps, and takes back what it must not keep. */
@@ -55,7 +56,7 @@ export async function saveFailed(
   humanInput: HumanInput,
   reason: FailureInfo,
 ): Promise<void> {
-  if (rememberRequest(task.state) !== undefined) await save(task, humanInput, false);
+  if (rememberRequest(task.state) !== undefined) await save(task, humanInput, reason);
   await takeBackSaves(task, humanInput, selectAfterFailure(task.state, reason));
 }
 
@@ -81,9 +82,15 @@ export function takeBackSaves(
   return takeBackRequest(task.state, selected) && CancellationScope.nonCancellable(takeBack);
 }
 
-async function save(task: TaskRecord, humanInput: HumanInput, completes: boolean): Promise<void> {
+/** `reason`: undefined if the task completes. */
+async function save(
+  task: TaskRecord,
+  humanInput: HumanInput,
+  reason: FailureInfo | undefined,
+): Promise<void> {
+  const completes = reason === undefined;
   for (;;) {
-    const request = makeRequest(task, completes);
+    const request = makeRequest(task, reason);
     const failure = await CancellationScope.nonCancellable(() => trySave(task, request));
     if (failure === undefined || request.isLast) return;
     if (task.state.parkedSave === undefined) {
@@ -95,8 +102,10 @@ async function save(task: TaskRecord, humanInput: HumanInput, completes: boolean
   }
 }
 
-function makeRequest({ state, startedAt }: TaskRecord, completes: boolean): RememberRequest {
-  const request = rememberRequest(state) as RememberRequest;
+function makeRequest({ state, startedAt }: TaskRecord, reason: FailureInfo | undefined): RememberRequest {
+  const completes = reason === undefined;
+  const whole = rememberRequest(state) as RememberRequest;
+  const request = completes || mayContinue(state, reason) ? whole : withoutRows(whole);
   const isCancelled = !completes && state.cancellation !== undefined;
   const isLast = state.saving?.isSkipped === true || isCancelled || !savesKnowledge(request);
   return { ...request, ...(completes && { completion: { startedAt } }), ...(isLast && { isLast }) };

@@ -60,6 +60,7 @@ import { StepScheduler, errorOf, shieldPastPivot } from './step-scheduler';
 import { messageSignal } from '../messages';
 import { messageEvent } from '../../core/delegation/waits';
 import { isClosed } from '../../core/delegation/call-tree';
+import { viewIfChanged } from '../../core/crdt/saving/task-view';
 import { takeBack, waitForTerminated } from '../saga/take-back';
 import { wakeThread } from './wake-thread';
 import { patched } from '../patches';
@@ -275,6 +276,7 @@ export class TaskRun {
         goal,
         outputs: finalOutputs(this.state),
         ...(plan?.result === undefined ? {} : { final: true }),
+        ...omitUndefined({ view: viewIfChanged(this.state, AGGREGATE_STEP) }),
       },
       requested: (term) => ({ type: 'aggregateRequested', term }),
       succeeded: aggregateEvents,

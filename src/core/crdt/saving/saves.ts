@@ -55,10 +55,15 @@ export function selectGivenUp(state: TaskState): SaveSelection {
 export function selectAfterFailure(state: TaskState, reason: FailureInfo): SaveSelection {
   const { saves, maps } = selectAll(state);
   const { saving, compensations = [] } = state;
-  const mayContinue = reason.type === ('BudgetReached' satisfies FailureType) && !isUnwinding(state);
   const isVoid = ({ target, coauthors = [] }: Save): boolean =>
     userOfTarget(target) !== undefined ||
     !saving?.done.includes(target) ||
     compensations.some(({ agent }) => agent === target || coauthors.includes(agent));
-  return mayContinue ? { saves: [], maps: [] } : { saves: saving ? saves.filter(isVoid) : [], maps };
+  if (mayContinue(state, reason)) return { saves: [], maps: [] };
+  return { saves: saving ? saves.filter(isVoid) : [], maps };
+}
+
+/** Returns true if a task that fails with `reason` can be resumed, and so keeps all its saves. */
+export function mayContinue(state: TaskState, reason: FailureInfo): boolean {
+  return reason.type === ('BudgetReached' satisfies FailureType) && !isUnwinding(state);
 }

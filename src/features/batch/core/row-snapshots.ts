@@ -16,6 +16,7 @@ import { rewindCalls, withCallers } from '../../../core/delegation/rewind';
 import { CANCELLED } from '../../../core/engine/step-failure';
 import { canonicalJson } from '../../../core/values/json';
 import { omitUndefined } from '../../../core/values/omit-undefined';
+import { withOrderOf } from '../../../core/crdt/saving/executions';
 import { withoutSaved } from '../../../core/crdt/saving/learned';
 import { type Compensation, hasOpenEarlyUndo } from '../../../core/saga/compensation-stack';
 import { isReplaced } from '../../../core/task/replacement';
@@ -96,7 +97,9 @@ export function restart(
   fresh: TaskState,
   isRevised = false,
 ): Required<Pick<RowChange, 'events' | 'facts'>> {
-  const before = withoutSavedChanges(row.snapshot(), row.facts.end?.kind === 'completed');
+  const ended = row.snapshot();
+  const hasCompleted = row.facts.end?.kind === 'completed';
+  const before = withoutSavedChanges(ended, hasCompleted);
   const planned = isRevised ? fresh : withEarlierInput(fresh, before);
   const changed = isRevised ? changedSteps(before, planned.plan) : new Set<string>();
   const renewed = renewedSteps(
@@ -135,7 +138,9 @@ export function restart(
   );
   // A changed input asks for new work.
   const leftovers = isRevised ? undefined : collectLeftovers(before, snapshot);
-  const resumed = resumedEvent({ ...snapshot, ...omitUndefined({ leftovers }) });
+  const hasSavedAll = ended.remembered === true && ended.saving === undefined;
+  const ordered = hasSavedAll ? withOrderOf(ended, snapshot, !hasCompleted) : snapshot;
+  const resumed = resumedEvent({ ...ordered, ...omitUndefined({ leftovers }) });
   return { events: [resumed], facts: { end: null, sharedAs: null, spent } };
 }
 

@@ -8,6 +8,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import { backoff } from '../../../core/time/backoff';
 import { type RangeRequest, type RowOutcome, type RowRecord, idOfRow } from '../core/batch';
 import {
@@ -117,7 +118,17 @@ export class RowRun {
     const { log } = this;
     if (log.state.plan === undefined) await this.begin();
     if (log.facts.handOver) await this.waitForEarlierStart();
+    else this.updateViewOfMap();
     await this.runWhile(() => !log.facts.end);
+  }
+
+  /** A task that was resumed has saved the changes that the row saw as unsaved. The row would count them twice. */
+  private updateViewOfMap(): void {
+    const { log } = this;
+    const { mapped } = this.dependencies.request.batch;
+    if (mapped === undefined || log.facts.end || log.state.mapped?.view === undefined) return;
+    if (isDeepStrictEqual(log.state.mapped.view, mapped.view)) return;
+    log.record({ events: [resumedEvent({ ...stateForTask(log), mapped })] });
   }
 
   /** Takes the row back from its task, if it has one that can stop. */

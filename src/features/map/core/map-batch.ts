@@ -3,6 +3,7 @@ import { type MapRequest, type RowCounts, mapBatchId } from '../../../core/deleg
 import type { Envelope } from '../../../core/attempt/envelope';
 import { omitUndefined } from '../../../core/values/omit-undefined';
 import type { Stored } from '../../../core/values/stored';
+import type { MapView } from '../../../core/task/causes';
 import { scopeOf } from '../../../core/task/task-scope';
 import type { BatchInput, BatchProgress } from '../../batch/core/batch';
 import type { ReachedLimit } from './estimate-limit';
@@ -47,16 +48,22 @@ export interface MapActivities {
   readonly cadreReadUndoState: (map: MapBatch) => Promise<UndoState>;
 }
 
-/** Returns the batch of a step. `by`: the id of its task. */
+/** Returns the unsaved changes that the rows see, or undefined if there are none. */
+export function viewOfRows({ root }: Envelope, { view }: MapRequest): MapView | undefined {
+  return view && { ...view, root };
+}
+
+/** Returns the batch of a step. `by`: the id of its task. `view`: see {@link viewOfRows}. */
 export function makeMapBatch(
   envelope: Envelope,
   request: MapRequest,
   by: string,
   rows: Pick<BatchInput, 'ranges' | 'rangeCount' | 'rowCount' | 'original'>,
+  view: Stored<MapView> | undefined,
 ): MapBatch {
   const { task, atOnce, hasDefaultAtOnce, untrusted, budget: given = {} } = request;
   const budget = envelope.budget && { ...envelope.budget, given };
-  const mapped = { by, ...omitUndefined({ untrusted }) };
+  const mapped = { by, ...omitUndefined({ untrusted, view }) };
   return {
     id: mapBatchId(request, envelope),
     batch: {

@@ -20,8 +20,9 @@ import { type BatchInput, batchRoot } from '../../batch/core/batch';
 import { CountsWriter } from '../../batch/worker/counts-writer';
 import { listRowSaves, readCompletedRows } from '../../undo/client/batch-undo';
 import { hasStepsToUndo } from '../../undo/client/task-undo';
-import { type MapActivities, type MapBatch, makeMapBatch } from '../core/map-batch';
+import { type MapActivities, type MapBatch, makeMapBatch, viewOfRows } from '../core/map-batch';
 import { storeOutcomes } from '../storage/mapped-rows';
+import { type EndedRowState, reportReplacedKeys } from './replaced-keys';
 import { loadItems, storeItems } from './store-items';
 import { RowState } from '../../batch/core/row-state';
 import type { WorkflowExecutionDescription } from '@temporalio/client';
@@ -88,6 +89,15 @@ export function mapActivities(client: BatchClient, streams: PartWriters | undefi
         `Records are missing: the batch "${map.id}" has ended, but the artifact store lacks ${countOf(missing, 'row')}. It was probably restored from a backup, or this worker uses another one`,
       );
   }
+  async function* readEndedStates(map: MapBatch): AsyncGenerator<readonly EndedRowState[]> {
+    for (let range = 0; range < map.batch.rangeCount; range += 1) {
+      const { results, entries } = await readerOf(map).history(range);
+      yield [...results.values()].map(({ row, kind }) => ({
+        state: new RowState(entries.get(row)).snapshot(),
+        isCompleted: kind === 'completed',
+      }));
+    }
+  }
   /** Throws RecordsMissing if the last run of the batch got further than the store shows. */
   const checkRows = async (map: MapBatch, run: WorkflowExecutionDescription | undefined): Promise<void> => {
     if (run === undefined) return;
@@ -109,8 +119,10 @@ export function mapActivities(client: BatchClient, streams: PartWriters | undefi
         kind: 'map',
         id: mapBatchId(request, envelope),
       });
-      const rows = await storeItems(copiesOf(mapBatchId(request, envelope)), items);
-      const map = makeMapBatch(envelope, request, by, { ...rows, ...(await findOriginal(request)) });
+      const copies = copiesOf(mapBatchId(request, envelope));
+      const rows = { ...(await storeItems(copies, items)), ...(await findOriginal(request)) };
+      const view = viewOfRows(envelope, request);
+      const map = makeMapBatch(envelope, request, by, rows, view && (await copies.put(toRecord(view))));
       const isResume = envelope.kind === 'act' && reportsTo !== undefined && reportsTo !== by;
       if (isResume && !request.isRetried) await checkRows(map, await describe(map.id));
       const index = new BatchIndex(client);
@@ -147,6 +159,7 @@ export function mapActivities(client: BatchClient, streams: PartWriters | undefi
           ...omitUndefined({ suggested: reached && estimateLimit(reached, counts, used) }),
           ...(isSettled ? { isSettled } : {}),
           ...stored,
+          ...(await reportReplacedKeys(artifacts, copiesOf(map.id), map.batch.mapped, readEndedStates(map))),
         };
       },
       { parks: false },

@@ -1,0 +1,183 @@
+/** Loads the unsaved changes that a step sees, and applies them to the saved knowledge. */
+import { type CausalStep, type RowChanges, orderByCause } from '../../core/crdt/causal-order';
+import type { Operation, ReplicaState } from '../../core/crdt/replica';
+import { applySteps } from '../../core/crdt/step-operations';
+import type { HandedChanges, LaterRounds, ReplacedKeys, Round, TaskView } from '../../core/task/causes';
+import type { Change, EarlierExecutions } from '../../core/task/step-changes';
+import { UNSAVED } from './knowledge-draft';
+import type { CompletedStep, LearnedSteps } from './learned-steps';
+
+/** The team, or one user. */
+export interface Owner {
+  readonly user?: string | undefined;
+  /** Time of the last deletion of the user's knowledge. Changes from before it are left out. */
+  readonly deletedAt?: number | undefined;
+}
+
+/** What a caller sees in addition after round 0. */
+export interface LaterView extends Pick<LaterRounds, 'learned' | 'hidden'> {
+  /** May have more executions than the view of the step's start. */
+  readonly earlier?: EarlierExecutions | undefined;
+}
+
+/** A step that reads, at one point of its work. */
+export interface Reader {
+  readonly id: string;
+  readonly round: Round | undefined;
+  readonly operations: readonly Operation[];
+}
+
+interface SeenStep extends CompletedStep {
+  readonly isSeenAtStart: boolean;
+  /** Present if the saved knowledge already has the step's changes: those for the team, or all. */
+  readonly saved?: 'team' | 'all';
+}
+
+interface RunningCaller extends Omit<HandedChanges, 'changes'> {
+  readonly chains: readonly {
+    readonly deletedAt?: number | undefined;
+    readonly changes: readonly Change[];
+  }[];
+}
+
+interface Parts {
+  /** Number of steps that had completed at the start. */
+  readonly saw: number;
+  /** In the order of their completion. */
+  readonly completed: readonly SeenStep[];
+  /** The outermost first. */
+  readonly callers: readonly RunningCaller[];
+  readonly replaced: readonly ReplacedKeys[];
+  readonly hidden: LaterRounds['hidden'];
+  /** In a row, the changes of the task that called `map`. */
+  readonly ofMap: SeenChanges | undefined;
+}
+
+export class SeenChanges {
+  private constructor(private readonly parts: Parts) {}
+
+  /** `view` must be as old as the saved knowledge to which it is applied. */
+  static async load(steps: LearnedSteps, view: TaskView, later?: LaterView): Promise<SeenChanges> {
+    const { learned, causes } = view;
+    const saw = causes?.saw ?? Math.max(0, ...learned.map(({ at }) => at + 1));
+    const mapView = causes?.ofMap && (await steps.load(causes.ofMap));
+    return new SeenChanges({
+      saw,
+      completed: await loadCompleted(steps, view, saw, later),
+      callers: await Promise.all((causes?.callers ?? []).map((caller) => loadCaller(steps, caller))),
+      replaced: await steps.readReplaced(causes?.replaced ?? []),
+      hidden: later?.hidden,
+      ofMap: mapView && (await SeenChanges.load(steps.ofTask(mapView.root), mapView)),
+    });
+  }
+
+  /** The place of the step among the changes of its task. */
+  get viewpoint(): Pick<ReplacedKeys, 'saw' | 'callers'> {
+    return { saw: this.parts.saw, callers: listRounds(this.parts.callers) };
+  }
+
+  /** The changes of all owners that the step sees at its start, in no order. */
+  get changes(): Change[] {
+    const { completed, callers } = this.parts;
+    const handed = callers.flatMap(({ chains }) => chains.flatMap(({ changes }) => changes));
+    return [
+      ...completed.filter(({ isSeenAtStart }) => isSeenAtStart).flatMap(({ changes }) => changes),
+      ...handed,
+    ];
+  }
+
+  /** Returns a copy of `saved` with the changes for `owner`, and with those of the `reader` itself. */
+  applyTo(saved: ReplicaState, owner: Owner, reader?: Reader): ReplicaState {
+    const { ofMap, replaced } = this.parts;
+    const current = ofMap?.applyTo(saved, owner) ?? saved.copy(UNSAVED);
+    // Each step of a row has seen the changes of the map's task.
+    const lastWrite = current.lastWrite;
+    const own = reader && { ...this.viewpoint, at: Infinity, id: reader.id, operations: reader.operations };
+    // A step completes before its callers.
+    const steps = [
+      ...this.listCompleted(owner, reader?.round),
+      ...(own === undefined ? [] : [own]),
+      ...this.listCallers(owner).reverse(),
+    ];
+    const ordered = orderByCause(
+      steps.map((step) => ({ ...step, lastWrite })),
+      selectRowChanges(replaced, owner.user),
+    );
+    applySteps(current, ordered, Date.now());
+    return current;
+  }
+
+  private listCompleted({ user, deletedAt }: Owner, round: Round | undefined): CausalStep[] {
+    const hidden = new Set(round && listHidden(this.parts.hidden ?? [], round));
+    const isSeenInRound = (at: number): boolean => round !== undefined && at < round.saw && !hidden.has(at);
+    const seen = this.parts.completed.filter(({ at, isSeenAtStart }) => isSeenAtStart || isSeenInRound(at));
+    return seen.map(({ at, saw, id, callers, changes, users, saved }) => {
+      const isDeleted = user !== undefined && users?.[user]?.deletedAt !== deletedAt;
+      const isSaved = saved === 'all' || (saved === 'team' && user === undefined);
+      return { at, saw, id, callers, isSaved, operations: isDeleted ? [] : selectOwn(changes, user) };
+    });
+  }
+
+  private listCallers({ user, deletedAt }: Owner): CausalStep[] {
+    const { callers } = this.parts;
+    return callers.map(({ step, saw, chains }, depth) => {
+      const standing = chains.filter((chain) => chain.deletedAt === deletedAt);
+      const operations = standing.flatMap(({ changes }) => selectOwn(changes, user));
+      return { at: Infinity, saw, id: step, callers: listRounds(callers.slice(0, depth)), operations };
+    });
+  }
+}
+
+/** Returns the round of each caller, by its id. */
+export function listRounds(
+  callers: readonly Pick<HandedChanges, 'step' | 'round'>[],
+): Record<string, number> {
+  return Object.fromEntries(callers.map(({ step, round }) => [step, round]));
+}
+
+/** Returns the keys of one owner that the rows of maps have replaced. */
+export function selectRowChanges(maps: readonly ReplacedKeys[], user: string | undefined): RowChanges[] {
+  return maps.map(({ saw, callers, keys }) => {
+    const addresses = keys.filter((key) => key.user === user).map(({ address }) => address);
+    return { at: Infinity, saw, callers, addresses: new Set(addresses) };
+  });
+}
+
+function selectOwn(changes: readonly Change[], user: string | undefined): Change[] {
+  return changes.filter((change) => change.user === user);
+}
+
+function listHidden(hidden: NonNullable<LaterRounds['hidden']>, { number }: Round): number[] {
+  return hidden.filter(({ from, until = Infinity }) => from <= number && number < until).map(({ at }) => at);
+}
+
+async function loadCaller(
+  steps: LearnedSteps,
+  { changes, ...caller }: HandedChanges,
+): Promise<RunningCaller> {
+  const chains = changes.map(async ({ deletedAt, ...last }) => ({
+    deletedAt,
+    changes: await steps.receive([last]),
+  }));
+  return { ...caller, chains: await Promise.all(chains) };
+}
+
+async function loadCompleted(
+  steps: LearnedSteps,
+  { learned, causes }: TaskView,
+  saw: number,
+  later: LaterView | undefined,
+): Promise<SeenStep[]> {
+  // A step can be in several lists. The first one says whether the saved knowledge has it.
+  const found = new Map<string, SeenStep>();
+  const add = (step: SeenStep): void => void (found.has(step.artifact) || found.set(step.artifact, step));
+  for (const step of await steps.read(learned)) add({ ...step, isSeenAtStart: true });
+  for (const step of await steps.readEarlier(causes?.earlier))
+    add({ ...step, isSeenAtStart: step.at < saw, saved: step.areUsersSaved ? 'all' : 'team' });
+
+  // These executions have ended after the step had read the saved knowledge.
+  const endedSince = later?.earlier?.executions.slice(causes?.earlier?.executions.length ?? 0) ?? [];
+  for (const latest of [...endedSince.map((one) => one.latest), later?.learned ?? []])
+    for (const step of await steps.read(latest)) add({ ...step, isSeenAtStart: false });
+  return [...found.values()].sort((a, b) => a.at - b.at);
+}

@@ -1,0 +1,87 @@
+/**
+ * Orders the changes of a task by cause and effect, for both the views of its steps and its save.
+ *
+ * A caller completes after its delegates, but has made some changes before them. So a step is divided into its rounds.
+ */
+import type { Change } from '../task/step-changes';
+import type { Operation } from './replica';
+import { addressOf } from './reversal';
+import { type StepOperations, type Viewpoint, happenedBefore, wasHandedTo } from './step-operations';
+
+export interface CausalStep extends StepOperations {
+  /** True if an earlier execution of the task has saved the operations. */
+  readonly isSaved?: boolean;
+}
+
+/** The keys that the rows of a map have changed. The rows have saved, so the changes that they saw must not follow. */
+export interface RowChanges extends Viewpoint {
+  readonly addresses: ReadonlySet<string>;
+}
+
+/**
+ * Returns the operations that the saved knowledge lacks, each after those that its author saw. `steps` must be from one
+ * task, have one owner's operations, and be in the order of their completion.
+ */
+export function orderByCause<Step extends CausalStep>(
+  steps: readonly Step[],
+  maps: readonly RowChanges[],
+): Step[] {
+  const rounds = placeRounds(steps).map((round) => withoutReplaced(round, maps));
+  return withoutSaved(rounds);
+}
+
+/** Puts each round just before the first step that saw it. All other rounds keep the place of their step. */
+function placeRounds<Step extends CausalStep>(steps: readonly Step[]): Step[] {
+  const unplaced = steps.map(divideIntoRounds);
+  const indexes = new Map(steps.map(({ id }, index) => [id, index]));
+  const placed: Step[] = [];
+  for (const [index, step] of steps.entries()) {
+    const callers = Object.keys(step.callers ?? {}).flatMap((id) => indexes.get(id) ?? []);
+    // An outer caller has completed last, and has handed its changes over first.
+    for (const caller of callers.sort((a, b) => b - a)) {
+      const rounds = unplaced[caller] ?? [];
+      placed.push(...rounds.filter((round) => wasHandedTo(step, round)));
+      unplaced[caller] = rounds.filter((round) => !wasHandedTo(step, round));
+    }
+    placed.push(...(unplaced[index] ?? []));
+    unplaced[index] = [];
+  }
+  return placed;
+}
+
+function divideIntoRounds<Step extends CausalStep>(step: Step): Step[] {
+  const rounds: (Step & { operations: Operation[] })[] = [];
+  for (const { stamp, ...operation } of step.operations as readonly Change[]) {
+    const round = stamp?.[0] ?? 0;
+    const saw = Math.max(stamp?.[1] ?? 0, step.saw);
+    const last = rounds.at(-1);
+    if (last?.round === round && last.saw === saw) last.operations.push(operation);
+    else rounds.push({ ...step, round, saw, operations: [operation] });
+  }
+  return rounds;
+}
+
+function withoutReplaced<Step extends CausalStep>(round: Step, maps: readonly RowChanges[]): Step {
+  const later = maps.filter((map) => happenedBefore(round, map));
+  if (later.length === 0) return round;
+  const isReplaced = (operation: Operation): boolean => {
+    const address = addressOf(operation);
+    return address !== undefined && later.some(({ addresses }) => addresses.has(address));
+  };
+  return { ...round, operations: round.operations.filter((operation) => !isReplaced(operation)) };
+}
+
+/**
+ * A saved operation counts again only if an unsaved one has the same key, because that would overwrite it. Counters and
+ * logs have no such keys, so nothing is doubled.
+ */
+function withoutSaved<Step extends CausalStep>(rounds: Step[]): Step[] {
+  if (!rounds.some(({ isSaved }) => isSaved)) return rounds;
+  const unsaved = rounds.filter(({ isSaved }) => !isSaved);
+  const contested = new Set(unsaved.flatMap(({ operations }) => operations.map(addressOf)));
+  contested.delete(undefined);
+  const isContested = (operation: Operation): boolean => contested.has(addressOf(operation));
+  return rounds.map((round) =>
+    round.isSaved ? { ...round, operations: round.operations.filter(isContested) } : round,
+  );
+}

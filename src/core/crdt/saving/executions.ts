@@ -1,0 +1,57 @@
+/**
+ * Carries the order of a task's changes into its next execution: a resume, a fork or the retry of a row.
+ *
+ * The completed steps have saved, but an agent that continues has not. Their order keeps its earlier changes from
+ * overwriting those of its delegates. Workers of earlier releases ignore it, so they count no change twice.
+ */
+import { callsOf } from '../../delegation/call-tree';
+import { type TaskState, stepState } from '../../event-log/state';
+import type { EarlierExecution, LearningState, StepOrder } from '../../task/step-changes';
+import { isReplaced } from '../../task/replacement';
+import { listCompletedWithChanges, positionOf, selectLatest } from './learned';
+
+/**
+ * Returns `next`, the first state of the execution after `ended`, with its `learning`. `savesUsers`: true if the next
+ * execution still has to save the changes that the completed steps have made for users.
+ */
+export function withOrderOf(ended: TaskState, next: TaskState, savesUsers: boolean): TaskState {
+  if (ended.learning === undefined) return next;
+  const { count, earlier } = ended.learning;
+  const steps: Record<string, StepOrder> = {};
+  const dropped = [...(earlier?.dropped ?? [])];
+  for (const [id, order] of Object.entries(ended.learning.steps)) {
+    const savedAt = positionOf(order);
+    const { saw } = order;
+    if (savedAt !== undefined && stands(ended, next, id)) {
+      steps[id] = { saw, savedAt };
+      continue;
+    }
+    if (savedAt !== undefined) dropped.push(savedAt);
+    const continues = stepState(next, id).kind !== 'completed' && callsOf(next, id).length > 0;
+    if (continues) steps[id] = { saw };
+  }
+  const latest = selectLatest(listCompletedWithChanges(ended));
+  const all: EarlierExecution[] = [
+    ...(earlier?.executions ?? []),
+    ...(latest.length > 0 ? [{ latest }] : []),
+  ];
+  const executions = savesUsers ? all : all.map((one) => ({ ...one, areUsersSaved: true as const }));
+  const replaced = Object.entries(ended.learning.replaced ?? {}).filter(([id]) => keepsRows(ended, next, id));
+  const learning: LearningState = {
+    count,
+    steps,
+    ...(executions.length > 0 && { earlier: { executions, ...(dropped.length > 0 && { dropped }) } }),
+    ...(replaced.length > 0 && { replaced: Object.fromEntries(replaced) }),
+  };
+  return count === 0 && Object.keys(steps).length === 0 ? next : { ...next, learning };
+}
+
+function stands(ended: TaskState, next: TaskState, id: string): boolean {
+  const isUndone = ended.compensations?.some((one) => one.step === id && !isReplaced(ended, one)) === true;
+  return stepState(next, id).kind === 'completed' && !isUndone;
+}
+
+/** A task that continues with a larger budget also continues the rows of a map that it has stopped. */
+function keepsRows(ended: TaskState, next: TaskState, map: string): boolean {
+  return next.root === ended.root || stepState(next, map).kind === 'completed';
+}

@@ -1,0 +1,50 @@
+/** Collects the unsaved changes that happened before a step. Every kind of work gets its view here. */
+import { callStep, callersOf } from '../../delegation/call-tree';
+import type { TaskState } from '../../event-log/state';
+import type { Causes, HandedChanges, TaskView } from '../../task/causes';
+import type { ArtifactReference } from '../../values/stored';
+import { omitUndefined } from '../../values/omit-undefined';
+import { listLatestLearned, orderOf } from './learned';
+import { findHanded } from './rounds';
+
+/** Returns undefined if `step` shares no knowledge. A step that has not started, or is not in the plan, sees all steps. */
+export function viewOf(state: TaskState, step: string): TaskView | undefined {
+  const learned = listLatestLearned(state, step);
+  if (learned === undefined) return undefined;
+  const callers = listHanded(state, step);
+  const replaced = listLatestReplaced(state);
+  const others: Omit<Causes, 'saw'> = {
+    ...(callers.length > 0 && { callers }),
+    ...(replaced.length > 0 && { replaced }),
+    ...omitUndefined({ earlier: state.learning?.earlier, ofMap: state.mapped?.view }),
+  };
+  if (Object.keys(others).length === 0) return { learned };
+  const saw = orderOf(state, step)?.saw ?? state.learning?.count ?? 0;
+  return { learned, causes: { saw, ...others } };
+}
+
+/** The same for work that stores no changes. Returns undefined if the saved knowledge is all that it sees. */
+export function viewIfChanged(state: TaskState, step: string): TaskView | undefined {
+  const view = viewOf(state, step);
+  const isEmpty = view?.learned.length === 0 && view.causes === undefined;
+  return isEmpty ? undefined : view;
+}
+
+/** Returns the changes of the callers above `step`, the outermost first. */
+function listHanded(state: TaskState, step: string): HandedChanges[] {
+  const own = callStep(state, step);
+  const calls = own === undefined ? [] : [own, ...callersOf(state, step)];
+  return calls.toReversed().flatMap((one) => {
+    const { round, changes } = findHanded(state, one) ?? {};
+    if (one.call === undefined || changes === undefined) return [];
+    const { by } = one.call;
+    return [{ step: by, round: round?.number ?? 0, saw: orderOf(state, by)?.saw ?? 0, changes }];
+  });
+}
+
+function listLatestReplaced({ learning }: TaskState): ArtifactReference[] {
+  const all = Object.values(learning?.replaced ?? {});
+  const followed = new Set(all.flatMap(({ follows }) => follows));
+  const latest = all.filter(({ artifact }) => !followed.has(artifact));
+  return latest.map(({ artifact, bytes }) => ({ artifact, bytes }));
+}
