@@ -1,6 +1,8 @@
 /** Loads the unsaved changes that a step sees, and applies them to the saved knowledge. */
-import { type CausalStep, type RowChanges, orderByCause } from '../../core/crdt/causal-order';
+import { type CausalStep, type TaskOrder, orderByCause } from '../../core/crdt/causal-order';
+import { isRemoval } from '../../core/crdt/collection';
 import type { Operation, ReplicaState } from '../../core/crdt/replica';
+import { addressOf } from '../../core/crdt/reversal';
 import { applySteps } from '../../core/crdt/step-operations';
 import type { HandedChanges, LaterRounds, ReplacedKeys, Round, TaskView } from '../../core/task/causes';
 import type { Change, EarlierExecutions } from '../../core/task/step-changes';
@@ -47,7 +49,7 @@ interface Parts {
   readonly completed: readonly SeenStep[];
   /** The outermost first. */
   readonly callers: readonly RunningCaller[];
-  readonly replaced: readonly ReplacedKeys[];
+  readonly order: TaskOrder;
   readonly hidden: LaterRounds['hidden'];
   /** In a row, the changes of the task that called `map`. */
   readonly ofMap: SeenChanges | undefined;
@@ -65,7 +67,7 @@ export class SeenChanges {
       saw,
       completed: await loadCompleted(steps, view, saw, later),
       callers: await Promise.all((causes?.callers ?? []).map((caller) => loadCaller(steps, caller))),
-      replaced: await steps.readReplaced(causes?.replaced ?? []),
+      order: { maps: await steps.readReplaced(causes?.replaced ?? []), spare: causes?.spare },
       hidden: later?.hidden,
       ofMap: mapView && (await SeenChanges.load(steps.ofTask(mapView.root), mapView)),
     });
@@ -88,7 +90,7 @@ export class SeenChanges {
 
   /** Returns a copy of `saved` with the changes for `owner`, and with those of the `reader` itself. */
   applyTo(saved: ReplicaState, owner: Owner, reader?: Reader): ReplicaState {
-    const { ofMap, replaced } = this.parts;
+    const { ofMap, order } = this.parts;
     const current = ofMap?.applyTo(saved, owner) ?? saved.copy(UNSAVED);
     // Each step of a row has seen the changes of the map's task.
     const lastWrite = current.lastWrite;
@@ -101,10 +103,20 @@ export class SeenChanges {
     ];
     const ordered = orderByCause(
       steps.map((step) => ({ ...step, lastWrite })),
-      selectRowChanges(replaced, owner.user),
+      owner.user,
+      order,
     );
     applySteps(current, ordered, Date.now());
     return current;
+  }
+
+  /** Returns true if a step or a caller that `round` sees has removed the same entry as `removal`. */
+  hasRemoval(removal: Operation, owner: Owner, round: Round | undefined): boolean {
+    const address = addressOf(removal);
+    const steps = [...this.listCompleted(owner, round), ...this.listCallers(owner)];
+    const isSame = (operation: Operation): boolean =>
+      isRemoval(operation) && addressOf(operation) === address;
+    return steps.some(({ operations }) => operations.some(isSame));
   }
 
   private listCompleted({ user, deletedAt }: Owner, round: Round | undefined): CausalStep[] {
@@ -133,14 +145,6 @@ export function listRounds(
   callers: readonly Pick<HandedChanges, 'step' | 'round'>[],
 ): Record<string, number> {
   return Object.fromEntries(callers.map(({ step, round }) => [step, round]));
-}
-
-/** Returns the keys of one owner that the rows of maps have replaced. */
-export function selectRowChanges(maps: readonly ReplacedKeys[], user: string | undefined): RowChanges[] {
-  return maps.map(({ saw, callers, keys }) => {
-    const addresses = keys.filter((key) => key.user === user).map(({ address }) => address);
-    return { at: Infinity, saw, callers, addresses: new Set(addresses) };
-  });
 }
 
 function selectOwn(changes: readonly Change[], user: string | undefined): Change[] {

@@ -3,6 +3,7 @@
  *
  * A caller completes after its delegates, but has made some changes before them. So a step is divided into its rounds.
  */
+import type { ReplacedKeys, SpareSteps } from '../task/causes';
 import type { Change } from '../task/step-changes';
 import type { Operation } from './replica';
 import { addressOf } from './reversal';
@@ -13,21 +14,43 @@ export interface CausalStep extends StepOperations {
   readonly isSaved?: boolean;
 }
 
-/** The keys that the rows of a map have changed. The rows have saved, so the changes that they saw must not follow. */
-export interface RowChanges extends Viewpoint {
+/** What orders the steps of a task, besides their own fields. */
+export interface TaskOrder {
+  /** The keys that rows have changed. The rows have saved, so the changes that they saw must not follow. */
+  readonly maps: readonly ReplacedKeys[];
+  readonly spare: SpareSteps | undefined;
+}
+
+interface RowChanges extends Viewpoint {
   readonly addresses: ReadonlySet<string>;
 }
 
 /**
- * Returns the operations that the saved knowledge lacks, each after those that its author saw. `steps` must be from one
- * task, have one owner's operations, and be in the order of their completion.
+ * Returns the operations that the saved knowledge lacks, each after those that its author saw. `steps` must be in the
+ * order of their completion, and have only the operations for `user`, or for the team if that is undefined.
  */
 export function orderByCause<Step extends CausalStep>(
   steps: readonly Step[],
-  maps: readonly RowChanges[],
+  user: string | undefined,
+  { maps, spare = {} }: TaskOrder,
 ): Step[] {
-  const rounds = placeRounds(steps).map((round) => withoutReplaced(round, maps));
-  return withoutSaved(rounds);
+  const rows = maps.map((map) => withoutFormerCallers(selectRowChanges(map, user), spare));
+  const rounds = placeRounds(steps.map((step) => withoutFormerCallers(step, spare)));
+  return withoutSaved(rounds.map((round) => withoutReplaced(round, rows)));
+}
+
+function selectRowChanges({ keys, id, saw, callers }: ReplacedKeys, user: string | undefined): RowChanges {
+  const addresses = keys.filter((key) => key.user === user).map(({ address }) => address);
+  return { at: Infinity, id, saw, callers, addresses: new Set(addresses) };
+}
+
+function withoutFormerCallers<Work extends Viewpoint>(work: Work, spare: SpareSteps): Work {
+  const { id, callers } = work;
+  if (id === undefined || callers === undefined) return work;
+  const isFormer = (caller: string): boolean =>
+    Object.hasOwn(spare, caller) && spare[caller]?.includes(id) === true;
+  const present = Object.entries(callers).filter(([caller]) => !isFormer(caller));
+  return { ...work, callers: Object.fromEntries(present) };
 }
 
 /** Puts each round just before the first step that saw it. All other rounds keep the place of their step. */

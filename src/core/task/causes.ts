@@ -18,13 +18,22 @@ export interface Causes {
   readonly earlier?: EarlierExecutions;
   /** The latest artifacts of type {@link ReplacedKeys}. They lead to all others. */
   readonly replaced?: readonly ArtifactReference[];
+  readonly spare?: SpareSteps;
   /** In a row of a map, what the map saw. */
   readonly ofMap?: Stored<MapView>;
 }
 
+/**
+ * The steps with changes that are left from the predecessor of a replacement, or from before a fork, by the id of that
+ * caller. They have not seen the caller's present changes, unless it reuses them.
+ */
+export type SpareSteps = Readonly<Record<string, readonly string[]>>;
+
 export interface MapView extends TaskView {
   /** The root of the task that called `map`. */
   readonly root: string;
+  /** The id of the map's step. */
+  readonly step: string;
 }
 
 /** The last chunk of a caller's changes for the team or for one user. */
@@ -52,7 +61,7 @@ export interface Round {
   readonly maps?: number;
 }
 
-/** A completed step whose work was given up. The caller does not see it in the rounds `from` to before `until`. */
+/** A completed step below a caller whose work was given up. The caller does not see it in the rounds `from` to before `until`. */
 export interface HiddenStep {
   readonly at: number;
   readonly from: number;
@@ -89,7 +98,9 @@ export interface RoundsState {
 
 /** The keys that a task had changed before a map, and that the rows have changed again. */
 export interface ReplacedKeys {
-  /** The `saw` of the map's step. */
+  /** The id of the map's step. */
+  readonly id: string;
+  /** The `saw` of that step. */
   readonly saw: number;
   /** The last round of each caller whose changes the rows saw. */
   readonly callers: Readonly<Record<string, number>>;

@@ -78,7 +78,7 @@ test('parallel steps miss each other, and the next one sees both values', async 
   expect(result).toEqual([[], ['early', 'late']]);
 });
 
-test('a caller has the same view after its delegate, which sees the earlier steps', async () => {
+test('a read before a call repeats in the next attempt, and the delegate sees the earlier steps', async () => {
   const [before, inner] = [
     addTo('before'),
     move(({ knowledge }) => (knowledge.set('s').add('inner'), knowledge.set('s').values())),

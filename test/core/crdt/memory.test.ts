@@ -76,10 +76,10 @@ test('a completed task sends each agent its decisions and knowledge', () => {
     task: 'order-42',
     agents: [
       planner,
-      { agent: 'research', steps: [found] },
+      { agent: 'research', steps: [{ ...found, rank: 0 }] },
       {
         agent: 'analysis',
-        steps: [{ step: 'weigh', decisions: decisions('did weigh'), knowledge: knowledge(2) }],
+        steps: [{ step: 'weigh', decisions: decisions('did weigh'), knowledge: knowledge(2), rank: 1 }],
       },
       {
         agent: 'judge',
@@ -101,7 +101,7 @@ test('a completed task sends each agent its decisions and knowledge', () => {
       },
       {
         agent: 'writer',
-        steps: [{ step: 'write', decisions: decisions('did write'), knowledge: knowledge(3) }],
+        steps: [{ step: 'write', decisions: decisions('did write'), knowledge: knowledge(3), rank: 2 }],
       },
       { agent: 'aggregator', steps: [{ step: 'aggregate', decisions: decisions('summed up') }] },
     ],
@@ -139,8 +139,8 @@ test('the decisions of an undone step are kept, but its knowledge is not', () =>
   );
   expect(request?.agents).toEqual([
     planner,
-    { agent: 'research', steps: [found] },
-    { agent: 'analysis', steps: [{ step: 'weigh', decisions: decisions('did weigh') }] },
+    { agent: 'research', steps: [{ ...found, rank: 0 }] },
+    { agent: 'analysis', steps: [{ step: 'weigh', decisions: decisions('did weigh'), rank: 1 }] },
   ]);
 });
 

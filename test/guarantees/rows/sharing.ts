@@ -133,7 +133,7 @@ export const SHARING_CRASHES: readonly Guarantee[] = [
   {
     name: 'Fixed knowledge',
     claim:
-      'A delegating agent sees the same knowledge after a crash, although its delegate and another task have changed it.',
+      "After a crash, a delegating agent repeats its reads. It sees its delegate's changes after the call, and none of another task.",
     except: { ...NO_CRASH, ...NO_SHARING },
     needsSharing: true,
     async scenario({ start, service, fault }) {
@@ -141,13 +141,13 @@ export const SHARING_CRASHES: readonly Guarantee[] = [
       const run = await start([step('a', 'collector'), step('b', 'surveyor')]);
       await service.received('b2 call 2');
       const other = await start([step('y'), step('z', 'surveyor')]);
-      expect(await other.outcome()).toEqual({ result: 1 });
+      expect(await other.outcome()).toEqual({ result: 3 });
       await fault();
-      expect(await run.outcome()).toEqual({ result: 3 });
+      expect(await run.outcome()).toEqual({ result: 5 });
       const reads = service.log.filter((name) => name.startsWith('b read'));
       expect(reads.length).toBeGreaterThan(1);
       expect([...new Set(reads)]).toEqual(['b read 2']);
-      expect(service.counts.filter((name) => name.startsWith('b'))).toEqual(['b2 saw 2', 'b2 saw 3']);
+      expect(service.counts.filter((name) => name.startsWith('b'))).toEqual(['b2 saw 3', 'b2 saw 4']);
     },
   },
 ];

@@ -1,10 +1,11 @@
 /** Collects the unsaved changes that happened before a step. Every kind of work gets its view here. */
 import { callStep, callersOf } from '../../delegation/call-tree';
 import type { TaskState } from '../../event-log/state';
-import type { Causes, HandedChanges, TaskView } from '../../task/causes';
+import type { Causes, HandedChanges, SpareSteps, TaskView } from '../../task/causes';
+import type { Step } from '../../task/plan';
 import type { ArtifactReference } from '../../values/stored';
 import { omitUndefined } from '../../values/omit-undefined';
-import { listLatestLearned, orderOf } from './learned';
+import { listLatestLearned, orderOf, positionOf } from './learned';
 import { findHanded } from './rounds';
 
 /** Returns undefined if `step` shares no knowledge. A step that has not started, or is not in the plan, sees all steps. */
@@ -16,7 +17,11 @@ export function viewOf(state: TaskState, step: string): TaskView | undefined {
   const others: Omit<Causes, 'saw'> = {
     ...(callers.length > 0 && { callers }),
     ...(replaced.length > 0 && { replaced }),
-    ...omitUndefined({ earlier: state.learning?.earlier, ofMap: state.mapped?.view }),
+    ...omitUndefined({
+      earlier: state.learning?.earlier,
+      spare: listSpare(state),
+      ofMap: state.mapped?.view,
+    }),
   };
   if (Object.keys(others).length === 0) return { learned };
   const saw = orderOf(state, step)?.saw ?? state.learning?.count ?? 0;
@@ -30,10 +35,28 @@ export function viewIfChanged(state: TaskState, step: string): TaskView | undefi
   return isEmpty ? undefined : view;
 }
 
+/** Returns undefined if there are none. */
+export function listSpare(state: TaskState): SpareSteps | undefined {
+  const { steps = {}, replaced = {} } = state.learning ?? {};
+  const changed = Object.keys(steps).filter((id) => positionOf(steps[id]) !== undefined);
+  const spare = new Map<string, string[]>();
+  for (const id of [...changed, ...Object.keys(replaced)]) {
+    for (const { call } of listCallsAbove(state, id)) {
+      if (call?.spare) spare.set(call.by, [...(spare.get(call.by) ?? []), id]);
+    }
+  }
+  return spare.size === 0 ? undefined : Object.fromEntries(spare);
+}
+
+/** Returns `step` and its callers, the nearest first. Empty if `step` is no call. */
+function listCallsAbove(state: TaskState, step: string): Step[] {
+  const own = callStep(state, step);
+  return own === undefined ? [] : [own, ...callersOf(state, step)];
+}
+
 /** Returns the changes of the callers above `step`, the outermost first. */
 function listHanded(state: TaskState, step: string): HandedChanges[] {
-  const own = callStep(state, step);
-  const calls = own === undefined ? [] : [own, ...callersOf(state, step)];
+  const calls = listCallsAbove(state, step);
   return calls.toReversed().flatMap((one) => {
     const { round, changes } = findHanded(state, one) ?? {};
     if (one.call === undefined || changes === undefined) return [];

@@ -49,8 +49,8 @@ export interface MapActivities {
 }
 
 /** Returns the unsaved changes that the rows see, or undefined if there are none. */
-export function viewOfRows({ root }: Envelope, { view }: MapRequest): MapView | undefined {
-  return view && { ...view, root };
+export function viewOfRows({ root, step }: Envelope, { view }: MapRequest): MapView | undefined {
+  return view && { ...view, root, step };
 }
 
 /** Returns the batch of a step. `by`: the id of its task. `view`: see {@link viewOfRows}. */

@@ -54,7 +54,7 @@ export async function reportReplacedKeys(
   if (keys.size === 0) return {};
 
   const follows = view.causes?.replaced ?? [];
-  const replaced: ReplacedKeys = { ...seen.viewpoint, keys: [...keys.values()], follows };
+  const replaced: ReplacedKeys = { ...seen.viewpoint, id: view.step, keys: [...keys.values()], follows };
   const reference = await owner.put(toRecord(replaced));
   return { replaced: { ...reference, follows: follows.map(({ artifact }) => artifact) } };
 }
