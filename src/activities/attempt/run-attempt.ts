@@ -57,6 +57,8 @@ export interface AgentDependencies extends AgentStores {
   readonly budgets?: Budgets | undefined;
   /** Absent: agents have no knowledge and store none. */
   readonly memory?: Memory | undefined;
+  /** @internal The first reads of knowledge in a test's task, which has no folder for them. Absent: each attempt reads again. */
+  readonly firstReads?: Map<string, unknown> | undefined;
   /** Absent: live output is not stored. */
   readonly streams?: PartWriters | undefined;
   /** Absent: each attempt reads all records of its conversation. */

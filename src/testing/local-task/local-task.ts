@@ -154,6 +154,7 @@ export class LocalTask {
         cadre: 'test',
         queueStatus: () => Promise.resolve({}),
         memory: memoryOf(this.knowledge),
+        firstReads: new Map(),
         budgets: accounts && new Budgets(accounts, config.budget, undefined, config.tenantBudget),
       }),
     );
