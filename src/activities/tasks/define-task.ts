@@ -26,8 +26,8 @@ interface CommonDefinition<Schema extends StandardSchemaV1, Name extends string>
 
 interface SharingOption {
   /**
-   * Lets each step see the changes to knowledge of the steps that completed before it started. A step's knowledge is
-   * then the same in all its attempts. With false, a step sees only the changes of tasks that have ended. Default true,
+   * Lets each agent see the changes to knowledge that happened before it in the task. All attempts of a step then
+   * read the same values. With false, a step sees only the changes of tasks that have ended. Default true,
    * or false in a team of `defineConfig`.
    */
   readonly sharesKnowledge?: boolean;
