@@ -16,6 +16,7 @@ import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { agent, step } from '../../support/agents';
 import { TemporaryFolder } from '../../support/temporary-folder';
 import { Budgets } from '../../../src/activities/budget/budgets';
+import { defineTeam } from '../../../src/activities/team/define-team';
 
 const TERM = 7;
 const ONE_CALL = { tokens: 1, microUsd: 0, calls: 1 };
@@ -199,6 +200,35 @@ describe('planning', () => {
       type: 'PlanMissing',
       nonRetryable: true,
       message: 'There is no plan and no planner for this goal (agents: echo, other)',
+    });
+  });
+
+  describe('the plan shares knowledge', () => {
+    const planning = (output: object): AnyAgent => agent('planner', () => output);
+    const inTeam = (...agents: AnyAgent[]): readonly AnyAgent[] => defineTeam({ agents }).agents;
+    const failing = agent('planner', () => Promise.reject(ApplicationFailure.nonRetryable('down')), {
+      policy: { breaker: {}, onOpen: { fallback: 'deputy' } },
+    });
+
+    test.each<[string, readonly AnyAgent[], object, boolean | undefined]>([
+      ['if the planner of a team has made it', inTeam(planning(plan), echo), {}, true],
+      [
+        'if its fallback has made it',
+        inTeam(
+          failing,
+          agent('deputy', () => plan),
+          echo,
+        ),
+        { last: true },
+        true,
+      ],
+      ['if the only agent of a team gets the goal', inTeam(echo), {}, true],
+      ['unless the planner refuses', inTeam(planning({ ...plan, sharesKnowledge: false }), echo), {}, false],
+      ['unless the caller has given it', inTeam(planning(plan), echo), { plan }, undefined],
+      ['unless the agents have the deprecated defaults', [planning(plan), echo], {}, undefined],
+    ])('%s', async (_case, agents, request, expected) => {
+      const outcome = (await end('plan', request, { agents })) as { plan: Plan };
+      expect(outcome.plan.sharesKnowledge).toBe(expected);
     });
   });
 
