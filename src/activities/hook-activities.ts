@@ -81,7 +81,7 @@ async function questionOf(
     const about = inputs?.storedInput
       ? await load(artifacts, inputs.storedInput)
       : inputs && actInput(inputs, await loadAll(artifacts, inputs.outputs));
-    return { kind: 'approval', text: instruction, hash, options: ANSWERS, about };
+    return { kind: 'approval', text: instruction, hash, options: [...ANSWERS], about };
   }
   const { options, from, until } = question;
   const about = question.about && (await load(artifacts, question.about));

@@ -1,6 +1,8 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { CadreError, type FailureType } from '../core/errors/failures';
 import { shownJson, valueAt } from '../core/values/json';
+import { copyData } from '../util/copy-data';
+import { isSmall } from '../storage/large-json';
 
 const ISSUES_SHOWN = 3;
 /** Zod's codes for `refine`, `max` and `min`. They refuse values that have the right shape. */
@@ -21,7 +23,7 @@ export async function validate<Value>(
   { showsValues = false }: { readonly showsValues?: boolean } = {},
 ): Promise<Value> {
   const result = await schema['~standard'].validate(value);
-  if (result.issues === undefined) return result.value;
+  if (result.issues === undefined) return copyParsed(result.value, value);
   const issues = result.issues.map(({ message, path = [] }) => ({
     field: path.map(keyOf).join('.'),
     message: showsValues ? withValue(message, path.reduce(valueIn, value)) : message,
@@ -34,6 +36,14 @@ export async function validate<Value>(
     details: issues.slice(0, 20),
   });
   throw isRefinementError(result) ? markRefinementError(error) : error;
+}
+
+/**
+ * Returns a copy of the value that a schema has made from `given`. The schema's defaults are shared by all its calls, and
+ * other code may keep `given`. The parts of a large `given` are not copied, because that would block the event loop.
+ */
+export function copyParsed<Value>(parsed: Value, given: unknown): Value {
+  return copyData(parsed, isSmall(given) ? undefined : given);
 }
 
 /** Returns true if only refinements and limits have refused a value. Also takes an object with `issues`. */

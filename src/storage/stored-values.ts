@@ -5,6 +5,7 @@ import type { ArtifactStore } from './artifact-store';
 import { isSmall, readJson, textBytes, writeJson } from './large-json';
 import { ADOPT, type OwningStore, putOwned } from './copies/owned-store';
 import { type FileStore, adoptFiles } from './store-file';
+import { copyData } from '../util/copy-data';
 
 /**
  * Maximum size of a value as JSON, in bytes. Version 0.1.0 could not store larger values either: its worker
@@ -64,9 +65,9 @@ async function toJson(value: unknown, what: string): Promise<string | Buffer | n
   throw new CadreError('AgentOutputInvalid', `${what} cannot be stored as JSON: ${reason}`);
 }
 
-/** Returns a stored value, from the artifact store if necessary. Throws ArtifactMissing. */
+/** Returns a copy of a stored value, from the artifact store if necessary. Throws ArtifactMissing. */
 export async function load<Value>(artifacts: ArtifactStore, stored: Stored<Value>): Promise<Value> {
-  if (!isArtifactReference(stored)) return stored.value;
+  if (!isArtifactReference(stored)) return copyData(stored.value);
   return (await readJson(await artifacts.get(stored))) as Value;
 }
 

@@ -27,6 +27,7 @@ import { withAgentDefaults } from '../activities/team/define-team';
 import { isProjectTeam } from './team-of-project';
 import { LocalSaves, memoryOf } from './save-knowledge';
 import { resolveDefaults, warnOfDeprecated } from '../activities/team/defaults';
+import { copyData } from '../util/copy-data';
 
 /** Root of the idempotency keys in tests. */
 export const TEST_ROOT = 'test/run';
@@ -265,6 +266,6 @@ export function answering(context: AgentContext, answers: CallOptions['answers']
 function keep(context: AgentContext, checkpoints: unknown[]): AgentContext['checkpoint'] {
   return (value) => {
     context.checkpoint(value);
-    checkpoints.push(value);
+    checkpoints.push(copyData(value));
   };
 }

@@ -24,6 +24,7 @@ import { type ContextModels, type ModelAttempt, bindModels } from './attempt-mod
 import type { AttemptStart } from './attempt-options';
 import type { AttemptRecords } from './attempt-records';
 import { type StepAccess, attachAttemptState } from './attempt-state';
+import { copyData } from '../../util/copy-data';
 
 const NOTHING_KEPT = 'Only an agent that runs a step can write to its knowledge';
 
@@ -66,7 +67,7 @@ export function makeAttemptContext(
     term: envelope.term,
     attempt: basis.number,
     resolutions,
-    lastCheckpoint: heartbeat.lastCheckpoint,
+    lastCheckpoint: copyData(heartbeat.lastCheckpoint),
     checkpoint: (value) => heartbeat.checkpoint(value),
     heartbeat: () => heartbeat.send(),
     stream: partWriter?.stream ?? (() => undefined),
@@ -130,7 +131,7 @@ function checkDecision(decision: Decision): Decision {
     typeof decision['type'] === 'string' &&
     typeof decision['rationale'] === 'string'
   ) {
-    return { ...decision };
+    return copyData({ ...decision });
   }
   throw new CadreError(
     'AgentOutputInvalid',

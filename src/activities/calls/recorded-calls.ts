@@ -45,6 +45,7 @@ import { type CallStore, openCallStore } from '../../storage/call-places';
 import type { OwnerNote } from '../../storage/owner-folder';
 import type { RecordCache } from '../../storage/record-cache';
 import type { OpenedCalls, Placed, PlacedCall } from './placed-call';
+import { copyData } from '../../util/copy-data';
 
 /** Action to which the calls belong, and the dependencies of its attempt. */
 export interface CallOptions extends Pick<ConcurrentCallsOptions, 'onHeld' | 'signal'> {
@@ -129,7 +130,7 @@ export class AttemptCalls implements RecordedCalls {
       this.options.onOpen?.();
       const tries = this.journal.countTries(key);
       const known = tries === 0 ? undefined : await this.recall(key);
-      if (known !== undefined) return known.result as Result;
+      if (known !== undefined) return copyData(known.result) as Result;
       this.options.gate?.leaveIfIdle();
       if (tries > 0) await this.checkLastResult(call);
       if (await this.mayBePaid(key, tries)) await this.prepareRepeat(key, tries, call);
@@ -139,7 +140,7 @@ export class AttemptCalls implements RecordedCalls {
       const made = await this.concurrent.run(entry, call.reservesLess, (reserved) =>
         this.make(call, reserved),
       );
-      if (made !== undefined) return made.result as Result;
+      if (made !== undefined) return copyData(made.result) as Result;
       // Another attempt has started the same call. Its result may be recorded by now.
     }
   }

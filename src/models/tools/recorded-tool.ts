@@ -11,6 +11,7 @@ import type { SdkApprovals } from './sdk-approvals';
 import { readModelOutput, recordOutput } from './tool-output';
 import type { ToolRun } from './tool-run';
 import type { AiTool, ModelOutput, RecordedOutput, ToolContext, ToolRights } from './tool-types';
+import { withCopiedInput } from './copy-input';
 
 type ToModelOutput = NonNullable<AiTool['toModelOutput']>;
 
@@ -39,7 +40,7 @@ export function recordedTool(
     return alike.findLast((one) => one.input === input) ?? alike.at(-1) ?? {};
   };
   return {
-    ...tool,
+    ...withCopiedInput(tool),
     // The AI SDK would end its loop at a call that needs approval.
     needsApproval: false,
     execute: (parsed: unknown, options: Parameters<NonNullable<typeof execute>>[1]) => {

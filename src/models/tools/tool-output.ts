@@ -5,6 +5,7 @@ import { valueAt } from '../../core/values/json';
 import { RESULT_TOO_DEEP, isResultTooDeep } from '../../core/values/tool-result-depth';
 import { asJson } from '../prompt-functions';
 import type { AiTool, ModelOutput, RecordedOutput } from './tool-types';
+import { copyData } from '../../util/copy-data';
 
 /** Marks a tool with `run`. Its result must be JSON, while the AI SDK converts that of its own tools. */
 export const RETURNS_JSON = Symbol.for('cadre.returnsJson');
@@ -18,7 +19,7 @@ export async function recordOutput(
   call: { readonly toolCallId: string; readonly input: unknown; readonly output: unknown },
 ): Promise<RecordedOutput> {
   if (isResultTooDeep(call.output)) return { error: RESULT_TOO_DEEP };
-  if (RETURNS_JSON in tool) return { output: call.output ?? null };
+  if (RETURNS_JSON in tool) return { output: copyData(call.output) ?? null };
   const { output, isExact } = copyOutput(call.output);
   if (tool.toModelOutput === undefined) return { output };
   try {

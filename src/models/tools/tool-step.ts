@@ -8,7 +8,7 @@ import { ANYTHING, invalid } from '../../activities/agent-fields';
 import { type AnyAgent, type Undo, defineAgent } from '../../activities/define-agent';
 import { markToolAgent, withToolInputCheck } from '../../activities/model-agent-mark';
 import { partWriterOf } from '../../activities/part-writer';
-import { isRefinementError, markRefinementError } from '../../activities/validate';
+import { copyParsed, isRefinementError, markRefinementError } from '../../activities/validate';
 import { CadreError, isCadreError } from '../../core/errors/failures';
 import { valueAt } from '../../core/values/json';
 import { kebabCase } from '../../core/text/kebab-case';
@@ -53,7 +53,7 @@ export function makeToolAgent(
   const { startToClose = '5 minutes', heartbeatTimeout, retry } = owner.policy ?? {};
   const restore = async ({ input, sent = input }: ToolStepInput): Promise<unknown> => {
     const parsed = await aiSdk().asSchema<unknown>(open().inputSchema).validate?.(sent);
-    return parsed?.success ? keepTypes(input, parsed.value) : input;
+    return parsed?.success ? keepTypes(input, copyParsed(parsed.value, sent)) : input;
   };
   const check = async ({ input, sent = input }: ToolStepInput): Promise<void> => {
     const parsed = await aiSdk().asSchema<unknown>(open().inputSchema).validate?.(sent);
