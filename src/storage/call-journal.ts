@@ -20,6 +20,7 @@ import type { SentPrompt } from '../core/prompts/sent-prompts';
 import { type CallStore, chooseCallFolder, listCallFolders } from './call-places';
 import type { KnownRecords, RecordCache } from './record-cache';
 import { type TranscriptFields, conversationAt } from './transcript/entries';
+import type { Stored } from '../core/values/stored';
 
 /** A call that is about to be made. */
 export interface CallEntry extends TranscriptFields {
@@ -75,6 +76,8 @@ interface BegunEntry extends CallEntry {
 /** The result of a call. */
 export interface CallRecord {
   readonly result?: unknown;
+  /** @internal The changes that the call has made to knowledge. See `activities/crdt/callback-changes.ts`. */
+  readonly changes?: Stored;
   readonly usage?: ModelUsage;
   /** Duration of the call in ms. */
   readonly ms?: number;

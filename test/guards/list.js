@@ -711,6 +711,23 @@ const ERASURE = [
     },
   },
   {
+    title: 'knowledge: the record of a callback keeps the values of users out of a history',
+    file: 'src/activities/crdt/callback-changes.ts',
+    text: 'users.length > 0 ? 0 : INLINE_BYTES',
+    replacement: 'INLINE_BYTES',
+    test: { file: 'test/activities/crdt/callback-changes.test.ts', title: 'has no value of a user' },
+  },
+  {
+    title: 'knowledge: the erasure of a user refuses the recorded changes of a callback',
+    file: 'src/activities/crdt/callback-changes.ts',
+    text: 'recorder.learning.readUser(user)',
+    replacement: 'user',
+    test: {
+      file: 'test/server/crdt/users.test.ts',
+      title: 'a deletion refuses the change that a row has recorded in `once` before it',
+    },
+  },
+  {
     title: 'knowledge: the preview of --clear removes nothing',
     file: 'src/client/crdt/clear-collection.ts',
     text: 'if (options.dryRun !== true) await',

@@ -68,7 +68,13 @@ const reader = code('reader', z.string(), (context) => (keys.push(context.idempo
 const rereader = code('rereader', z.string(), (context) => `${keys.push(context.idempotencyKey)}`, {
   skills: ['read'],
 });
-const mailOnce = ({ once }: AgentContext) => once('mail', () => send('once'));
+const mailOnce = ({ once, knowledge, task }: AgentContext) =>
+  once('mail', () => {
+    const mail = send('once');
+    knowledge.log(task).append(mail);
+    return mail;
+  });
+const mailLog = code('mail-log', z.unknown(), ({ knowledge, task }) => knowledge.log(task).values());
 const poster = code('poster', z.string(), (context) => mailOnce(context).then(fail), { skills: ['post'] });
 const courier = code('courier', z.string(), mailOnce, { skills: ['post'] });
 let review: unknown;
@@ -154,6 +160,7 @@ beforeAll(async () => {
     rereader,
     poster,
     courier,
+    mailLog,
     legal,
     editor,
     script,
@@ -283,6 +290,14 @@ describe('an effect of `once` that the replaced agent has begun', () => {
     const { result, asked } = await play(({ call }) => call(poster, {}), answer);
     expect(asked).toEqual([expect.stringContaining('The replaced agent poster has completed it')]);
     expect([result, service.mails.length]).toEqual([expected, mails]);
+  });
+
+  test.each([
+    ['reuse', 'mail 1 to once'],
+    ['yes', 'mail 2 to once'],
+  ])('leaves only the knowledge that belongs to the result after %s', async (answer, expected) => {
+    const { result } = await play(async ({ call }) => (await call(poster, {}), call(mailLog, {})), answer);
+    expect(result).toEqual([expected]);
   });
 });
 

@@ -90,6 +90,7 @@ export function makeAttemptContext(
   return attachAttemptState(context, {
     scope,
     learning,
+    runTool: (branch, run) => (records.recorder ? records.recorder.runTool(branch, run) : run()),
     jobs: access.jobs,
     ...(access.asksBeforeWrites && { asksBeforeWrites: true }),
     ...(access.models?.open && { bindModels: bind }),

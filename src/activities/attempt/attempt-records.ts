@@ -17,6 +17,7 @@ import type { HandBack } from './hand-back';
 import { RecordCheck } from './record-check';
 import { makeRepeatCheck } from './replaced-work';
 import { teamOf } from './scope';
+import { ChangeRecorder } from '../crdt/callback-changes';
 
 export class AttemptRecords {
   /** True if this attempt has recorded a call or an effect. */
@@ -24,6 +25,7 @@ export class AttemptRecords {
   /** Undefined until {@link calls} is used. */
   madeCalls: AttemptCalls | undefined;
   private madeOnce: Once | undefined;
+  private madeRecorder: ChangeRecorder | undefined;
   private madeCheck: RecordCheck | undefined;
   private madeGate: CallGate | undefined;
   private hasFailed = false;
@@ -40,6 +42,13 @@ export class AttemptRecords {
   /** Returns the function that records effects. It uses `ask` before it repeats an effect of a replaced agent. */
   openOnce(ask: Ask): Once {
     return (this.madeOnce ??= this.makeOnce(ask));
+  }
+
+  /** Undefined if the attempt has no knowledge to change. */
+  get recorder(): ChangeRecorder | undefined {
+    const { access, stores } = this.basis;
+    if (access.learning === undefined) return undefined;
+    return (this.madeRecorder ??= new ChangeRecorder(access.learning, stores.artifacts));
   }
 
   /** True if the agent has used `once` or a recorded call. */
@@ -113,6 +122,7 @@ export class AttemptRecords {
       gate: this.gate,
       note: worker.note,
       check: this.check,
+      recorder: this.recorder,
       onOvertaken: () =>
         new CadreError('HandedBack', 'Another attempt has continued the conversation', {
           details: this.handBack.kept(),
@@ -157,6 +167,7 @@ export class AttemptRecords {
       signal: controller.signal,
       log: scope.log,
       check: this.check,
+      recorder: this.recorder,
       confirm: () => this.gate.confirmWrite(),
       onSettled: () => (this.hasRecorded = true),
     });

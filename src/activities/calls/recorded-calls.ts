@@ -46,6 +46,7 @@ import type { OwnerNote } from '../../storage/owner-folder';
 import type { RecordCache } from '../../storage/record-cache';
 import type { OpenedCalls, Placed, PlacedCall } from './placed-call';
 import { copyData } from '../../util/copy-data';
+import type { ChangeRecorder } from '../crdt/callback-changes';
 
 /** Action to which the calls belong, and the dependencies of its attempt. */
 export interface CallOptions extends Pick<ConcurrentCallsOptions, 'onHeld' | 'signal'> {
@@ -66,6 +67,8 @@ export interface CallOptions extends Pick<ConcurrentCallsOptions, 'onHeld' | 'si
   readonly note?: AttemptNote | undefined;
   /** Absent: a lost record counts as a call that was never made. */
   readonly check?: RecordCheck | undefined;
+  /** Absent: the records have no changes to knowledge. */
+  readonly recorder?: ChangeRecorder | undefined;
   /** Returns the error that ends the attempt if another one has continued its conversation. */
   readonly onOvertaken?: () => unknown;
   /** Called before each call, when the records have been read. */
@@ -124,13 +127,14 @@ export class AttemptCalls implements RecordedCalls {
   async run<Result>(call: PlacedCall<Result>, payer?: string): Promise<Result> {
     // The key is made before the first `await`, so that concurrent calls keep their order.
     const key = call.placed?.key ?? this.keys.next(call);
+    const changes = this.options.recorder?.open('call', key);
     for (;;) {
       this.options.signal.throwIfAborted();
-      await this.openAndCheck();
-      this.options.onOpen?.();
-      const tries = this.journal.countTries(key);
-      const known = tries === 0 ? undefined : await this.recall(key);
-      if (known !== undefined) return copyData(known.result) as Result;
+      const { tries, known } = await (changes?.lookUp(() => this.lookUp(key)) ?? this.lookUp(key));
+      if (known !== undefined) {
+        await changes?.replay(known);
+        return copyData(known.result) as Result;
+      }
       this.options.gate?.leaveIfIdle();
       if (tries > 0) await this.checkLastResult(call);
       if (await this.mayBePaid(key, tries)) await this.prepareRepeat(key, tries, call);
@@ -143,6 +147,14 @@ export class AttemptCalls implements RecordedCalls {
       if (made !== undefined) return copyData(made.result) as Result;
       // Another attempt has started the same call. Its result may be recorded by now.
     }
+  }
+
+  /** Returns how often the call has begun, and its record if it has one. */
+  private async lookUp(key: string): Promise<{ tries: number; known: CallRecord | undefined }> {
+    await this.openAndCheck();
+    this.options.onOpen?.();
+    const tries = this.journal.countTries(key);
+    return { tries, known: tries === 0 ? undefined : await this.recall(key) };
   }
 
   /** Reads the journal for a conversation. The calls that its totals leave out are read and charged now. */
@@ -304,13 +316,15 @@ export class AttemptCalls implements RecordedCalls {
     entry: CallEntry,
     at: number,
   ): Promise<CallRecord> {
-    const sending = this.send(call, entry);
+    const changes = this.options.recorder?.open('call', entry.call);
+    const sending = changes?.collect(() => this.send(call, entry)) ?? this.send(call, entry);
     if (call.onAbort !== undefined) this.sending.add(sending);
     const result = await sending.finally(() => this.sending.delete(sending));
     const given = call.usageOf?.(result);
     const usage = given && roundUp(given, 'the result of `usageOf`', call);
     const record = { result, try: entry.try, ms: Math.max(0, Date.now() - at), ...omitUndefined({ usage }) };
-    const standing = await this.journal.record(entry.call, copyAsJson(record, call));
+    const copy = copyAsJson(record, call);
+    const standing = await this.journal.record(entry.call, { ...copy, ...(await changes?.store()) });
     this.options.check?.callRecorded(entry.call);
     this.charges.settle(entry, usage ?? NOTHING);
     this.hasAdvanced ||= entry.place !== undefined;

@@ -9,6 +9,7 @@
  * 4. If the ledger has lost the last effect of earlier attempts, no effect starts.
  * 5. An effect that a replaced agent has begun under the same name starts only if a person agrees.
  * 6. A new effect starts only after Temporal has confirmed its step.
+ * 7. An outcome has the changes that the effect has made to knowledge. Reading it makes them again.
  */
 import { randomUUID } from 'node:crypto';
 import { CadreError } from '../../core/errors/failures';
@@ -22,6 +23,7 @@ import { load, store } from '../../storage/stored-values';
 import type { AgentLog } from '../agent-log';
 import type { RecordCheck } from '../attempt/record-check';
 import { LATE, within } from '../../util/waiting';
+import type { CallbackChanges, ChangeRecorder, WithChanges } from '../crdt/callback-changes';
 
 /** Options of {@link Once}. All fields are optional. */
 export interface OnceOptions<Result> {
@@ -66,6 +68,8 @@ export interface OnceScope
   readonly check?: RecordCheck | undefined;
   /** Present if the agent has taken the step over from another. */
   readonly checkRepeat?: EffectCheck | undefined;
+  /** Absent: outcomes have no changes to knowledge. */
+  readonly recorder?: ChangeRecorder | undefined;
   /** Called when an outcome has been recorded. */
   readonly onSettled?: () => void;
 }
@@ -154,6 +158,7 @@ function shows({ kind }: EffectStanding, { settled }: RecordedEffect): boolean {
 class EffectRun<Result> {
   private readonly effect: Effect;
   private readonly intent: Intent;
+  private readonly changes: CallbackChanges | undefined;
 
   constructor(
     private readonly scope: OnceScope,
@@ -165,14 +170,12 @@ class EffectRun<Result> {
     const { action, agent, resolutions, attemptAt } = scope;
     this.effect = { action, agent, name };
     this.intent = { id: randomUUID(), resolutions, attemptAt };
+    this.changes = scope.recorder?.open('effect', name);
   }
 
   async execute(replaces?: string): Promise<Result> {
-    const { ledger, artifacts, signal, onBegin } = this.scope;
-    signal.throwIfAborted();
-    await onBegin?.();
-    signal.throwIfAborted();
-    const standing = await ledger.begin(this.effect, this.intent, replaces);
+    const { ledger } = this.scope;
+    const standing = await (this.changes?.lookUp(() => this.begin(replaces)) ?? this.begin(replaces));
     let reused: Stored | undefined;
     let late: { readonly confirmation: Promise<void> } | undefined;
     try {
@@ -187,12 +190,10 @@ class EffectRun<Result> {
       case 'fresh':
         if (late !== undefined) return this.executeAfter(late.confirmation);
         this.scope.check?.effectBegun(this.effect.name);
-        return this.settle(
-          await (reused === undefined ? this.act() : load(artifacts, reused as Stored<Result>)),
-        );
+        return this.settle(await this.collect(() => (reused === undefined ? this.act() : this.read(reused))));
       case 'done':
         this.scope.check?.effectFound(this.effect.name);
-        return load(artifacts, standing.outcome as Stored<Result>);
+        return this.read(standing.outcome);
       case 'unknown':
         return this.resume(standing.intent);
       case 'undone':
@@ -200,6 +201,28 @@ class EffectRun<Result> {
       default:
         return assertNever(standing);
     }
+  }
+
+  private async begin(replaces: string | undefined): Promise<EffectStanding> {
+    const { ledger, signal, onBegin } = this.scope;
+    signal.throwIfAborted();
+    await onBegin?.();
+    signal.throwIfAborted();
+    return ledger.begin(this.effect, this.intent, replaces);
+  }
+
+  /** Runs code that a later attempt skips, so that the outcome gets its changes to knowledge. */
+  private collect<Value>(callback: () => Promise<Value>): Promise<Value> {
+    return this.changes?.collect(callback) ?? callback();
+  }
+
+  /** Returns the result in an earlier outcome, and replays its changes. */
+  private async read(outcome: Stored & WithChanges): Promise<Result> {
+    const loadResult = (): Promise<Result> => load(this.scope.artifacts, outcome as Stored<Result>);
+    if (this.changes === undefined) return loadResult();
+    const result = await this.changes.lookUp(loadResult);
+    await this.changes.replay(outcome);
+    return result;
   }
 
   /** Returns undefined if the effect may start now. */
@@ -234,8 +257,9 @@ class EffectRun<Result> {
     const { resolutions, attemptAt } = this.intent;
     if (open.resolutions < resolutions) return this.execute(open.id);
     const older = open.resolutions > resolutions || open.attemptAt > attemptAt;
-    if (older || this.options.reconcile === undefined) throw this.outcomeUnknown(open);
-    const reconciled = await this.options.reconcile();
+    const reconcile = this.options.reconcile?.bind(this.options);
+    if (older || reconcile === undefined) throw this.outcomeUnknown(open);
+    const reconciled = await this.collect(reconcile);
     return reconciled.done ? this.settle(reconciled.result) : this.execute(open.id);
   }
 
@@ -244,7 +268,8 @@ class EffectRun<Result> {
     const { ledger, artifacts, log, onSettled } = this.scope;
     const given: Stored<Result> =
       result === undefined ? { value: result } : await store(artifacts, result, INLINE_MAXIMUM_BYTES);
-    const { outcome, undone } = await ledger.settle(this.effect, given);
+    const changes = await this.changes?.store();
+    const { outcome, undone } = await ledger.settle(this.effect, { ...given, ...changes });
     this.scope.check?.effectSettled(this.effect.name);
     if (undone) {
       log.warn('An effect finished after its action was undone, and may still be in place', {

@@ -118,6 +118,24 @@ test('a deletion refuses the writes of running tasks, whether they come before o
   expect(await valuesOf('gil')).toEqual({ n: 1 });
 });
 
+test('a deletion refuses the change that a row has recorded in `once` before it', async () => {
+  const wait = waitAt('una');
+  const caller = act(async ({ knowledge, once, call }) => {
+    await once('note', () => knowledge.per('user').set('facts').add('planted 5353'));
+    await call(player, wait);
+  });
+  const batch = await cadre.client.batch({
+    task: 'sharing',
+    rows: [{ steps: [caller] }],
+    context: { user: 'una' } as never,
+  });
+  await gates.pass('at una');
+  await userOf('una').delete();
+  gates.open('una');
+  for await (const row of batch) expect(row.kind).toBe('completed');
+  expect([await valuesOf('una'), savedText().includes('planted 5353')]).toEqual([{}, false]);
+});
+
 test('the last step wins, whichever agent runs it', async () => {
   const assign = (value: number) => act(({ knowledge }) => knowledge.per('user').register('r').assign(value));
   await (await start('plain', 'nan', [1, 2, 3].map(assign))).result();
