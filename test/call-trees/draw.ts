@@ -112,8 +112,11 @@ class Drawing {
     const branches: Action[][] = [[this.drawCall(place)], [this.drawCall(place)]];
     // The changes of one agent must not overlap, because each reads before it writes.
     if (this.happens(0.4)) {
-      if (isModel(role)) branches.push([this.drawChange(role)]);
-      else branches[0]?.push(this.drawChange(role));
+      const change = this.drawChange(role);
+      // A replacement may repeat the whole answer of a lead, and would run a read tool again.
+      if (role === 'lead') branches.push([{ ...change, way: 'writeTool' }]);
+      else if (isModel(role)) branches.push([change]);
+      else branches[0]?.push(change);
     }
     return { kind: 'parallel', branches };
   }

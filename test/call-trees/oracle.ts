@@ -5,9 +5,9 @@ import { type Action, type Actor, type Change, type Tree, isUndoable, listAction
 export interface Past {
   /** A read must see these changes. */
   readonly kept: ReadonlySet<number>;
-  /** A read must not see these changes, because their step has failed or was undone. */
+  /** A read must not see these changes, because their step has failed. */
   readonly lost: ReadonlySet<number>;
-  /** All changes, including the completed calls of a failed caller. A read may see those, but they are not saved. */
+  /** All changes, including the discarded or undone calls of a failed caller. A read may see those. */
   readonly all: ReadonlySet<number>;
 }
 
@@ -59,7 +59,7 @@ export function consultOracle(tree: Tree): Oracle {
   function walkActor(actor: Actor, past: Past): Past {
     const end = walk(actor.actions, past);
     if (!actor.fails) return end;
-    const lost = [...listOwnChanges(actor.actions), ...listUndoneChanges(actor)].map(({ id }) => id);
+    const lost = listOwnChanges(actor.actions).map(({ id }) => id);
     const failed = { kept: past.kept, lost: new Set([...end.lost, ...lost]), all: end.all };
     return actor.replacement === undefined ? failed : walkActor(actor.replacement, failed);
   }
@@ -94,15 +94,4 @@ function listOwnChanges(actions: readonly Action[]): Change[] {
     if (action.kind === 'parallel') return action.branches.flatMap(listOwnChanges);
     return action.kind === 'change' && !isUndoable(action) ? [action] : [];
   });
-}
-
-/** Returns the changes that are undone before the caller of a failed actor continues. */
-function listUndoneChanges({ actions, replacement }: Actor): Change[] {
-  // A delegate keeps its work while a replacement may still reuse it.
-  if (replacement !== undefined) return [];
-  return listActions(actions)
-    .filter(isUndoable)
-    .flatMap((action) =>
-      action.kind === 'call' ? listOwnChanges(action.actor.actions) : listChanges([action]),
-    );
 }

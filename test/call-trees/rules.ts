@@ -40,7 +40,7 @@ const RULES: Readonly<Record<string, (subject: Subject) => string[]>> = {
       .filter((other) => id !== undefined && (other === id || oracle.pasts.get(other)?.all.has(id)))
       .map((other) => `has #${other}`),
 
-  'an agent sees no change of a failed or undone step': ({ id, view, past }) =>
+  'an agent sees no change of a failed step': ({ id, view, past }) =>
     view.log.filter((other) => id !== undefined && past.lost.has(other)).map((other) => `has #${other}`),
 
   'each repetition of a read returns the same values': ({ id, view, owner, outcome }) =>
@@ -158,10 +158,15 @@ function mustReplace(subject: Subject, later: number, earlier: number): boolean 
 }
 
 function mayReplace(subject: Subject, later: number, earlier: number): boolean {
-  if (mustReplace(subject, later, earlier)) return true;
-  if (mustReplace(subject, earlier, later)) return false;
-  // A reused change takes its place in the replacement, and a save replaces all values that the team has by then.
-  return subject.oracle.reuses.get(later)?.all.has(earlier) || !isSavedTogether(subject, later, earlier);
+  const { pasts, reuses } = subject.oracle;
+  // Discarded work is before a change even if that change does not see it.
+  const follows = (one: number, other: number) =>
+    mustReplace(subject, one, other) || pasts.get(one)?.all.has(other) === true;
+  if (follows(later, earlier)) return true;
+  // A reused change also follows the earlier changes of the replacement.
+  if (reuses.get(later)?.kept.has(earlier)) return true;
+  // A save replaces the concurrent values that the team has by then.
+  return !follows(earlier, later) && !isSavedTogether(subject, later, earlier);
 }
 
 /** Rows save before their task. An execution that reaches its budget saves only the team's changes. */

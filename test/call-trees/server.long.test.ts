@@ -20,11 +20,14 @@ test.each(chooseTrees('server', rounds(10, 300), TREES_PER_TEST))(
   async (first, _last, trees) => {
     const stage = await Stage.start(server.address, `trees${first}`);
     try {
-      // The trees run at once, so the kill hits them all. A second kill could use up the attempts of a step.
-      const killer = trees.find((tree) => drawKill(tree) !== undefined);
-      const outcomes = await Promise.all(
-        trees.map((tree) => stage.play(tree, tree === killer ? drawKill(tree) : undefined)),
-      );
+      // A model call that a kill interrupts keeps its reservation for ten minutes, so budgets come after the kill.
+      const unlimited = trees.filter(({ budget }) => budget === undefined);
+      const limited = trees.filter(({ budget }) => budget !== undefined);
+      // The trees run at once, so one kill hits them all. A second could use up the attempts of a step.
+      const killer = unlimited.find((tree) => drawKill(tree) !== undefined);
+      const play = (tree: Tree) => stage.play(tree, tree === killer ? drawKill(tree) : undefined);
+      const outcomes = await Promise.all(unlimited.map(play));
+      outcomes.push(...(await Promise.all(limited.map(play))));
       await checkOutcomes(outcomes, (tree) => stage.play(tree));
       expect(stage.kills).toBe(killer === undefined ? 0 : 1);
     } finally {

@@ -93,10 +93,15 @@ export class Stage {
 }
 
 /** Waits for the end of a task. Returns nothing if it has completed. */
-function findFailure(task: TaskHandle): Promise<string | undefined> {
+async function findFailure(task: TaskHandle): Promise<string | undefined> {
   const ended = task.result().then(
     () => undefined,
     (error: Error & { type?: string }) => `${error.type ?? error.name}: ${error.message}`,
   );
-  return Promise.race([ended, delay(PATIENCE, 'The task has not ended', { ref: false })]);
+  const hung = delay(PATIENCE, 'Hung', { ref: false });
+  const failure = await Promise.race([ended, hung]);
+  if (failure !== 'Hung') return failure;
+  const { state } = await task.describe();
+  const open = Object.entries(state.steps).filter(([, { kind }]) => kind !== 'completed');
+  return `Hung: ${open.map(([id, { kind }]) => `${id} is ${kind}`).join(', ')}`;
 }
