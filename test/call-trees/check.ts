@@ -12,7 +12,9 @@ import { type Outcome, findViolations } from './rules';
 import { type Play, shrink } from './shrink';
 import type { Tree } from './tree';
 
-const { CADRE_TEST_TREE, CADRE_TEST_SHRINK = 30_000 } = process.env;
+const { CADRE_TEST_SEEDS, CADRE_TEST_TREE, CADRE_TEST_SHRINK = 30_000 } = process.env;
+
+export const HAS_DEFAULT_SEEDS = (CADRE_TEST_SEEDS ?? CADRE_TEST_TREE) === undefined;
 
 /** Returns the rows of `test.each`: the first seed, the last seed and the trees of each test. */
 export function chooseTrees(host: Host, count: number, perTest: number): [number, number, Tree[]][] {

@@ -1,4 +1,5 @@
 /** Prints a tree as an indented script. */
+import { assertNever } from '../../src/core/values/json';
 import type { Action, Actor, Tree } from './tree';
 
 export function formatTree({ actions, budget }: Tree): string {
@@ -28,6 +29,8 @@ function formatAction(action: Action): string[] {
     }
     case 'stumble':
       return ['fail one attempt'];
+    default:
+      return assertNever(action);
   }
 }
 

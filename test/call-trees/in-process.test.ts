@@ -4,11 +4,12 @@ import { callTask } from 'cadre/testing';
 import { MemoryArtifacts } from '../../src/testing/memory-artifacts';
 import { rounds } from '../support/size';
 import { TemporaryFolder } from '../support/temporary-folder';
-import { checkOutcomes, chooseTrees } from './check';
+import { HAS_DEFAULT_SEEDS, checkOutcomes, chooseTrees } from './check';
 import type { Views } from './collections';
 import { Journal } from './journal';
 import { pack } from './part';
 import type { Outcome } from './rules';
+import { SITUATIONS, listUnreached } from './situations';
 import { defineTreeTeam } from './team';
 import type { Tree } from './tree';
 
@@ -17,6 +18,7 @@ const TREES_PER_TEST = 20;
 const folder = new TemporaryFolder();
 const journal = new Journal(folder.path);
 const config = defineTreeTeam(journal);
+const played: Outcome[] = [];
 let plays = 0;
 
 afterAll(() => folder.remove());
@@ -26,9 +28,14 @@ test.each(chooseTrees('process', rounds(20, 300), TREES_PER_TEST))(
   async (_first, _last, trees) => {
     const outcomes: Outcome[] = [];
     for (const tree of trees) outcomes.push(await play(tree));
+    played.push(...outcomes);
     await checkOutcomes(outcomes, play);
   },
 );
+
+test('the default seeds reach every situation', () => {
+  expect(HAS_DEFAULT_SEEDS ? listUnreached(SITUATIONS, played) : []).toEqual([]);
+});
 
 async function play(tree: Tree): Promise<Outcome> {
   plays += 1;

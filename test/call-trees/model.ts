@@ -7,7 +7,7 @@ import type { Action, Actor } from './tree';
 export function answerAsScripted({ system, turn }: ScriptedRequest, journal: Journal): ScriptedReply {
   // Cadre adds its own paragraphs to the instructions.
   const input = JSON.parse(system.split('\n').find((line) => line.startsWith('{"tree"')) ?? '') as Part;
-  const { actions, fails } = unpack<Actor>(input);
+  const { actions, fails } = unpack(input) as Actor;
   let answers = 0;
   for (const action of actions) {
     if (action.kind !== 'stumble') answers += 1;

@@ -1,4 +1,5 @@
 /** Derives from a tree alone what happened before each read. It knows nothing of steps, rounds or histories. */
+import { assertNever } from '../../src/core/values/json';
 import { type Action, type Actor, type Change, type Tree, isUndoable, listActions } from './tree';
 
 /** The changes before a point of the tree, by their ids. */
@@ -53,6 +54,8 @@ export function consultOracle(tree: Tree): Oracle {
         return past;
       case 'stumble':
         return past;
+      default:
+        return assertNever(action);
     }
   }
 

@@ -16,13 +16,13 @@ export function pack(tree: string, level: number, script: object): Part {
   return { tree, level, script: JSON.stringify(script) };
 }
 
-export function unpack<Script>({ script }: Part): Script {
-  return JSON.parse(script) as Script;
+export function unpack({ script }: Part): unknown {
+  return JSON.parse(script);
 }
 
 /** A replacement gets the input of its predecessor, so an agent finds its actor by its role. */
 export function findOwnActor(input: Part, role: Role): Actor {
-  const actor = unpack<Actor>(input);
+  const actor = unpack(input) as Actor;
   if (actor.role === role) return actor;
   if (actor.replacement?.role === role) return actor.replacement;
   throw new Error(`The ${role} has unexpectedly replaced the ${actor.role} ${actor.id}`);

@@ -48,9 +48,13 @@ const RULES: Readonly<Record<string, (subject: Subject) => string[]>> = {
       .filter((read) => read.id === id && !isDeepStrictEqual(read.views[owner], view))
       .map((read) => `is later ${JSON.stringify(read.views[owner])}`),
 
-  'the task saves exactly the changes of the work that it keeps': ({ id, view, past }) => {
+  'the task saves exactly the changes of the work that it keeps': (subject) => {
+    const { id, view, past } = subject;
     if (id !== undefined) return [];
-    const extra = view.log.filter((other) => !past.kept.has(other));
+    // The save at a budget includes the completed calls of a caller that fails later.
+    const mayStay = (other: number) =>
+      past.kept.has(other) || (wasSavedAtBudget(subject) && !past.lost.has(other));
+    const extra = view.log.filter((other) => !mayStay(other));
     return [...listMissing(view, past), ...extra.map((other) => `has #${other}`)];
   },
 
@@ -169,8 +173,13 @@ function mayReplace(subject: Subject, later: number, earlier: number): boolean {
   return !follows(earlier, later) && !isSavedTogether(subject, later, earlier);
 }
 
-/** Rows save before their task. An execution that reaches its budget saves only the team's changes. */
-function isSavedTogether({ oracle, outcome, owner }: Subject, first: number, second: number): boolean {
-  if (outcome.wasResumed && owner === 'team') return false;
-  return oracle.rows.get(first) === oracle.rows.get(second);
+/** Rows save before their task, and so does an execution that reaches its budget. */
+function isSavedTogether(subject: Subject, first: number, second: number): boolean {
+  const { rows } = subject.oracle;
+  return !wasSavedAtBudget(subject) && rows.get(first) === rows.get(second);
+}
+
+/** A user's memory is saved only when the task completes. */
+function wasSavedAtBudget({ outcome, owner }: Subject): boolean {
+  return outcome.wasResumed === true && owner === 'team';
 }

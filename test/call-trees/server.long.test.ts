@@ -2,12 +2,16 @@
 import { type DevServer, startDevServer } from '../support/dev-server';
 import { Random } from '../support/random';
 import { rounds } from '../support/size';
-import { checkOutcomes, chooseTrees } from './check';
+import { HAS_DEFAULT_SEEDS, checkOutcomes, chooseTrees } from './check';
+import type { Outcome } from './rules';
+import { SERVER_SITUATIONS, SITUATIONS, listUnreached } from './situations';
 import { Stage } from './stage';
 import { type Tree, listActions } from './tree';
 
 const TREES_PER_TEST = 10;
 const TIME_LIMIT = 20 * 60_000;
+
+const played: Outcome[] = [];
 
 let server: DevServer;
 beforeAll(async () => {
@@ -28,6 +32,7 @@ test.each(chooseTrees('server', rounds(10, 300), TREES_PER_TEST))(
       const play = (tree: Tree) => stage.play(tree, tree === killer ? drawKill(tree) : undefined);
       const outcomes = await Promise.all(unlimited.map(play));
       outcomes.push(...(await Promise.all(limited.map(play))));
+      played.push(...outcomes);
       await checkOutcomes(outcomes, (tree) => stage.play(tree));
       expect(stage.kills).toBe(killer === undefined ? 0 : 1);
     } finally {
@@ -36,6 +41,11 @@ test.each(chooseTrees('server', rounds(10, 300), TREES_PER_TEST))(
   },
   TIME_LIMIT,
 );
+
+test('the default seeds reach every situation', () => {
+  const situations = { ...SITUATIONS, ...SERVER_SITUATIONS };
+  expect(HAS_DEFAULT_SEEDS ? listUnreached(situations, played) : []).toEqual([]);
+});
 
 /** Returns the id of a random change, if the tree has one. */
 function drawKill({ seed, actions }: Tree): number | undefined {

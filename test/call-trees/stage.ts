@@ -93,7 +93,7 @@ export class Stage {
 }
 
 /** Waits for the end of a task. Returns nothing if it has completed. */
-async function findFailure(task: TaskHandle): Promise<string | undefined> {
+async function findFailure(task: TaskHandle<unknown>): Promise<string | undefined> {
   const ended = task.result().then(
     () => undefined,
     (error: Error & { type?: string }) => `${error.type ?? error.name}: ${error.message}`,

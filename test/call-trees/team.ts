@@ -51,7 +51,8 @@ export function defineTreeTeam(journal: Journal): ReturnType<typeof defineTeam> 
   function changeInCode(tree: string, change: Change, context: AgentContext): Promise<string> {
     const run = () => makeChange(tree, change, context);
     const name = `change-${change.id}`;
-    if (change.way === 'once') return context.once(name, run, { reconcile: () => ({ done: false }) });
+    if (change.way === 'once')
+      return context.once(name, run, { reconcile: () => Promise.resolve({ done: false }) });
     if (change.way === 'calls.run') return context.calls.run({ kind: 'tool', name, request: {}, run });
     return run();
   }
@@ -113,7 +114,7 @@ export function defineTreeTeam(journal: Journal): ReturnType<typeof defineTeam> 
     input: part,
     trusted: true,
     allowWritesAfterUntrusted: true,
-    run: (input: Part, context: Reader) => makeChange(input.tree, unpack<Change>(input), context),
+    run: (input: Part, context: Reader) => makeChange(input.tree, unpack(input) as Change, context),
   };
   const model = ScriptedModel.imitate('openai/gpt-6-luna', (request) => answerAsScripted(request, journal));
 
@@ -140,7 +141,7 @@ export function defineTreeTeam(journal: Journal): ReturnType<typeof defineTeam> 
     description: 'Plays a tree, a part of it, or a row',
     input: part,
     async run(input, context): Promise<string> {
-      await playInTask(input, unpack<Actor>(input).actions, context);
+      await playInTask(input, (unpack(input) as Actor).actions, context);
       return 'done';
     },
   });
@@ -150,7 +151,7 @@ export function defineTreeTeam(journal: Journal): ReturnType<typeof defineTeam> 
       ...describe(`voter${index}`),
       output: z.string(),
       async act(input, context) {
-        const vote = unpack<Vote>(input);
+        const vote = unpack(input) as Vote;
         await readInVote(input.tree, vote.voters[index] as number, context);
         return vote.arbiter === undefined ? 'ship' : choice;
       },
@@ -163,7 +164,7 @@ export function defineTreeTeam(journal: Journal): ReturnType<typeof defineTeam> 
     input: z.object({ input: part }),
     output: z.object({ choice: z.string(), reason: z.string() }),
     async act({ input }, context) {
-      await readInVote(input.tree, unpack<Vote>(input).arbiter as number, context);
+      await readInVote(input.tree, (unpack(input) as Vote).arbiter as number, context);
       return { choice: 'wait', reason: 'The voters did not agree' };
     },
   });
