@@ -33,8 +33,8 @@ export async function readView(collections: Collections, name: string): Promise<
   return {
     log: (await collections.log(name).values()) as number[],
     counter: await collections.counter(name).value(),
-    map: (await collections.map(name).value()) as View['map'],
-    lastWriteMap: (await collections.lastWriteMap(name).value()) as View['lastWriteMap'],
+    map: await collections.map(name).value(),
+    lastWriteMap: await collections.lastWriteMap(name).value(),
     set: (await collections.set(name).values()) as Key[],
   };
 }
