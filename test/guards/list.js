@@ -701,6 +701,16 @@ const ENCRYPTION = [
 /** @type {Guard[]} */
 const ERASURE = [
   {
+    title: "a caller's notes about a deleted user do not reach its delegates",
+    file: 'src/activities/crdt/seen-changes.ts',
+    text: 'chains.filter((chain) => chain.deletedAt === deletedAt)',
+    replacement: 'chains',
+    test: {
+      file: 'test/server/crdt/causes.test.ts',
+      title: "%s does not see a lead's notes about a user who was deleted since",
+    },
+  },
+  {
     title: 'a file that a model passes by name has an owner',
     file: 'src/models/file-names/named-request.ts',
     text: 'putOwned(artifacts, toBytes(data))',

@@ -17,6 +17,7 @@ const play = (input: unknown, context: AgentContext) => (scripts[input as number
 
 const lead = agent('lead', play);
 const clerk = agent('clerk', play);
+const aggregator = agent('aggregator', (_input, { knowledge }) => knowledge.register(user).value());
 const [work, hidden] = [true, false].map((sharesKnowledge) =>
   defineTask({
     name: sharesKnowledge ? 'work' : 'hidden',
@@ -35,7 +36,7 @@ let orders = 0;
 let reads: { shipping: unknown[]; checking: unknown[] };
 
 beforeAll(async () => {
-  cadre = await startServerCadre([lead, clerk], { tasks: [work, hidden] as never });
+  cadre = await startServerCadre([lead, clerk, aggregator], { tasks: [work, hidden] as never });
 });
 afterAll(() => (gates.openAll(), cadre.close()));
 beforeEach(() => {
@@ -300,6 +301,16 @@ test("a task that fails after a map keeps the team's values that the rows had re
   });
   await expect(failed).rejects.toThrow('broken');
   expect(await readSaved()).toEqual([OPEN, { values: [], flags: [], changes: 0 }]);
+});
+
+test('the aggregator sees the changes of all steps', async () => {
+  const steps = [
+    { id: 'open', agent: 'lead', instruction: 'Open', input: opens },
+    { id: 'ship', agent: 'clerk', instruction: 'Ship', input: ships, needs: ['open'] },
+  ];
+  const plan = { steps, sharesKnowledge: true };
+  const task = await cadre.client.start({ goal: 'Ship', plan, context: { user } as never });
+  expect(await task.result()).toEqual({ aggregate: 'shipped' });
 });
 
 test('a row with a lower term does not replace the value of its task', async () => {

@@ -141,6 +141,19 @@ const team = defineTeam({
         return JSON.stringify([text, context, tenant, await knowledge.per('user.id').set('facts').values()]);
       },
     }),
+    defineAgent({
+      name: 'briefing',
+      description: 'For tests',
+      input: z.string(),
+      output: z.unknown(),
+      async act(text, { knowledge, call }) {
+        const facts = knowledge.per('user.id').set('facts');
+        facts.add('Is in a hurry');
+        const answer = await call({ name: 'personal' } as AnyAgent, text);
+        await facts.remove('Is in a hurry');
+        return answer;
+      },
+    }),
     wrapped(),
     agent('reader', { mcp: { files } }),
     defineAgent({
@@ -281,6 +294,13 @@ describe('with an unchanged configuration, the provider gets the original reques
     expect(takeBodies()[0]).toContain('tea');
     expect(await repeat(id)).toEqual([sent, sent]);
     expect(ran).toEqual(['instructions', 'prompt']);
+  });
+
+  test('of a delegate that has read a note of its caller', async () => {
+    const id = await record('briefing', 'Hello');
+    const sent = takeBodies();
+    expect(sent[0]).toContain('Is in a hurry');
+    expect(await repeat(id)).toEqual([sent, sent]);
   });
 
   test('of a turn whose instructions leave out a fact of its chat', async () => {
