@@ -122,8 +122,9 @@ export interface AgentContext extends ScopeFields {
   /**
    * The agent's replica of the team's shared knowledge, as of the attempt's first read, with the attempt's
    * own changes. In a task with `sharesKnowledge`, it also has the task's changes that happened before: those of
-   * earlier steps, of the step's callers, and of its calls that have returned. The changes are applied once, when the task has ended, if the attempt succeeds and the step
-   * is not undone. A step can make up to 1,000 changes of 64 KiB in total, including those of its tools.
+   * earlier steps, of the step's callers, and of its calls that have returned.
+   * The changes are applied once, when the task has ended, if the attempt succeeds and the step is not undone.
+   * A step can make up to 1,000 changes of 64 KiB in total, including those of its tools.
    * Only agents that run a step can write; agents that undo, vote or lead can only read.
    */
   readonly knowledge: AgentKnowledge;

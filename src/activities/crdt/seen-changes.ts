@@ -99,7 +99,7 @@ export class SeenChanges {
     const steps = [
       ...this.listCompleted(owner, reader?.round),
       ...(own === undefined ? [] : [own]),
-      ...this.listCallers(owner).reverse(),
+      ...this.listCallers(owner).toReversed(),
     ];
     const ordered = orderByCause(
       steps.map((step) => ({ ...step, lastWrite })),

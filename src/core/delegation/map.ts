@@ -13,7 +13,8 @@ import type { Stored } from '../values/stored';
 import type { StepInputs } from '../task/activity-payloads';
 import type { StepOutcome } from '../saga/compensation-stack';
 import type { Save } from '../crdt/saving/save-state';
-import type { ReplacedReference, TaskView } from '../task/causes';
+import type { TaskView } from '../task/causes';
+import type { ReplacedReference } from '../task/step-changes';
 import type { MapCall } from './types';
 
 export const MAP_ITEMS_MAXIMUM = 100_000;

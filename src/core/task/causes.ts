@@ -109,9 +109,3 @@ export interface ReplacedKeys {
   /** The `replaced` of the map's {@link Causes}. */
   readonly follows: readonly ArtifactReference[];
 }
-
-/** Refers to {@link ReplacedKeys}. */
-export interface ReplacedReference extends ArtifactReference {
-  /** The hashes of the artifacts to which it leads. */
-  readonly follows: readonly string[];
-}

@@ -324,7 +324,7 @@ test('a row with a lower term does not replace the value of its task', async () 
 test('parallel branches of a lead read the same in each attempt', async () => {
   const seen = new Set<string>();
   const note = async (where: string, context: AgentContext) =>
-    seen.add(`${where} ${await context.knowledge.register(user).value()}`);
+    seen.add(`${where} ${(await context.knowledge.register(user).value()) as string}`);
   const script = act(async (context) => {
     open(context);
     const beside = note('beside', context).then(() => note('still beside', context));
