@@ -1,4 +1,5 @@
 // Knowledge per user and shared views on a real server. test/guarantees has the crashes.
+import { randomUUID } from 'node:crypto';
 import { ApplicationFailure } from '../../../src';
 import { digest } from '../../../src/util/digest';
 import { until } from '../../support/cli';
@@ -119,10 +120,14 @@ test('a deletion refuses the writes of running tasks, whether they come before o
 });
 
 test('a deletion refuses the change that a row has recorded in `once` before it', async () => {
-  const wait = waitAt('una');
-  const caller = act(async ({ knowledge, once, call }) => {
-    await once('note', () => knowledge.per('user').set('facts').add('planted 5353'));
-    await call(player, wait);
+  // The ledger outlasts this server, and equal batches have equal idempotency keys.
+  const effect = randomUUID();
+  const caller = act(async ({ knowledge, once, attempt }) => {
+    await once(effect, () => knowledge.per('user').set('facts').add('planted 5353'));
+    if (attempt > 1) return;
+    gates.open('at una');
+    await gates.pass('una');
+    throw new Error('The connection was reset');
   });
   const batch = await cadre.client.batch({
     task: 'sharing',
