@@ -14,6 +14,7 @@ import type {
 import { referenceOf } from '../../storage/artifact-path';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { usesEarlierLayout } from '../../storage/compat/earlier-layout';
+import { ownerOfRoot } from '../../storage/owner-folder';
 import { load, store } from '../../storage/stored-values';
 import { mapConcurrently } from '../../util/map-concurrently';
 import { scaleToHeap } from '../../util/scale-to-heap';
@@ -136,9 +137,9 @@ export class LearnedSteps {
 
   private async storeOnce(chunk: ChangeChunk): Promise<ArtifactReference> {
     const expected = await referenceOf(Buffer.from(JSON.stringify(chunk)));
-    const reference = cache.has(this.keyOf(expected))
-      ? expected
-      : ((await store(this.artifacts, chunk, 0)) as ArtifactReference);
+    // The tasks of tests have the same root, but different stores.
+    const isStored = ownerOfRoot(this.root) !== undefined && cache.has(this.keyOf(expected));
+    const reference = isStored ? expected : ((await store(this.artifacts, chunk, 0)) as ArtifactReference);
     this.keep(reference, chunk);
     return reference;
   }
