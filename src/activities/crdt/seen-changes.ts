@@ -16,7 +16,7 @@ export interface Owner {
   readonly deletedAt?: number | undefined;
 }
 
-/** What a caller sees in addition after round 0. */
+/** The steps that a caller also sees after round 0. */
 export interface LaterView extends Pick<LaterRounds, 'learned' | 'hidden'> {
   /** May have more executions than the view of the step's start. */
   readonly earlier?: EarlierExecutions | undefined;

@@ -14,7 +14,7 @@ export interface CausalStep extends StepOperations {
   readonly isSaved?: boolean;
 }
 
-/** What orders the steps of a task, besides their own fields. */
+/** The facts about a task that the order needs in addition to its steps. */
 export interface TaskOrder {
   /** The keys that rows have changed. The rows have saved, so the changes that they saw must not follow. */
   readonly maps: readonly ReplacedKeys[];

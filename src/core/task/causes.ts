@@ -2,14 +2,14 @@
 import type { ArtifactReference, Stored } from '../values/stored';
 import type { EarlierExecutions, LearnedStep } from './step-changes';
 
-/** What a step, a vote, a map or the aggregator sees in a task that shares knowledge. */
+/** The changes that a step, a vote, a map or the aggregator sees in a task that shares knowledge. */
 export interface TaskView {
   /** The latest steps that had completed at its start. They lead to all others. */
   readonly learned: readonly LearnedStep[];
   readonly causes?: Causes;
 }
 
-/** The changes that a step sees at its start, besides those of the completed steps of this execution. */
+/** The changes that a step sees at its start, in addition to those of the completed steps of this execution. */
 export interface Causes {
   /** Number of steps that had completed with changes, in all executions. */
   readonly saw: number;
@@ -19,7 +19,7 @@ export interface Causes {
   /** The latest artifacts of type {@link ReplacedKeys}. They lead to all others. */
   readonly replaced?: readonly ArtifactReference[];
   readonly spare?: SpareSteps;
-  /** In a row of a map, what the map saw. */
+  /** In a row of a map, the view of the map's step. */
   readonly ofMap?: Stored<MapView>;
 }
 
@@ -68,7 +68,7 @@ export interface HiddenStep {
   readonly until?: number;
 }
 
-/** What a caller sees after round 0. */
+/** The steps that a caller sees after round 0. */
 export interface LaterRounds {
   /** The latest steps that the last round sees. */
   readonly learned: readonly LearnedStep[];
@@ -77,7 +77,7 @@ export interface LaterRounds {
   readonly start?: Round;
 }
 
-/** What an agent hands to the calls of one suspension. */
+/** The changes that an agent hands to the calls of one suspension. */
 export interface Handed {
   /** Absent for round 0. */
   readonly round?: Round;

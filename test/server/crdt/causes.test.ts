@@ -32,7 +32,7 @@ const gates = new Gates();
 let cadre: ServerCadre;
 let user: string;
 let orders = 0;
-/** What each attempt of `ship` and of `check` has read. */
+/** The reads of all attempts of `ship` and of `check`. */
 let reads: { shipping: unknown[]; checking: unknown[] };
 
 beforeAll(async () => {
