@@ -24,16 +24,16 @@ export function chooseTrees(host: Host, count: number, perTest: number): [number
   return batches.map((trees) => [trees[0]?.seed ?? 0, trees.at(-1)?.seed ?? 0, trees]);
 }
 
-/** Returns an empty text if all trees keep the rules. `play` runs smaller trees, to find the smallest that fails. */
-export async function reportViolations(outcomes: readonly Outcome[], play: Play): Promise<string> {
+/** Throws if a tree has broken a rule. `play` runs smaller trees, to find the smallest that breaks it. */
+export async function checkOutcomes(outcomes: readonly Outcome[], play: Play): Promise<void> {
   const deadline = Date.now() + Number(CADRE_TEST_SHRINK);
   const reports: string[] = [];
   for (const outcome of outcomes) {
     const [first] = findViolations(outcome);
     if (first !== undefined) reports.push(formatReport(await shrink(outcome, first.rule, play, deadline)));
   }
-  if (reports.length === 0) return '';
-  return [`${reports.length} of ${outcomes.length} trees break a rule.`, ...reports].join('\n\n');
+  if (reports.length > 0)
+    throw new Error([`${reports.length} of ${outcomes.length} trees break a rule.`, ...reports].join('\n\n'));
 }
 
 /** Shows the first violation of each rule. */

@@ -4,7 +4,7 @@ import { callTask } from 'cadre/testing';
 import { MemoryArtifacts } from '../../src/testing/memory-artifacts';
 import { rounds } from '../support/size';
 import { TemporaryFolder } from '../support/temporary-folder';
-import { HAS_DEFAULT_SEEDS, reportViolations, chooseTrees } from './check';
+import { HAS_DEFAULT_SEEDS, checkOutcomes, chooseTrees } from './check';
 import type { Views } from './collections';
 import { Journal } from './journal';
 import { pack } from './part';
@@ -29,7 +29,7 @@ test.each(chooseTrees('process', rounds(20, 300), TREES_PER_TEST))(
     const outcomes: Outcome[] = [];
     for (const tree of trees) outcomes.push(await play(tree));
     played.push(...outcomes);
-    expect(await reportViolations(outcomes, play)).toBe('');
+    await expect(checkOutcomes(outcomes, play)).resolves.toBeUndefined();
   },
 );
 

@@ -2,7 +2,7 @@
 import { type DevServer, startDevServer } from '../support/dev-server';
 import { Random } from '../support/random';
 import { rounds } from '../support/size';
-import { HAS_DEFAULT_SEEDS, reportViolations, chooseTrees } from './check';
+import { HAS_DEFAULT_SEEDS, checkOutcomes, chooseTrees } from './check';
 import type { Outcome } from './rules';
 import { SERVER_SITUATIONS, SITUATIONS, listUnreached } from './situations';
 import { Stage } from './stage';
@@ -33,7 +33,7 @@ test.each(chooseTrees('server', rounds(10, 300), TREES_PER_TEST))(
       const outcomes = await Promise.all(unlimited.map(play));
       outcomes.push(...(await Promise.all(limited.map(play))));
       played.push(...outcomes);
-      expect(await reportViolations(outcomes, (tree) => stage.play(tree))).toBe('');
+      await checkOutcomes(outcomes, (tree) => stage.play(tree));
       expect(stage.kills).toBe(killer === undefined ? 0 : 1);
     } finally {
       await stage.close();
