@@ -17,6 +17,8 @@ export interface Oracle {
   readonly pasts: ReadonlyMap<number, Past>;
   /** For each change that a replacement reuses, its past in that replacement. */
   readonly reuses: ReadonlyMap<number, Past>;
+  /** A replacement makes the change of a reused tool again. For each such change, the discarded ones that it then follows. */
+  readonly remade: ReadonlyMap<number, ReadonlySet<number>>;
   readonly changes: ReadonlyMap<number, Change>;
   /** For each change in a map, its row. Each row saves separately from its task. */
   readonly rows: ReadonlyMap<number, readonly Action[]>;
@@ -29,6 +31,7 @@ const START: Past = { kept: new Set(), lost: new Set(), all: new Set() };
 export function consultOracle(tree: Tree): Oracle {
   const pasts = new Map<number, Past>();
   const reuses = new Map<number, Past>();
+  const remade = new Map<number, ReadonlySet<number>>();
   const rows = new Map<number, readonly Action[]>();
 
   function walk(actions: readonly Action[], past: Past): Past {
@@ -64,12 +67,16 @@ export function consultOracle(tree: Tree): Oracle {
     if (!actor.fails) return end;
     const lost = listOwnChanges(actor.actions).map(({ id }) => id);
     const failed = { kept: past.kept, lost: new Set([...end.lost, ...lost]), all: end.all };
-    return actor.replacement === undefined ? failed : walkActor(actor.replacement, failed);
+    if (actor.replacement === undefined) return failed;
+    const replaced = walkActor(actor.replacement, failed);
+    const discarded = new Set([...end.all].filter((id) => !replaced.kept.has(id)));
+    for (const id of lost) if (replaced.kept.has(id)) remade.set(id, discarded);
+    return replaced;
   }
 
   const end = walk(tree.actions, START);
   const changes = new Map(listChanges(tree.actions).map((change) => [change.id, change]));
-  return { pasts, reuses, changes, rows, end };
+  return { pasts, reuses, remade, changes, rows, end };
 }
 
 function keep({ kept, lost, all }: Past, id: number): Past {

@@ -151,14 +151,22 @@ function listUnreplaced(
     .filter((id) => !visible.some((other) => other !== id && replaces(subject, other, id)));
 }
 
-function isBefore({ oracle }: Subject, earlier: number, later: number): boolean {
-  return oracle.pasts.get(later)?.kept.has(earlier) === true;
+function isRemadeAfter({ oracle }: Subject, remade: number, discarded: number): boolean {
+  return oracle.remade.get(remade)?.has(discarded) === true;
+}
+
+function isBefore(subject: Subject, earlier: number, later: number): boolean {
+  return (
+    subject.oracle.pasts.get(later)?.kept.has(earlier) === true && !isRemadeAfter(subject, earlier, later)
+  );
 }
 
 /** A change can also see a concurrent one, which only its read shows. */
 function mustReplace(subject: Subject, later: number, earlier: number): boolean {
   const seen = findViews(subject.outcome, later)?.[subject.owner]?.log ?? [];
-  return isBefore(subject, earlier, later) || seen.includes(earlier);
+  return (
+    isBefore(subject, earlier, later) || (seen.includes(earlier) && !isRemadeAfter(subject, earlier, later))
+  );
 }
 
 function mayReplace(subject: Subject, later: number, earlier: number): boolean {
@@ -167,8 +175,8 @@ function mayReplace(subject: Subject, later: number, earlier: number): boolean {
   const follows = (one: number, other: number) =>
     mustReplace(subject, one, other) || pasts.get(one)?.all.has(other) === true;
   if (follows(later, earlier)) return true;
-  // A reused change also follows the earlier changes of the replacement.
-  if (reuses.get(later)?.kept.has(earlier)) return true;
+  // A reused change also follows the earlier changes of its replacement.
+  if (reuses.get(later)?.kept.has(earlier) || isRemadeAfter(subject, later, earlier)) return true;
   // A save replaces the concurrent values that the team has by then.
   return !follows(earlier, later) && !isSavedTogether(subject, later, earlier);
 }
