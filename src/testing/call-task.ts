@@ -1,6 +1,6 @@
 import { FunctionCache } from '../activities/run/function-cache';
 import { resultOutput } from '../core/engine/ending';
-import { rememberRequest, withoutRows } from '../core/crdt/saving/memory';
+import { rememberRequest, withoutRowSaves } from '../core/crdt/saving/memory';
 import { selectAll, selectGivenUp } from '../core/crdt/saving/saves';
 import type { LocalOutcome } from '../activities/local-run/local-run';
 import type { TaskEvent } from '../core/event-log/event';
@@ -85,7 +85,7 @@ export async function callTask<Task extends TypedTask>(
   }
   const request = outcome.kind === 'blocked' ? undefined : rememberRequest(log.state);
   const isCompleted = outcome.kind === 'completed';
-  if (request !== undefined) await saves.save(isCompleted ? request : withoutRows(request), isCompleted);
+  if (request !== undefined) await saves.save(isCompleted ? request : withoutRowSaves(request), isCompleted);
   if (outcome.kind !== 'completed') throw outcomeError(log.state, outcome);
   local.checkApprovals(log.state);
   return load(stores.artifacts, resultOutput(log.state));

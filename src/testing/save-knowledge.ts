@@ -27,16 +27,16 @@ export class LocalSaves {
   }
 
   async save(
-    steps: Pick<RememberRequest, 'agents' | 'undone' | 'earlier' | 'replaced' | 'spare'>,
+    steps: Pick<RememberRequest, 'agents' | 'undone' | 'earlier' | 'replaced' | 'restored' | 'spare'>,
     isCompleted: boolean,
   ): Promise<RememberOutcome> {
     const completed = isCompleted ? { completion: { startedAt: Infinity } } : {};
-    const { agents, undone, earlier, replaced, spare } = steps;
+    const { agents, undone, earlier, replaced, restored, spare } = steps;
     const request = {
       root: randomUUID(),
       task: '',
       agents,
-      ...omitUndefined({ undone, earlier, replaced, spare }),
+      ...omitUndefined({ undone, earlier, replaced, restored, spare }),
       ...completed,
     };
     const outcome = (await saveTask(this.dependencies, request)) as RememberOutcome;

@@ -59,11 +59,11 @@ export class LearnedSteps {
   /** Returns the steps of earlier executions that still stand, in the order of their completion. */
   async readEarlier(
     earlier: EarlierExecutions | undefined,
-  ): Promise<(CompletedStep & { readonly areUsersSaved: boolean })[]> {
+  ): Promise<(CompletedStep & { readonly skipsUsers: boolean })[]> {
     const dropped = new Set(earlier?.dropped);
-    const all = await mapConcurrently(earlier?.executions ?? [], 1, async ({ latest, areUsersSaved }) => {
-      const steps = await this.read(latest);
-      return steps.map((step) => ({ ...step, areUsersSaved: areUsersSaved === true }));
+    const all = await mapConcurrently(earlier?.executions ?? [], 1, async ({ latest, skipsUsers }) => {
+      const steps = await this.read(await this.load(latest));
+      return steps.map((step) => ({ ...step, skipsUsers: skipsUsers === true }));
     });
     return all.flat().filter(({ at }) => !dropped.has(at));
   }

@@ -4,7 +4,15 @@ import { isRemoval } from '../../core/crdt/collection';
 import type { Operation, ReplicaState } from '../../core/crdt/replica';
 import { addressOf } from '../../core/crdt/reversal';
 import { applySteps } from '../../core/crdt/step-operations';
-import type { HandedChanges, LaterRounds, ReplacedKeys, Round, TaskView } from '../../core/task/causes';
+import type {
+  Causes,
+  HandedChanges,
+  LaterRounds,
+  ReplacedKeys,
+  Round,
+  SpareSteps,
+  TaskView,
+} from '../../core/task/causes';
 import type { Change, EarlierExecutions } from '../../core/task/step-changes';
 import { UNSAVED } from './knowledge-draft';
 import type { CompletedStep, LearnedSteps } from './learned-steps';
@@ -63,11 +71,13 @@ export class SeenChanges {
     const { learned, causes } = view;
     const saw = causes?.saw ?? Math.max(0, ...learned.map(({ at }) => at + 1));
     const mapView = causes?.ofMap && (await steps.load(causes.ofMap));
+    const completed = await loadCompleted(steps, view, saw, later);
+    const spare = causes && selectSpare(causes, completed);
     return new SeenChanges({
       saw,
-      completed: await loadCompleted(steps, view, saw, later),
+      completed,
       callers: await Promise.all((causes?.callers ?? []).map((caller) => loadCaller(steps, caller))),
-      order: { maps: await steps.readReplaced(causes?.replaced ?? []), spare: causes?.spare },
+      order: { maps: await steps.readReplaced(causes?.replaced ?? []), spare },
       hidden: later?.hidden,
       ofMap: mapView && (await SeenChanges.load(steps.ofTask(mapView.root), mapView)),
     });
@@ -110,13 +120,17 @@ export class SeenChanges {
     return current;
   }
 
-  /** Returns true if a step or a caller that `round` sees has removed the same entry as `removal`. */
+  /** Returns true if work that `round` sees, and that may still be discarded, may have removed the entry of `removal`. */
   hasRemoval(removal: Operation, owner: Owner, round: Round | undefined): boolean {
     const address = addressOf(removal);
     const steps = [...this.listCompleted(owner, round), ...this.listCallers(owner)];
     const isSame = (operation: Operation): boolean =>
       isRemoval(operation) && addressOf(operation) === address;
-    return steps.some(({ operations }) => operations.some(isSame));
+    if (steps.some(({ operations }) => operations.some(isSame))) return true;
+    const { order, ofMap } = this.parts;
+    const ofRows = order.maps.flatMap(({ keys }) => keys);
+    if (ofRows.some((key) => key.user === owner.user && key.address === address)) return true;
+    return ofMap?.hasRemoval(removal, owner, undefined) ?? false;
   }
 
   private listCompleted({ user, deletedAt }: Owner, round: Round | undefined): CausalStep[] {
@@ -145,6 +159,17 @@ export function listRounds(
   callers: readonly Pick<HandedChanges, 'step' | 'round'>[],
 ): Record<string, number> {
   return Object.fromEntries(callers.map(({ step, round }) => [step, round]));
+}
+
+/** The reader, or a caller below it, may have reused a step since the reader's start. A round sees such a step only then. */
+function selectSpare({ spare = {}, callers = [] }: Causes, completed: readonly SeenStep[]): SpareSteps {
+  const above = new Set(callers.map(({ step }) => step));
+  const seenLater = new Set(completed.filter(({ isSeenAtStart }) => !isSeenAtStart).map(({ id }) => id));
+  const entries = Object.entries(spare).map(([caller, ids]): [string, readonly string[]] => [
+    caller,
+    above.has(caller) ? ids : ids.filter((id) => !seenLater.has(id)),
+  ]);
+  return Object.fromEntries(entries);
 }
 
 function selectOwn(changes: readonly Change[], user: string | undefined): Change[] {
@@ -177,11 +202,11 @@ async function loadCompleted(
   const add = (step: SeenStep): void => void (found.has(step.artifact) || found.set(step.artifact, step));
   for (const step of await steps.read(learned)) add({ ...step, isSeenAtStart: true });
   for (const step of await steps.readEarlier(causes?.earlier))
-    add({ ...step, isSeenAtStart: step.at < saw, saved: step.areUsersSaved ? 'all' : 'team' });
+    add({ ...step, isSeenAtStart: step.at < saw, saved: step.skipsUsers ? 'all' : 'team' });
 
   // These executions have ended after the step had read the saved knowledge.
   const endedSince = later?.earlier?.executions.slice(causes?.earlier?.executions.length ?? 0) ?? [];
-  for (const latest of [...endedSince.map((one) => one.latest), later?.learned ?? []])
-    for (const step of await steps.read(latest)) add({ ...step, isSeenAtStart: false });
+  for (const latest of [...endedSince.map((one) => one.latest), { value: later?.learned ?? [] }])
+    for (const step of await steps.read(await steps.load(latest))) add({ ...step, isSeenAtStart: false });
   return [...found.values()].sort((a, b) => a.at - b.at);
 }

@@ -7,17 +7,13 @@ import type { Round } from '../../core/task/causes';
 import type { Learning } from '../crdt/learning';
 
 /** The knowledge of an attempt, as its calls need it. */
-export interface CallRounds {
-  readonly learning: Pick<Learning, 'round' | 'begin' | 'waitForReads'>;
-  /** The round after the calls that the attempt does not get. */
-  readonly afterLogged: Round | undefined;
-}
+export type CallRounds = Pick<Learning, 'round' | 'begin' | 'waitForReads'>;
 
 export class HeldResults {
   private held: { readonly round: Round; readonly release: () => void }[] = [];
   private isReleasing = false;
 
-  constructor(private readonly learning: CallRounds['learning'] | undefined) {}
+  constructor(private readonly learning: CallRounds | undefined) {}
 
   get isEmpty(): boolean {
     return this.held.length === 0;

@@ -23,6 +23,7 @@ import { isTurn } from '../../core/thread/turn-of-task';
 import { answerBy } from '../deployment/awake';
 import { ACCOUNT_TIME_LIMIT, TemporalBudgets } from './budgets';
 import { isNotFound } from '../connection/grpc-status';
+import { storeEarlierSteps } from '../crdt/store-earlier-steps';
 import { readFacts } from '../event-log/history-reader';
 import { noAnswerError } from '../deployment/no-worker';
 import { withoutUndoneByOriginal } from '../saga/undone';
@@ -79,8 +80,9 @@ export async function raiseBudget(access: Access, id: string, more: Budget = {})
   const now = Date.now();
   const budget = raised(task, raise, now);
   const shared = await withoutUndoneByOriginal(client, task.execution.workflowId, task.state);
-  const snapshot = raisedState(shared, budget, now);
   const { workflowId, runId } = task.execution;
+  const owner = { namespace: client.options.namespace, id: workflowId };
+  const snapshot = await storeEarlierSteps(access.artifacts, owner, raisedState(shared, budget, now));
   const origin = { kind: 'raised', workflowId, runId, at: now } as const;
   const args = await resumeArguments(client, task.execution, { snapshot, origin, overrides: {} });
   await sendLimits(access, task, budget);

@@ -18,6 +18,8 @@ export interface CausalStep extends StepOperations {
 export interface TaskOrder {
   /** The keys that rows have changed. The rows have saved, so the changes that they saw must not follow. */
   readonly maps: readonly ReplacedKeys[];
+  /** The same for rows whose saves are taken back. An earlier execution may have left these keys out of its save. */
+  readonly restored?: readonly ReplacedKeys[];
   readonly spare: SpareSteps | undefined;
 }
 
@@ -32,11 +34,13 @@ interface RowChanges extends Viewpoint {
 export function orderByCause<Step extends CausalStep>(
   steps: readonly Step[],
   user: string | undefined,
-  { maps, spare = {} }: TaskOrder,
+  { maps, restored = [], spare = {} }: TaskOrder,
 ): Step[] {
   const rows = maps.map((map) => withoutFormerCallers(selectRowChanges(map, user), spare));
   const rounds = placeRounds(steps.map((step) => withoutFormerCallers(step, spare)));
-  return withoutSaved(rounds.map((round) => withoutReplaced(round, rows)));
+  const standing = rounds.map((round) => withoutReplaced(round, rows));
+  const missing = restored.flatMap((map) => [...selectRowChanges(map, user).addresses]);
+  return selectUnsaved(standing, missing);
 }
 
 function selectRowChanges({ keys, id, saw, callers }: ReplacedKeys, user: string | undefined): RowChanges {
@@ -44,6 +48,7 @@ function selectRowChanges({ keys, id, saw, callers }: ReplacedKeys, user: string
   return { at: Infinity, id, saw, callers, addresses: new Set(addresses) };
 }
 
+/** A spare call has seen the changes of its caller's predecessor, which has the same step id as the present agent. */
 function withoutFormerCallers<Work extends Viewpoint>(work: Work, spare: SpareSteps): Work {
   const { id, callers } = work;
   if (id === undefined || callers === undefined) return work;
@@ -60,7 +65,7 @@ function placeRounds<Step extends CausalStep>(steps: readonly Step[]): Step[] {
   const placed: Step[] = [];
   for (const [index, step] of steps.entries()) {
     const callers = Object.keys(step.callers ?? {}).flatMap((id) => indexes.get(id) ?? []);
-    // An outer caller has completed last, and has handed its changes over first.
+    // The outermost caller comes first. It has completed last, so it has the highest index.
     for (const caller of callers.sort((a, b) => b - a)) {
       const rounds = unplaced[caller] ?? [];
       placed.push(...rounds.filter((round) => wasHandedTo(step, round)));
@@ -75,8 +80,8 @@ function placeRounds<Step extends CausalStep>(steps: readonly Step[]): Step[] {
 function divideIntoRounds<Step extends CausalStep>(step: Step): Step[] {
   const rounds: (Step & { operations: Operation[] })[] = [];
   for (const { stamp, ...operation } of step.operations as readonly Change[]) {
-    const round = stamp?.[0] ?? 0;
-    const saw = Math.max(stamp?.[1] ?? 0, step.saw);
+    const [round, sawInRound] = stamp ?? [0, 0];
+    const saw = Math.max(sawInRound, step.saw);
     const last = rounds.at(-1);
     if (last?.round === round && last.saw === saw) last.operations.push(operation);
     else rounds.push({ ...step, round, saw, operations: [operation] });
@@ -84,6 +89,7 @@ function divideIntoRounds<Step extends CausalStep>(step: Step): Step[] {
   return rounds;
 }
 
+/** Leaves out the operations on keys that the rows of a later map have changed. */
 function withoutReplaced<Step extends CausalStep>(round: Step, maps: readonly RowChanges[]): Step {
   const later = maps.filter((map) => happenedBefore(round, map));
   if (later.length === 0) return round;
@@ -95,13 +101,14 @@ function withoutReplaced<Step extends CausalStep>(round: Step, maps: readonly Ro
 }
 
 /**
- * A saved operation counts again only if an unsaved one has the same key, because that would overwrite it. Counters and
- * logs have no such keys, so nothing is doubled.
+ * A saved operation counts again only if an unsaved one has the same key and would overwrite it, or if its key is among
+ * the `missing` ones. Counters and logs have no such keys, so nothing is doubled.
  */
-function withoutSaved<Step extends CausalStep>(rounds: Step[]): Step[] {
+function selectUnsaved<Step extends CausalStep>(rounds: Step[], missing: readonly string[]): Step[] {
   if (!rounds.some(({ isSaved }) => isSaved)) return rounds;
   const unsaved = rounds.filter(({ isSaved }) => !isSaved);
-  const contested = new Set(unsaved.flatMap(({ operations }) => operations.map(addressOf)));
+  const changed = unsaved.flatMap(({ operations }) => operations.map(addressOf));
+  const contested = new Set([...changed, ...missing]);
   contested.delete(undefined);
   const isContested = (operation: Operation): boolean => contested.has(addressOf(operation));
   return rounds.map((round) =>

@@ -73,8 +73,8 @@ export interface LaterRounds {
   /** The latest steps that the last round sees. */
   readonly learned: readonly LearnedStep[];
   readonly hidden?: readonly HiddenStep[];
-  /** The round after the logged calls of a model agent. For a tool, the round in which it was called. */
-  readonly start?: Round;
+  /** For a tool with `compensate`, the round in which its agent has called it. */
+  readonly ofTool?: Round;
 }
 
 /** The changes that an agent hands to the calls of one suspension. */

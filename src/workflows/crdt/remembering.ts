@@ -14,7 +14,7 @@ import {
   saveEvent,
   savesKnowledge,
   takeBackRequest,
-  withoutRows,
+  withoutRowSaves,
 } from '../../core/crdt/saving/memory';
 import { SAVE_STEP, type SaveSelection, mayContinue, selectAfterFailure } from '../../core/crdt/saving/saves';
 import type { TaskState } from '../../core/event-log/state';
@@ -105,7 +105,7 @@ async function save(
 function makeRequest({ state, startedAt }: TaskRecord, reason: FailureInfo | undefined): RememberRequest {
   const completes = reason === undefined;
   const whole = rememberRequest(state) as RememberRequest;
-  const request = completes || mayContinue(state, reason) ? whole : withoutRows(whole);
+  const request = completes || mayContinue(state, reason) ? whole : withoutRowSaves(whole);
   const isCancelled = !completes && state.cancellation !== undefined;
   const isLast = state.saving?.isSkipped === true || isCancelled || !savesKnowledge(request);
   return { ...request, ...(completes && { completion: { startedAt } }), ...(isLast && { isLast }) };

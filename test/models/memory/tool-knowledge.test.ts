@@ -173,3 +173,34 @@ describe('memory', () => {
     },
   );
 });
+
+test('code between two conversations sees the delegates of the first, and those of the second overwrite it', async () => {
+  const assigning = (name: string) => agent(name, (_, { knowledge }) => knowledge.register('r').assign(name));
+  const delegates = ['one', 'two', 'three'].map(assigning);
+  const idle = agent('idle', () => null);
+  const [first, second] = ['first', 'second'].map((name) =>
+    counter({ name, instructions: name, agents: [...delegates, idle] }),
+  ) as [AnyAgent, AnyAgent];
+  model.becomes(
+    playing({ first: [use('one')], second: ['two', 'three', 'idle', 'idle'].map((name) => use(name)) }),
+  );
+  const between = new Set<unknown>();
+  const lead = agent('lead', async (_, context) => {
+    await first.act('go', context);
+    between.add(await context.knowledge.register('r').value());
+    context.knowledge.register('r').assign('between');
+    return second.act('go', context);
+  });
+  const task = defineTask({
+    name: 'work',
+    description: 'Works',
+    input: z.null(),
+    run: (_, { call }) => call(lead, null),
+  });
+  const knowledge = Replica.create('team');
+  await callTask('work', null, {
+    config: defineTeam({ agents: [lead, ...delegates, idle], tasks: [task] }),
+    knowledge,
+  });
+  expect([[...between], knowledge.knowledge.register('r').value()]).toEqual([['one'], 'three']);
+});

@@ -201,6 +201,16 @@ const PATHS: Record<string, () => Promise<unknown>> = {
       await call(clerk, ships),
       await call(lead, checks),
     ]),
+  'the step after many parallel ones and a resume': () => {
+    const others = Array.from({ length: 8 }, () =>
+      act(({ knowledge }) => knowledge.counter('others').increment()),
+    );
+    return resumeAfter(9, async ({ call }) => {
+      await Promise.all([opens, ...others].map((script) => call(lead, script)));
+      await call(clerk, ships);
+      await call(lead, checks);
+    });
+  },
   'a row before a resume': () =>
     resumeAfter(2, async ({ call, map }) => {
       await call(lead, opens);
@@ -247,14 +257,17 @@ test('a lead that runs again in a fork does not overwrite the delegates that the
   const fail = failsOnce();
   const packs = act((context) => write(context, 'packed'));
   const script = act(async (context) => {
+    await read(context);
     open(context);
     await context.call(clerk, packs);
     write(context, 'labelled');
     await context.call(clerk, ships);
+    await check(context);
     fail();
   });
   await forkFailed(await start(({ call }) => call(lead, script)));
   expect(reads.shipping).toHaveLength(1);
+  expect(reads.checking.at(-1)).toMatchObject(both({ status: 'shipped', values: ['shipped'], flags: [] }));
   // The failed task has saved nothing for its user, and a fork does not repeat the counts of reused steps.
   expect(await readSaved()).toEqual([
     { ...SHIPPED, changes: 4 },
@@ -301,6 +314,42 @@ test("a task that fails after a map keeps the team's values that the rows had re
   });
   await expect(failed).rejects.toThrow('broken');
   expect(await readSaved()).toEqual([OPEN, { values: [], flags: [], changes: 0 }]);
+});
+
+test('a task that is resumed after a map, and then fails, keeps those values too', async () => {
+  const failed = resumeAfter(2, async ({ call, map }) => {
+    await call(lead, opens);
+    await map(work, [shipsInRow]);
+    await call(lead, idle);
+    throw broken();
+  });
+  await expect(failed).rejects.toThrow('broken');
+  expect(await readSaved()).toEqual([OPEN, { values: [], flags: [], changes: 0 }]);
+});
+
+describe('after a map that was given up', () => {
+  const failsAfterMap = run(({ map }) => map(work, [shipsInRow]).then(() => Promise.reject(broken())));
+
+  test("a later map does not drop the task's values", async () => {
+    const notes = act(({ knowledge }) => knowledge.register(`other ${user}`).assign('noted'));
+    const notesInRow = run(({ call }) => call(clerk, notes));
+    await complete(async ({ call, map }) => {
+      await call(lead, opens);
+      await call(lead, notes);
+      await call(work, failsAfterMap).catch(() => null);
+      await map(work, [notesInRow]);
+    });
+    expect(await readSaved()).toEqual(both(OPEN));
+  });
+
+  test('a removal counts although a row has removed the entry before', async () => {
+    await complete(async ({ call }) => {
+      await call(lead, opens);
+      await call(work, failsAfterMap).catch(() => null);
+      await call(clerk, ships);
+    });
+    expect(await readSaved()).toEqual(both(SHIPPED));
+  });
 });
 
 test('the aggregator sees the changes of all steps', async () => {

@@ -11,31 +11,35 @@ import { isReplaced } from '../../task/replacement';
 import { listCompletedWithChanges, positionOf, selectLatest } from './learned';
 
 /**
- * Returns `next`, the first state of the execution after `ended`, with its `learning`. `savesUsers`: true if the next
- * execution still has to save the changes that the completed steps have made for users.
+ * Returns `next`, the first state of the execution after `ended`, with its `learning`. `skipsUsers`: true if the next
+ * execution must not save the changes that the completed steps have made for users.
  */
-export function withOrderOf(ended: TaskState, next: TaskState, savesUsers: boolean): TaskState {
+export function withOrderOf(
+  ended: TaskState,
+  next: TaskState,
+  { skipsUsers }: { readonly skipsUsers: boolean },
+): TaskState {
   if (ended.learning === undefined) return next;
   const { count, earlier } = ended.learning;
   const steps: Record<string, StepOrder> = {};
   const dropped = [...(earlier?.dropped ?? [])];
   for (const [id, order] of Object.entries(ended.learning.steps)) {
-    const savedAt = positionOf(order);
+    const earlierAt = positionOf(order);
     const { saw } = order;
-    if (savedAt !== undefined && stands(ended, next, id)) {
-      steps[id] = { saw, savedAt };
+    if (earlierAt !== undefined && isKept(ended, next, id)) {
+      steps[id] = { saw, earlierAt };
       continue;
     }
-    if (savedAt !== undefined) dropped.push(savedAt);
+    if (earlierAt !== undefined) dropped.push(earlierAt);
     const continues = stepState(next, id).kind !== 'completed' && callsOf(next, id).length > 0;
     if (continues) steps[id] = { saw };
   }
   const latest = selectLatest(listCompletedWithChanges(ended));
   const all: EarlierExecution[] = [
     ...(earlier?.executions ?? []),
-    ...(latest.length > 0 ? [{ latest }] : []),
+    ...(latest.length > 0 ? [{ latest: { value: latest } }] : []),
   ];
-  const executions = savesUsers ? all : all.map((one) => ({ ...one, areUsersSaved: true as const }));
+  const executions = skipsUsers ? all.map((one) => ({ ...one, skipsUsers })) : all;
   const replaced = Object.entries(ended.learning.replaced ?? {}).filter(([id]) => keepsRows(ended, next, id));
   const learning: LearningState = {
     count,
@@ -46,12 +50,12 @@ export function withOrderOf(ended: TaskState, next: TaskState, savesUsers: boole
   return count === 0 && Object.keys(steps).length === 0 ? next : { ...next, learning };
 }
 
-function stands(ended: TaskState, next: TaskState, id: string): boolean {
+function isKept(ended: TaskState, next: TaskState, id: string): boolean {
   const isUndone = ended.compensations?.some((one) => one.step === id && !isReplaced(ended, one)) === true;
   return stepState(next, id).kind === 'completed' && !isUndone;
 }
 
-/** A task that continues with a larger budget also continues the rows of a map that it has stopped. */
+/** A resume keeps the task's root, and continues the rows of all its maps. A fork runs an unfinished map again. */
 function keepsRows(ended: TaskState, next: TaskState, map: string): boolean {
   return next.root === ended.root || stepState(next, map).kind === 'completed';
 }

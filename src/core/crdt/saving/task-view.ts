@@ -28,14 +28,14 @@ export function viewOf(state: TaskState, step: string): TaskView | undefined {
   return { learned, causes: { saw, ...others } };
 }
 
-/** The same for work that stores no changes. Returns undefined if the saved knowledge is all that it sees. */
+/** Returns the view of a vote, a map or the aggregator, or undefined if the task has no unsaved changes for it. */
 export function viewIfChanged(state: TaskState, step: string): TaskView | undefined {
   const view = viewOf(state, step);
   const isEmpty = view?.learned.length === 0 && view.causes === undefined;
   return isEmpty ? undefined : view;
 }
 
-/** Returns undefined if there are none. */
+/** Returns the steps with changes in and below spare calls, or undefined if there are none. */
 export function listSpare(state: TaskState): SpareSteps | undefined {
   const { steps = {}, replaced = {} } = state.learning ?? {};
   const changed = Object.keys(steps).filter((id) => positionOf(steps[id]) !== undefined);

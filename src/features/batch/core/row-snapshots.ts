@@ -139,7 +139,7 @@ export function restart(
   // A changed input asks for new work.
   const leftovers = isRevised ? undefined : collectLeftovers(before, snapshot);
   const hasSavedAll = ended.remembered === true && ended.saving === undefined;
-  const ordered = hasSavedAll ? withOrderOf(ended, snapshot, !hasCompleted) : snapshot;
+  const ordered = hasSavedAll ? withOrderOf(ended, snapshot, { skipsUsers: hasCompleted }) : snapshot;
   const resumed = resumedEvent({ ...ordered, ...omitUndefined({ leftovers }) });
   return { events: [resumed], facts: { end: null, sharedAs: null, spent } };
 }
