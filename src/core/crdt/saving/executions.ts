@@ -23,6 +23,7 @@ export function withOrderOf(
   const { count, earlier } = ended.learning;
   const steps: Record<string, StepOrder> = {};
   const dropped = [...(earlier?.dropped ?? [])];
+  const firstToRunAgain = findFirstToRunAgain(ended, next);
   for (const [id, order] of Object.entries(ended.learning.steps)) {
     const earlierAt = positionOf(order);
     const { saw } = order;
@@ -31,8 +32,8 @@ export function withOrderOf(
       continue;
     }
     if (earlierAt !== undefined) dropped.push(earlierAt);
-    const continues = stepState(next, id).kind !== 'completed' && callsOf(next, id).length > 0;
-    if (continues) steps[id] = { saw };
+    // A step that has seen one that runs again must see that one's new changes.
+    if (continues(ended, next, id) && saw <= firstToRunAgain) steps[id] = { saw };
   }
   const latest = selectLatest(listCompletedWithChanges(ended));
   const all: EarlierExecution[] = [
@@ -48,6 +49,20 @@ export function withOrderOf(
     ...(replaced.length > 0 && { replaced: Object.fromEntries(replaced) }),
   };
   return count === 0 && Object.keys(steps).length === 0 ? next : { ...next, learning };
+}
+
+/** Returns true if the step keeps its place: it has calls to reuse, or it has the same keys and so the same recorded read. */
+function continues(ended: TaskState, next: TaskState, id: string): boolean {
+  if (!Object.hasOwn(next.steps, id) || stepState(next, id).kind === 'completed') return false;
+  return callsOf(next, id).length > 0 || next.root === ended.root;
+}
+
+/** Returns the lowest position of a step that had completed with changes, and that the next execution runs again. */
+function findFirstToRunAgain(ended: TaskState, next: TaskState): number {
+  const positions = Object.entries(ended.learning?.steps ?? {}).flatMap(([id, order]) =>
+    stepState(next, id).kind === 'completed' ? [] : (positionOf(order) ?? []),
+  );
+  return Math.min(...positions);
 }
 
 function isKept(ended: TaskState, next: TaskState, id: string): boolean {
