@@ -97,3 +97,19 @@ export function markGatedAgents<Agent extends object>(agent: Agent, names: reado
 export function readGatedAgents(agent: object): readonly string[] | undefined {
   return (agent as { [GATED_AGENTS]?: readonly string[] })[GATED_AGENTS];
 }
+
+const REQUIRED_CALLS = Symbol.for('cadre.required-calls');
+
+export interface RequiredCall {
+  readonly name: string;
+  readonly min: number;
+}
+
+export function markRequiredCalls<Agent extends object>(agent: Agent, calls: readonly RequiredCall[]): Agent {
+  return calls.length === 0 ? agent : { ...agent, [REQUIRED_CALLS]: calls };
+}
+
+/** Returns the rules of a model agent's `calls` that have a `min`. */
+export function readRequiredCalls(agent: object): readonly RequiredCall[] {
+  return (agent as { [REQUIRED_CALLS]?: readonly RequiredCall[] })[REQUIRED_CALLS] ?? [];
+}

@@ -38,6 +38,7 @@ import type { JobTools } from './delegation/job-tools';
 import { DelegateEnding, findNoWrites, reportWork } from './delegation/report-work';
 import { openEarlierCalls } from './delegation/earlier-calls';
 import { hasBuiltInAct } from '../activities/built-in-mark';
+import { type DoubtSource, findDoubts, listWarningsSoFar } from './rules/find-doubts';
 import { CallCounter } from './rules/call-counter';
 import { type CallRules, checkRuleNames, inheritRules, withoutMinimum } from './rules/call-rules';
 import { readInheritedCalls } from './rules/inherited-calls';
@@ -69,6 +70,7 @@ export interface OpenedAgent<Input, Output> {
   readonly delegation: Delegation;
   readonly turn: Turn<Input> | undefined;
   readonly workspace: Workspace | undefined;
+  readonly doubts: DoubtSource;
 }
 
 /** A registered symbol, because the command line and the project may use different copies of Cadre. */
@@ -192,9 +194,18 @@ export async function openAgent<Input, Output>(
     },
     ...omitUndefined({ stream }),
     read: asked === undefined ? readWithSdk<Output> : (_answer, text) => asked.read(text),
-    ...(check && { check: (value, work) => check(value, { ...work, input }) }),
+    ...(check && {
+      check: (value, { isSilent, ...work }) =>
+        check(value, { ...work, warnings: listWarningsSoFar(doubts, isSilent), input }),
+    }),
   };
-  return { conversation, delegation, turn, workspace };
+  const mayWrite = (tool: string): boolean => {
+    const delegate = delegates.get(tool);
+    if (delegate === undefined) return isWriteTool(conversation, tool);
+    return !delegate.isHandoff && (delegate.background === true || !isReadOnly(delegate.agent));
+  };
+  const doubts: DoubtSource = { attempt, transcript, tools, names, delegates, mayWrite };
+  return { conversation, delegation, turn, workspace, doubts };
 }
 
 /** Returns the model agents that `agent` has replaced in its step, in their order. */
@@ -216,16 +227,12 @@ export async function act<Input, Output>(
   // `callAgent` runs an agent without its team.
   const { team } = readAttemptState(context);
   const delegates = team ? resolveHandoffs(definition.name, agent.delegates, team) : agent.delegates;
-  const { conversation, delegation, turn, workspace } = await openAgent(
+  const { conversation, delegation, turn, workspace, doubts } = await openAgent(
     { ...agent, delegates },
     input,
     context,
   );
-  const mayWrite = (tool: string): boolean => {
-    const delegate = agent.delegates.get(tool);
-    if (delegate === undefined) return isWriteTool(conversation, tool);
-    return !delegate.isHandoff && (delegate.background === true || !isReadOnly(delegate.agent));
-  };
+  const { mayWrite } = doubts;
   const { attempt, transcript } = conversation;
   if (mayHaveUnrecordedEffects(conversation, 'agent' in definition ? definition.agent : undefined))
     attempt.step?.attempt.note?.beginEffect();
@@ -259,6 +266,7 @@ export async function act<Input, Output>(
   }
   const isSilent = ending?.reason !== undefined;
   reportWork(attempt, transcript.state, isSilent, (tool) => agent.delegates.has(tool) || mayWrite(tool));
+  attempt.doubts = [...(attempt.doubts ?? []), ...findDoubts(doubts)];
   // A user's function around `act` may write too.
   const isWrapped = !hasBuiltInAct(team?.get(definition.name));
   if (isOwnStep && attempt.isReadByModel && !isWrapped)

@@ -20,6 +20,7 @@ import {
   markGatedAgents,
   markModelAgent,
   markNamedHandoffs,
+  markRequiredCalls,
   markStepOnlyTools,
   markWorkspace,
 } from '../activities/model-agent-mark';
@@ -223,7 +224,11 @@ export function modelAgent<Input, Output>(accepted: AnyDefinition<Input, Output,
   const stepOnly = [...delegates.keys(), ...factory.toolSteps.keys(), ...listAskingTools(definition)];
   const withTools = markStepOnlyTools(markNamedHandoffs(builtIn, named), stepOnly);
   const gated = listGatedDelegates(delegates);
-  const modelled = markModelAgent(markChecked(markGatedAgents(withTools, gated), checked));
+  const required = [...checked.rules]
+    .filter(([, { min }]) => min > 0)
+    .map(([name, { min }]) => ({ name, min }));
+  const withRules = markRequiredCalls(markGatedAgents(withTools, gated), required);
+  const modelled = markModelAgent(markChecked(withRules, checked));
   const isChosenLater = definition.prepare !== undefined && factory.option === undefined;
   const marked = isChosenLater ? modelled : withModel(modelled, factory.option);
   if (space === undefined) return marked;

@@ -15,6 +15,7 @@ const NOT_REASSIGNABLE: readonly FailureType[] = [
   'ApprovalRefused',
   'ApprovalTimedOut',
   'RequiredCallRefused',
+  'WorkRejected',
   'QuestionExpired',
   'OutcomeUnknown',
   'RecordsMissing',

@@ -162,6 +162,10 @@ export const FAILURES = {
     retryable: false,
     fix: "Run `cadre show ID` to see the model's calls. Describe the required work in the agent's instructions, raise `maxSteps`, or use another model. If a call has failed, correct its cause.",
   },
+  WorkRejected: {
+    retryable: false,
+    fix: "Run `cadre show ID` to see the model's calls, and check the effects that have no `compensate`.",
+  },
   RequiredCallRefused: {
     retryable: false,
     fix: "The step cannot complete without this call. If it should, remove the call's `min` from the agent's `calls`.",

@@ -32,6 +32,7 @@ import type { TaskContext } from '../task/task-scope';
 import type { SourceField } from '../source/source-field';
 import type { RowCounts } from '../delegation/map';
 import type { NoWrites, WorkReport } from '../delegation/work-report';
+import type { Doubt } from '../delegation/doubts';
 
 /** Model usage of all attempts. For failed work, the failure contains it. Absent if there were no calls. */
 type Usage = readonly ModelUsage[];
@@ -213,6 +214,8 @@ export type TaskEvent =
       readonly report?: WorkReport;
       /** @internal Present if a model reads the step's output, and the step's own model began no write. */
       readonly noWrites?: NoWrites;
+      /** @internal See `ActOutcome.doubts`. */
+      readonly doubts?: readonly Doubt[];
       /** @internal Present if the step is a call of a delegate with `remembers`. */
       readonly history?: DelegateHistory;
       readonly usage?: Usage;

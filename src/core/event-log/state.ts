@@ -23,6 +23,7 @@ import type { SaveState } from '../crdt/saving/save-state';
 import type { LearningState } from '../task/step-changes';
 import type { Envelope } from '../attempt/envelope';
 import type { NoWrites, WorkReport } from '../delegation/work-report';
+import type { Doubt } from '../delegation/doubts';
 import type { Leftovers } from '../delegation/call-tally';
 
 /** The phase of a task. */
@@ -99,6 +100,8 @@ export type StepState =
       readonly report?: WorkReport;
       /** @internal Present if a model reads the step's output, and the step's own model began no write. */
       readonly noWrites?: NoWrites;
+      /** @internal See `ActOutcome.doubts`. */
+      readonly doubts?: readonly Doubt[];
       /** @internal Present if the step is a call of a delegate with `remembers`. */
       readonly history?: DelegateHistory;
     }
@@ -241,6 +244,8 @@ export interface Assignment {
   readonly before: readonly string[];
   /** Number of reassignments by breaker fallbacks, not by the leader. Default 0. */
   readonly fellBack?: number;
+  /** @internal The previous agents that started no attempt, as behind an open breaker. */
+  readonly neverBegan?: readonly string[];
   /** @internal The agents with their own idempotency keys. The others share those of the step. */
   readonly ownKeys?: readonly string[];
   /** @internal The calls of previous agents that no undo takes back: the id of one step per called agent. */

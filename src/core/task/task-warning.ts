@@ -14,6 +14,7 @@ export interface TaskWarning {
    * - `missingWork`: a required delegate began no write, or a replacement lacks a required tool.
    * - `uncertainWrite`: a write without a compensation failed or was replaced, so its effect may have happened.
    * - `repeatedWrite`: a write or a delegate that can write completed several times with the same input.
+   * - `warnedRows`: completed rows of a `map` have warnings.
    */
   readonly kind:
     | 'cutOff'
@@ -24,6 +25,7 @@ export interface TaskWarning {
     | 'missingWork'
     | 'uncertainWrite'
     | 'repeatedWrite'
+    | 'warnedRows'
     | (string & {});
   /** One sentence without a full stop. It has only declared names and counts, and its wording may change. */
   readonly message: string;

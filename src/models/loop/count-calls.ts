@@ -2,7 +2,10 @@
 import type { ModelMessage, ToolResultPart } from 'ai';
 import { type CallCount, type CallOutcome, addCounts } from '../../core/delegation/work-report';
 import type { StepTranscript } from './transcript';
-import type { ToolRun } from '../tools/tool-run';
+import { omitUndefined } from '../../core/values/omit-undefined';
+import { isWriteTool } from '../tools/provider-tools';
+import type { JudgedResult } from './call-log';
+import type { Conversation } from './conversation-options';
 
 /** An MCP server chooses the names of its tools. A name with other characters could imitate a part of the report. */
 const PLAIN_NAME = /^[\w.-]{1,64}$/;
@@ -12,8 +15,9 @@ export function countCalls(
   { state, hasUncountedCalls }: StepTranscript,
   messages: readonly ModelMessage[],
   declared: readonly string[],
-  tools: ToolRun,
+  conversation: Pick<Conversation<unknown>, 'tools' | 'rights' | 'settings' | 'delegation'>,
 ): void {
+  const { tools, delegation } = conversation;
   if (hasUncountedCalls) state.hasUncountedCalls = true;
   const refusals = tools.takeRefused();
   const judge = ({ toolName, output }: ToolResultPart): CallOutcome => {
@@ -24,11 +28,16 @@ export function countCalls(
     refusals.splice(index, 1);
     return 'refused';
   };
-  const counts = messages.flatMap(listResults).map((result): CallCount => {
-    const { toolName: name } = result;
-    const isNamed = declared.includes(name) && PLAIN_NAME.test(name);
-    return { ...(isNamed && { name }), [judge(result)]: 1 };
+  const results = messages.flatMap(listResults).map((result): JudgedResult => {
+    const { toolName } = result;
+    const isNamed = declared.includes(toolName) && PLAIN_NAME.test(toolName);
+    return { result, name: isNamed ? toolName : undefined, outcome: judge(result) };
   });
+  const counts = results.map(
+    ({ name, outcome }): CallCount => ({ ...omitUndefined({ name }), [outcome]: 1 }),
+  );
+  const isDelegate = (name: string): boolean => Object.hasOwn(delegation?.tools ?? {}, name);
+  tools.log.add(messages, results, (name) => isDelegate(name) || isWriteTool(conversation, name));
   // If a deployment has removed the rule, a later one must not find outdated counts.
   if (tools.counter === undefined) state.tallies = undefined;
   else tools.counter.finishAnswer(counts);

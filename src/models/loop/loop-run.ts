@@ -429,7 +429,7 @@ export class LoopRun {
     taken.messages += messages.length;
     const declared = Object.keys({ ...this.call.offered, ...this.call.resumed?.tools });
     const missingBefore = this.missingCalls;
-    countCalls(transcript, messages, declared, this.conversation.tools);
+    countCalls(transcript, messages, declared, this.conversation);
     state.cutOff = trackCutOff(state, step);
     state.left -= 1;
     state.answers += 1;

@@ -20,10 +20,12 @@ export function assignedTo(
   const last = assignmentOf(state, step);
   const now = stepState(state, step);
   const hasCalls = 'replaceable' in now;
+  const neverBegan = listNeverBegan(state, step, last?.agent ?? planned ?? '');
   const assignment: Assignment = {
     agent,
     before: last === undefined ? [planned ?? ''] : [...last.before, last.agent],
     ...(fellBack === 0 ? {} : { fellBack }),
+    ...(neverBegan.length > 0 && { neverBegan }),
     ...omitUndefined({
       ownKeys: last?.ownKeys,
       stayingCalls: hasCalls ? findStayingCalls(state, step) : last?.stayingCalls,
@@ -34,6 +36,14 @@ export function assignedTo(
     assignments: put(state.assignments, step, assignment),
   };
   return withStep(withoutAttempt(given, step), step, { kind: 'waiting' }, put);
+}
+
+/** Returns {@link Assignment.neverBegan} after `previous` has given the step up. */
+function listNeverBegan(state: TaskState, step: string, previous: string): string[] {
+  const { before = [], neverBegan = [] } = assignmentOf(state, step) ?? {};
+  if (state.attempted?.[step] === true) return neverBegan.filter((agent) => agent !== previous);
+  // An agent that has had the step before keeps its entry.
+  return before.includes(previous) ? [...neverBegan] : [...neverBegan, previous];
 }
 
 /** Gives a replacement that starts its own idempotency keys, if it needs them. */

@@ -1,0 +1,72 @@
+/** The facts of a completed step from which its warnings follow. Histories and transcripts store them, so only add fields. */
+import type { TaskWarning } from '../task/task-warning';
+import { countOf } from '../text/count-of';
+import { CUT_OFFS } from './report-line';
+import type { CutOff } from './work-report';
+
+/** `name`: the declared name of a tool or an agent. It is absent for an undeclared tool. */
+export type Doubt =
+  | { readonly kind: 'cutOff'; readonly reason: CutOff }
+  | { readonly kind: 'silent' | 'droppedCall' }
+  | { readonly kind: 'handoffCircle'; readonly name: string }
+  | { readonly kind: 'failedCall'; readonly name?: string; readonly isRefused?: true }
+  /** `isLacking`: the agent has replaced one that had to call `name`, and cannot call it. */
+  | { readonly kind: 'missingWork'; readonly name: string; readonly isLacking?: true }
+  /** `isReplaced`: the work is that of a replaced agent. */
+  | { readonly kind: 'uncertainWrite'; readonly name: string; readonly isReplaced?: true }
+  | { readonly kind: 'repeatedWrite'; readonly name: string; readonly times: number }
+  | { readonly kind: 'warnedRows'; readonly rows: number };
+
+/** Each step of a task can have doubts in its state, so they must be few. */
+const DOUBTS_MAXIMUM = 10;
+export const WARNINGS_MAXIMUM = 20;
+
+/** Returns the distinct doubts that fit into a step's outcome. */
+export function limitDoubts(doubts: readonly Doubt[]): Doubt[] {
+  const distinct = new Map(doubts.map((doubt) => [JSON.stringify(doubt), doubt]));
+  return limitByKind([...distinct.values()], DOUBTS_MAXIMUM);
+}
+
+/** Returns at most `maximum` of `all`, in their order. The first of each kind stays, so that a program can rely on `kind`. */
+export function limitByKind<One extends { readonly kind: string }>(
+  all: readonly One[],
+  maximum: number,
+): One[] {
+  const firsts = new Map(all.toReversed().map((one) => [one.kind, one]));
+  const kept = new Set(firsts.values());
+  for (const one of all) if (kept.size < maximum) kept.add(one);
+  return all.filter((one) => kept.has(one));
+}
+
+export function toWarning(step: string, agent: string, doubt: Doubt): TaskWarning {
+  return { step, agent, kind: doubt.kind, message: `${agent} ${describeDoubt(doubt)}` };
+}
+
+function describeDoubt(doubt: Doubt): string {
+  switch (doubt.kind) {
+    case 'cutOff':
+      return CUT_OFFS[doubt.reason];
+    case 'silent':
+      return 'gave no answer after a write';
+    case 'droppedCall':
+      return 'ended with commentary, or with a tool call as text, which did not run';
+    case 'handoffCircle':
+      return `could not hand off to ${doubt.name} again, because the agents only passed the request around`;
+    case 'failedCall':
+      return `had a call of ${doubt.name ?? 'an unknown tool'} that ${doubt.isRefused ? 'was refused' : 'failed'} and never completed`;
+    case 'missingWork':
+      return doubt.isLacking
+        ? `has replaced an agent that had to call ${doubt.name}, and cannot call it`
+        : `had to call ${doubt.name}, which began no write`;
+    case 'uncertainWrite':
+      return doubt.isReplaced
+        ? `took the step over after work of ${doubt.name} that may have had an effect, which nothing undoes`
+        : `had a failed call of ${doubt.name} that may have had an effect, which nothing undoes`;
+    case 'repeatedWrite':
+      return `called ${doubt.name} ${doubt.times} times with the same input`;
+    case 'warnedRows':
+      return `has warnings in ${countOf(doubt.rows, 'row')}`;
+    default:
+      return 'did not end cleanly';
+  }
+}
