@@ -143,6 +143,7 @@ export async function openAgent<Input, Output>(
     transcript.context,
     tools,
     () => transcript.state.calls ?? [],
+    () => transcript.state.maxSteps,
   );
   // A hook may add the tools that only `rights` names.
   const rights = 'agent' in definition ? definition.rights : undefined;

@@ -83,7 +83,7 @@ interface Common<Input, Output, Handoff, Prompted, Chosen>
   /**
    * Maximum number of model calls per step, including repairs. The last of several calls has no tools, so that the model
    * answers. Default 20; 1 to 10,000. A higher step count in the `stopWhen` of a `ToolLoopAgent` replaces the default.
-   * `stopWhen` always applies, so it can end the loop earlier.
+   * `stopWhen` always applies, so it can end the loop earlier. A value above 25 also raises the limit of handoffs, up to 100.
    */
   readonly maxSteps?: number;
   /**

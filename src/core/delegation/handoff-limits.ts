@@ -1,7 +1,7 @@
 /**
  * Limits of handoffs. Each handoff is a call of the agent before it, but they count as a sequence, and not as levels.
  *
- * 1. A conversation has at most 25 handoffs. The agent that asks for another one fails.
+ * 1. An agent fails if it asks for more handoffs than its `maxSteps`. That limit is at least 25, and at most 100.
  * 2. Agents that only pass a conversation around are refused much earlier, and must answer.
  * 3. Releases up to 0.5.0 counted each handoff as a level. So these rules apply only in and below a step whose attempt
  *    had `flattensHandoffs`. Only steps near the earlier limit get it, so those releases can continue shorter tasks.
@@ -14,7 +14,9 @@ import type { HandoffLimit } from './types';
 
 /** Maximum number of agents and called tasks above a delegate. */
 export const DEPTH_MAXIMUM = 5;
-const HANDOFFS_MAXIMUM = 25;
+const LOWEST_HANDOFF_LIMIT = 25;
+/** Each handoff stays an open step, and passes on the whole conversation. */
+const HIGHEST_HANDOFF_LIMIT = 100;
 
 /** Returns the level of delegation of the calls that `caller` makes. */
 export function measureDepth(state: TaskState, caller: string): number {
@@ -34,18 +36,44 @@ export function flattensHandoffs(state: TaskState, { id, call }: Step): boolean 
 export function findHandoffLimit(state: TaskState, step: Step): HandoffLimit | undefined {
   if (!isHandoff(step)) return undefined;
   const path = listPath(state, step.id);
-  if (path.findIndex((one) => !isHandoff(one)) >= HANDOFFS_MAXIMUM) return { kind: 'exhausted' };
+  const count = path.findIndex((one) => !isHandoff(one));
+  const agents = findCircle(step, path);
+  // Only the activity knows `maxSteps`. A worker of 0.6.0 fails at this kind, and would have no limit without it.
+  if (count >= LOWEST_HANDOFF_LIMIT) return { kind: 'exhausted', count, ...(agents && { agents }) };
+  return agents && { kind: 'circling', agents };
+}
+
+/** Returns the agents to which the step's agent has handed off without work since. Undefined if it may repeat them. */
+function findCircle(step: Step, path: readonly Step[]): string[] | undefined {
   const idleCount = path.findIndex((one) => !isHandoff(one) || one.call?.followsWork);
   const levels = path.filter((one) => !isHandoff(one)).length;
   if (idleCount + levels <= DEPTH_MAXIMUM) return undefined;
   const own = path.slice(0, idleCount).filter((_, index) => path[index + 1]?.agent === step.agent);
-  return { kind: 'circling', agents: own.flatMap(({ agent }) => agent ?? []) };
+  return own.flatMap(({ agent }) => agent ?? []);
 }
 
-export function tooManyHandoffs(from: string, to: string): CadreError {
+/** Returns the failure of the agent `from` if its `maxSteps` allows no further handoff. */
+export function findTooManyHandoffs(
+  limit: HandoffLimit,
+  maxSteps: number,
+  from: string,
+  to: string,
+): CadreError | undefined {
+  if (limit.kind !== 'exhausted') return undefined;
+  // Without a count, nothing would end the handoffs.
+  if (limit.count === undefined) return tooManyHandoffs(LOWEST_HANDOFF_LIMIT, from, to);
+  if (limit.count < Math.min(maxSteps, HIGHEST_HANDOFF_LIMIT)) return undefined;
+  return tooManyHandoffs(limit.count, from, to);
+}
+
+function tooManyHandoffs(count: number, from: string, to: string): CadreError {
+  const remedy =
+    count < HIGHEST_HANDOFF_LIMIT
+      ? `. For up to ${HIGHEST_HANDOFF_LIMIT} handoffs, raise \`maxSteps\` of each agent above ${count}`
+      : '';
   return new CadreError(
     'WorkIncomplete',
-    `The agents did not finish within ${HANDOFFS_MAXIMUM} handoffs: ${from} asked for another one, to ${to}. State in their instructions when the work is complete, or make the specialists delegates`,
+    `The agents did not finish within ${count} handoffs: ${from} asked for another one, to ${to}. State in their instructions when the work is complete, or make the specialists delegates${remedy}`,
   );
 }
 

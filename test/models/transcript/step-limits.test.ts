@@ -97,9 +97,9 @@ describe('handoffs', () => {
   };
 
   /** Returns the first of some agents, each of which hands off to the next. */
-  function makeRing(size: number, index = 0): AnyAgent {
-    const next = index === size - 1 ? 'specialist-0' : makeRing(size, index + 1);
-    return makeClerk({ name: `specialist-${index}`, tools: { refund, lookup }, handoffs: [next] });
+  function makeRing(size: number, maxSteps = 20, index = 0): AnyAgent {
+    const next = index === size - 1 ? 'specialist-0' : makeRing(size, maxSteps, index + 1);
+    return makeClerk({ name: `specialist-${index}`, tools: { refund, lookup }, handoffs: [next], maxSteps });
   }
 
   /** Each agent calls the tool `work`, if there is one, and hands off. It answers after a refusal or the last handoff. */
@@ -129,6 +129,26 @@ describe('handoffs', () => {
     await expect(result).rejects.toThrow('did not finish within 25 handoffs');
     expect(failures.at(-1)).toContain('did not finish within 25 handoffs');
     expect([effects.refunded.length, effects.undone]).toEqual([26, 26]);
+  });
+
+  test.each([
+    [27, 27],
+    [2000, 100],
+  ])(
+    '`maxSteps` of %i allows %i handoffs',
+    async (maxSteps, limit) => {
+      const result = run(makeTeam([makeRing(2, maxSteps)]), passOn(limit + 1, 'refund'));
+      await expect(result).rejects.toThrow(`did not finish within ${limit} handoffs`);
+      expect([effects.refunded.length, effects.undone]).toEqual([limit + 1, limit + 1]);
+    },
+    120_000,
+  );
+
+  test('a circle is also refused after the 25th handoff', async () => {
+    const working = passOn(100, 'refund');
+    const idle = passOn(100);
+    const script: Script = (request) => (effects.refunded.length < 26 ? working(request) : idle(request));
+    expect(await run(makeTeam([makeRing(2, 100)]), script)).toEqual(['refused']);
   });
 
   test.each([2, 3])('%i agents that only pass a message on must answer after five handoffs', async (size) => {
