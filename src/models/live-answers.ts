@@ -4,6 +4,7 @@ import type { AgentContext } from '../activities/agent-context';
 import { partWriterOf } from '../activities/part-writer';
 import { type StreamMark, splitMark } from '../core/streams/entry';
 import { ChatPieces, type DescribeTool } from './chat-pieces';
+import { HeldPieces } from './held-pieces';
 import type { OnPiece } from './streamed';
 import { withoutMarks } from '../util/untrusted';
 
@@ -11,22 +12,30 @@ type Answer = LanguageModelV3GenerateResult;
 type Marked = Answer & { readonly streamed?: StreamMark };
 type Context = Pick<AgentContext, 'stream'> & { readonly signal?: AbortSignal };
 
+/** Returns true if a chat must show an answer only when its step completes. */
+export type HoldTest = (answer: Answer) => boolean;
+
 /** Runs one request, and shows its pieces. Returns the answer to record. */
 export async function showPieces(
   context: Context,
   request: (onPiece: OnPiece) => Promise<Answer>,
   describe?: DescribeTool,
+  mustHold?: HoldTest,
 ): Promise<Marked> {
   const writer = partWriterOf(context);
   if (writer === undefined) return showText(context, request);
   const mark = writer.newAnswer();
   const chat = writer.isChat ? new ChatPieces(writer, mark.id, describe) : undefined;
+  const held = chat && mustHold && new HeldPieces((part) => chat.add(part));
   try {
     const answer = await request((part) => {
-      if (chat !== undefined) chat.add(part);
+      if (held !== undefined) held.add(part);
+      else if (chat !== undefined) chat.add(part);
       else if (part.type === 'text-delta') writer.piece('text', mark.id, part.delta);
       else if (part.type === 'reasoning-delta') writer.piece('reasoning', mark.id, part.delta);
     });
+    if (held?.hasText && mustHold?.(answer)) return withMark(answer, { ...mark, isHeld: true }, describe);
+    held?.release();
     return withMark(answer, mark, chat && describe);
   } catch (error) {
     // A stopped answer stays visible. The next attempt, if there is one, replaces it.

@@ -9,10 +9,12 @@ import { file as fileSchema } from '../../src/activities/file';
 import { isRecord } from '../../src/core/values/json';
 import { createAsk } from '../../src/models/ask-model';
 import { NamedRequest } from '../../src/models/file-names/named-request';
+import { DROPPED_CALL } from '../../src/models/loop/dropped-call';
 import { modelAgent } from '../../src/models/model-agent';
 import { openModel } from '../../src/models/providers/providers';
 import { callAgent } from '../../src/testing/call-agent';
 import { Cassette, type CassetteOptions } from '../../src/testing/cassette';
+import { removeDroppedCalls } from '../../src/testing/compat/cassette/earlier-dropped-calls';
 import { type Script, ScriptedModel, type ScriptedReply } from '../../src/testing/scripted-model';
 import { png } from '../files/samples';
 import { TemporaryFolder } from '../support/temporary-folder';
@@ -226,6 +228,49 @@ describe('a cassette of an earlier version', () => {
     const { output } = await callAgent(agent, 'Where?');
     expect((await callAgent(agent, `Check: ${output}`)).output).toBe('Rome');
     await replay.close();
+  });
+
+  describe('with a dropped call', () => {
+    const CALL = '{"name":"book","arguments":{}}';
+    const BOOK: ScriptedReply = { kind: 'answer', toolCalls: [{ name: 'book', input: {} }] };
+    const book = { description: 'Books', input: z.object({}), trusted: true, run: (): string => 'booked' };
+    const check = (text: string): string | undefined => (text === 'ok' ? undefined : 'Wrong');
+
+    test.each<[string, object, ScriptedReply[], string]>([
+      ['openai/own', {}, [CALL], CALL],
+      ['anthropic/own', {}, [CALL], CALL],
+      ['openai/own', { check }, [CALL, 'ok'], 'ok'],
+      ['openai/own', { maxOutputTokens: 200 }, [BOOK, { ...BOOK, text: 'So', finish: 'length' }, 'ok'], 'ok'],
+    ])('end as they did in 0.6.0 (%#)', async (model, options, replies, expected) => {
+      const agent = modelAgent({ ...asker, model, tools: { book }, ...options });
+      const record = await recording(() => replies.shift() ?? 'unexpected');
+      // With this variable, Cadre sends the requests of 0.6.0.
+      process.env['CADRE_FLAT_CALLS'] = '1';
+      await callAgent(agent, 'Book.');
+      delete process.env['CADRE_FLAT_CALLS'];
+      await record.close();
+      writeFileSync(path, readFileSync(path, 'utf8').replace(/"revision": \d+/g, '"revision": 3'));
+      const replay = await replaying();
+      expect((await callAgent(agent, 'Book.')).output).toBe(expected);
+      await replay.close();
+    });
+
+    test('match a later request that quotes the answer', () => {
+      const quote = (...paragraphs: string[]): object => ({
+        messages: [{ role: 'user', content: ['clerk said:\nHello', ...paragraphs].join('\n\n') }],
+      });
+      const said = `clerk said:\n${CALL}`;
+      const reminder = `The user said:\nYour last answer was not used: ${DROPPED_CALL}. Call it.`;
+      expect(removeDroppedCalls(quote(said, reminder, said, reminder, said))?.body).toEqual(quote(said));
+    });
+
+    test('do not stop a new recording from asking the provider again', async () => {
+      const replies = [CALL, 'ok'];
+      const record = await recording(() => replies.shift() ?? 'unexpected', { mode: 'auto' });
+      const agent = modelAgent({ ...asker, model: 'openai/own', tools: { book } });
+      expect((await callAgent(agent, 'Book.')).output).toBe('ok');
+      await record.close();
+    });
   });
 
   test.each(['openai/row', 'anthropic/row'])(

@@ -32,6 +32,7 @@ import { NamedRequest } from '../file-names/named-request';
 import { withNativeDocuments } from '../file-parts';
 import { isUnsent } from '../frameworks/guarded-calls';
 import { markWhole, showToolResults, warnOfWholeAnswers, withdrawAnswer } from '../live-answers';
+import { makeHoldTest } from '../loop/find-dropped-call';
 import type { Compaction } from '../loop/compaction';
 import type { Candidate } from '../loop/conversation-options';
 import type { Conversing } from '../loop/transcript';
@@ -288,9 +289,14 @@ export class ModelCalls {
     };
     const { context, transcript, stream } = this.conversation;
     const { holdsText } = this;
+    const mustHold = makeHoldTest(this.conversation);
     const reader = holdsText && model.stream === true ? { ...model, stream: (): void => undefined } : model;
     const received = withOrigin(
-      await sendCall(reader, request, context, { countPiece: onPiece, describe: this.describeTool }),
+      await sendCall(reader, request, context, {
+        countPiece: onPiece,
+        describe: this.describeTool,
+        mustHold,
+      }),
       model.name,
       model.because,
     );
@@ -300,7 +306,8 @@ export class ModelCalls {
     const isWhole = model.stream === false && transcript.isKept;
     if (isWhole && stream === undefined && this.conversation.turn)
       warnOfWholeAnswers(context, this.conversation.tools.agent);
-    return isWhole ? markWhole(context, answer, this.describeTool, stream === false) : answer;
+    if (!isWhole) return answer;
+    return markWhole(context, answer, this.describeTool, stream === false || mustHold?.(answer) === true);
   }
 
   /** True if a chat's next answer may go back for unfinished work. A page cannot take back a text that has streamed. */

@@ -12,7 +12,7 @@ import { createAsk } from '../ask-model';
 import { type DescribeTool, withoutBytes } from '../chat-pieces';
 import { billedUsage } from '../cost/billed-usage';
 import type { NamedRequest } from '../file-names/named-request';
-import { showAnswer, showPieces } from '../live-answers';
+import { type HoldTest, showAnswer, showPieces } from '../live-answers';
 import { modelFailure } from '../model-failure';
 import { logDroppedReasoning } from '../providers/bound-reasoning';
 import { convertRequestFiles } from '../providers/convert-files';
@@ -44,6 +44,7 @@ interface SendListeners {
   /** Gets each piece of a streamed answer. */
   readonly countPiece?: OnPiece;
   readonly describe?: DescribeTool;
+  readonly mustHold?: HoldTest | undefined;
 }
 
 /** Returns the answer to record. Throws ModelRefused or ModelUnavailable. */
@@ -51,7 +52,7 @@ export async function sendCall(
   { name, model, stream, live, named }: OpenModel,
   params: LanguageModelV3CallOptions,
   context: SendContext,
-  { countPiece, describe }: SendListeners = {},
+  { countPiece, describe, mustHold }: SendListeners = {},
 ): Promise<Answer> {
   const send = async (onPiece?: OnPiece | 'ifRequired'): Promise<Answer> => {
     let warnings: Answer['warnings'] | undefined;
@@ -79,7 +80,7 @@ export async function sendCall(
       throw modelFailure(error, name);
     }
   };
-  return stream === true ? showPieces(context, send, describe) : send(stream || undefined);
+  return stream === true ? showPieces(context, send, describe, mustHold) : send(stream || undefined);
 }
 
 /** Shows a recorded answer to the task's readers, and returns it in the form of the AI SDK. */

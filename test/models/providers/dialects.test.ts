@@ -115,7 +115,7 @@ describe.each([
 });
 
 test('commentary is the answer if no other text follows', async () => {
-  const script = inOrder(answer({ commentary: 'Open', text: '' }));
+  const script = (): ScriptedAnswer => answer({ commentary: 'Open', text: '' });
   expect((await step.run(desk({ model: 'openai/gpt-6-luna' }), script)).output).toBe('Open');
 });
 

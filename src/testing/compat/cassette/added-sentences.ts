@@ -6,6 +6,7 @@ import { FILE_LIST } from '../../../models/file-names/summary-files';
 import { REPORT_LINES } from '../../../core/delegation/report-line';
 import { ACCOUNT_START } from '../../../core/delegation/account';
 import { FAILED_CALLS_NOTE } from '../../../models/delegation/failed-calls';
+import { CALLS_NOT_RUN, COMPLETED_WRITES } from '../../../models/loop/dropped-call';
 import { NOT_REPEATED } from '../../../models/memory/chat-memory';
 
 const ADDED_SENTENCES: readonly RegExp[] = [
@@ -17,6 +18,8 @@ const ADDED_SENTENCES: readonly RegExp[] = [
   new RegExp(` ?(?:${ACCOUNT_START}|These calls ran and were not undone): [^\\n]*?\\.(?=[ \\]]|$)`, 'g'),
   // The writes of a provider's tools in an answer that goes back
   / These tools have already run, so do not repeat their calls: [^\n]*/g,
+  // The calls that a cut-off answer has lost, and the writes before it
+  new RegExp(` ${CALLS_NOT_RUN}\\.| ${COMPLETED_WRITES} [^\\n]*`, 'g'),
   // The files of summarised messages
   FILE_LIST,
   // A fact that a chat has saved

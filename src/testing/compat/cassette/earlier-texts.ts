@@ -3,6 +3,7 @@
  * If you change such a text, add a rule here. Keep it narrow, so that a change of a user's text still fails.
  * A new sentence belongs in `added-sentences.ts`.
  */
+import { MAKE_CALL, REPEAT_CALLS } from '../../../models/loop/dropped-call';
 import { EMPTY_PROMPT } from '../../../models/prompt';
 import { removeAddedSentences } from './added-sentences';
 
@@ -60,6 +61,12 @@ const RULES: readonly Rule[] = [
   [/Your part of it: \n\n(?=Input:\n|Output of step )/g, ''],
   [/\n\nYour part of it: (?=$|\n)/g, ''],
   [/Your part of it: (?=$|\n)/g, EMPTY_PROMPT],
+
+  // Texts of 0.6.0. Its one repair has several successors, so they get the earlier form.
+  [
+    new RegExp(`(Your last answer was not used: [^]*?\\. )(?:${MAKE_CALL}|${REPEAT_CALLS})`, 'g'),
+    '$1Answer again, from the start, with the answer alone.',
+  ],
 
   // The id of a mark is a hash of its text, which the rules above may have changed.
   [/(?<=<\/?untrusted id=\\*")[0-9a-f]{16}/g, ''],

@@ -148,6 +148,36 @@ test('a page shows commentary and the final answer once, and only the latter is 
   expect(answer?.ui?.parts?.flatMap((part) => (part.type === 'text' ? [part.text] : []))).toEqual(chat.shown);
 });
 
+describe('a dropped call', () => {
+  const CALL = '<tool_call>\n{"name": "order", "arguments": {}}\n</tool_call>';
+
+  test.each<[string, ScriptedReply]>([
+    ['as-text', { kind: 'answer', text: CALL, pace: 20 }],
+    ['announced', { kind: 'answer', commentary: 'One moment.', pace: 20 }],
+  ])('that goes back never reaches the page (%s)', async (id, slip) => {
+    replies(slip, call('order'), 'Shipped.');
+    const chat = new BrowserChat(handler, { id });
+    await chat.sendMessage({ text: 'Where is it?' });
+    expect(chat.shown).toEqual(['order output-available', 'Shipped.']);
+    const reloaded = JSON.stringify(await cadre.client.thread(id).messages({ ui: true }));
+    expect(reloaded).not.toMatch(/tool_call|One moment|was not used/);
+  });
+
+  test('that is used appears once', async () => {
+    replies(CALL, CALL, CALL);
+    const chat = new BrowserChat(handler, { id: 'stubborn' });
+    await chat.sendMessage({ text: 'Where is it?' });
+    expect(chat.shown).toEqual([CALL]);
+  });
+
+  test('differs from a text that only begins like one', async () => {
+    replies('{"name": "Ada"}');
+    const chat = new BrowserChat(handler, { id: 'data' });
+    await chat.sendMessage({ text: 'Who is it?' });
+    expect(chat.shown).toEqual(['{"name": "Ada"}']);
+  });
+});
+
 test('an end that is repeated after the removal of the reply changes nothing', async () => {
   replies(call('order'), 'Shipped.', 'Yes.');
   const thread = cadre.client.thread('repeated', { agent: 'support' });

@@ -1,0 +1,61 @@
+/** Recognises a dropped call. `dropped-call.ts` defines the term, and sends such an answer back. */
+import type { LanguageModelV3GenerateResult } from '@ai-sdk/provider';
+import type { HoldTest } from '../live-answers';
+import { hasFinalText, readAnswerText } from '../output/answer-text';
+import { listCallsInText } from '../output/call-text';
+import type { Answer } from './conversation-options';
+import { CALLS_TO_FINISH } from './last-call';
+import { REPAIRS_MAXIMUM } from './read-answer';
+import type { Conversing } from './transcript';
+
+/** Returns the tools that the text calls, which are none for commentary. Returns undefined for any other answer. */
+export function findDroppedCall(
+  conversation: Conversing<unknown>,
+  content: Answer['content'] | LanguageModelV3GenerateResult['content'],
+  text: string,
+): readonly string[] | undefined {
+  const tools = listTools(conversation);
+  if (tools.length === 0 || text.trim() === '') return undefined;
+  if (content.some((part) => part.type === 'tool-call' && part.providerExecuted !== true)) return undefined;
+  const called = listCallsInText(text);
+  if (called.length > 0 && called.every((name) => tools.includes(name))) return called;
+  const isCommentary = readAnswerText(content).trim() !== '' && !hasFinalText(content);
+  return isCommentary ? [] : undefined;
+}
+
+export function listTools({ settings, delegation }: Conversing<unknown>): string[] {
+  const delegates = Object.keys(delegation?.tools ?? {});
+  const own = settings.activeTools ?? Object.keys(settings.tools ?? {});
+  return [...own, ...delegates];
+}
+
+/** Returns true if each called tool has completed in this step. The text may then only repeat the finished call. */
+export function haveCompleted(
+  { transcript, tools }: Conversing<unknown>,
+  called: readonly string[],
+): boolean {
+  const { calls = [] } = transcript.state;
+  const hasCompleted = (tool: string): boolean => {
+    // The counter also has the calls of a replaced agent.
+    if ((tools.counter?.completed[tool] ?? 0) > 0) return true;
+    return calls.some(({ name, done }) => name === tool && done !== undefined);
+  };
+  return called.length > 0 && called.every(hasCompleted);
+}
+
+/**
+ * Returns the test of whether a chat must hold its next answer, because it may go back. Undefined if no answer can. A held
+ * answer that is used appears when its step completes.
+ */
+export function makeHoldTest(conversation: Conversing<unknown>): HoldTest | undefined {
+  const { turn, transcript, settings } = conversation;
+  const { droppedCalls, left, toolsEnded } = transcript.state;
+  if (turn === undefined || !transcript.isKept) return undefined;
+  if (droppedCalls === undefined || droppedCalls >= REPAIRS_MAXIMUM) return undefined;
+  if (toolsEnded || left <= CALLS_TO_FINISH) return undefined;
+  if (settings.output !== undefined && settings.output.name !== 'text') return undefined;
+  return ({ content }) => {
+    const called = findDroppedCall(conversation, content, readAnswerText(content));
+    return called !== undefined && !haveCompleted(conversation, called);
+  };
+}
