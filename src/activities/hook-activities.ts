@@ -96,5 +96,6 @@ async function questionOf(
 async function outcomeOf({ outcome }: EndCall, artifacts: ArtifactStore): Promise<EndOutcome> {
   if (outcome.kind !== 'completed') return outcome;
   const outputs = await loadAll(artifacts, outcome.outputs);
-  return { kind: 'completed', result: outcome.result === undefined ? outputs : outputs[outcome.result] };
+  const result = outcome.result === undefined ? outputs : outputs[outcome.result];
+  return { kind: 'completed', result, ...omitUndefined({ warnings: outcome.warnings }) };
 }

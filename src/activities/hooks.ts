@@ -2,6 +2,7 @@
 import type { ScopeFields } from '../core/task/task-scope';
 import type { Resolution } from '../core/saga/compensation-stack';
 import type { EndedAnswer } from '../core/thread/ended-answer';
+import type { TaskWarning } from '../core/task/task-warning';
 
 /** Hooks run as activities with retries. A task never waits for them, and their failure never fails it. */
 export interface Hooks {
@@ -65,7 +66,7 @@ export type HookQuestion =
 
 /** The argument of `onEnd`. */
 export interface EndEvent extends HookEvent {
-  /** True for a batch. Its result has the numbers of `completed` and `failed` rows. */
+  /** True for a batch. Its result has the numbers of `completed` and `failed` rows, and of rows with `warnings`. */
   readonly batch: boolean;
   readonly outcome: EndOutcome;
 }
@@ -83,6 +84,8 @@ export interface TurnEndEvent<
   /** Position of the turn in its thread, from 1. Calls can arrive in any order, so let the higher number win. */
   readonly number: number;
   readonly status: 'completed' | 'failed' | 'cancelled';
+  /** Doubts about the work of a completed turn. They can name hidden tools. Absent after a clean run. */
+  readonly warnings?: readonly TaskWarning[];
   /** The turn's `UIMessage`s. The answer is the last one. Attachments have links if the handler has `files`. */
   readonly messages: readonly (Message & { readonly role: 'user' | 'assistant' })[];
   /** The argument that the handler's `messageMetadata` gets for this turn. Cadre always sets it. */
@@ -98,6 +101,11 @@ export interface TurnEndEvent<
 }
 
 export type EndOutcome =
-  | { readonly kind: 'completed'; readonly result: unknown }
+  | {
+      readonly kind: 'completed';
+      readonly result: unknown;
+      /** Doubts about the work of a task. Absent after a clean run, and for a batch. */
+      readonly warnings?: readonly TaskWarning[];
+    }
   | { readonly kind: 'failed'; readonly failure: { readonly type: string; readonly message: string } }
   | { readonly kind: 'cancelled' };

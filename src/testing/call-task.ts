@@ -15,6 +15,7 @@ import { memoryAccounts } from './local-task/memory-accounts';
 import { outcomeError } from './local-task/outcome-error';
 import { QueueTurn } from './local-task/queue-turn';
 import { LocalSaves } from './save-knowledge';
+import { warningsField } from '../core/task/warnings';
 
 /** Options of {@link callTask}. All fields are optional. */
 export interface CallTaskOptions
@@ -27,7 +28,7 @@ export interface CallTaskOptions
   readonly full?: boolean;
   /** Shared knowledge that the agents read. Their changes are applied to it when the task ends. */
   readonly knowledge?: Replica;
-  /** Receives each event of the task. */
+  /** Receives each event of the task. If the task completes with `warnings`, a last event `taskCompleted` has them. */
   readonly onEvent?: (event: TaskEvent) => void;
 }
 
@@ -88,5 +89,7 @@ export async function callTask<Task extends TypedTask>(
   if (request !== undefined) await saves.save(isCompleted ? request : withoutRowSaves(request), isCompleted);
   if (outcome.kind !== 'completed') throw outcomeError(log.state, outcome);
   local.checkApprovals(log.state);
+  const { warnings } = warningsField(log.state);
+  if (warnings !== undefined) options.onEvent?.({ type: 'taskCompleted', warnings });
   return load(stores.artifacts, resultOutput(log.state));
 }

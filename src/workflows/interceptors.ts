@@ -12,6 +12,7 @@ import { startByName } from './task/start-by-name';
 import type { StoredOutcome } from '../core/hooks/hook-request';
 import { outcomeOfError, outcomeOfValue, startEndHook } from './hooks/end-hook';
 import { failureOf } from './failure-of';
+import { warningsField } from '../core/task/warnings';
 
 export const interceptors: WorkflowInterceptorsFactory = () => {
   const { workflowType } = workflowInfo();
@@ -85,5 +86,10 @@ function endHook(outcome: () => StoredOutcome): Promise<void> | undefined {
   // A child workflow also gets settings, to share the budget of its parent.
   const settings = workflowInfo().parent === undefined ? guard.settings : undefined;
   const state = guard.saga?.state ?? (settings && startState(settings));
-  return state && startEndHook(state, outcome);
+  return state && startEndHook(state, () => withSagaWarnings(outcome()));
+}
+
+function withSagaWarnings(outcome: StoredOutcome): StoredOutcome {
+  if (outcome.kind !== 'completed' || guard.saga === undefined) return outcome;
+  return { ...outcome, ...warningsField(guard.saga.state) };
 }

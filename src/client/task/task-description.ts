@@ -11,6 +11,9 @@ import { hasSaves } from '../../core/crdt/saving/saves';
 import { isTurn } from '../../core/thread/turn-of-task';
 import { findUndo } from './undo-status';
 import type { UndoStatus } from '../../core/saga/take-back';
+import type { TaskWarning } from '../../core/task/task-warning';
+import { listResultWarnings } from '../../core/task/result-warnings';
+import { omitUndefined } from '../../core/values/omit-undefined';
 
 export type { PendingStep };
 
@@ -19,6 +22,8 @@ export interface TaskDescription {
   readonly id: string;
   readonly runId: string;
   readonly state: TaskState;
+  /** Doubts about the work of a completed task, such as a write that never succeeded. Absent after a clean run. */
+  readonly warnings?: readonly TaskWarning[];
   readonly pending: readonly PendingStep[];
   /** Time of the next attempt for each step that waits for a breaker, by step id. In ms since 1970. */
   readonly refusedUntil: Readonly<Record<string, number>>;
@@ -108,6 +113,7 @@ function toDescription(
     id: description.workflowId,
     runId: description.runId,
     state,
+    ...omitUndefined({ warnings: listResultWarnings(state) }),
     pending,
     refusedUntil: Object.fromEntries(refused),
     events,

@@ -33,6 +33,7 @@ import type { SourceField } from '../source/source-field';
 import type { RowCounts } from '../delegation/map';
 import type { NoWrites, WorkReport } from '../delegation/work-report';
 import type { Doubt } from '../delegation/doubts';
+import type { TaskWarning } from '../task/task-warning';
 
 /** Model usage of all attempts. For failed work, the failure contains it. Absent if there were no calls. */
 type Usage = readonly ModelUsage[];
@@ -372,8 +373,11 @@ export type TaskEvent =
   | { readonly type: 'cancelRequested' }
   | { readonly type: 'timeLimitReached' }
   | { readonly type: 'continuedAsNew' }
-  /** `undone`: present if the execution has undone a completed task. */
-  | { readonly type: 'taskCompleted'; readonly undone?: true }
+  /**
+   * `undone`: present if the execution has undone a completed task. `warnings`: present only in `callTask`, which sends
+   * this event only if there are any.
+   */
+  | { readonly type: 'taskCompleted'; readonly undone?: true; readonly warnings?: readonly TaskWarning[] }
   | { readonly type: 'taskFailed'; readonly failure: FailureInfo }
   | { readonly type: 'taskCancelled' }
   /** The execution was ended from outside and could run no more code. */

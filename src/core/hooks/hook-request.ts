@@ -5,6 +5,7 @@ import type { Stored } from '../values/stored';
 import type { StepInputs } from '../task/activity-payloads';
 import type { Question } from '../task/details';
 import type { HookName } from './hook-names';
+import type { TaskWarning } from '../task/task-warning';
 
 export interface HookSource extends TaskScope {
   /** Id of the task or batch. */
@@ -42,6 +43,7 @@ export type StoredOutcome =
       readonly kind: 'completed';
       readonly outputs: Readonly<Record<string, Stored>>;
       readonly result?: string;
+      readonly warnings?: readonly TaskWarning[];
     }
   | { readonly kind: 'failed'; readonly failure: Pick<FailureInfo, 'type' | 'message'> }
   | { readonly kind: 'cancelled' };

@@ -41,6 +41,7 @@ import { displayMessage, displayStep } from '../naming/display-names';
 import { isDismissed } from '../thread/dismissal';
 import { listBlockingUndos, listOpenUndos } from '../saga/undo-waits';
 import { findFailedUndo, isOfEarlierAgent } from '../saga/failed-undos';
+import { formatWarning, listResultWarnings } from './result-warnings';
 
 const ROWS_MAXIMUM = 20;
 /** Maximum length of a question that is shown on one line. */
@@ -72,6 +73,7 @@ export function taskDetails(
   if (steps.length > ROWS_MAXIMUM) lines.push('', `and ${steps.length - ROWS_MAXIMUM} more steps`);
   lines.push(
     ...noteLines(state, steps, ballots),
+    ...warningLines(state),
     ...compensationLines(state),
     ...askingLines(state, id),
     ...messageLines(state, id),
@@ -99,6 +101,15 @@ function noteLines(state: TaskState, steps: readonly Step[], ballots: BallotBox)
   if (lines.length === 0) return [];
   const more = lines.length - ROWS_MAXIMUM;
   return ['', ...lines.slice(0, ROWS_MAXIMUM), ...(more > 0 ? [`- and ${more} more`] : [])];
+}
+
+function warningLines(state: TaskState): string[] {
+  const warnings = listResultWarnings(state);
+  if (warnings === undefined) return [];
+  const lines = warnings.slice(0, ROWS_MAXIMUM).map((warning) => `- ${escaped(formatWarning(warning))}`);
+  const more = warnings.length - ROWS_MAXIMUM;
+  if (more > 0) lines.push(`- and ${more} more`);
+  return ['', '**Warnings**', '', ...lines];
 }
 
 function messageLines(state: TaskState, id: string): string[] {

@@ -18,6 +18,7 @@ import type { QueuePlace } from './queue-place';
 import type { RowTask } from './row-task';
 import type { TurnTask } from './turn-task';
 import { wakeThread } from './wake-thread';
+import { warningsField } from '../../core/task/warnings';
 
 /** The parts of a task's run that its ending needs. */
 export interface TaskParts {
@@ -35,8 +36,10 @@ export interface FailedEnding extends Ending {
 
 export function completedEnding(parts: TaskParts): Ending {
   const { task, humanInput, row } = parts;
-  const outcome = (): StoredOutcome =>
-    isDismissed(task.state) ? { kind: 'cancelled' } : { kind: 'completed', ...resultOf(task.state) };
+  const outcome = (): StoredOutcome => {
+    if (isDismissed(task.state)) return { kind: 'cancelled' };
+    return { kind: 'completed', ...resultOf(task.state), ...warningsField(task.state) };
+  };
   return {
     ...sharedPhases(parts),
     undo: () => (task.state.stack === undefined ? undefined : undoGivenUp(task, humanInput)),
