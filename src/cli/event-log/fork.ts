@@ -16,6 +16,7 @@ import { reportError } from '../../cli-kit/report-error';
 import type { Session } from '../../cli-kit/session';
 import { parseJson } from '../../core/values/json';
 import { displayStep } from '../../core/naming/display-names';
+import { writeFirstWarnings } from '../../cli-kit/task/write-warnings';
 
 interface ForkFlags extends CommonFlags, WorkerFlags {
   readonly at?: string;
@@ -81,7 +82,9 @@ async function run(id: string, session: Session, { flags, overrides, output, sig
   try {
     const outputs = await task.result();
     output.confirm(`${task.id} is completed: cadre state ${task.id}`);
-    output.value({ task: task.id, ...of, status: 'completed', outputs, ...webUi });
+    const { warnings } = await task.describe();
+    writeFirstWarnings(task.id, warnings ?? [], output);
+    output.value({ task: task.id, ...of, status: 'completed', outputs, warnings, ...webUi });
     return EXIT.done;
   } catch (error) {
     if (!(error instanceof TaskFailedError)) throw error;

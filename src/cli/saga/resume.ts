@@ -13,6 +13,7 @@ import { type Output, duration } from '../../cli-kit/output';
 import { reportError } from '../../cli-kit/report-error';
 import type { Session } from '../../cli-kit/session';
 import { formatUndone } from './undone';
+import { writeFirstWarnings } from '../../cli-kit/task/write-warnings';
 
 interface ResumeFlags extends CommonFlags, WorkerFlags {
   readonly detach?: boolean;
@@ -64,9 +65,11 @@ async function run(id: string, session: Session, { flags, output, signal }: Run)
   };
   try {
     const outputs = await task.result();
-    if ((await task.describe()).state.takenBack) return await writeUndone();
+    const { state, warnings } = await task.describe();
+    if (state.takenBack) return await writeUndone();
     output.confirm(`${id} had passed its pivot, so its steps are now complete.`);
-    output.value({ task: task.id, resumed: id, status: 'completed', outputs, ...webUi });
+    writeFirstWarnings(task.id, warnings ?? [], output);
+    output.value({ task: task.id, resumed: id, status: 'completed', outputs, warnings, ...webUi });
     return EXIT.done;
   } catch (error) {
     if (!(error instanceof TaskFailedError)) throw error;

@@ -150,7 +150,7 @@ test('show lists the ballots of a vote, and the messages of its voters', async (
 
 test('the progress, the timeline and why name the cut-off, the replacement and the spoiled ballot', async () => {
   expect(progress).toContain(`done, but ${CUT_OFF}`);
-  expect(progress.split('✓ done')[1]).toContain(`was cut off: its agent ${CUT_OFF}.`);
+  expect(progress.split('✓ done')[1]).toMatch(/! Step lead\.hotels: hotels /);
   expect(progress).toMatch(/lead.north +done by south\n/);
   expect(progress).toMatch(/lead.north +the work of the replaced agent north is being undone/);
   expect(await printed('show', 'oslo', '--timeline')).toContain(CUT_OFF);
