@@ -55,6 +55,8 @@ export interface RowCounts {
   readonly total?: number;
   readonly completed: number;
   readonly failed: number;
+  /** @internal Number of completed rows that have warnings. Absent if there are none. */
+  readonly warned?: number;
   /** Model usage of the rows, by agent. */
   readonly spent: BatchTotals['usage'];
   /** Model usage of the compensations of completed rows, by agent. */

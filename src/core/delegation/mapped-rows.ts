@@ -1,6 +1,7 @@
 /** The result of `map`. Histories and the artifact store have these types, so only add fields. */
 import type { FailureInfo } from '../errors/failures';
 import type { ArtifactReference } from '../values/stored';
+import type { TaskWarning } from '../task/task-warning';
 
 /** A small reference to the outcomes of all rows of a `map`. Read them with `readRows`. */
 export interface MappedRows<Output = unknown> extends ArtifactReference {
@@ -23,6 +24,11 @@ export type MappedRow<Output = unknown> = {
   /** The field `id` of the item, if it has one. */
   readonly id?: string | number;
 } & (
-  | { readonly kind: 'completed'; readonly output: Output }
+  | {
+      readonly kind: 'completed';
+      readonly output: Output;
+      /** Doubts about the row's work. Absent after a clean run. */
+      readonly warnings?: readonly TaskWarning[];
+    }
   | { readonly kind: 'failed'; readonly failure: FailureInfo }
 );

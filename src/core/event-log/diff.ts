@@ -260,6 +260,7 @@ function common(state: TaskState, known: ReadonlySet<string>): Record<string, un
     learning: _learning,
     changedInOrder: _changedInOrder,
     lateUndos: _lateUndos,
+    warnedRows: _warnedRows,
     ...rest
   } = keyed(state);
   const { planDecisions, defined: _defined, approvals: _approvals, timeUsed: _timeUsed, ...others } = rest;

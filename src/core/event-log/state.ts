@@ -175,6 +175,8 @@ export interface TaskState extends TaskScope, SaveState {
   readonly restarted?: readonly RestartedAgent[];
   /** In a fork, the batches of the original task whose completed rows it reuses, by step. */
   readonly forkedMaps?: Readonly<Record<string, string>>;
+  /** @internal Number of completed rows with warnings, by the id of the map's step. Maps without any are absent. */
+  readonly warnedRows?: Readonly<Record<string, number>>;
   /** Steps that may have had an effect: an attempt started and ended without an output. By step id. */
   readonly attempted?: Readonly<Record<string, true>>;
   /** @internal Present after the retry of a row. See `delegation/leftovers.ts`. */

@@ -5,6 +5,8 @@ import type { ModelUsage } from '../budget/usage';
 export interface BatchTotals {
   readonly completed: number;
   readonly failed: number;
+  /** Number of completed rows that have warnings. Absent if there are none. */
+  readonly warnings?: number;
   /** Rows that continue as ordinary tasks and have not ended, for example because a person must answer. */
   readonly tasks: number;
   /** Cost of the calls of models, by agent. */
@@ -12,6 +14,11 @@ export interface BatchTotals {
 }
 
 export const NO_ROWS: BatchTotals = { completed: 0, failed: 0, tasks: 0, usage: {} };
+
+/** Returns the field `warnings` of totals for this number of rows. */
+export function warningCountField(rows: number): Pick<BatchTotals, 'warnings'> {
+  return rows === 0 ? {} : { warnings: rows };
+}
 
 /** Returns the parts of a row's id, or undefined for any other id. */
 export function parseRowId(id: string): { readonly batch: string; readonly row: number } | undefined {

@@ -19,7 +19,13 @@ import { rememberRequest, saveEvent } from '../../core/crdt/saving/memory';
 import type { LocalSaves } from '../save-knowledge';
 import type { Step } from '../../core/task/plan';
 import { planStep } from '../../core/event-log/state';
-import { type BatchInput, addByAgent, batchRoot, idOfRow } from '../../features/batch/core/batch';
+import {
+  type BatchInput,
+  addByAgent,
+  hasWarnings,
+  batchRoot,
+  idOfRow,
+} from '../../features/batch/core/batch';
 import { outcomeOfRow } from '../../features/batch/core/row-snapshots';
 import type { RowPlanner } from '../../features/batch/worker/row-planner';
 import { type MapBatch, makeMapBatch, viewOfRows } from '../../features/map/core/map-batch';
@@ -161,6 +167,7 @@ class LocalRows {
   private report(isStopped: boolean): MapOutcome {
     const states = this.records.map(({ state }) => state);
     const failed = this.ended.filter(({ kind }) => kind === 'failed').length;
+    const warned = this.ended.filter(hasWarnings).length;
     const spent = states.reduce((sum, state) => addByAgent(sum, usageMemo(state) ?? {}), {});
     const settled = isStopped && !states.some(hasStepsToUndo) ? ({ isSettled: true } as const) : {};
     const value = this.ended.flatMap(({ row, kind }) =>
@@ -173,6 +180,7 @@ class LocalRows {
         batch: this.map.id,
         completed: this.ended.length - failed,
         failed,
+        ...(warned > 0 && { warned }),
         spent,
         ...settled,
         ...saves,

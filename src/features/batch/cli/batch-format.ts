@@ -40,6 +40,7 @@ export async function showBatch(
     ...(batch.tenant === undefined ? [] : [['tenant', batch.tenant]]),
     ...(status.mappedBy === undefined ? [] : [['map of', status.mappedBy]]),
     ['failed', String(status.failed)],
+    ...(status.warnings === undefined ? [] : [['warnings', `in ${count(status.warnings, 'completed row')}`]]),
     ...(evaluation === undefined ? [] : [['score', formatScore(evaluation)]]),
     ...(status.lastFailure === undefined
       ? []
@@ -134,6 +135,7 @@ class BatchProgressLine {
       `${done.toLocaleString('en-US')} of ${status.rows.toLocaleString('en-US')}`,
       ...(perSecond >= 0.1 ? [`${perSecond.toFixed(perSecond < 10 ? 1 : 0)}/s`] : []),
       ...(status.failed === 0 ? [] : [`${status.failed} failed`]),
+      ...(status.warnings === undefined ? [] : [`${status.warnings} with warnings`]),
       ...(status.tasks === 0 ? [] : [`${status.tasks} ${formatContinue(status.tasks)} (cadre inbox)`]),
       ...(microUsd === 0 && allowed === '' ? [] : [`${formatCost(usage)}${allowed}`]),
       ...(perSecond >= 0.1 && done < status.rows

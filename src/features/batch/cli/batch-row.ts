@@ -13,6 +13,7 @@ import { isStepFailure } from '../../../core/source/error-source';
 import { rowTaskId } from '../../../core/task/rows';
 import type { TaskSource } from '../../../client/task/task-source';
 import { displayMessage, displayStep } from '../../../core/naming/display-names';
+import { writeWarnings } from '../../../cli-kit/task/write-warnings';
 
 const INPUT_MAXIMUM_LENGTH = 1000;
 
@@ -40,6 +41,7 @@ export async function showRow(source: TaskSource, found: FoundRow, output: Outpu
   if (result === undefined)
     output.line(`  → npx --no-install cadre show ${batch}  shows the state of the batch`);
   else output.line(result.kind === 'failed' ? failureText(result, events, output) : resultText(result));
+  if (result?.kind === 'completed') writeWarnings(result.warnings, output);
 }
 
 /** Writes only the result, and returns the exit code. */
@@ -52,7 +54,7 @@ export async function showRowResult(source: TaskSource, found: FoundRow, output:
     output.line(failureText(result, found.events, output));
     return EXIT.failed;
   }
-  output.value({ task, result: result.output });
+  output.value({ task, result: result.output, warnings: result.warnings });
   if (!output.json) output.line(resultText(result));
   return EXIT.done;
 }

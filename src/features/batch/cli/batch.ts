@@ -40,6 +40,7 @@ import {
   scopeOfFlags,
 } from '../../../cli-kit/options/scope-flags';
 import { pollUntil } from '../../../util/waiting';
+import { warningCountField } from '../../../core/task/rows';
 
 interface BatchFlags extends CommonFlags, ScopeFlags, WorkerFlags {
   readonly task: string;
@@ -268,23 +269,33 @@ async function follow(
 }
 
 async function summarize(batch: BatchHandle, results: ResultsFile, output: Output): Promise<number> {
-  const { failed } = results;
+  const { failed, warned } = results;
   const { paused } = batch.start?.limit === undefined ? {} : await batch.status();
   const outdated = batch.start?.outdated.length ?? 0;
-  const mark = failed + outdated === 0 ? output.paint('green', '✓') : output.paint('yellow', '!');
+  const mark = failed + warned + outdated === 0 ? output.paint('green', '✓') : output.paint('yellow', '!');
   const rows = paused
     ? `Paused after ${results.rows} of ${count(batch.rows, 'row')}`
     : count(results.rows, 'row');
-  output.line(
-    `${mark} ${rows}, ${failed} failed${outdated === 0 ? '' : `, ${outdated} outdated`}: ${results.path}`,
-  );
+  const counts = [rows, `${failed} failed`];
+  if (warned > 0) counts.push(`${warned} with warnings`);
+  if (outdated > 0) counts.push(`${outdated} outdated`);
+  output.line(`${mark} ${counts.join(', ')}: ${results.path}`);
+  if (warned > 0) output.line('  → Work may be missing or repeated. See `warnings` in the results.');
   const causes = await writeCauses(batch, failed, output);
   if (failed > 0)
     output.line(
       '  → To run them again, add --retry-failed to the command. You can correct them in the file first.',
     );
   if (paused) output.line(`  ${formatRest(paused)}\n  → ${PAUSE_ADVICE}`);
-  output.value({ batch: batch.id, rows: results.rows, failed, out: results.path, causes, paused });
+  output.value({
+    batch: batch.id,
+    rows: results.rows,
+    failed,
+    ...warningCountField(warned),
+    out: results.path,
+    causes,
+    paused,
+  });
   return failed === 0 ? EXIT.done : EXIT.failed;
 }
 

@@ -44,6 +44,8 @@ export function cannotWrite(path: string, cause: unknown): CadreError {
  */
 export class ResultsFile {
   failed = 0;
+  /** Number of completed rows that have warnings. */
+  warned = 0;
   private readonly written = new Set<number>();
 
   private constructor(
@@ -87,6 +89,7 @@ export class ResultsFile {
     else await this.file.write(resultLine(result));
     this.written.add(result.row);
     if (result.kind === 'failed') this.failed += 1;
+    else if (result.warnings !== undefined) this.warned += 1;
   }
 
   async close(): Promise<void> {

@@ -34,6 +34,7 @@ import { readThroughOutage } from './read-through-outage';
 import { findUndo } from '../../../client/task/undo-status';
 import type { UndoStatus } from '../../../core/saga/take-back';
 import { refuseMapped } from './refuse-mapped';
+import type { TaskWarning } from '../../../core/task/task-warning';
 
 /** The result of one row. */
 export type RowResult = {
@@ -47,7 +48,12 @@ export type RowResult = {
   readonly id?: string | number;
   readonly usage: readonly ModelUsage[];
 } & (
-  | { readonly kind: 'completed'; readonly output: unknown }
+  | {
+      readonly kind: 'completed';
+      readonly output: unknown;
+      /** Doubts about the work, such as a write that never succeeded. Absent after a clean run. */
+      readonly warnings?: readonly TaskWarning[];
+    }
   | { readonly kind: 'failed'; readonly failure: FailureInfo }
 );
 
@@ -287,7 +293,8 @@ export class BatchHandle implements AsyncIterable<RowResult> {
 export async function rowResult(artifacts: ArtifactStore, record: EndedRow): Promise<RowResult> {
   const base = baseOf(record);
   if (record.kind === 'failed') return { ...base, kind: 'failed', failure: record.failure };
-  return { ...base, kind: 'completed', output: await load(artifacts, record.output) };
+  const output = await load(artifacts, record.output);
+  return { ...base, kind: 'completed', output, ...omitUndefined({ warnings: record.warnings }) };
 }
 
 function baseOf({ row, id, usage = [] }: RowRecord): Pick<RowResult, 'row' | 'id' | 'usage'> {

@@ -7,6 +7,7 @@ import {
   type RowRecord,
   addTotals,
   countRow,
+  hasWarnings,
   idOfRow,
   type BatchProgress,
 } from '../core/batch';
@@ -22,7 +23,7 @@ import { type RangeHistory, readHistory } from '../storage/range-history';
 import { StoredRange, readInputs, readRanges } from '../storage/stored-range';
 import { isNotFound, unlessNotFound } from '../../../client/connection/grpc-status';
 import { mapConcurrently } from '../../../util/map-concurrently';
-import { type BatchTotals, NO_ROWS, rowTaskId } from '../../../core/task/rows';
+import { type BatchTotals, NO_ROWS, warningCountField, rowTaskId } from '../../../core/task/rows';
 import { lastState } from '../../../client/task/last-state';
 import { JournalStates, omitCalls } from './journal-states';
 import { listResultCompensations } from '../../../core/task/replacement';
@@ -149,7 +150,11 @@ export class BatchReader {
       if (stored?.tasks === 0) return { range, totals: stored, states: new Map() };
       const { isFinished, records, states } = await this.rows(range);
       const usage = isFinished ? ((await this.stored(range).totals())?.usage ?? {}) : {};
-      let totals: BatchTotals = { ...NO_ROWS, usage };
+      let totals: BatchTotals = {
+        ...NO_ROWS,
+        ...warningCountField(records.filter(hasWarnings).length),
+        usage,
+      };
       for (const { kind } of records) totals = countRow(totals, kind, {});
       for (const row of states.values())
         totals = countRow(totals, row.facts.end ? undefined : row.kind, row.newUsage);

@@ -11,8 +11,9 @@ import type { DateOrders } from '../../../core/text/typed-date';
 import type { DecimalSeparator } from '../../../core/text/typed-number';
 import { type ModelUsage, addUsage } from '../../../core/budget/usage';
 import { type TaskScope, scopeOf } from '../../../core/task/task-scope';
-import type { BatchTotals } from '../../../core/task/rows';
+import { type BatchTotals, warningCountField } from '../../../core/task/rows';
 import type { Mapped } from '../../../core/delegation/types';
+import type { TaskWarning } from '../../../core/task/task-warning';
 
 /** The input of the workflow. */
 export interface BatchInput extends TaskScope {
@@ -166,7 +167,7 @@ export interface OpenRange {
 
 /** The result of one row. */
 export type RowOutcome =
-  | { readonly kind: 'completed'; readonly output: Stored }
+  | { readonly kind: 'completed'; readonly output: Stored; readonly warnings?: readonly TaskWarning[] }
   | { readonly kind: 'failed'; readonly failure: FailureInfo }
   /** The row was still in a task when its range finished: before a retry of the failed rows, or in 0.1.0+2. */
   | { readonly kind: 'task'; readonly task: string };
@@ -194,6 +195,7 @@ export function addTotals(a: BatchTotals, b: BatchTotals): BatchTotals {
   return {
     completed: a.completed + b.completed,
     failed: a.failed + b.failed,
+    ...warningCountField((a.warnings ?? 0) + (b.warnings ?? 0)),
     tasks: a.tasks + b.tasks,
     usage: addByAgent(a.usage, b.usage),
   };
@@ -204,6 +206,7 @@ export function subtractTotals(a: BatchTotals, b: BatchTotals): BatchTotals {
   return {
     completed: a.completed - b.completed,
     failed: a.failed - b.failed,
+    ...warningCountField((a.warnings ?? 0) - (b.warnings ?? 0)),
     tasks: a.tasks - b.tasks,
     usage: subtractByAgent(a.usage, b.usage),
   };
@@ -230,6 +233,10 @@ export interface RowEvents {
   /** In ms since 1970. */
   readonly at: number;
   readonly events: readonly TaskEvent[];
+}
+
+export function hasWarnings(outcome: RowOutcome | null | undefined): boolean {
+  return outcome?.kind === 'completed' && outcome.warnings !== undefined;
 }
 
 /** Adds one row to the totals. `kind` is undefined for a row that is not counted yet. */

@@ -22,6 +22,7 @@ import { type Compensation, hasOpenEarlyUndo } from '../../../core/saga/compensa
 import { isReplaced } from '../../../core/task/replacement';
 import { collectLeftovers } from '../../../core/delegation/leftovers';
 import { resolvedOnceMore, withPhaseOfQuestions } from '../../../core/event-log/fold/changes';
+import { warningsField } from '../../../core/task/warnings';
 
 /** Returns the event that replaces the state of a row. */
 export function resumedEvent(snapshot: TaskState): TaskEvent & { type: 'taskResumed' } {
@@ -67,7 +68,7 @@ export function outcomeOfRow(state: TaskState, ending: Ending): Exclude<RowOutco
   if (ending.kind !== 'completed') {
     return { kind: 'failed', failure: ending.kind === 'failed' ? ending.failure : CANCELLED };
   }
-  return { kind: 'completed', output: resultOutput(state) };
+  return { kind: 'completed', output: resultOutput(state), ...warningsField(state) };
 }
 
 /** Returns the failure of a row whose task has passed its retention. Its steps may have completed. */

@@ -2,15 +2,12 @@ import type { HalfDoneRow } from '../client';
 import { type FailureInfo, fixFor } from '../../../core/errors/failures';
 import type { BatchTotals } from '../../../core/task/rows';
 
-/** Returns text such as `1,933 completed, 67 failed`. */
-export function formatRows({
-  completed,
-  failed,
-  tasks,
-}: Pick<BatchTotals, 'completed' | 'failed' | 'tasks'>): string {
+/** Returns text such as `1,933 completed, 67 failed, 4 with warnings`. */
+export function formatRows({ completed, failed, tasks, warnings }: Omit<BatchTotals, 'usage'>): string {
   const number = (rows: number) => rows.toLocaleString('en-US');
   const others = tasks === 0 ? '' : `, ${number(tasks)} ${formatContinue(tasks)}`;
-  return `${number(completed)} completed, ${number(failed)} failed${others}`;
+  const warned = warnings === undefined ? '' : `, ${number(warnings)} with warnings`;
+  return `${number(completed)} completed, ${number(failed)} failed${warned}${others}`;
 }
 
 /** Returns the words after the number of rows that continue as tasks. */

@@ -9,6 +9,7 @@ import {
   type RangeOutcome,
   type RangeRequest,
   type RowOutcome,
+  hasWarnings,
   type RowRange,
   batchRoot,
   subtractTotals,
@@ -41,7 +42,7 @@ import { RangeSaves } from './range-saves';
 import type { RowRun } from './row-run';
 import { RangeStop } from './range-stop';
 import { RowPlanner } from './row-planner';
-import { type BatchTotals, NO_ROWS } from '../../../core/task/rows';
+import { type BatchTotals, NO_ROWS, warningCountField } from '../../../core/task/rows';
 import { makeActivityScope } from '../../../activities/attempt/scope';
 import { shareConfirmation } from '../../../activities/attempt/share-confirmation';
 
@@ -328,12 +329,14 @@ function totalsOf({ kept, runs }: RangeRows): BatchTotals {
   const logs = runs.map(({ log }) => log);
   const count = (wanted: RowOutcome['kind']): number =>
     [...kept, ...logs].filter(({ kind }) => kind === wanted).length;
+  const ends = [...kept, ...logs.map(({ facts }) => facts.end)];
   const usages = logs.map((log) => log.newUsage);
   const agents = [...new Set(usages.flatMap((usage) => Object.keys(usage)))];
   const sumOf = (agent: string): ModelUsage[] => addUsage(usages.flatMap((usage) => usage[agent] ?? []));
   return {
     completed: count('completed'),
     failed: count('failed'),
+    ...warningCountField(ends.filter(hasWarnings).length),
     tasks: count('task'),
     usage: Object.fromEntries(agents.map((agent) => [agent, sumOf(agent)])),
   };

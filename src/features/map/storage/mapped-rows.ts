@@ -95,6 +95,7 @@ export async function storeOutcomes(
 /** The record of a batch's row has more fields. */
 function withoutDetails(one: MappedRow<Stored>): MappedRow<Stored> {
   const base = { row: one.row, ...omitUndefined({ id: one.id }) };
-  if (one.kind === 'completed') return { ...base, kind: one.kind, output: one.output };
+  if (one.kind === 'completed')
+    return { ...base, kind: one.kind, output: one.output, ...omitUndefined({ warnings: one.warnings }) };
   return { ...base, kind: one.kind, failure: { type: one.failure.type, message: one.failure.message } };
 }

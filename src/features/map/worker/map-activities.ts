@@ -156,6 +156,7 @@ export function mapActivities(client: BatchClient, streams: PartWriters | undefi
         const counts = { batch: map.id, total: map.batch.rowCount, completed, failed, spent };
         return {
           ...counts,
+          ...omitUndefined({ warned: totals.warnings }),
           ...omitUndefined({ suggested: reached && estimateLimit(reached, counts, used) }),
           ...(isSettled ? { isSettled } : {}),
           ...stored,

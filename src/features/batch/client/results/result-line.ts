@@ -10,7 +10,9 @@ export function resultLine(result: RowResult, more: object = {}): string {
     ...(id === undefined ? {} : { id }),
     ...('firstRow' in result ? { firstRow: result.firstRow } : {}),
     ...('outdated' in result ? { outdated: result.outdated } : {}),
-    ...(result.kind === 'failed' ? { failure: result.failure } : { result: result.output }),
+    ...(result.kind === 'failed'
+      ? { failure: result.failure }
+      : { result: result.output, warnings: result.warnings }),
     ...(usage.length === 0 ? {} : { tokens, cost: microUsd / MICRO }),
     ...more,
   };

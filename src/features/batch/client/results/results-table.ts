@@ -4,6 +4,7 @@ import { isRecord } from '../../../../core/values/json';
 import { readNumber } from '../../../../core/text/typed-number';
 import { MICRO, totalOf } from '../../../../core/budget/usage';
 import { RowSpool } from './row-spool';
+import { formatWarning } from '../../../../core/task/result-warnings';
 
 /** Matches texts that a spreadsheet would evaluate. */
 export const FORMULA = /^\s*[=+\-@＝＋－＠]|^[\t\r]/;
@@ -43,8 +44,10 @@ export class ResultsTable {
     const { tokens, microUsd } = totalOf(usage);
     if (result.kind === 'completed')
       this.outputs.set(row, isRecord(result.output) ? result.output : { result: result.output });
+    const warnings = result.kind === 'completed' ? result.warnings : undefined;
     this.details.set(row, {
       error: result.kind === 'failed' ? `${result.failure.type}: ${result.failure.message}` : '',
+      ...(warnings === undefined ? {} : { warnings: warnings.map(formatWarning).join(' ') }),
       ...('outdated' in result ? { outdated: result.outdated } : {}),
       ...(usage.length === 0 ? {} : { tokens, cost: microUsd / MICRO }),
       ...more,
