@@ -2,6 +2,7 @@ import { omitUndefined } from '../values/omit-undefined';
 import type { TaskContext } from '../task/task-scope';
 import { MICRO, type ModelUsage } from '../budget/usage';
 import type { ThreadMessage } from './message';
+import type { TaskWarning } from '../task/task-warning';
 
 /** The argument of `messageMetadata`. */
 export interface EndedAnswer {
@@ -20,13 +21,15 @@ export interface EndedAnswer {
   readonly at?: number;
   /** The context of the turn, if it has one. It is not enumerable, so `{ ...answer }` does not send it to the page. */
   readonly context?: TaskContext;
+  /** Doubts about the turn's work. Absent after a clean run. They can name hidden tools, so they are not enumerable either. */
+  readonly warnings?: readonly TaskWarning[];
 }
 
 export function toEndedAnswer({
   turn,
   agent,
   failure,
-  ui: { usage, at, context } = {},
+  ui: { usage, at, context, warnings } = {},
 }: ThreadMessage): EndedAnswer {
   const ofFailure = failure?.type === 'Cancelled' ? 'cancelled' : 'failed';
   const answer: EndedAnswer = {
@@ -35,6 +38,7 @@ export function toEndedAnswer({
     ...omitUndefined({ agent, at }),
     ...(usage && addUp(usage)),
   };
+  if (warnings !== undefined) Object.defineProperty(answer, 'warnings', { value: warnings });
   return Object.defineProperty(answer, 'context', { value: context });
 }
 

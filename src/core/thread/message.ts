@@ -4,6 +4,7 @@ import type { StoredFile } from '../values/stored-file';
 import type { TaskContext } from '../task/task-scope';
 import type { ModelUsage } from '../budget/usage';
 import type { Notice } from './job';
+import type { TaskWarning } from '../task/task-warning';
 
 export interface ThreadMessage {
   /** The id from `send` or `say` for a user's message. For an answer, the `answerId` from `authorize`, or the id of the turn. */
@@ -43,6 +44,8 @@ export interface ThreadMessage {
     readonly at?: number;
     /** The context of an answer's turn, if it has one. It is not enumerable, so the JSON of the message lacks it. */
     readonly context?: TaskContext;
+    /** The warnings of an answer's turn. Like `context`, they are not enumerable, because they can name hidden tools. */
+    readonly warnings?: readonly TaskWarning[];
     /** @internal The start of the links to the files of a user's message, for `onTurnEnd`. */
     readonly filesUrl?: string;
     /** @internal Present in an entry of the transcript if the parts have a separate record. */
@@ -90,12 +93,12 @@ export function markUndone(parts: readonly MessagePart[], ids: readonly string[]
   return parts.map((part) => (part.type === 'tool' && isUndone(part) ? { ...part, undone: true } : part));
 }
 
-/** Makes `ui.context` non-enumerable, because servers send these messages to their pages. */
-export function hideContext(message: ThreadMessage): ThreadMessage {
-  const { context, ...ui } = message.ui ?? {};
-  if (context === undefined) return message;
-  return {
-    ...message,
-    ui: Object.defineProperty(ui, 'context', { value: context, writable: true, configurable: true }),
-  };
+/** Makes `ui.context` and `ui.warnings` non-enumerable, because servers send these messages to their pages. */
+export function hideServerFields(message: ThreadMessage): ThreadMessage {
+  const { context, warnings, ...ui } = message.ui ?? {};
+  if (context === undefined && warnings === undefined) return message;
+  for (const [name, value] of Object.entries({ context, warnings })) {
+    if (value !== undefined) Object.defineProperty(ui, name, { value, writable: true, configurable: true });
+  }
+  return { ...message, ui };
 }

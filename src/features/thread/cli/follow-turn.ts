@@ -19,6 +19,7 @@ import { RECENT_MESSAGES } from './chat-notices';
 import type { Thread } from '../client/thread';
 import type { Keyboard } from './keyboard';
 import { TurnLines } from './turn-lines';
+import { writeFirstWarnings } from '../../../cli-kit/task/write-warnings';
 
 /** Interval in ms between two checks of why the turn waits. */
 const WAIT_INTERVAL = 3000;
@@ -62,8 +63,13 @@ export async function followTurn(
     const result = await orAborted(turn.result(), signal);
     const messages = await thread.messages({ limit: RECENT_MESSAGES });
     const reason = readStopReason(messages.findLast(({ id }) => id === turn.id));
+    const { warnings } = await turn.describe();
     lines.end(result, reason);
-    output.value({ turn: turn.id, status: 'completed', answer: result, ...toEndingFields(reason) });
+    if (warnings !== undefined) {
+      writeFirstWarnings(turn.id, warnings, output);
+      output.line();
+    }
+    output.value({ turn: turn.id, status: 'completed', answer: result, ...toEndingFields(reason), warnings });
     return EXIT.done;
   } catch (error) {
     lines.endLine();

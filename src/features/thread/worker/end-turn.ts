@@ -29,6 +29,7 @@ import { keepsWork } from '../../../core/thread/dismissal';
 import { reportDismissal } from './dismissal-report';
 import { addHistories } from './delegate-histories';
 import { ConversationNotes } from './conversation-notes';
+import { listResultWarnings } from '../../../core/task/result-warnings';
 
 const SHOWN_MAXIMUM_BYTES = 32 * 1024 * 1024;
 
@@ -87,7 +88,7 @@ export async function endTurn(
   const ui = {
     usage: addUsage(...usageByAgent(task).values()),
     at: Date.now(),
-    ...omitUndefined({ context: start.task.context }),
+    ...omitUndefined({ context: start.task.context, warnings: listResultWarnings(task) }),
     ...shown,
   };
   const { notice } = sent;

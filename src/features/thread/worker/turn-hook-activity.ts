@@ -21,6 +21,7 @@ import { Conversation } from '../client/conversation';
 import { markUndoneCalls } from '../client/mark-undone-calls';
 import { readHold } from '../client/thread-hold';
 import type { TurnDependencies } from './dependencies';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 
 type Request = HookRequest<TurnEndCall>;
 /** Converts stored messages to `UIMessage`s. */
@@ -69,6 +70,7 @@ async function readEvent(
     task,
     number,
     status: statusOf(entry),
+    ...omitUndefined({ warnings: answer.ui?.warnings }),
     messages: messages as TurnEndEvent['messages'],
     answer: toEndedAnswer(answer),
     replaced: show(replaced).map(({ id }) => id),

@@ -45,6 +45,18 @@ test('`messageMetadata` gets the context, and a spread of its argument does not 
   expect(show((ended) => ({ ...ended }))).toEqual({ turn: 't', status: 'failed' });
 });
 
+test('a page gets the warnings only if `messageMetadata` names them', () => {
+  const warnings = [{ step: 'answer', agent: 'desk', kind: 'failedCall', message: 'desk could not pay' }];
+  const show = (options: AnswerOptions): unknown =>
+    new AnswerMessages(options, jest.fn()).toMessage({ ...answer, ui: { warnings } }).metadata;
+  expect(show({})).toEqual({ status: 'failed' });
+  expect(show({ messageMetadata: (ended) => ({ ...ended }) })).toEqual({ turn: 't', status: 'failed' });
+  expect(show({ messageMetadata: (ended) => ({ own: ended.warnings }) })).toEqual({
+    own: warnings,
+    status: 'failed',
+  });
+});
+
 test('`errorText` chooses the texts for a tool and for the turn', () => {
   const answers = new AnswerMessages({ errorText: ({ type, tool }) => `${type} ${tool}` }, jest.fn());
   expect(answers.toMessage(earlier).parts).toMatchObject([{ errorText: 'ToolFailed pay' }]);
