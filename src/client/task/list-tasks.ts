@@ -45,6 +45,8 @@ export interface TaskSummary {
   readonly owner?: string;
   /** Why the task has failed. The message has at most 200 characters. */
   readonly error?: { readonly type: string; readonly message: string };
+  /** Number of the warnings of a completed task. `describe()` lists them. Absent if there are none. */
+  readonly warnings?: number;
   /** Id of a step that waits for a person. Absent if there is none. */
   readonly needsAttention?: string;
   readonly status: ExecutionStatus;
@@ -59,7 +61,7 @@ export interface TaskSummary {
    * Rows of a batch that have ended. About 500 rows are counted together. Absent for other kinds, and until the first rows are
    * counted.
    */
-  readonly rows?: Pick<BatchTotals, 'completed' | 'failed' | 'tasks'>;
+  readonly rows?: Pick<BatchTotals, 'completed' | 'failed' | 'tasks' | 'warnings'>;
   /**
    * Present if this client cannot decode the task, for example without its key. The goal may then be `(unreadable)`, and
    * `usage` and `rows` may be missing.
@@ -181,6 +183,7 @@ export function withLabels({ agents: _agents, ...summary }: TaskSummary, labels:
   return {
     ...summary,
     ...omitUndefined({ task, tenant, thread, owner, error: summary.status === 'failed' ? error : undefined }),
+    ...omitUndefined({ warnings: summary.status === 'completed' ? labels.warnings : undefined }),
     ...(shown.length > 0 && { agents: shown }),
     startedAt: Math.min(summary.startedAt, startedAt),
   };
@@ -209,8 +212,8 @@ function toSummary(execution: ListedExecution): TaskSummary {
 }
 
 function rowsOf(progress: Partial<BatchTotals>): NonNullable<TaskSummary['rows']> {
-  const { completed, failed, tasks } = { ...NO_ROWS, ...progress };
-  return { completed, failed, tasks };
+  const { completed, failed, tasks, warnings } = { ...NO_ROWS, ...progress };
+  return { completed, failed, tasks, ...omitUndefined({ warnings }) };
 }
 
 const KINDS: Readonly<Record<string, TaskSummary['kind']>> = {

@@ -7,6 +7,7 @@ import { type Step, hasAgent } from './plan';
 import { type TaskState, agentOf, assignmentOf, stepState } from '../event-log/state';
 import { usageRows } from './usage';
 import { splitSettings } from './workflow-settings';
+import { listResultWarnings } from './result-warnings';
 
 /** Memos with the {@link TaskLabels} that are known at the start, and with those of the final state. */
 export const START_LABELS_MEMO = 'cadreStart';
@@ -25,6 +26,8 @@ export interface TaskLabels {
   /** Id of the task that has mapped it. */
   readonly caller?: string;
   readonly error?: Pick<FailureInfo, 'type' | 'message'>;
+  /** Number of the warnings of a completed task. Absent if there are none. */
+  readonly warnings?: number;
   /** Start of the first run, in ms since 1970. Present after a continue-as-new, because that run may have expired. */
   readonly startedAt?: number;
 }
@@ -68,6 +71,7 @@ export function labelsOfState(state: TaskState): TaskLabels {
     called: called.length === 0 ? undefined : [...new Set(called)],
     caller: mapped?.by,
     error: phase.kind === 'failed' || phase.kind === 'compensated' ? shortError(phase.failure) : undefined,
+    warnings: listResultWarnings(state)?.length,
   });
 }
 

@@ -236,6 +236,8 @@ export interface TableRow {
   readonly state: 'completed' | 'failed' | 'task' | 'open';
   readonly input: readonly Field[];
   readonly output: readonly Field[];
+  /** Number of the row's warnings. Absent if there are none. */
+  readonly warnings?: number;
   /** Empty unless the row has failed. */
   readonly error: string;
   readonly microUsd: number;

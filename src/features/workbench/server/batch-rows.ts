@@ -14,6 +14,7 @@ import { cellOf, fieldsOf, textOf } from '../../../format/field';
 import type { RowPage, RowsRequest, TableRow } from '../api';
 import { type ScoreOf, readScores } from './row-scores';
 import { storedValue } from './stored-value';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 
 const PAGE_ROWS = 50;
 const READS_AT_ONCE = 8;
@@ -94,6 +95,7 @@ async function matchesOf(
     const record = byNumber.get(place.number);
     const input = inputs[place.number - range.first];
     const output = record?.kind === 'completed' ? (await storedValue(artifacts, record.output)).value : '';
+    const warnings = record?.kind === 'completed' ? record.warnings?.length : undefined;
     const scored = scoreOf(place.row, stateOf(place.number));
     const { expected = '', reason = '' } = scored ?? {};
     const text =
@@ -105,6 +107,7 @@ async function matchesOf(
         state: stateOf(place.number),
         input: fieldsOf(input, 'input'),
         output: record?.kind === 'completed' ? fieldsOf(output, 'result') : [],
+        ...omitUndefined({ warnings }),
         error: cellOf(errorOf(record)),
         ...sumCost(record?.usage ?? []),
         ...(scored && {

@@ -13,6 +13,7 @@ import { Failure } from '../parts/failure';
 import { Link } from '../parts/link';
 import { Badge, type Tone } from '../parts/tone';
 import { rowTaskId } from '../../../../core/task/rows';
+import { countOf } from '../../../../core/text/count-of';
 
 const INTERVAL = 5000;
 /** Longer texts wrap in their cells. */
@@ -152,6 +153,9 @@ function Table({ id, rows }: { readonly id: string; readonly rows: readonly Tabl
               <td class="state">
                 <Badge {...STATES[one.state]} />
                 {one.outdated && <span class="warning"> outdated</span>}
+                {one.warnings !== undefined && (
+                  <span class="warning"> {countOf(one.warnings, 'warning')}</span>
+                )}
               </td>
               <Cells columns={inputs} fields={one.input} />
               {one.output.length === 0 ? (

@@ -9,7 +9,8 @@ import { taskPath } from '../data/route';
 import { GoalTitle } from './task-title';
 import { Link } from './link';
 import { ShortTime } from './short-time';
-import { Badge, summaryLook } from './tone';
+import { Badge, type Tone, summaryLook } from './tone';
+import { countOf } from '../../../../core/text/count-of';
 
 export function TaskList({ tasks }: { readonly tasks: readonly TaskSummary[] }): JSX.Element {
   return (
@@ -24,7 +25,7 @@ export function TaskList({ tasks }: { readonly tasks: readonly TaskSummary[] }):
 }
 
 function TaskRow({ task }: { readonly task: TaskSummary }): JSX.Element {
-  const { id, goal, kind, startedAt, endedAt, rows, usage = [], unreadable, error } = task;
+  const { id, goal, kind, startedAt, endedAt, rows, usage = [], unreadable, error, warnings } = task;
   const { agents = [], owner, tenant, thread } = task;
   const labels = {
     [agents.length > 1 ? 'agents' : 'agent']: agents.map((name) => displayAgent(name)).join(', '),
@@ -35,7 +36,7 @@ function TaskRow({ task }: { readonly task: TaskSummary }): JSX.Element {
   const { microUsd } = totalOf(usage);
   return (
     <Link to={taskPath(id)} class="task-row">
-      <Badge {...summaryLook(task)} />
+      <Badge {...rowLook(task)} />
       <span class="goal">
         <GoalTitle goal={goal || id} />
       </span>
@@ -45,6 +46,7 @@ function TaskRow({ task }: { readonly task: TaskSummary }): JSX.Element {
             <strong>{error.type}</strong> {displayMessage(error.message, kind === 'batch' ? undefined : id)}
           </span>
         )}
+        {warnings !== undefined && <span class="task-warnings warning">{countOf(warnings, 'warning')}</span>}
         <span class="task-labels">
           {Object.entries(labels).map(
             ([name, value]) =>
@@ -67,4 +69,11 @@ function TaskRow({ task }: { readonly task: TaskSummary }): JSX.Element {
       <ShortTime at={startedAt} />
     </Link>
   );
+}
+
+/** Marks a completed task or batch that has warnings. */
+function rowLook(task: TaskSummary): { tone: Tone; text: string } {
+  const look = summaryLook(task);
+  const hasWarnings = task.warnings !== undefined || task.rows?.warnings !== undefined;
+  return look.tone === 'done' && hasWarnings ? { ...look, tone: 'partial' } : look;
 }

@@ -11,6 +11,8 @@ import { isTakenBack } from '../../../../core/saga/take-back';
 import { formatEnding } from '../../../../core/task/step-notes';
 import { isDismissed } from '../../../../core/thread/dismissal';
 import { isOfEarlierAgent } from '../../../../core/saga/failed-undos';
+import { listResultWarnings } from '../../../../core/task/result-warnings';
+import { countOf } from '../../../../core/text/count-of';
 
 export type Tone = 'idle' | 'busy' | 'asks' | 'done' | 'partial' | 'bad' | 'undone' | 'stopped';
 
@@ -68,8 +70,14 @@ export function phaseLook({ kind }: TaskPhase): { tone: Tone; text: string } {
 export function taskLook(state: TaskState): { tone: Tone; text: string } {
   if (isTakenBack(state)) return { tone: 'undone', text: 'undone' };
   if (state.phase.kind === 'completed' && isDismissed(state)) return { tone: 'stopped', text: 'dismissed' };
+  const warnings = listResultWarnings(state);
+  if (warnings !== undefined) return warningsLook(warnings.length);
   const text = formatIdle(state, localTime);
   return text === undefined ? phaseLook(state.phase) : { tone: 'idle', text };
+}
+
+function warningsLook(count: number): { tone: Tone; text: string } {
+  return { tone: 'partial', text: `completed, ${countOf(count, 'warning')}` };
 }
 
 const STATUSES = {

@@ -36,7 +36,7 @@ interface BatchViewProps {
 
 export function BatchView({ id, facts, onChange }: BatchViewProps): JSX.Element {
   const { batch, webUi } = facts;
-  const { rows, completed, failed, tasks, status, paused, changes, undo, mappedBy } = batch;
+  const { rows, completed, failed, warnings, tasks, status, paused, changes, undo, mappedBy } = batch;
   // Only its task continues or undoes the batch of a map.
   const isMap = mappedBy !== undefined;
   const ended = completed + failed;
@@ -109,6 +109,7 @@ export function BatchView({ id, facts, onChange }: BatchViewProps): JSX.Element 
       <dl class="facts">
         <Fact name="Ended" value={`${ended.toLocaleString('en')} of ${rows.toLocaleString('en')} rows`} />
         <Fact name="Failed" value={failed.toLocaleString('en')} />
+        {warnings !== undefined && <Fact name="With warnings" value={warnings.toLocaleString('en')} />}
         {tasks > 0 && <Fact name="Continue as tasks" value={tasks.toLocaleString('en')} />}
         <Fact name="Tokens" value={tokens.toLocaleString('en')} />
         <Fact name="Cost" value={formatCost(usage)} />

@@ -47,6 +47,7 @@ import { omitUndefined } from '../../../../core/values/omit-undefined';
 import { listUnsettled } from '../../../../core/saga/compensation-stack';
 import { placeErrors, readTaskFailure } from '../../../../format/error-places';
 import { TaskFailure } from '../parts/run-failure';
+import { TaskWarnings } from '../parts/task-warnings';
 
 const TABS = { team: 'Agents', timeline: 'Timeline', log: 'Log', undo: 'Undo', compare: 'Compare' } as const;
 type Tab = keyof typeof TABS;
@@ -100,6 +101,7 @@ export function TaskView({ id, facts }: TaskViewProps): JSX.Element {
       <Head id={id} model={model} state={state} facts={facts} at={shown} selected={selected} live={live} />
       {error !== undefined && <Failure failure={error} />}
       {(step !== undefined || !hasPanel) && taskFailure}
+      <TaskWarnings state={state} />
       {questions.map((question) => (
         <QuestionCard key={`${question.step} ${question.kind}`} task={id} question={question} />
       ))}
