@@ -1308,8 +1308,8 @@ const EFFECTS = [
   {
     title: 'the JSON of a message has no context',
     file: 'src/core/thread/message.ts',
-    text: 'value: context,',
-    replacement: 'value: context, enumerable: true,',
+    text: 'value, writable: true,',
+    replacement: 'value, enumerable: true, writable: true,',
     test: {
       file: 'test/features/thread/http/chat.test.ts',
       title: 'the context of a stored answer is readable, but not in its JSON',
