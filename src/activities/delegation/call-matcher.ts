@@ -99,6 +99,7 @@ export class CallMatcher {
       returnsFailure,
       remembers,
       tallies,
+      writes,
       followsWork,
       showsActivity,
       ...options
@@ -130,6 +131,7 @@ export class CallMatcher {
           returnsFailure,
           remembers,
           tallies,
+          writes,
           followsWork,
           showsActivity,
         }),

@@ -41,6 +41,7 @@ export type HandoffOptions = Omit<AgentCallOptions, 'conversation'> & {
   readonly returnsFailure?: true;
   readonly remembers?: true;
   readonly tallies?: readonly CallTally[];
+  readonly writes?: readonly string[];
   readonly followsWork?: true;
   readonly showsActivity?: true;
 };

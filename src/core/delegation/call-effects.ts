@@ -5,8 +5,10 @@ import type { Step } from '../task/plan';
 import { willBeUndone } from '../task/replacement';
 import { omitUndefined } from '../values/omit-undefined';
 import type { CallTally, RemainingCall } from './call-tally';
-import { callersOf, callsOf, subtreeOf } from './call-tree';
+import { callersOf, callsOf, isHandoff, subtreeOf } from './call-tree';
 import type { CallRecord } from './types';
+
+const HANDED_WRITES_MAXIMUM = 50;
 
 /** Returns the facts by which the option `calls` of the caller counts a call. */
 export function describeEffects(
@@ -40,6 +42,14 @@ export function findHandedTallies(state: TaskState, step: Step): readonly CallTa
     handoff = caller;
   }
   return undefined;
+}
+
+/** Returns the writes of the agents that have handed this conversation on. See `CallOrigin.writes`. */
+export function findHandedWrites(state: TaskState, step: Step): readonly string[] | undefined {
+  const path = [step, ...callersOf(state, step.id)];
+  const start = path.findIndex((one) => !isHandoff(one));
+  const writes = path.slice(0, start).flatMap(({ call }) => call?.writes ?? []);
+  return writes.length === 0 ? undefined : writes.slice(0, HANDED_WRITES_MAXIMUM);
 }
 
 function hasNeverBegun(state: TaskState, { id }: Step): boolean {

@@ -63,7 +63,7 @@ function describeDoubt(doubt: Doubt): string {
         ? `took the step over after work of ${doubt.name} that may have had an effect, which nothing undoes`
         : `had a failed call of ${doubt.name} that may have had an effect, which nothing undoes`;
     case 'repeatedWrite':
-      return `called ${doubt.name} ${doubt.times} times with the same input`;
+      return `repeated a call of ${doubt.name}, which ran ${doubt.times} times with the same input`;
     case 'warnedRows':
       return `has warnings in ${countOf(doubt.rows, 'row')}`;
     default:

@@ -55,7 +55,13 @@ function listDoubts(state: TaskState, step: Step): Doubt[] {
   const now = stepState(state, step.id);
   if (now.kind !== 'completed' || now.dismissed) return [];
   const { report, doubts = report && listFailedCounts(report) } = now;
-  return [...listEndings(report ?? {}), ...(doubts ?? []), ...listReplacedCode(state, step)];
+  const ofAgent = [...listEndings(report ?? {}), ...(doubts ?? [])];
+  return [...ofAgent, ...listReplacedCode(state, step), ...listWarnedRows(state, step)];
+}
+
+function listWarnedRows({ warnedRows = {} }: TaskState, { id }: Step): Doubt[] {
+  const rows = Object.hasOwn(warnedRows, id) ? warnedRows[id] : undefined;
+  return rows === undefined ? [] : [{ kind: 'warnedRows', rows }];
 }
 
 /** Earlier releases have recorded only counts, which do not show whether a failed call has completed later. */

@@ -18,6 +18,14 @@ export interface JudgedResult {
   readonly outcome: CallOutcome;
 }
 
+/** The state of a task has these writes for each handoff. */
+const HANDED_WRITES_MAXIMUM = 10;
+
+/** Returns a text that is the same for equal calls. */
+export function identifyCall({ name, input }: EndedCall): string {
+  return `${name} ${input}`;
+}
+
 export class CallLog {
   readonly calls: EndedCall[] = [];
   /** The facts about the calls of the open answer, by the provider's id. */
@@ -31,14 +39,24 @@ export class CallLog {
   noteStep(slot: ToolSlot | undefined, record: CallRecord | undefined): void {
     if (slot === undefined || record?.result === undefined) return;
     const { result, account, reports, noEffect, warnings } = record;
-    const remaining = 'failure' in result && account ? [...account.stays, ...account.unknown] : [];
-    const isIdle = reports?.listed[0]?.idle === true || ('output' in result && noEffect === true);
+    // A call has an account if anything in it has failed or was replaced.
+    const leavesWork = account === undefined ? undefined : account.stays.length + account.unknown.length > 0;
+    const hasNoWrite = reports?.listed[0]?.idle === true || noEffect === true || leavesWork === false;
+    const isIdle = 'output' in result && hasNoWrite;
     this.note(slot.call.toolCallId, {
       hasRun: true,
-      ...(remaining.length > 0 && { lasting: true }),
+      ...('failure' in result && leavesWork && { lasting: true }),
       ...(isIdle && { isIdle }),
       ...omitUndefined({ warnings }),
     });
+  }
+
+  /** Returns the latest completed calls that may have written, as {@link identifyCall} names them. */
+  listLatestWrites(counts: (name: string) => boolean): string[] {
+    const writes = this.calls.filter(
+      ({ name, outcome, isIdle }) => name !== undefined && outcome === 'done' && !isIdle && counts(name),
+    );
+    return writes.slice(-HANDED_WRITES_MAXIMUM).map(identifyCall);
   }
 
   /** Adds the results of an answer. `matters`: false for a tool that only reads. */
@@ -48,6 +66,7 @@ export class CallLog {
     matters: (name: string) => boolean,
   ): void {
     const inputs = listInputs(messages);
+    const answer = this.calls.length;
     for (const { result, name, outcome } of results) {
       const index = inputs.findIndex(({ toolCallId }) => toolCallId === result.toolCallId);
       // Some servers give several calls one id, so each input is used once.
@@ -55,7 +74,13 @@ export class CallLog {
       const input = digest(canonicalJson(call?.input ?? null), 10);
       const correctsName = outcome === 'done' && this.calls.some((one) => !one.name && one.input === input);
       if (name !== undefined && !matters(name) && !correctsName) continue;
-      this.calls.push({ ...omitUndefined({ name }), input, outcome, ...this.facts.get(result.toolCallId) });
+      this.calls.push({
+        ...omitUndefined({ name }),
+        input,
+        outcome,
+        answer,
+        ...this.facts.get(result.toolCallId),
+      });
     }
     this.facts.clear();
   }

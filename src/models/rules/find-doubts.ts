@@ -13,6 +13,7 @@ import { listEndings } from '../../core/task/warnings';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { EndedCall } from '../../storage/transcript/entries';
 import type { Delegates } from '../delegation/delegates';
+import { identifyCall } from '../loop/call-log';
 import type { Conversing } from '../loop/transcript';
 
 export interface DoubtSource extends Pick<Conversing<unknown>, 'attempt' | 'transcript' | 'tools'> {
@@ -53,27 +54,33 @@ export function listWarningsSoFar(source: DoubtSource, isSilent: boolean): TaskW
 
 function findFailed(source: DoubtSource, calls: readonly EndedCall[]): Doubt[] {
   const done = calls.filter(({ outcome }) => outcome === 'done');
-  const failed = calls.filter((call) => call.outcome !== 'done' && !isMadeUp(source, call, calls, done));
-  return failed.map((call) => describeFailure(source, call));
+  const failed = calls.filter(({ outcome }) => outcome !== 'done');
+  const open = failed.filter((call) => !isMadeUp(source, call, failed, done));
+  return open.map((call) => describeFailure(source, call));
 }
 
 /** Returns true if a completed call has done the work of `call`. */
 function isMadeUp(
   { delegates }: DoubtSource,
   call: EndedCall,
-  all: readonly EndedCall[],
+  failed: readonly EndedCall[],
   done: readonly EndedCall[],
 ): boolean {
-  const { name, input, outcome, hasRun } = call;
+  const { name, input, answer } = call;
+  const later = done.filter((one) => one.answer > answer);
   // The model has misspelled the name.
-  if (name === undefined) return done.some((one) => one.input === input);
+  if (name === undefined) return later.some((one) => one.input === input);
   // A conversation is handed off only once.
   if (delegates.get(name)?.isHandoff) return done.some((one) => delegates.get(one.name ?? '')?.isHandoff);
-  // The schema has refused the input, so the same input can never complete.
-  const isInvalid = outcome === 'failed' && !hasRun;
-  if (isInvalid)
-    return all.slice(all.indexOf(call)).some((one) => one.name === name && one.outcome === 'done');
-  return done.some((one) => one.name === name && one.input === input);
+  if (!isInvalid(call)) return done.some((one) => one.name === name && one.input === input);
+  // The same input can never complete, so each invalid call of the answer needs any later one.
+  const alike = failed.filter((one) => one.name === name && one.answer === answer && isInvalid(one));
+  return later.filter((one) => one.name === name).length >= alike.length;
+}
+
+/** Returns true if the schema has refused the call's input. */
+function isInvalid({ outcome, hasRun }: EndedCall): boolean {
+  return outcome === 'failed' && !hasRun;
 }
 
 function describeFailure({ attempt, delegates }: DoubtSource, { name, outcome }: EndedCall): Doubt {
@@ -97,11 +104,11 @@ function findUnlogged({ transcript, tools, delegates, mayWrite }: DoubtSource): 
 }
 
 /** Finds the required delegates of which too few calls have begun a write. */
-function findIdle({ tools }: DoubtSource, calls: readonly EndedCall[]): Doubt[] {
+function findIdle({ tools, mayWrite }: DoubtSource, calls: readonly EndedCall[]): Doubt[] {
   return [...(tools.counter?.rules ?? [])].flatMap(([name, { min }]): Doubt[] => {
     const done = calls.filter((one) => one.name === name && one.outcome === 'done');
     const working = done.filter(({ isIdle }) => !isIdle);
-    const lacksWork = working.length < done.length && working.length < min;
+    const lacksWork = mayWrite(name) && working.length < done.length && working.length < min;
     return lacksWork ? [{ kind: 'missingWork', name }] : [];
   });
 }
@@ -113,17 +120,22 @@ function findUncertain({ tools, mayWrite }: DoubtSource, calls: readonly EndedCa
   });
 }
 
-function findRepeated({ tools, mayWrite }: DoubtSource, calls: readonly EndedCall[]): Doubt[] {
+function findRepeated({ attempt, tools, mayWrite }: DoubtSource, calls: readonly EndedCall[]): Doubt[] {
+  const countRequired = (name: string): number => tools.counter?.rules.get(name)?.min ?? 0;
+  // An agent that must make a call does not repeat that of the agent before it.
+  const countHanded = (name: string, key: string): number =>
+    countRequired(name) > 0 ? 0 : (attempt.handedWrites ?? []).filter((one) => one === key).length;
   const counts = new Map<string, { readonly name: string; readonly times: number }>();
-  for (const { name, input, outcome, isIdle } of calls) {
+  for (const call of calls) {
+    const { name, outcome, isIdle } = call;
     if (name === undefined || outcome !== 'done' || isIdle) continue;
     // A memory keeps a fact once.
     if (!mayWrite(name) || tools.isDroppedWithAgent(name)) continue;
-    const key = `${name} ${input}`;
-    counts.set(key, { name, times: (counts.get(key)?.times ?? 0) + 1 });
+    const key = identifyCall(call);
+    const before = counts.get(key)?.times ?? countHanded(name, key);
+    counts.set(key, { name, times: before + 1 });
   }
-  const countAsked = (name: string): number => Math.max(1, tools.counter?.rules.get(name)?.min ?? 0);
-  const repeated = [...counts.values()].filter(({ name, times }) => times > countAsked(name));
+  const repeated = [...counts.values()].filter(({ name, times }) => times > Math.max(1, countRequired(name)));
   return repeated.map((one) => ({ kind: 'repeatedWrite', ...one }));
 }
 

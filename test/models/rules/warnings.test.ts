@@ -153,6 +153,40 @@ test.each<[string, Scene, string[]]>([
     ['lead failedCall'],
   ],
   ['an invalid input', { moves: { lead: [use('mail', 5)] } }, ['lead failedCall']],
+  [
+    'a misspelled name after an equal input',
+    { moves: { lead: [use('book'), use('mial')] } },
+    ['lead failedCall'],
+  ],
+  [
+    'two invalid inputs, one of which is corrected',
+    { moves: { lead: [[use('mail', 5), use('mail', 6)], use('mail')] } },
+    ['lead failedCall'],
+  ],
+  [
+    'a tool call as text',
+    { moves: { lead: ['{"name":"mail","arguments":{"item":"a"}}'] } },
+    ['lead droppedCall'],
+  ],
+  [
+    'an equal write after a handoff',
+    {
+      agents: [desk, billing],
+      moves: { desk: [use('mail'), { name: 'transfer_to_billing', input: {} }], billing: [use('mail')] },
+    },
+    ['billing repeatedWrite'],
+  ],
+  [
+    'a required delegate whose replacement only answers',
+    {
+      agents: [
+        lead({ agents: [modelOf('clerk', { ...rejects, input })], calls: { clerk: 1 } }),
+        deputy({ input }),
+      ],
+      moves: { lead: [use('clerk')], clerk: [use('book')] },
+    },
+    ['lead missingWork'],
+  ],
   ['a misspelled name', { moves: { lead: [use('mial')] } }, ['lead failedCall']],
   [
     'a write beyond `max`',
