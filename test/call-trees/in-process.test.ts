@@ -41,7 +41,7 @@ async function play(tree: Tree): Promise<Outcome> {
   plays += 1;
   const name = `tree${plays}`;
   const stores = { knowledge: Replica.create('team'), artifacts: new MemoryArtifacts() };
-  const options = { ...stores, config, full: true, context: { user: name } };
+  const options = { ...stores, config, full: true, context: { user: name } as never };
   const failure = await callTask('task', pack(name, 0, tree), options).then(
     () => undefined,
     (error: Error) => error.message,

@@ -51,7 +51,7 @@ export class Stage {
     this.plays += 1;
     const name = `${this.cadre}-seed${tree.seed}-${this.plays}`;
     if (killAt !== undefined) this.journal.planKill(name, killAt);
-    const context = { user: name };
+    const context = { user: name } as never;
     const budget = tree.budget === undefined ? {} : { budget: { calls: tree.budget } };
     const task = await this.client.start('task', pack(name, 0, tree), { id: name, context, ...budget });
     let failure = await findFailure(task);
@@ -85,7 +85,7 @@ export class Stage {
     );
     void worker.ended.then(({ signal, stderr }) => {
       if (this.isClosed) return;
-      if (signal !== 'SIGKILL') throw new Error(`The worker has ended by itself:\n${stderr}`);
+      if (signal !== 'SIGKILL') throw new Error(`The worker has ended alone:\n${stderr}`);
       this.kills += 1;
       this.ready = this.startWorker();
     });

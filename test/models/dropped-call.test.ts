@@ -1,4 +1,4 @@
-// An answer that stands in the place of a tool call goes back to the model.
+// An answer that replaces a tool call goes back to the model.
 import { z } from 'zod';
 import type { AnyAgent } from '../../src/activities/define-agent';
 import { modelAgent } from '../../src/models/model-agent';

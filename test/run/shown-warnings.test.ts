@@ -145,7 +145,7 @@ async function runBatch(): Promise<void> {
 
 async function runMap(): Promise<void> {
   const task = await client.start('tour', {}, { id: 'tour' });
-  const result: { rows: MappedRows } = await task.result();
+  const result = (await task.result()) as { rows: MappedRows };
   for await (const page of readRows(client.artifacts, result.rows)) mappedRows.push(...page);
 }
 

@@ -18,15 +18,16 @@ const play = (input: unknown, context: AgentContext) => (scripts[input as number
 const lead = agent('lead', play);
 const clerk = agent('clerk', play);
 const aggregator = agent('aggregator', (_input, { knowledge }) => knowledge.register(user).value());
-const [work, hidden] = [true, false].map((sharesKnowledge) =>
+const taskNamed = (name: string, options = {}) =>
   defineTask({
-    name: sharesKnowledge ? 'work' : 'hidden',
+    name,
     description: 'Runs a script',
     input: z.object({ script: z.number() }),
-    ...(!sharesKnowledge && { sharesKnowledge }),
+    ...options,
     run: async ({ script }, context) => (await (scripts[script] as Run)(context)) ?? null,
-  }),
-) as [ReturnType<typeof defineTask<{ script: number }, unknown>>, never];
+  });
+const work = taskNamed('work');
+const hidden = taskNamed('hidden', { sharesKnowledge: false });
 
 const gates = new Gates();
 let cadre: ServerCadre;
