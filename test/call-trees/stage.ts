@@ -85,7 +85,7 @@ export class Stage {
     );
     void worker.ended.then(({ signal, stderr }) => {
       if (this.isClosed) return;
-      if (signal !== 'SIGKILL') throw new Error(`The worker has ended alone:\n${stderr}`);
+      if (signal !== 'SIGKILL') throw new Error(`The worker has ended unexpectedly:\n${stderr}`);
       this.kills += 1;
       this.ready = this.startWorker();
     });
