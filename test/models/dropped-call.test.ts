@@ -152,3 +152,20 @@ test('the repair of a cut-off answer asks for its calls while the model has tool
   expect(readLastText(3)).toMatch(/did not run\. Answer again, from the start, with the answer alone\.$/);
   expect(booked).toEqual(['Rome']);
 });
+
+test('an answer that went back counts if the model then gives none', async () => {
+  const { output } = await step.run(makeClerk(), inOrder(BOOK, COMMENTARY, '', '', ''));
+  expect([output, booked, readState().hasDroppedCall]).toEqual(['I will book it.', ['Rome'], true]);
+});
+
+test('a call as text does not go back after a write that may have had its effect', async () => {
+  const run = ({ city }: { city: string }): never => {
+    booked.push(city);
+    throw new Error('The reply was lost');
+  };
+  const { output } = await step.run(
+    makeClerk({ tools: { book: { ...book, run } } }),
+    inOrder(BOOK, CALL, BOOK),
+  );
+  expect([output, booked]).toEqual([CALL, ['Rome']]);
+});

@@ -9,9 +9,9 @@ import { usesEarlierLayout } from '../../storage/compat/earlier-layout';
 import type { ModelCalls } from '../call/call-model';
 import { withdrawAnswer } from '../live-answers';
 import { isWriteTool, ownCalls, readUnfinished } from '../tools/provider-tools';
-import { findDroppedCall, haveCompleted, listTools } from './find-dropped-call';
+import { findDroppedCall, haveCompleted, listHandedTools, listTools } from './find-dropped-call';
 import { CALLS_TO_FINISH, findCutOff } from './last-call';
-import { REPAIRS_MAXIMUM, repairText } from './read-answer';
+import { REPAIRS_MAXIMUM, canRepair, repairText } from './read-answer';
 import type { LoopEnd } from './sdk-loop';
 import type { Conversing } from './transcript';
 
@@ -46,6 +46,7 @@ export function sendBackDroppedCall(
     return false;
   }
   state.droppedCalls = (state.droppedCalls ?? 0) + 1;
+  state.droppedText = text;
   state.before = undefined;
   withdrawAnswer(context, models.shownId);
   const rationale = `An answer of the model was sent back: ${DROPPED_CALL}`;
@@ -53,6 +54,19 @@ export function sendBackDroppedCall(
   transcript.addText(formatRepair(DROPPED_CALL, MAKE_CALL) + describeCompletedWrites(conversation), false);
   state.withdrawnAt = transcript.messages.length;
   return true;
+}
+
+/** Returns the text of a dropped call that went back, if the model has since given no answer and cannot be asked again. */
+export function takeDroppedText(
+  { transcript }: Conversing<unknown>,
+  { answer }: LoopEnd,
+  text: string,
+): string | undefined {
+  const { state } = transcript;
+  const isEmpty = text.trim() === '' && ownCalls(answer).length === 0;
+  if (state.droppedText === undefined || !isEmpty || canRepair(state)) return undefined;
+  state.hasDroppedCall = true;
+  return state.droppedText;
 }
 
 /** Returns the repair of an unusable answer. It asks for the calls that the answer has lost, if the model can still make them. */
@@ -107,7 +121,8 @@ function formatRepair(problem: string, remedy: string): string {
 /** Returns the addition to a repair that names the write tools and delegates with a completed call. */
 function describeCompletedWrites(conversation: Conversing<unknown>): string {
   const { calls = [] } = conversation.transcript.state;
-  const completed = calls.filter(({ done }) => done !== undefined).flatMap(({ name }) => name ?? []);
-  const writes = completed.filter((name) => isWriteTool(conversation, name));
+  const own = calls.filter(({ done }) => done !== undefined).flatMap(({ name }) => name ?? []);
+  const completed = new Set([...listHandedTools(conversation), ...own]);
+  const writes = [...completed].filter((name) => isWriteTool(conversation, name));
   return writes.length === 0 ? '' : ` ${COMPLETED_WRITES} ${writes.join(', ')}.`;
 }

@@ -29,15 +29,21 @@ export function listTools({ settings, delegation }: Conversing<unknown>): string
   return [...own, ...delegates];
 }
 
-/** Returns true if each called tool has completed in this step. The text may then only repeat the finished call. */
-export function haveCompleted(
-  { transcript, tools }: Conversing<unknown>,
-  called: readonly string[],
-): boolean {
+/** Returns the agent's own tools that have completed a write before a handoff gave it the conversation. */
+export function listHandedTools(conversation: Conversing<unknown>): string[] {
+  const names = (conversation.attempt.handedWrites ?? []).map((write) => write.split(' ')[0]);
+  return listTools(conversation).filter((tool) => names.includes(tool));
+}
+
+/** Returns true if each called tool has had its effect, or may have had it. The text may then only repeat that call. */
+export function haveCompleted(conversation: Conversing<unknown>, called: readonly string[]): boolean {
+  const { transcript, tools } = conversation;
   const { calls = [] } = transcript.state;
   const hasCompleted = (tool: string): boolean => {
     // The counter also has the calls of a replaced agent.
     if ((tools.counter?.completed[tool] ?? 0) > 0) return true;
+    if (listHandedTools(conversation).includes(tool)) return true;
+    if (tools.log.calls.some(({ name, lasting }) => name === tool && lasting)) return true;
     return calls.some(({ name, done }) => name === tool && done !== undefined);
   };
   return called.length > 0 && called.every(hasCompleted);

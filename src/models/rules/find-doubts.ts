@@ -122,9 +122,11 @@ function findUncertain({ tools, mayWrite }: DoubtSource, calls: readonly EndedCa
 
 function findRepeated({ attempt, tools, mayWrite }: DoubtSource, calls: readonly EndedCall[]): Doubt[] {
   const countRequired = (name: string): number => tools.counter?.rules.get(name)?.min ?? 0;
-  // An agent that must make a call does not repeat that of the agent before it.
+  // An agent that has yet to make a required call does not repeat that of another agent.
+  const wasMissing = (name: string): boolean =>
+    (attempt.handedTallies?.find((one) => one.name === name)?.completed ?? 0) < countRequired(name);
   const countHanded = (name: string, key: string): number =>
-    countRequired(name) > 0 ? 0 : (attempt.handedWrites ?? []).filter((one) => one === key).length;
+    wasMissing(name) ? 0 : (attempt.handedWrites ?? []).filter((one) => one === key).length;
   const counts = new Map<string, { readonly name: string; readonly times: number }>();
   for (const call of calls) {
     const { name, outcome, isIdle } = call;

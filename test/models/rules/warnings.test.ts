@@ -6,6 +6,7 @@ import type { TaskEvent } from '../../../src/core/event-log/event';
 import { foldTask } from '../../../src/core/event-log/fold';
 import { listWarnings } from '../../../src/core/task/warnings';
 import type { CheckedWork } from '../../../src/models/loop/conversation-options';
+import { DROPPED_CALL, MAKE_CALL } from '../../../src/models/loop/dropped-call';
 import { callTask } from '../../../src/testing';
 import { agent } from '../../support/agents';
 import { type Move, playing } from '../../support/folders';
@@ -167,6 +168,19 @@ test.each<[string, Scene, string[]]>([
     'a tool call as text',
     { moves: { lead: ['{"name":"mail","arguments":{"item":"a"}}'] } },
     ['lead droppedCall'],
+  ],
+  [
+    'a call as text of a tool that has completed before a handoff',
+    {
+      agents: [desk, billing],
+      moves: {
+        desk: [use('mail'), { name: 'transfer_to_billing', input: {} }],
+        billing: ['{"name":"mail","arguments":{"item":"a"}}'],
+        // The model would follow a request for a real call.
+        [`Your last answer was not used: ${DROPPED_CALL}. ${MAKE_CALL}`]: [use('mail')],
+      },
+    },
+    ['billing droppedCall'],
   ],
   [
     'an equal write after a handoff',
