@@ -33,6 +33,8 @@ export const AIMS: readonly Call[] = [
   call('rebook', { north: play('fails', book), south: play('answers', book) }),
   call('third', { clerk: play('fails', mail), temp: play('fails', mail), intern: play('fails', mail) }),
   call('spend', { clerk: play('loops', book) }),
+  call('double', { clerk: play('answers', mail, mail) }),
+  call('twice', { manager: play('answers', booking, booking) }),
 ];
 
 const answer: Move = { kind: 'answer', id: 'early' };
@@ -58,6 +60,8 @@ export const RULED_AIMS: readonly Call[] = [
   call('audit', { auditor: play('answers', book, answer, mail) }),
   call('unreachable', { guide: play('answers', { ...mail, losesReply: true }, card) }),
   call('limit', { sales: play('loops') }),
+  call('twins', { booker: play('answers', book, book, mail) }),
+  call('skip', { planner: play('answers', call('hasty', { clerk: play('answers', answer, book) })) }),
 ];
 
 const broken = call('broken', { expert: play('fails', book) });

@@ -1,5 +1,6 @@
 /** The records of an ended task, and the facts that the rules derive from them. None comes from Cadre's own state. */
 import type { TaskHandle } from '../../src/assembly/task-handle';
+import type { TaskWarning } from '../../src/core/task/task-warning';
 import { findMember } from './cast';
 import { type Given, type Ledger, type Mail, type Played, RECEIPT } from './ledger';
 import type { Team } from './team';
@@ -10,6 +11,8 @@ export interface Outcome {
   readonly task: TaskHandle<unknown>;
   /** The type and the message of the task's failure, or `Hung`. Absent if it has completed. */
   readonly failure: string | undefined;
+  /** The warnings of a completed task. The rules judge them, and derive nothing from them. */
+  readonly warnings: readonly TaskWarning[];
   readonly ledger: Ledger;
   readonly requests: readonly TimedRequest[];
   /** The calls that the account of the task's budget still reserves. */

@@ -24,6 +24,7 @@ import {
 import { checkQuestions, checkRepeats } from './stop-rules';
 import { type Vote, listMoves } from './team';
 import { checkCustomers } from './undo-rules';
+import { checkMissedWarnings, checkNeedlessWarnings } from './warning-rules';
 
 type Rule = (outcome: Outcome) => string[] | Promise<string[]>;
 
@@ -45,6 +46,8 @@ export const RULES: Readonly<Record<string, Rule>> = {
   'a handoff starts exactly if the earlier calls satisfy `min`': checkHandoffs,
   'the refusal of a required call ends its step': checkRefusals,
   'a rule fails no model that has followed it or still can': checkFailures,
+  'a completed task warns of missing, doubled and leftover work': checkMissedWarnings,
+  'a step without a fault has no warning': checkNeedlessWarnings,
   'saved knowledge is the merge of the steps that were not discarded': checkKnowledge,
   'saved knowledge keeps concurrent values': checkRegister,
   'a task stays within its budget': checkBudget,

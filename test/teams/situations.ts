@@ -15,6 +15,8 @@ import {
 } from './outcome';
 import { nameCallee } from './team';
 import { listRivals, splitPaths } from './undo-rules';
+import { judgeRun } from './warning-rules';
+import { type Wrong, listIdleDelegates, listTried, listWrongs } from './wrongs';
 
 type Situation = (outcome: Outcome) => boolean;
 
@@ -58,6 +60,15 @@ function anySecondTry(holds: (failed: Played[], kept: Played[]) => boolean): Sit
       .filter(([first, second]) => !relied.has(first.by) && relied.has(second.by))
       .some((rivals) => holds(...splitPaths(rivals)));
   });
+}
+
+function anyWrong(kind: Wrong['kind']): Situation {
+  return ifCompleted(({ ledger }) => listWrongs(ledger).some((wrong) => wrong.kind === kind));
+}
+
+function hasIntendedRepeat(actor: Played): boolean {
+  const [first, second] = listTried(actor);
+  return actor.agent === 'booker' && first?.kind === 'book' && first.id === second?.id;
 }
 
 export const SITUATIONS: Readonly<Record<string, Situation>> = {
@@ -198,4 +209,13 @@ export const SITUATIONS: Readonly<Record<string, Situation>> = {
   'delegate without a write': anyActor(({ receipt }, ledger) =>
     ledger.listGiven(receipt).some(({ text }) => text?.includes('began no write')),
   ),
+  'required delegate without a write': ifCompleted(
+    anyActor((actor, ledger) => listIdleDelegates(ledger, actor).length > 0),
+  ),
+  'repeat that `min` asks for': ifCompleted(anyActor(hasIntendedRepeat)),
+  'completed task with missing work': anyWrong('missing'),
+  'completed task with doubled work': anyWrong('doubled'),
+  'completed task with an effect of failed work': anyWrong('left over'),
+  'right world after a fault': (outcome) => judgeRun(outcome) === 'recovered',
+  'run without a fault': (outcome) => judgeRun(outcome) === 'faultless',
 };

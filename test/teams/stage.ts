@@ -4,6 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { CadreClient } from '../../src/assembly/cadre-client';
 import { taskAccount } from '../../src/core/budget/budget';
 import { taskRoot } from '../../src/core/event-log/start-events';
+import { listWarnings } from '../../src/core/task/warnings';
 import { openArtifacts } from '../../src/storage/open-artifacts';
 import { PostgresServer } from '../support/postgres-server';
 import { TemporaryFolder } from '../support/temporary-folder';
@@ -85,7 +86,8 @@ export async function startStage(
     const hasAccount =
       team.budget !== undefined && team.host !== 'chat' && ledger.modelCalls.length > 0 && !ledger.hasCrashed;
     const reserved = hasAccount ? await readReserved(id) : 0;
-    return { team, task, failure, ledger, requests: world.traffic.requests, saved, reserved };
+    const warnings = failure === undefined ? listWarnings((await task.describe()).state) : [];
+    return { team, task, failure, warnings, ledger, requests: world.traffic.requests, saved, reserved };
   }
 
   /** Waits for the last reports of the worker to arrive. */

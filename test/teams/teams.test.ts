@@ -11,13 +11,17 @@ import { readSeeds, splitSeeds } from '../support/seeds';
 import { drawTeam } from './draw';
 import type { Outcome } from './outcome';
 import { Processes } from './processes';
+import { removeFaults } from './remove-faults';
 import { findViolations, formatViolation, shrink } from './shrink';
 import { SITUATIONS } from './situations';
 import { type Stage, startStage } from './stage';
 import type { Team } from './team';
+import { formatRates } from './warning-rules';
 
 const TEAMS_PER_TEST = 20;
 const TEAMS_AT_ONCE = 10;
+/** Every seventh team also runs without its faults. */
+const FAULTLESS_EVERY = 7;
 const TIME_LIMIT = 20 * 60_000;
 const { CADRE_TEST_SEEDS, CADRE_TEST_TEAM, CADRE_TEST_STORE, CADRE_TEST_SHRINK = 120_000 } = process.env;
 
@@ -37,7 +41,9 @@ afterAll(() => stage.close());
 test.each(batches.map((teams) => [teams[0]?.seed, teams.at(-1)?.seed, teams] as const))(
   'the teams of the seeds %i to %i keep the rules',
   async (_first, _last, teams) => {
-    const ended = await mapConcurrently(teams, TEAMS_AT_ONCE, (team) => stage.play(team));
+    const copied = CADRE_TEST_TEAM ? [] : teams.filter(({ seed }) => seed % FAULTLESS_EVERY === 0);
+    const all = [...teams, ...copied.map(removeFaults)];
+    const ended = await mapConcurrently(all, TEAMS_AT_ONCE, (team) => stage.play(team));
     outcomes.push(...ended);
     const violations = (await Promise.all(ended.map(findViolations))).flat();
     const deadline = Date.now() + Number(CADRE_TEST_SHRINK);
@@ -59,6 +65,7 @@ test('the default seeds reach every situation', () => {
   process.stderr.write(
     `\n${outcomes.length} teams, ${crashes} of them with a killed worker:\n${lines.join('')}`,
   );
+  process.stderr.write(`\n${formatRates(outcomes)}`);
   const isDefault = (CADRE_TEST_SEEDS ?? CADRE_TEST_TEAM) === undefined;
   expect(counts.filter(({ count }) => isDefault && count === 0)).toEqual([]);
 });

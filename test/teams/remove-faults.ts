@@ -1,0 +1,27 @@
+/** Almost every drawn team has a fault, so the rule on needless warnings also gets copies without their faults. */
+import { type Move, type Script, type Team, isCall } from './team';
+
+export function removeFaults({ seed, script }: Team): Team {
+  return { seed, script: cleanScript(script) };
+}
+
+function cleanScript({ rounds }: Script): Script {
+  const seen = new Set<string>();
+  const isKept = ({ kind, id }: Move): boolean => {
+    if (kind === 'misspell' || kind === 'answer' || seen.has(id)) return false;
+    seen.add(id);
+    return true;
+  };
+  const cleaned = rounds.map((round) => round.filter(isKept).map(cleanMove));
+  return { rounds: cleaned.filter((round) => round.length > 0), ending: 'answers' };
+}
+
+function cleanMove(move: Move): Move {
+  const { id } = move;
+  if (move.kind === 'mail' || move.kind === 'book') return { kind: move.kind, id, verdict: 'yes' };
+  if (!isCall(move)) return move;
+  const { kind, agent, isCaught } = move;
+  const script = move.scripts[agent];
+  const scripts = script === undefined ? {} : { [agent]: cleanScript(script) };
+  return { kind, id, agent, scripts, verdict: 'yes', ...(isCaught && { isCaught }) };
+}
