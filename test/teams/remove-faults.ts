@@ -1,8 +1,15 @@
 /** Almost every drawn team has a fault, so the rule on needless warnings also gets copies without their faults. */
+import { findMember } from './cast';
 import { type Move, type Script, type Team, isCall } from './team';
 
 export function removeFaults({ seed, script }: Team): Team {
-  return { seed, script: cleanScript(script) };
+  const rounds = script.rounds.map((round) => round.filter(canBeFaultless));
+  return { seed, script: cleanScript({ ...script, rounds }) };
+}
+
+/** The scripts of agents with `calls` break their rules on purpose, and most votes have a failing voter. */
+function canBeFaultless(move: Move): boolean {
+  return isCall(move) && findMember(move.agent).calls === undefined;
 }
 
 function cleanScript({ rounds }: Script): Script {

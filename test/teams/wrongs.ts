@@ -5,6 +5,7 @@
  * - A failure that `run` or other code has caught, and the loser of a race. The program knows of them.
  * - A repeat that code makes or that `min` asks for, and a call that `max` has blocked.
  * - A call that a model never tries, unless the model was cut off or is a required delegate. No record shows it.
+ * - Equal calls of two different agents, also in one conversation. Their tools may differ.
  */
 import { isBlocked } from './call-rules';
 import { findMember, listRanges } from './cast';
@@ -64,21 +65,16 @@ export function countRequired({ agent, call }: Played, name: string): number {
   return listRanges(agent, call.agent).find((range) => range.name === name)?.min ?? 0;
 }
 
-/** Returns the required delegates of `actor` that have completed without a write. */
+/** Returns the required delegates of `actor` that have completed without a lasting write. */
 export function listIdleDelegates(ledger: Ledger, actor: Played): Played[] {
   const receipts = ledger.listGiven(actor.receipt).map((given) => findReceipt(ledger, actor.receipt, given));
   const delegates = receipts.flatMap((receipt) => ledger.actors.get(receipt ?? '') ?? []);
   const required = delegates.filter(({ call }) => countRequired(actor, call.agent) > 0);
-  return required.filter((delegate) => !hasWritten(ledger, delegate));
+  return required.filter((delegate) => !hasEffect(ledger, delegate.receipt));
 }
 
 function isWork({ kind }: Move): boolean {
   return kind !== 'note' && kind !== 'answer';
-}
-
-function hasWritten(ledger: Ledger, actor: Played): boolean {
-  const { bookings, mails } = listWrites(ledger, actor);
-  return bookings.length + mails.length > 0;
 }
 
 function toWrong(kind: Wrong['kind'], move: Move, actor: Played): Wrong {
@@ -150,6 +146,7 @@ function listDoubled(ledger: Ledger, actor: Played): Wrong[] {
   return doubled.map((move) => toWrong('doubled', move, actor));
 }
 
+/** `result`: an entry of {@link listResults}. Only a delegate can complete without an effect. */
 function hasEffect(ledger: Ledger, result: string): boolean {
   const delegate = ledger.actors.get(result);
   if (delegate === undefined) return true;
