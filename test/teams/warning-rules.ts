@@ -3,7 +3,7 @@ import { WARNINGS_MAXIMUM } from '../../src/core/delegation/doubts';
 import type { Given, Ledger, Played } from './ledger';
 import { type Outcome, findConfirmedMail, findReceipt, findRelied } from './outcome';
 import { listMoves, nameCallee } from './team';
-import { countRequired, isModel, listIdleDelegates, listTried, listVisits, listWrongs } from './wrongs';
+import { countRequired, isModel, listIdleDelegates, listTried, listConversation, listWrongs } from './wrongs';
 
 /** `recovered`: the world is right, although the run had a fault. */
 export type Verdict = 'wrong' | 'recovered' | 'faultless';
@@ -22,7 +22,7 @@ export function checkMissedWarnings({ failure, ledger, team, warnings }: Outcome
   if (warnings.length >= (team.host === 'map' ? 1 : WARNINGS_MAXIMUM)) return [];
   const warned = new Set(warnings.map(({ step }) => step));
   return listWrongs(ledger)
-    .filter(({ actor }) => !listVisits(ledger, actor).some(({ step }) => warned.has(step)))
+    .filter(({ actor }) => !listConversation(ledger, actor).some(({ step }) => warned.has(step)))
     .map(({ kind, work, actor }) => `${actor.receipt} has no warning, although ${work} is ${kind}`);
 }
 
@@ -65,7 +65,7 @@ function isFailure(ledger: Ledger, { receipt }: Played, given: Given): boolean {
 }
 
 function hasRepeated(ledger: Ledger, actor: Played): boolean {
-  const tried = listVisits(ledger, actor).flatMap(listTried);
+  const tried = listConversation(ledger, actor).flatMap(listTried);
   return tried.some((move) => {
     const times = tried.filter(({ id }) => id === move.id).length;
     return times > Math.max(1, countRequired(actor, nameCallee(move)));

@@ -5,7 +5,6 @@
  * - A failure that `run` or other code has caught, and the loser of a race. The program knows of them.
  * - A repeat that code makes or that `min` asks for, and a call that `max` has blocked.
  * - A call that a model never tries, unless the model was cut off or is a required delegate. No record shows it.
- * - Equal calls of two different agents, also in one conversation. Their tools may differ.
  */
 import { isBlocked } from './call-rules';
 import { findMember, listRanges } from './cast';
@@ -48,11 +47,10 @@ export function isModel({ agent }: Played): boolean {
   return findMember(agent).kind === 'model';
 }
 
-/** Returns the actors of the same agent in one conversation. There are several after a handoff back. */
-export function listVisits(ledger: Ledger, actor: Played): Played[] {
+/** Returns the actors that share a conversation with `actor` through handoffs, including itself. */
+export function listConversation(ledger: Ledger, actor: Played): Played[] {
   const [first] = listHandoffChain(actor);
-  const ofAgent = listReliedActors(ledger).filter(({ agent }) => agent === actor.agent);
-  return ofAgent.filter((one) => listHandoffChain(one)[0] === first);
+  return listReliedActors(ledger).filter((one) => listHandoffChain(one)[0] === first);
 }
 
 /** Returns the writes, delegations and handoffs that a model has asked for. */
@@ -97,9 +95,14 @@ function listExpected(actor: Played): Move[] {
 
 function isDone(ledger: Ledger, actor: Played, move: Move): boolean {
   if (move.kind === 'handoff') return listReliedActors(ledger).some((one) => isHandedTo(one, actor));
+  if (move.kind === 'misspell') return isCorrected(ledger, actor, move);
   if (listResults(ledger, actor, move).length > 0) return true;
   // A replaced agent may have sent the mail.
   return ledger.mails.some((mail) => mail.id === move.id && hasSamePlace(ledger, mail, actor));
+}
+
+function isCorrected(ledger: Ledger, actor: Played, { id }: Move): boolean {
+  return isDone(ledger, actor, { kind: 'mail', id });
 }
 
 function isHandedTo({ parent, call }: Played, actor: Played): boolean {
@@ -118,7 +121,7 @@ function formatPlace(actor: Played | undefined): string {
 
 /** Returns the keys of the mails, or the receipts of the bookings or delegates, that have done the work of `move`. */
 function listResults(ledger: Ledger, actor: Played, move: Move): string[] {
-  const results = listVisits(ledger, actor).flatMap(({ receipt }) => {
+  const results = listConversation(ledger, actor).flatMap(({ receipt }) => {
     const given = ledger.listGiven(receipt).filter((one) => one.move === move.id);
     if (move.kind === 'mail') {
       const sent = ledger.mails.filter(({ by, id }) => by === receipt && id === move.id);
