@@ -196,8 +196,7 @@ export async function openAgent<Input, Output>(
     ...omitUndefined({ stream }),
     read: asked === undefined ? readWithSdk<Output> : (_answer, text) => asked.read(text),
     ...(check && {
-      check: (value, { isSilent, ...work }) =>
-        check(value, { ...work, warnings: listWarningsSoFar(doubts, isSilent), input }),
+      check: (value, work) => check(value, { ...work, warnings: listWarningsSoFar(doubts), input }),
     }),
   };
   const mayWrite = (tool: string): boolean => {

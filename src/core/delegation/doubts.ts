@@ -9,7 +9,7 @@ export type Doubt =
   | { readonly kind: 'cutOff'; readonly reason: CutOff }
   | { readonly kind: 'silent' | 'droppedCall' }
   | { readonly kind: 'handoffCircle'; readonly name: string }
-  | { readonly kind: 'failedCall'; readonly name?: string; readonly isRefused?: true }
+  | { readonly kind: 'failedCall' | 'refusedCall'; readonly name?: string }
   /** `isLacking`: the agent has replaced one that had to call `name`, and cannot call it. */
   | { readonly kind: 'missingWork'; readonly name: string; readonly isLacking?: true }
   /** `isReplaced`: the work is that of a replaced agent. */
@@ -23,8 +23,11 @@ export const WARNINGS_MAXIMUM = 20;
 
 /** Returns the distinct doubts that fit into a step's outcome. */
 export function limitDoubts(doubts: readonly Doubt[]): Doubt[] {
-  const distinct = new Map(doubts.map((doubt) => [JSON.stringify(doubt), doubt]));
-  return limitByKind([...distinct.values()], DOUBTS_MAXIMUM);
+  return limitByKind(withoutEqual(doubts), DOUBTS_MAXIMUM);
+}
+
+export function withoutEqual(doubts: readonly Doubt[]): Doubt[] {
+  return [...new Map(doubts.map((doubt) => [JSON.stringify(doubt), doubt])).values()];
 }
 
 /** Returns at most `maximum` of `all`, in their order. The first of each kind stays, so that a program can rely on `kind`. */
@@ -53,7 +56,9 @@ function describeDoubt(doubt: Doubt): string {
     case 'handoffCircle':
       return `could not hand off to ${doubt.name} again, because the agents only passed the request around`;
     case 'failedCall':
-      return `had a call of ${doubt.name ?? 'an unknown tool'} that ${doubt.isRefused ? 'was refused' : 'failed'} and never completed`;
+      return `had a call of ${doubt.name ?? 'an unknown tool'} that failed and never completed`;
+    case 'refusedCall':
+      return `had a call of ${doubt.name ?? 'an unknown tool'} that was refused and never completed`;
     case 'missingWork':
       return doubt.isLacking
         ? `has replaced an agent that had to call ${doubt.name}, and cannot call it`

@@ -11,6 +11,7 @@ const DECIDED_SINGLY: readonly string[] = [
   'ApprovalRefused',
   'ApprovalTimedOut',
   'RequiredCallRefused',
+  'WorkRejected',
   'QuestionExpired',
 ] satisfies FailureType[];
 

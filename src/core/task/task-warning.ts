@@ -10,7 +10,8 @@ export interface TaskWarning {
    * - `silent`: the model gave no answer after a write.
    * - `handoffCircle`: Cadre has ended a circle of handoffs.
    * - `droppedCall`: the answer is a tool call as text, or only commentary.
-   * - `failedCall`: a write or a delegate failed or was refused, and never completed with the same input.
+   * - `failedCall`: a write or a delegate failed, and never completed with the same input.
+   * - `refusedCall`: the same for a call that a person, a rule or a limit has refused.
    * - `missingWork`: a required delegate began no write, or a replacement lacks a required tool.
    * - `uncertainWrite`: a write without a compensation failed or was replaced, so its effect may have happened.
    * - `repeatedWrite`: a write or a delegate that can write completed several times with the same input.
@@ -22,6 +23,7 @@ export interface TaskWarning {
     | 'handoffCircle'
     | 'droppedCall'
     | 'failedCall'
+    | 'refusedCall'
     | 'missingWork'
     | 'uncertainWrite'
     | 'repeatedWrite'

@@ -6,7 +6,7 @@
  * 2. A failure that code has caught has no warning, because the program knows of it.
  */
 import { isAbandoned, subtreeOf } from '../delegation/call-tree';
-import { type Doubt, WARNINGS_MAXIMUM, limitByKind, toWarning } from '../delegation/doubts';
+import { type Doubt, WARNINGS_MAXIMUM, limitByKind, toWarning, withoutEqual } from '../delegation/doubts';
 import { type WorkReport, hasUnfinishedCalls } from '../delegation/work-report';
 import { listSources } from '../delegation/work-sources';
 import { type TaskState, actorOf, assignmentOf, stepState } from '../event-log/state';
@@ -55,7 +55,7 @@ function listDoubts(state: TaskState, step: Step): Doubt[] {
   const now = stepState(state, step.id);
   if (now.kind !== 'completed' || now.dismissed) return [];
   const { report, doubts = report && listFailedCounts(report) } = now;
-  const ofAgent = [...listEndings(report ?? {}), ...(doubts ?? [])];
+  const ofAgent = withoutEqual([...listEndings(report ?? {}), ...(doubts ?? [])]);
   return [...ofAgent, ...listReplacedCode(state, step), ...listWarnedRows(state, step)];
 }
 
@@ -67,8 +67,7 @@ function listWarnedRows({ warnedRows = {} }: TaskState, { id }: Step): Doubt[] {
 /** Earlier releases have recorded only counts, which do not show whether a failed call has completed later. */
 function listFailedCounts({ calls }: WorkReport): Doubt[] {
   return calls.filter(hasUnfinishedCalls).map(({ name, failed }) => ({
-    kind: 'failedCall',
+    kind: failed === undefined ? 'refusedCall' : 'failedCall',
     ...omitUndefined({ name }),
-    ...(failed === undefined && { isRefused: true }),
   }));
 }

@@ -9,7 +9,7 @@ import { digest } from '../../util/digest';
 import type { ToolSlot } from './open-step';
 
 /** The facts about a call that its result for the model does not show. */
-export type CallFacts = Pick<EndedCall, 'hasRun' | 'lasting' | 'isIdle' | 'isReused' | 'warnings'>;
+export type CallFacts = Partial<Omit<EndedCall, 'name' | 'input' | 'answer'>>;
 
 export interface JudgedResult {
   readonly result: ToolResultPart;
@@ -19,7 +19,7 @@ export interface JudgedResult {
 }
 
 /** The state of a task has these writes for each handoff. */
-const HANDED_WRITES_MAXIMUM = 10;
+const WRITES_PER_HANDOFF = 10;
 
 /** Returns a text that is the same for equal calls. */
 export function identifyCall({ name, input }: EndedCall): string {
@@ -38,13 +38,14 @@ export class CallLog {
   /** Notes the end of a call that has run as a step: a delegate, or a tool with `compensate`. */
   noteStep(slot: ToolSlot | undefined, record: CallRecord | undefined): void {
     if (slot === undefined || record?.result === undefined) return;
-    const { result, account, reports, noEffect, warnings } = record;
+    const { result, account, reports, noEffect, refused, warnings } = record;
     // A call has an account if anything in it has failed or was replaced.
     const leavesWork = account === undefined ? undefined : account.stays.length + account.unknown.length > 0;
     const hasNoWrite = reports?.listed[0]?.idle === true || noEffect === true || leavesWork === false;
     const isIdle = 'output' in result && hasNoWrite;
     this.note(slot.call.toolCallId, {
       hasRun: true,
+      ...(refused && { outcome: 'refused' }),
       ...('failure' in result && leavesWork && { lasting: true }),
       ...(isIdle && { isIdle }),
       ...omitUndefined({ warnings }),
@@ -56,7 +57,7 @@ export class CallLog {
     const writes = this.calls.filter(
       ({ name, outcome, isIdle }) => name !== undefined && outcome === 'done' && !isIdle && counts(name),
     );
-    return writes.slice(-HANDED_WRITES_MAXIMUM).map(identifyCall);
+    return writes.slice(-WRITES_PER_HANDOFF).map(identifyCall);
   }
 
   /** Adds the results of an answer. `matters`: false for a tool that only reads. */

@@ -104,11 +104,7 @@ export interface Conversation<Value> {
   /** Reads an answer. `text` is the whole text, even if it came in several parts. `output`: the SDK's setting. */
   readonly read: (answer: Answer, text: string, output?: Output) => Promise<Reading<Value>> | Reading<Value>;
   /** The agent's `check`, bound to its input. */
-  check?(
-    this: void,
-    output: Value,
-    work: Omit<CheckedWork, 'warnings'> & { readonly isSilent: boolean },
-  ): unknown;
+  check?(this: void, output: Value, work: Omit<CheckedWork, 'warnings'>): unknown;
 }
 
 /** The recorded facts about the work behind an answer. */

@@ -56,15 +56,22 @@ export function sendBackDroppedCall(
   return true;
 }
 
-/** Returns the text of a dropped call that went back, if the model has since given no answer and cannot be asked again. */
+/**
+ * Returns the text of a dropped call that went back, if the model has since given no answer and is not asked again.
+ * `mayEnd`: true if the conversation would accept the model's silence.
+ */
 export function takeDroppedText(
   { transcript }: Conversing<unknown>,
   { answer }: LoopEnd,
-  text: string,
+  { text, mayEnd }: { readonly text: string; readonly mayEnd: boolean },
 ): string | undefined {
-  const { state } = transcript;
+  const { state, messages } = transcript;
   const isEmpty = text.trim() === '' && ownCalls(answer).length === 0;
-  if (state.droppedText === undefined || !isEmpty || canRepair(state)) return undefined;
+  if (state.droppedText === undefined || !isEmpty) return undefined;
+  // After further calls, the text is outdated. It then only prevents a failure.
+  const hasCalledSince = messages.slice(state.withdrawnAt).some((message) => message?.role === 'tool');
+  const isLastChance = mayEnd ? !hasCalledSince : !canRepair(state);
+  if (!isLastChance) return undefined;
   state.hasDroppedCall = true;
   return state.droppedText;
 }

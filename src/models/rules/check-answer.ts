@@ -16,13 +16,12 @@ type Verdict = string | { readonly fail: string } | null;
 export async function checkAnswer<Value>(
   { check, context, transcript, tools }: Conversing<Value>,
   output: Value,
-  isSilent: boolean,
 ): Promise<string | undefined> {
   if (check === undefined) return undefined;
   const run = async (): Promise<Verdict> => {
     const calls = tools.counter?.completed ?? {};
     const cutOff = transcript.state.cutOff !== undefined;
-    return readVerdict(tools.agent, await check(output, { calls, cutOff, isSilent }));
+    return readVerdict(tools.agent, await check(output, { calls, cutOff }));
   };
   const verdict = await context.calls.run({
     kind: 'tool',

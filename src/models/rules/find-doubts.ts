@@ -30,6 +30,7 @@ export function findDoubts(source: DoubtSource): Doubt[] {
   const calls = tools.log.calls.filter(({ name }) => name === undefined || !tools.workspace?.has(name));
   return limitDoubts([
     ...(transcript.state.hasDroppedCall ? [{ kind: 'droppedCall' as const }] : []),
+    ...findSilence(source),
     ...findFailed(source, calls),
     ...findUnlogged(source),
     ...findIdle(source, calls),
@@ -40,27 +41,33 @@ export function findDoubts(source: DoubtSource): Doubt[] {
 }
 
 /** Returns the warnings that `check` gets: those that the step would have with this answer, and those of its calls. */
-export function listWarningsSoFar(source: DoubtSource, isSilent: boolean): TaskWarning[] {
+export function listWarningsSoFar(source: DoubtSource): TaskWarning[] {
   const { attempt, transcript, tools } = source;
-  const endings = listEndings({
-    ...omitUndefined({ cutOff: transcript.state.cutOff }),
-    ...(isSilent && { silent: true }),
-  });
+  const endings = listEndings(omitUndefined({ cutOff: transcript.state.cutOff }));
   const own = [...endings, ...findDoubts(source), ...(attempt.replacement?.doubts ?? [])];
   const ofStep = own.map((doubt) => toWarning(tools.context.step, tools.agent, doubt));
   const ofCalls = tools.log.calls.flatMap(({ warnings = [] }) => warnings);
   return limitByKind([...ofStep, ...ofCalls], WARNINGS_MAXIMUM);
 }
 
+function findSilence({ transcript, mayWrite }: DoubtSource): Doubt[] {
+  const { isSilent, calls = [] } = transcript.state;
+  // Only a provider can run a tool that the agent has not declared.
+  const hasWritten = calls.some(
+    ({ name, done }) => done !== undefined && (name === undefined || mayWrite(name)),
+  );
+  return isSilent && hasWritten ? [{ kind: 'silent' }] : [];
+}
+
 function findFailed(source: DoubtSource, calls: readonly EndedCall[]): Doubt[] {
   const done = calls.filter(({ outcome }) => outcome === 'done');
   const failed = calls.filter(({ outcome }) => outcome !== 'done');
-  const open = failed.filter((call) => !isMadeUp(source, call, failed, done));
+  const open = failed.filter((call) => !wasCompleted(source, call, failed, done));
   return open.map((call) => describeFailure(source, call));
 }
 
 /** Returns true if a completed call has done the work of `call`. */
-function isMadeUp(
+function wasCompleted(
   { delegates }: DoubtSource,
   call: EndedCall,
   failed: readonly EndedCall[],
@@ -90,7 +97,7 @@ function describeFailure({ attempt, delegates }: DoubtSource, { name, outcome }:
   const circle = limit !== undefined && 'agents' in limit ? limit.agents : undefined;
   if (isRefused && delegate?.isHandoff && circle?.includes(delegate.agent.name))
     return { kind: 'handoffCircle', name: delegate.agent.name };
-  return { kind: 'failedCall', ...omitUndefined({ name }), ...(isRefused && { isRefused }) };
+  return { kind: isRefused ? 'refusedCall' : 'failedCall', ...omitUndefined({ name }) };
 }
 
 /** An earlier release has begun the conversation, and has only counted its calls. */

@@ -205,7 +205,7 @@ test.each<[string, Scene, string[]]>([
   [
     'a write beyond `max`',
     { agents: [lead({ calls: { mail: 1 } })], moves: { lead: [use('mail'), use('mail', 'b')] } },
-    ['lead failedCall'],
+    ['lead refusedCall'],
   ],
   [
     'a failed booking of a delegate',

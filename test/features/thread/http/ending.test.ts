@@ -54,13 +54,25 @@ const wrapped = defineAgent({
   },
 });
 
+const shipper = modelAgent({
+  name: 'shipper',
+  description: 'For tests',
+  model: 'openai/gpt-6-luna',
+  instructions: 'Help.',
+  tools: { ship: { ...tool, effect: 'write', run: () => 'shipped' }, order: { ...tool, run: () => 'open' } },
+});
+
 let cadre: ServerCadre;
 let handler: ChatHandler;
 beforeAll(async () => {
-  cadre = await startServerCadre([support, wrapped]);
+  cadre = await startServerCadre([support, wrapped, shipper]);
   handler = chatHandler({
     client: () => cadre.client,
-    authorize: (_request, { chatId }) => ({ thread: chatId, agent: 'support', approver: 'ada' }),
+    authorize: (_request, { chatId }) => ({
+      thread: chatId,
+      agent: chatId.startsWith('shipper') ? 'shipper' : 'support',
+      approver: 'ada',
+    }),
   });
 });
 afterAll(() => cadre.close());
@@ -170,12 +182,34 @@ describe('a dropped call', () => {
     expect(chat.shown).toEqual([CALL]);
   });
 
+  test.each([
+    ['a read', 'order'],
+    ['a write', 'ship'],
+  ])('that went back appears if the model then gives no answer after %s', async (_effect, name) => {
+    replies(call(name), { kind: 'answer', commentary: 'It is shipped.' }, '', '', '');
+    const chat = new BrowserChat(handler, { id: `shipper-${name}` });
+    await chat.sendMessage({ text: 'Where is it?' });
+    expect(chat.shown).toEqual([`${name} output-available`, 'It is shipped.']);
+  });
+
   test('differs from a text that only begins like one', async () => {
     replies('{"name": "Ada"}');
     const chat = new BrowserChat(handler, { id: 'data' });
     await chat.sendMessage({ text: 'Who is it?' });
     expect(chat.shown).toEqual(['{"name": "Ada"}']);
   });
+});
+
+test.each<[string, ScriptedReply, string[]]>([
+  ['a write', call('ship'), ['silent']],
+  ['a write with a text', call('ship', { text: 'I ship it.' }), []],
+  ['a read with a text', call('order', { text: 'Here you are.' }), []],
+])('the warnings of a turn that ends without an answer after %s', async (name, first, kinds) => {
+  replies(first, '');
+  const turn = await cadre.client.thread(name, { agent: 'shipper' }).send('Ship it');
+  await turn.result();
+  const { warnings = [] } = await turn.describe();
+  expect(warnings.map(({ kind }) => kind)).toEqual(kinds);
 });
 
 test('an end that is repeated after the removal of the reply changes nothing', async () => {
