@@ -38,7 +38,7 @@ import type { JobTools } from './delegation/job-tools';
 import { DelegateEnding, findNoWrites, reportWork } from './delegation/report-work';
 import { openEarlierCalls } from './delegation/earlier-calls';
 import { hasBuiltInAct } from '../activities/built-in-mark';
-import { type DoubtSource, findDoubts, listWarningsSoFar } from './rules/find-doubts';
+import { type DoubtSource, findDoubts, describeWarningsSoFar } from './rules/find-doubts';
 import { CallCounter } from './rules/call-counter';
 import { type CallRules, checkRuleNames, inheritRules, withoutMinimum } from './rules/call-rules';
 import { readInheritedCalls } from './rules/inherited-calls';
@@ -196,7 +196,7 @@ export async function openAgent<Input, Output>(
     ...omitUndefined({ stream }),
     read: asked === undefined ? readWithSdk<Output> : (_answer, text) => asked.read(text),
     ...(check && {
-      check: (value, work) => check(value, { ...work, warnings: listWarningsSoFar(doubts), input }),
+      check: (value, work) => check(value, { ...work, ...describeWarningsSoFar(doubts), input }),
     }),
   };
   const mayWrite = (tool: string): boolean => {

@@ -69,7 +69,7 @@ interface Common<Input, Output, Handoff, Prompted, Chosen>
   readonly calls?: Readonly<Record<string, number | { readonly min?: number; readonly max?: number }>>;
   /**
    * Checks an answer that satisfies `output` and `calls`. Returns the problem, or undefined. A problem goes back to the
-   * model like a missing call. `{ fail: problem }` fails the step at once with WorkRejected, and no agent takes it over.
+   * model like a missing call. To fail the step at once, without a replacement, throw `new CadreError('WorkRejected', problem)`.
    * The result is recorded. After a handoff, only the other agent's `check` runs. Default: none.
    *
    * @example
@@ -79,7 +79,7 @@ interface Common<Input, Output, Handoff, Prompted, Chosen>
     this: void,
     output: NoInfer<Output>,
     work: CheckedWork & { readonly input: NoInfer<Input> },
-  ): string | { readonly fail: string } | undefined | Promise<string | { readonly fail: string } | undefined>;
+  ): string | undefined | Promise<string | undefined>;
   /**
    * Maximum number of model calls per step, including repairs. The last of several calls has no tools, so that the model
    * answers. Default 20; 1 to 10,000. A higher step count in the `stopWhen` of a `ToolLoopAgent` replaces the default.

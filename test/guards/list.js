@@ -594,7 +594,7 @@ const ACCESS = [
   {
     title: 'a report names no undeclared tool',
     file: 'src/models/loop/count-calls.ts',
-    text: 'declared.includes(name) && ',
+    text: 'declared.includes(toolName) && ',
     replacement: '',
     test: {
       file: 'test/run/delegate-reports.test.ts',
@@ -1276,9 +1276,19 @@ const EFFECTS = [
     test: { file: 'test/models/rules/call-rules.test.ts', title: 'fails and undoes the step: %s' },
   },
   {
+    title: 'no agent takes over a step whose work `check` has rejected',
+    file: 'src/core/engine/step-failure.ts',
+    text: "  'WorkRejected',\n",
+    replacement: '',
+    test: {
+      file: 'test/models/rules/warnings.test.ts',
+      title: 'fails the step after %s, without another write, model call or agent',
+    },
+  },
+  {
     title: 'handoffs have a limit',
     file: 'src/core/delegation/handoff-limits.ts',
-    text: '>= HANDOFFS_MAXIMUM',
+    text: '>= LOWEST_HANDOFF_LIMIT',
     replacement: '>= Infinity',
     test: {
       file: 'test/models/transcript/step-limits.test.ts',

@@ -258,7 +258,6 @@ function common(state: TaskState, known: ReadonlySet<string>): Record<string, un
     leftovers: _leftovers,
     term: _term,
     learning: _learning,
-    changedInOrder: _changedInOrder,
     lateUndos: _lateUndos,
     warnedRows: _warnedRows,
     ...rest
@@ -299,6 +298,7 @@ function keyed(state: TaskState): Record<string, unknown> {
     failures: _failures,
     cancellation: _why,
     calls: _calls,
+    changedInOrder: _changedInOrder,
     // The names of receipts and of stored answers differ in each run.
     storedAnswers: _storedAnswers,
     saves: _saves,

@@ -104,7 +104,7 @@ export interface Conversation<Value> {
   /** Reads an answer. `text` is the whole text, even if it came in several parts. `output`: the SDK's setting. */
   readonly read: (answer: Answer, text: string, output?: Output) => Promise<Reading<Value>> | Reading<Value>;
   /** The agent's `check`, bound to its input. */
-  check?(this: void, output: Value, work: Omit<CheckedWork, 'warnings'>): unknown;
+  check?(this: void, output: Value, work: CheckedWork): unknown;
 }
 
 /** The recorded facts about the work behind an answer. */
@@ -113,8 +113,8 @@ export interface CheckedWork {
   readonly calls: Readonly<Record<string, number>>;
   /** True if the model had to answer without tools, for example at `maxSteps`. */
   readonly cutOff: boolean;
-  /** The warnings that the step would have with this answer, and those of its calls. Empty after clean work. */
-  readonly warnings: readonly TaskWarning[];
+  /** The warnings that the step would have with this answer, and those of its calls. Absent after clean work. */
+  readonly warnings?: readonly TaskWarning[];
 }
 
 /** The turns or calls before a conversation. */

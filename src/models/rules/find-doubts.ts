@@ -8,12 +8,12 @@ import {
   toWarning,
 } from '../../core/delegation/doubts';
 import { hasUnfinishedCalls } from '../../core/delegation/work-report';
-import type { TaskWarning } from '../../core/task/task-warning';
 import { listEndings } from '../../core/task/warnings';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { EndedCall } from '../../storage/transcript/entries';
 import type { Delegates } from '../delegation/delegates';
 import { identifyCall } from '../loop/call-log';
+import type { CheckedWork } from '../loop/conversation-options';
 import type { Conversing } from '../loop/transcript';
 
 export interface DoubtSource extends Pick<Conversing<unknown>, 'attempt' | 'transcript' | 'tools'> {
@@ -41,13 +41,14 @@ export function findDoubts(source: DoubtSource): Doubt[] {
 }
 
 /** Returns the warnings that `check` gets: those that the step would have with this answer, and those of its calls. */
-export function listWarningsSoFar(source: DoubtSource): TaskWarning[] {
+export function describeWarningsSoFar(source: DoubtSource): Pick<CheckedWork, 'warnings'> {
   const { attempt, transcript, tools } = source;
   const endings = listEndings(omitUndefined({ cutOff: transcript.state.cutOff }));
   const own = [...endings, ...findDoubts(source), ...(attempt.replacement?.doubts ?? [])];
   const ofStep = own.map((doubt) => toWarning(tools.context.step, tools.agent, doubt));
   const ofCalls = tools.log.calls.flatMap(({ warnings = [] }) => warnings);
-  return limitByKind([...ofStep, ...ofCalls], WARNINGS_MAXIMUM);
+  const warnings = limitByKind([...ofStep, ...ofCalls], WARNINGS_MAXIMUM);
+  return warnings.length === 0 ? {} : { warnings };
 }
 
 function findSilence({ transcript, mayWrite }: DoubtSource): Doubt[] {

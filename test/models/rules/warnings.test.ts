@@ -1,6 +1,13 @@
 // Which work has which warnings, and what `check` can do with them. Other files test where warnings appear.
 import { z } from 'zod';
-import { type AnyAgent, ApplicationFailure, defineTask, defineTeam, modelAgent } from '../../../src';
+import {
+  type AnyAgent,
+  ApplicationFailure,
+  CadreError,
+  defineTask,
+  defineTeam,
+  modelAgent,
+} from '../../../src';
 import type { RunContext } from '../../../src/activities/run/run-context';
 import type { TaskEvent } from '../../../src/core/event-log/event';
 import { foldTask } from '../../../src/core/event-log/fold';
@@ -331,9 +338,9 @@ test('a long list of warnings keeps one of each kind', async () => {
 
 describe('`check`', () => {
   /** The example of docs/guides/required-work.md. */
-  function check(_answer: unknown, { warnings }: CheckedWork) {
+  function check(_answer: unknown, { warnings = [] }: CheckedWork) {
     const lasting = warnings.find(({ agent: name, kind }) => name !== 'lead' || kind !== 'failedCall');
-    if (lasting) return { fail: lasting.message };
+    if (lasting) throw new CadreError('WorkRejected', lasting.message);
     return warnings[0]?.message;
   }
   const checked = [lead({ skills: ['lead'], check }), deputy()];
@@ -364,7 +371,7 @@ describe('`check`', () => {
       agents: checked,
       moves: { lead: [use('book'), ...writes], deputy: [use('book')] },
     });
-    await expect(failed).rejects.toThrow('The `check` of agent "lead" rejected its work: lead');
+    await expect(failed).rejects.toThrow(/^Step "lead" \(lead\) failed: lead .* of mail/);
     expect(effects).toEqual(['book a', ...made, 'cancel']);
     expect(model.calls).toHaveLength(writes.length + 2);
   });
