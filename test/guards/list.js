@@ -1278,7 +1278,7 @@ const EFFECTS = [
   {
     title: 'no agent takes over a step whose work `check` has rejected',
     file: 'src/core/engine/step-failure.ts',
-    text: "  'WorkRejected',\n",
+    text: "'WorkRejected',",
     replacement: '',
     test: {
       file: 'test/models/rules/warnings.test.ts',

@@ -240,7 +240,9 @@ describe('a reassigned step', () => {
   test('waits for its new agent, and keeps its earlier agents', () => {
     const state = foldTask([assigned('a', 'second'), assigned('a', 'third')], start);
     expect(state.steps['a']).toEqual({ kind: 'waiting' });
-    expect(state.assignments).toEqual({ a: { agent: 'third', before: ['first', 'second'] } });
+    expect(state.assignments).toEqual({
+      a: { agent: 'third', before: ['first', 'second'], neverBegan: ['second'] },
+    });
     expect(Object.keys(state.policies).sort()).toEqual(['second', 'third']);
     expect(state.plan?.steps.map((one) => agentOf(state, one))).toEqual(['third', 'first', 'first']);
   });
@@ -259,7 +261,11 @@ describe('a reassigned step', () => {
 
   test('can be named like a member of Object', () => {
     const state = foldTask([assigned('a', 'second'), assigned('constructor', 'second')], start);
-    expect(state.assignments?.['constructor']).toEqual({ agent: 'second', before: ['first'] });
+    expect(state.assignments?.['constructor']).toEqual({
+      agent: 'second',
+      before: ['first'],
+      neverBegan: ['first'],
+    });
   });
 });
 
