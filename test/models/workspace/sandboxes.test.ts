@@ -15,7 +15,7 @@ import { artifacts, coder, useStage } from './stage';
 const { work } = useStage();
 const disk = TemporaryFolder.ofEachTest();
 const has = (text: string) => expect.stringContaining(text);
-const real = bubblewrap({ programs: [dirname(dirname(process.execPath))], memoryMiB: 512, processes: 99 });
+const real = bubblewrap({ programs: [dirname(dirname(process.execPath))], memoryMiB: 1024, processes: 99 });
 let host: Awaited<ReturnType<typeof startHostedSandbox>>;
 const hosted: Sandbox = (options) => host.sandbox(options);
 beforeEach(async () => {
@@ -192,7 +192,7 @@ describe('bubblewrap', () => {
   bubblewrapTest('runs real programs within limits, and ends their processes', async () => {
     const { seen, tree } = await run([
       `node -e "fs.writeFileSync('x', 'node')"`,
-      'node -e "Buffer.alloc(600 * 2 ** 20, 1)"',
+      'node -e "Buffer.alloc(1200 * 2 ** 20, 1)"',
       'ulimit -u; touch /usr/x /x /dev/x; ls /',
       'yes',
       '(sleep 1000 &) ; setsid sleep 1000 >/dev/null 2>&1 & mkfifo pipe',
@@ -201,7 +201,7 @@ describe('bubblewrap', () => {
       'echo $(whoami) $(getent hosts localhost) > /dev/stderr; ls /usr/src',
     ]);
     expect(tree).toEqual({ x: 'node' });
-    expect(seen[1]).toContain('allocation failed');
+    expect(seen[1]).toMatch(/allocation failed|Failed to allocate memory/);
     expect(seen[2]).toMatch(/\n99\n(touch: .*Read-only file system\n){3}/);
     expect(seen[2]).not.toMatch(/^(home|root|var|opt)$/m);
     expect(seen[3]).toContain('Stopped at the limit of its output');
