@@ -190,6 +190,9 @@ describe('bubblewrap', () => {
     work(coder('a', { sandbox: real, ...options }), {}, { a: commands.map(bash) });
 
   bubblewrapTest('runs real programs within limits, and ends their processes', async () => {
+    // Node may be installed in a private folder. The sandbox then has only the path to it.
+    const [, top = '', next] = process.execPath.split('/');
+    const secret = ['home', 'root', 'var', 'opt'];
     const { seen, tree } = await run([
       `node -e "fs.writeFileSync('x', 'node')"`,
       'node -e "Buffer.alloc(1200 * 2 ** 20, 1)"',
@@ -199,11 +202,12 @@ describe('bubblewrap', () => {
       'truncate -s 65M large; echo 1 > small',
       'ls; cat /proc/*/comm',
       'echo $(whoami) $(getent hosts localhost) > /dev/stderr; ls /usr/src',
+      `echo "found: $(find ${secret.map((name) => `/${name}`).join(' ')} -maxdepth 1 2>/dev/null | xargs)."`,
     ]);
     expect(tree).toEqual({ x: 'node' });
     expect(seen[1]).toMatch(/allocation failed|Failed to allocate memory/);
     expect(seen[2]).toMatch(/\n99\n(touch: .*Read-only file system\n){3}/);
-    expect(seen[2]).not.toMatch(/^(home|root|var|opt)$/m);
+    expect(seen[8]).toContain(secret.includes(top) ? `found: /${top} /${top}/${next}.` : 'found: .');
     expect(seen[3]).toContain('Stopped at the limit of its output');
     expect(seen[5]).toContain('All changes of this command were dropped. The file large has');
     expect(seen[7]).toMatch(/agent \S+ localhost[^]*No such file/);
