@@ -107,7 +107,7 @@ export class SeenChanges {
     const own = reader && { ...this.viewpoint, at: Infinity, id: reader.id, operations: reader.operations };
     // A step completes before its callers.
     const steps = [
-      ...this.listCompleted(owner, reader?.round),
+      ...this.listCompleted(owner, reader?.round, reader?.id),
       ...(own === undefined ? [] : [own]),
       ...this.listCallers(owner).toReversed(),
     ];
@@ -133,10 +133,15 @@ export class SeenChanges {
     return ofMap?.hasRemoval(removal, owner, undefined) ?? false;
   }
 
-  private listCompleted({ user, deletedAt }: Owner, round: Round | undefined): CausalStep[] {
+  private listCompleted({ user, deletedAt }: Owner, round: Round | undefined, reader?: string): CausalStep[] {
     const hidden = new Set(round && listHidden(this.parts.hidden ?? [], round));
     const isSeenInRound = (at: number): boolean => round !== undefined && at < round.saw && !hidden.has(at);
-    const seen = this.parts.completed.filter(({ at, isSeenAtStart }) => isSeenAtStart || isSeenInRound(at));
+    // After a resume, the saved knowledge also has parallel steps. An older change of a caller must not hide those.
+    const isSavedInParallel = ({ saved, callers = {} }: SeenStep): boolean =>
+      saved !== undefined && user === undefined && reader !== undefined && !Object.hasOwn(callers, reader);
+    const seen = this.parts.completed.filter(
+      (step) => step.isSeenAtStart || isSeenInRound(step.at) || isSavedInParallel(step),
+    );
     return seen.map(({ at, saw, id, callers, changes, users, saved }) => {
       const isDeleted = user !== undefined && users?.[user]?.deletedAt !== deletedAt;
       const isSaved = saved === 'all' || (saved === 'team' && user === undefined);
