@@ -1,9 +1,9 @@
 /** Loads the unsaved changes that a step sees, and applies them to the saved knowledge. */
-import { type CausalStep, type TaskOrder, orderByCause } from '../../core/crdt/causal-order';
+import { type TaskOrder, orderByCause } from '../../core/crdt/causal-order';
 import { isRemoval } from '../../core/crdt/collection';
 import type { Operation, ReplicaState } from '../../core/crdt/replica';
 import { addressOf } from '../../core/crdt/reversal';
-import { applySteps } from '../../core/crdt/step-operations';
+import { type StepOperations, applySteps } from '../../core/crdt/step-operations';
 import type {
   Causes,
   HandedChanges,
@@ -88,6 +88,12 @@ export class SeenChanges {
     return { saw: this.parts.saw, callers: listRounds(this.parts.callers) };
   }
 
+  /** See `StepChanges.sawSaved`. */
+  get sawSaved(): number {
+    const saved = this.parts.completed.filter((step) => step.saved !== undefined);
+    return Math.max(0, ...saved.map(({ at }) => at + 1));
+  }
+
   /** The changes of all owners that the step sees at its start, in no order. */
   get changes(): Change[] {
     const { completed, callers } = this.parts;
@@ -104,7 +110,14 @@ export class SeenChanges {
     const current = ofMap?.applyTo(saved, owner) ?? saved.copy(UNSAVED);
     // Each step of a row has seen the changes of the map's task.
     const lastWrite = current.lastWrite;
-    const own = reader && { ...this.viewpoint, at: Infinity, id: reader.id, operations: reader.operations };
+    const sawSaved = owner.user === undefined ? this.sawSaved : 0;
+    const own = reader && {
+      ...this.viewpoint,
+      sawSaved,
+      at: Infinity,
+      id: reader.id,
+      operations: reader.operations,
+    };
     // A step completes before its callers.
     const steps = [
       ...this.listCompleted(owner, reader?.round, reader?.id),
@@ -133,7 +146,11 @@ export class SeenChanges {
     return ofMap?.hasRemoval(removal, owner, undefined) ?? false;
   }
 
-  private listCompleted({ user, deletedAt }: Owner, round: Round | undefined, reader?: string): CausalStep[] {
+  private listCompleted(
+    { user, deletedAt }: Owner,
+    round: Round | undefined,
+    reader?: string,
+  ): StepOperations[] {
     const hidden = new Set(round && listHidden(this.parts.hidden ?? [], round));
     const isSeenInRound = (at: number): boolean => round !== undefined && at < round.saw && !hidden.has(at);
     // After a resume, the saved knowledge also has parallel steps. An older change of a caller must not hide those.
@@ -142,14 +159,15 @@ export class SeenChanges {
     const seen = this.parts.completed.filter(
       (step) => step.isSeenAtStart || isSeenInRound(step.at) || isSavedInParallel(step),
     );
-    return seen.map(({ at, saw, id, callers, changes, users, saved }) => {
+    return seen.map(({ at, saw, id, callers, changes, users, saved, sawSaved }) => {
       const isDeleted = user !== undefined && users?.[user]?.deletedAt !== deletedAt;
       const isSaved = saved === 'all' || (saved === 'team' && user === undefined);
-      return { at, saw, id, callers, isSaved, operations: isDeleted ? [] : selectOwn(changes, user) };
+      const operations = isDeleted ? [] : selectOwn(changes, user);
+      return { at, saw, id, callers, isSaved, operations, ...(user === undefined && { sawSaved }) };
     });
   }
 
-  private listCallers({ user, deletedAt }: Owner): CausalStep[] {
+  private listCallers({ user, deletedAt }: Owner): StepOperations[] {
     const { callers } = this.parts;
     return callers.map(({ step, saw, chains }, depth) => {
       const standing = chains.filter((chain) => chain.deletedAt === deletedAt);

@@ -9,11 +9,6 @@ import type { Operation } from './replica';
 import { addressOf } from './reversal';
 import { type StepOperations, type Viewpoint, happenedBefore, wasHandedTo } from './step-operations';
 
-export interface CausalStep extends StepOperations {
-  /** True if an earlier execution of the task has saved the operations. */
-  readonly isSaved?: boolean;
-}
-
 /** The facts about a task that the order needs in addition to its steps. */
 export interface TaskOrder {
   /** The keys that rows have changed. The rows have saved, so the changes that they saw must not follow. */
@@ -31,7 +26,7 @@ interface RowChanges extends Viewpoint {
  * Returns the operations that the saved knowledge lacks, each after those that its author saw. `steps` must be in the
  * order of their completion, and have only the operations for `user`, or for the team if that is undefined.
  */
-export function orderByCause<Step extends CausalStep>(
+export function orderByCause<Step extends StepOperations>(
   steps: readonly Step[],
   user: string | undefined,
   { maps, restored = [], spare = {} }: TaskOrder,
@@ -59,7 +54,7 @@ function withoutFormerCallers<Work extends Viewpoint>(work: Work, spare: SpareSt
 }
 
 /** Puts each round just before the first step that saw it. All other rounds keep the place of their step. */
-function placeRounds<Step extends CausalStep>(steps: readonly Step[]): Step[] {
+function placeRounds<Step extends StepOperations>(steps: readonly Step[]): Step[] {
   const unplaced = steps.map(divideIntoRounds);
   const indexes = new Map(steps.map(({ id }, index) => [id, index]));
   const placed: Step[] = [];
@@ -77,7 +72,7 @@ function placeRounds<Step extends CausalStep>(steps: readonly Step[]): Step[] {
   return placed;
 }
 
-function divideIntoRounds<Step extends CausalStep>(step: Step): Step[] {
+function divideIntoRounds<Step extends StepOperations>(step: Step): Step[] {
   const rounds: (Step & { operations: Operation[] })[] = [];
   for (const { stamp, ...operation } of step.operations as readonly Change[]) {
     const [round, sawInRound] = stamp ?? [0, 0];
@@ -90,7 +85,7 @@ function divideIntoRounds<Step extends CausalStep>(step: Step): Step[] {
 }
 
 /** Leaves out the operations on keys that the rows of a later map have changed. */
-function withoutReplaced<Step extends CausalStep>(round: Step, maps: readonly RowChanges[]): Step {
+function withoutReplaced<Step extends StepOperations>(round: Step, maps: readonly RowChanges[]): Step {
   const later = maps.filter((map) => happenedBefore(round, map));
   if (later.length === 0) return round;
   const isReplaced = (operation: Operation): boolean => {
@@ -104,7 +99,7 @@ function withoutReplaced<Step extends CausalStep>(round: Step, maps: readonly Ro
  * A saved operation counts again only if an unsaved one has the same key and would overwrite it, or if its key is among
  * the `missing` ones. Counters and logs have no such keys, so nothing is doubled.
  */
-function selectUnsaved<Step extends CausalStep>(rounds: Step[], missing: readonly string[]): Step[] {
+function selectUnsaved<Step extends StepOperations>(rounds: Step[], missing: readonly string[]): Step[] {
   if (!rounds.some(({ isSaved }) => isSaved)) return rounds;
   const unsaved = rounds.filter(({ isSaved }) => !isSaved);
   const changed = unsaved.flatMap(({ operations }) => operations.map(addressOf));
