@@ -222,7 +222,9 @@ async function loadCompleted(
 ): Promise<SeenStep[]> {
   // A step can be in several lists. The first one says whether the saved knowledge has it.
   const found = new Map<string, SeenStep>();
-  const add = (step: SeenStep): void => void (found.has(step.artifact) || found.set(step.artifact, step));
+  const add = (step: SeenStep): void => {
+    if (!found.has(step.artifact)) found.set(step.artifact, step);
+  };
   for (const step of await steps.read(learned)) add({ ...step, isSeenAtStart: true });
   for (const step of await steps.readEarlier(causes?.earlier))
     add({ ...step, isSeenAtStart: step.at < saw, saved: step.skipsUsers ? 'all' : 'team' });

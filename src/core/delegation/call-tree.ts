@@ -97,12 +97,12 @@ export function isDiscarded(state: TaskState, id: string): boolean {
 }
 
 /** Returns true if the step is sure to be discarded, also while its callers run: it or one of them was given up. */
-export function isAbandoned(state: TaskState, id: string): boolean {
+export function willBeDiscarded(state: TaskState, id: string): boolean {
   const call = callStep(state, id)?.call;
   if (call?.spare || wasUnfinished(state, id)) return true;
   const isOver = hasEnded(state, id) || isClosed(state, id);
   if (isOver && stepState(state, id).kind !== 'completed') return true;
-  return call !== undefined && isAbandoned(state, call.by);
+  return call !== undefined && willBeDiscarded(state, call.by);
 }
 
 /** Returns true for the function of the task itself, and false for that of a called task. */

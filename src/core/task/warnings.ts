@@ -5,7 +5,7 @@
  * 1. Only the steps on which the result rests count. The model that called a failed step has a warning about that.
  * 2. A failure that code has caught has no warning, because the program knows of it.
  */
-import { isAbandoned, subtreeOf } from '../delegation/call-tree';
+import { willBeDiscarded, subtreeOf } from '../delegation/call-tree';
 import { type Doubt, WARNINGS_MAXIMUM, limitByKind, toWarning, withoutEqual } from '../delegation/doubts';
 import { type WorkReport, hasUnfinishedCalls } from '../delegation/work-report';
 import { listSources } from '../delegation/work-sources';
@@ -25,7 +25,7 @@ export function listWarnings(state: TaskState, call?: Step): TaskWarning[] {
   const steps = call === undefined ? (state.plan?.steps ?? []) : [call, ...subtreeOf(state, call.id)];
   const warnings = steps.flatMap((step) => {
     const doubts = listDoubts(state, step);
-    if (doubts.length === 0 || isAbandoned(state, step.id)) return [];
+    if (doubts.length === 0 || willBeDiscarded(state, step.id)) return [];
     const agent = step.map?.task ?? actorOf(state, step);
     return doubts.map((doubt) => toWarning(step.id, agent, doubt));
   });
