@@ -68,13 +68,16 @@ export class CallLog {
   ): void {
     const inputs = listInputs(messages);
     const answer = this.calls.length;
+    const misspelled = this.calls.filter(({ name }) => name === undefined);
     for (const { result, name, outcome } of results) {
       const index = inputs.findIndex(({ toolCallId }) => toolCallId === result.toolCallId);
       // Some servers give several calls one id, so each input is used once.
       const [call] = index < 0 ? [] : inputs.splice(index, 1);
+      const onlyReads = name !== undefined && !matters(name);
+      // A read counts only if it corrects a misspelled name.
+      if (onlyReads && (outcome !== 'done' || misspelled.length === 0)) continue;
       const input = digest(canonicalJson(call?.input ?? null), 10);
-      const correctsName = outcome === 'done' && this.calls.some((one) => !one.name && one.input === input);
-      if (name !== undefined && !matters(name) && !correctsName) continue;
+      if (onlyReads && !misspelled.some((one) => one.input === input)) continue;
       this.calls.push({
         ...omitUndefined({ name }),
         input,
