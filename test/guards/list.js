@@ -701,6 +701,16 @@ const ENCRYPTION = [
 /** @type {Guard[]} */
 const ERASURE = [
   {
+    title: 'a fork brings back no value of a deleted user',
+    file: 'src/activities/crdt/task-knowledge.ts',
+    text: '({ ...step, lastWrite })',
+    replacement: '({ ...step, lastWrite, deletedAt: own[0]?.deletedAt as number })',
+    test: {
+      file: 'test/server/crdt/causes.test.ts',
+      title: "a fork does not save a reused delegate's value for a user who was deleted since",
+    },
+  },
+  {
     title: "a caller's notes about a deleted user do not reach its delegates",
     file: 'src/activities/crdt/seen-changes.ts',
     text: 'chains.filter((chain) => chain.deletedAt === deletedAt)',

@@ -276,6 +276,16 @@ test('a lead that runs again in a fork does not overwrite the delegates that the
   ]);
 });
 
+test("a fork does not save a reused delegate's value for a user who was deleted since", async () => {
+  const fail = failsOnce();
+  const script = leading(({ call }) => call(clerk, ships).then(fail));
+  const task = await start(({ call }) => call(lead, script));
+  await expect(task.result()).rejects.toThrow('broken');
+  await cadre.client.knowledge.per('user', user).delete();
+  await forkFailed(task);
+  expect(await readSaved()).toMatchObject([{ status: 'shipped' }, OPEN]);
+});
+
 test('a call that a fork does not reuse does not hide the new note of its lead', async () => {
   let isFixed = false;
   const script = act(async (context) => {
