@@ -2,7 +2,7 @@
  * Gives each error of a task one place on its page. A caller's error quotes that of its call. A quotation is removed only
  * if the quoted step has the same text, so a message in any other form stays whole.
  */
-import { shortenCallers } from '../core/delegation/call-results';
+import { shortenCallers } from '../core/delegation/call-errors';
 import { callStep } from '../core/delegation/call-tree';
 import type { FailureInfo } from '../core/errors/failures';
 import { type TaskState, stepState } from '../core/event-log/state';

@@ -129,6 +129,7 @@ export async function openAgent<Input, Output>(
   const own = workspace?.addTools(withJobs) ?? withJobs;
   const { settings: declared, ...loop } =
     per === undefined ? own : addTools(own, makeMemoryTools(per, tools, chatMemory), 'the memory');
+  tools.trustsTool = (tool) => loop.rights(tool).trusted === true;
   if (activeTools)
     checkActiveTools(name, activeTools, [...Object.keys(declared.tools ?? {}), ...delegates.keys()]);
   // The list of `prepare` replaces that of a ToolLoopAgent.

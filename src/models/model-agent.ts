@@ -9,6 +9,7 @@ import { CadreError } from '../core/errors/failures';
 import { isRecord, valueAt } from '../core/values/json';
 import { warnOfIgnored } from '../util/warn-of-options';
 import { act, markChecked } from './act';
+import { listRestrictedWrites } from './tools/declared-tools';
 import type { AcceptedModel } from './providers/model-object';
 import { modelPolicy, perCallLimits } from './policy';
 import { type AcceptedPrompt, allowSystemMessages } from './prompt-functions';
@@ -23,6 +24,7 @@ import {
   markRequiredCalls,
   markStepOnlyTools,
   markWorkspace,
+  markWriteTools,
 } from '../activities/model-agent-mark';
 import { checkNumber, makeAgentLoop, makeModelLoop } from './loop/loop-factory';
 import { DEFAULT_STEPS, STEPS_RANGE } from './loop/step-count';
@@ -228,7 +230,8 @@ export function modelAgent<Input, Output>(accepted: AnyDefinition<Input, Output,
     .filter(([, { min }]) => min > 0)
     .map(([name, { min }]) => ({ name, min }));
   const withRules = markRequiredCalls(markGatedAgents(withTools, gated), required);
-  const modelled = markModelAgent(markChecked(withRules, checked));
+  const declared = markChecked(withRules, checked);
+  const modelled = markModelAgent(markWriteTools(declared, () => listRestrictedWrites(declared)));
   const isChosenLater = definition.prepare !== undefined && factory.option === undefined;
   const marked = isChosenLater ? modelled : withModel(modelled, factory.option);
   if (space === undefined) return marked;

@@ -5,7 +5,7 @@
  * its own end mark.
  */
 import { createHash } from 'node:crypto';
-import { splitReportLine } from '../core/delegation/report-line';
+import { imitatesReport, splitReportLine } from '../core/delegation/report-line';
 
 /** Instruction for the system prompt of a model that gets marked text. */
 export const UNTRUSTED_RULE = [
@@ -21,13 +21,31 @@ const ORIGIN_MAXIMUM_LENGTH = 120;
  * a file.
  */
 export function untrusted(origin: string, text: string): string {
-  const id = idFor(text);
+  return addMarks(idFor(text), origin, text);
+}
+
+/** Like {@link untrusted}, but the text restricts no write: {@link holdsUntrusted} does not find its longer id. */
+export function markWithoutGuard(origin: string, text: string): string {
+  return addMarks(`${idFor(text)}0`, origin, text);
+}
+
+/** Only Cadre's report may be outside the marks, so a trusted text that looks like one gets them too. */
+export function markImitation(origin: string, text: string): string {
+  return imitatesReport(text) ? markWithoutGuard(origin, text) : text;
+}
+
+function addMarks(id: string, origin: string, text: string): string {
   return `<untrusted id="${id}" from="${shown(origin)}">\n${text}\n</untrusted id="${id}">`;
 }
 
-/** Returns true if `prompt` contains marked text, also inside JSON. */
+/** Returns true if `prompt` contains a result of {@link untrusted}, also inside JSON. */
 export function holdsUntrusted(prompt: string): boolean {
   return /<untrusted id=\\*"[0-9a-f]{16}\\*" from=\\*"/.test(prompt);
+}
+
+/** Returns true if `prompt` contains marks of either kind, so that its model needs {@link UNTRUSTED_RULE}. */
+export function holdsMarks(prompt: string): boolean {
+  return /<untrusted id=\\*"[0-9a-f]{16}0?\\*" from=\\*"/.test(prompt);
 }
 
 /** Returns the text between the marks if `value` is one marked text, and otherwise `value`. Drops a delegate's report. */

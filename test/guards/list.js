@@ -604,8 +604,8 @@ const ACCESS = [
   {
     title: 'a trusted delegate cannot forge a report',
     file: 'src/models/delegation/delegation.ts',
-    text: 'if (isTrusted) return markImitation(agent, short);',
-    replacement: 'if (isTrusted) return short;',
+    text: 'if (author === undefined) return markImitation(`agent ${name}`, short);',
+    replacement: 'if (author === undefined) return short;',
     test: {
       file: 'test/run/delegate-reports.test.ts',
       title: 'has marks around a trusted text that imitates a report',
@@ -1250,9 +1250,9 @@ const EFFECTS = [
   },
   {
     title: 'a failure that may quote untrusted text is untrusted',
-    file: 'src/core/delegation/call-results.ts',
-    text: 'if (hasFailed && !hasOnlyTrustedCalls(state, step)) return false;',
-    replacement: '',
+    file: 'src/core/task/find-authors.ts',
+    text: 'if (hasFailed) return own ?? findAmongCalls(state, step);',
+    replacement: 'if (hasFailed) return own;',
     test: {
       file: 'test/models/rules/account.test.ts',
       title: 'asks before a write if the failure may quote an untrusted agent',

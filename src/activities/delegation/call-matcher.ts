@@ -101,6 +101,7 @@ export class CallMatcher {
       tallies,
       writes,
       followsWork,
+      isWrapped,
       showsActivity,
       ...options
     } = all;
@@ -133,6 +134,7 @@ export class CallMatcher {
           tallies,
           writes,
           followsWork,
+          isWrapped,
           showsActivity,
         }),
         ...continued,

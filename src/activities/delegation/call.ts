@@ -43,6 +43,7 @@ export type HandoffOptions = Omit<AgentCallOptions, 'conversation'> & {
   readonly tallies?: readonly CallTally[];
   readonly writes?: readonly string[];
   readonly followsWork?: true;
+  readonly isWrapped?: true;
   readonly showsActivity?: true;
 };
 

@@ -15,11 +15,13 @@ export function aggregateActivity(
   return leaderActivity(
     dependencies,
     'make the result',
-    async ({ goal, outputs, final }: AggregateRequest, leaderAgents) => {
+    async ({ goal, outputs, final, untrustedSteps = [] }: AggregateRequest, leaderAgents) => {
       if (final === true || !leaderAgents.has('aggregator')) return { by: 'leader' };
-      const { output } = await leaderAgents.ask('aggregator', {
-        goal,
-        outputs: await loadAll(artifacts, outputs),
+      const input = { goal, outputs: await loadAll(artifacts, outputs) };
+      const origins = new Map(untrustedSteps.map((step) => [step, `step ${step}`]));
+      const { output } = await leaderAgents.ask('aggregator', input, undefined, {
+        field: 'outputs',
+        origins,
       });
       const stored = await store(
         artifacts,

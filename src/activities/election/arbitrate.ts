@@ -6,7 +6,7 @@ import { type CastBallot, ballotOf, ballotsNeeded, dependsOnAbsent, tallyOf } fr
 import { type LeaderActivity, type LeaderDependencies, leaderActivity } from './leader-activity';
 import { inputSteps } from '../../core/task/step-inputs';
 import { loadInput } from '../agent-activity';
-import { type Role, describeChoices } from './role';
+import { type Role, type UntrustedOutputs, describeChoices } from './role';
 import { countOf } from '../../core/text/count-of';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { warnOfSplitBallots } from './warn-of-ballots';
@@ -24,25 +24,33 @@ export function arbitrateActivity(
     if (!leaderAgents.has('arbiter')) return plurality(request);
     checkRequiredQuorum(request);
     const role = makeArbiterRole(request);
-    const { output } = await leaderAgents.ask(
-      'arbiter',
-      await makeArbitersInput(request, dependencies),
-      role,
-    );
-    return role.read(output);
+    const input = await makeArbitersInput(request, dependencies);
+    const { output, by } = await leaderAgents.ask('arbiter', input, role, listUntrustedBallots(request));
+    const isTrusted = dependencies.agents.get(by)?.resolvedPolicy.trusted;
+    return { ...role.read(output), ...omitUndefined({ isTrusted }) };
   });
 }
 
 async function makeArbitersInput(
-  { rule: _rule, voted, ...request }: ArbitrateRequest,
+  { rule: _rule, view: _view, voted, ...request }: ArbitrateRequest,
   { agents, artifacts }: LeaderDependencies,
 ): Promise<unknown> {
-  // The request has the ballots in the order of their arrival.
-  const ballots = request.ballots
-    .map(({ countsAs: _countsAs, ...ballot }) => ballot)
-    .sort((a, b) => a.voter - b.voter);
+  const ballots = sortBallots(request).map(({ countsAs: _countsAs, ...ballot }) => ballot);
   if (voted === undefined || refusesInput(agents.get('arbiter'))) return { ...request, ballots };
   return { ...request, ballots, input: await loadInput(voted, artifacts) };
+}
+
+/** The request has the ballots in the order of their arrival. */
+function sortBallots({ ballots }: ArbitrateRequest): CastBallot[] {
+  return ballots.toSorted((a, b) => a.voter - b.voter);
+}
+
+function listUntrustedBallots(request: ArbitrateRequest): UntrustedOutputs {
+  const { untrustedVoters = [] } = request.rule ?? {};
+  const origins = sortBallots(request).flatMap(({ agent }, index) =>
+    untrustedVoters.includes(agent) ? [[String(index), `agent ${agent}`] as const] : [],
+  );
+  return { field: 'ballots', origins: new Map(origins) };
 }
 
 function makeArbiterRole(request: ArbitrateRequest): Role<Choice> {
@@ -84,6 +92,7 @@ export function plurality(request: ArbitrateRequest): Choice {
   return {
     choice: first.choice,
     by: 'leader',
+    isTrusted: true,
     reason: tied ? `tie with ${votes} each: the earliest voter's answer wins` : `most ballots: ${votes}`,
   };
 }

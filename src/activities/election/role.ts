@@ -14,6 +14,14 @@ export interface Role<Result = unknown> {
   readonly read: (output: unknown) => Result;
 }
 
+/** The untrusted outputs in the input of an arbiter or an aggregator. A model's default prompt marks them. */
+export interface UntrustedOutputs {
+  /** The field of the input that has all outputs. */
+  readonly field: string;
+  /** The origin of each untrusted output, by its key in that field. */
+  readonly origins: ReadonlyMap<string, string>;
+}
+
 /** `inputFrom`: the steps whose untrusted outputs are in the vote. */
 export function makeVoterRole(
   choices: readonly unknown[] | undefined,

@@ -1,5 +1,5 @@
 /** Gives a task's function its results and messages. */
-import { callError } from '../../core/delegation/call-results';
+import { callError } from '../../core/delegation/call-errors';
 import type { PassRequest, Receipt } from '../../core/delegation/pass';
 import type { CallRecord, Delivery, TaskMessage } from '../../core/delegation/types';
 import { failureInfo } from '../../core/errors/failure-info';

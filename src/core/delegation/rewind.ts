@@ -1,7 +1,7 @@
 /** Takes the callers of a task back to an earlier point, for a fork or the retry of a row. */
 import type { Step } from '../task/plan';
 import { type StepState, type TaskState, stepState } from '../event-log/state';
-import { uncaughtCall } from './call-results';
+import { uncaughtCall } from './call-errors';
 import { callerState, callsOf, subtreeOf, wasUnfinished } from './call-tree';
 import type { CallerState } from './types';
 

@@ -15,7 +15,7 @@ import {
 } from '../event-log/state';
 import { CANCELLED, finalFailure } from './step-failure';
 import { callStep, callersOf, isClosed, subtreeOf } from '../delegation/call-tree';
-import { uncaughtCall } from '../delegation/call-results';
+import { uncaughtCall } from '../delegation/call-errors';
 import type { StackEntry } from '../saga/compensation-stack';
 
 /** A step whose failure fails its task. */

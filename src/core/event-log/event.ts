@@ -215,6 +215,8 @@ export type TaskEvent =
       readonly report?: WorkReport;
       /** @internal Present if a model reads the step's output, and the step's own model began no write. */
       readonly noWrites?: NoWrites;
+      /** @internal Present for a vote that the leader has decided by its ballots, or with a trusted arbiter. */
+      readonly isDecisionTrusted?: true;
       /** @internal See `ActOutcome.doubts`. */
       readonly doubts?: readonly Doubt[];
       /** @internal Present if the step is a call of a delegate with `remembers`. */

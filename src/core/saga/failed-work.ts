@@ -6,7 +6,7 @@
  * 2. Work that may still count is left alone: a parked step, a budget stop, and keys that a replacement shares.
  * 3. A failure that no caller has caught is left to the undo of the whole task.
  */
-import { uncaughtCall } from '../delegation/call-results';
+import { uncaughtCall } from '../delegation/call-errors';
 import { callersOf, callsOf, hasEnded, isClosed, subtreeOf, wasUnfinished } from '../delegation/call-tree';
 import { finalFailure } from '../engine/step-failure';
 import { type TaskState, actorOf, assignmentOf, isUndoable, stepState } from '../event-log/state';

@@ -2,15 +2,20 @@
 import type { ModelMessage } from 'ai';
 import type { AgentContext } from '../../activities/agent-context';
 import type { MessageFunction } from '../prompt-functions';
+import { readAuthors } from '../input-text';
 import { stepPrompt } from '../prompt';
 
-/** Returns the default prompt of 0.3.0, which also had a line for an empty instruction. Undefined if today's is the same. */
+/**
+ * Returns the default prompt of 0.3.0, which had a line for an empty instruction, and marks for every step in the
+ * input. Undefined if today's is the same.
+ */
 export function buildEarlierPrompt<Input>(
   { prompt }: { readonly prompt?: MessageFunction<Input> },
   input: Input,
   context: AgentContext,
 ): string | undefined {
-  const differs = prompt === undefined && context.conversation === undefined && context.instruction === '';
+  if (prompt !== undefined || context.conversation !== undefined) return undefined;
+  const differs = context.instruction === '' || readAuthors(input, context).authors !== undefined;
   return differs ? stepPrompt(input, context, undefined, true) : undefined;
 }
 

@@ -1,6 +1,6 @@
 /** Adds Cadre's paragraphs to the instructions of an agent. */
 import type { ModelMessage } from 'ai';
-import { UNTRUSTED_RULE, holdsUntrusted } from '../../util/untrusted';
+import { UNTRUSTED_RULE, holdsMarks } from '../../util/untrusted';
 import type { Conversation, LoopSettings } from './conversation-options';
 
 export type Instructions = LoopSettings['instructions'];
@@ -17,7 +17,7 @@ export function listParagraphs(
   hasTools: boolean,
   messages: readonly ModelMessage[],
 ): string[] {
-  const hasMarks = hasTools || hasMarkedInstructions || holdsUntrusted(JSON.stringify(messages));
+  const hasMarks = hasTools || hasMarkedInstructions || holdsMarks(JSON.stringify(messages));
   return [...system, ...(hasMarks ? [UNTRUSTED_RULE] : [])];
 }
 

@@ -10,6 +10,7 @@ import { SHELL_TOOL } from '../workspace/options';
 import { isRunByProvider } from './browser-tool';
 import type { ToolApproval } from './tool-approval';
 import type { ToolRights } from './tool-types';
+import { isRestrictedWrite } from './trust';
 
 export interface DeclaredTool {
   /** The name that the model sees. `SERVER_*` means all tools of an MCP server. */
@@ -45,6 +46,13 @@ export function listDeclaredTools(agent: object): DeclaredTool[] {
     ...(space ? [{ name: SHELL_TOOL, rights: space.rights, option: 'workspace.rights' }] : []),
     ...fixed.map(([name, rights]) => ({ name, rights, option: undefined })),
   ];
+}
+
+/** Returns the names of the tools that ask a person after untrusted text. */
+export function listRestrictedWrites(agent: object): string[] {
+  return listDeclaredTools(agent)
+    .filter((tool) => !tool.isRunByProvider && isRestrictedWrite(tool.rights))
+    .map(({ name }) => name);
 }
 
 function listOwnTools(definition: CheckedAgent<unknown, unknown>['definition']): DeclaredTool[] {

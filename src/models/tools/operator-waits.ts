@@ -47,7 +47,7 @@ function asksOperator({ rights, approval, isRunByProvider }: DeclaredTool): bool
 
 /** Returns the sources by the name of the agent. A caller passes untrusted text on to its delegates and jobs. */
 function findSources(agents: readonly AnyAgent[]): Map<string, Source[]> {
-  const sources = new Map(agents.map((agent) => [agent.name, listOwnSources(agent)]));
+  const sources = new Map(agents.map((agent) => [agent.name, listOwnSources(agent, agents)]));
   for (let hasGrown = true; hasGrown; ) {
     hasGrown = false;
     for (const caller of agents) {
@@ -64,7 +64,7 @@ function findSources(agents: readonly AnyAgent[]): Map<string, Source[]> {
   return sources;
 }
 
-function listOwnSources(agent: AnyAgent): Source[] {
+function listOwnSources(agent: AnyAgent, team: readonly AnyAgent[]): Source[] {
   const tools = listDeclaredTools(agent)
     .filter(({ rights }) => rights.trusted !== true)
     .map(({ name, option, canBeTrusted }) => ({ name, option: canBeTrusted ? option : undefined }));
@@ -72,10 +72,23 @@ function listOwnSources(agent: AnyAgent): Source[] {
     .filter(({ isHandoff }) => !isHandoff)
     .flatMap(({ agent: called }): Source[] => {
       if (!isAgent(called)) return [{ name: `the task ${called.name}`, option: undefined }];
-      const name = `the agent ${called.name}`;
-      return called.resolvedPolicy.trusted ? [] : [{ name, option: name }];
+      return listAnswering(called, team)
+        .filter(({ resolvedPolicy }) => !resolvedPolicy.trusted)
+        .map(({ name }) => ({ name: `the agent ${name}`, option: `the agent ${name}` }));
     });
-  return [...tools, ...delegates];
+  return [...tools, ...new Map(delegates.map((source) => [source.name, source])).values()];
+}
+
+/** Returns the agents that can write the result of a call: the called one, and all to which handoffs lead. */
+function listAnswering(called: AnyAgent, team: readonly AnyAgent[]): AnyAgent[] {
+  const found = new Map([[called.name, called]]);
+  // The loop also visits the entries that it adds.
+  for (const speaker of found.values()) {
+    const handoffs = [...(readChecked(speaker)?.delegates.values() ?? [])].filter((one) => one.isHandoff);
+    const next = handoffs.flatMap(({ agent }) => team.find(({ name }) => name === agent.name) ?? []);
+    for (const agent of next) if (!found.has(agent.name)) found.set(agent.name, agent);
+  }
+  return [...found.values()];
 }
 
 function joinNames(named: readonly Source[]): string {

@@ -115,7 +115,7 @@ function planApproval(
     input: isInputAsSent ? undefined : input,
     asks: classifyRules(today),
     hasApproval: flag(hasOwnRules),
-    cause: needsCause ? trust.cause : undefined,
+    cause: needsCause ? tools.findCause() : undefined,
     mayRepeat: flag(mayRepeat),
     exclusive: flag(effect === 'write' || hasOwnRules),
     trusted: flag(trusted),

@@ -3,6 +3,7 @@ import type { AgentContext } from '../../activities/agent-context';
 import { CadreError, isCadreError } from '../../core/errors/failures';
 import { parseJson, shownJson } from '../../core/values/json';
 import { withPurpose } from '../../core/task/question-purpose';
+import { parseOrigin } from './text-origin';
 
 /** Rule for the calls of a tool that need approval: all, none, or those for which a function returns true. */
 export type ToolApproval<Input = unknown> =
@@ -90,9 +91,9 @@ export async function approveAfterUntrusted(
 
 /** Tells the team's developer how to avoid the question. */
 function explainTrust(origin: string, tool: string): string {
-  const [, source] = /^the (?:result|output) of (the (?:tool|agent) \S+)$/.exec(origin) ?? [];
+  const source = parseOrigin(origin);
   if (source !== undefined)
-    return `If you wrote ${source} and it returns only your own data, set \`trusted: true\` on it.`;
+    return `If you wrote the ${source.kind} ${source.name} and it returns only your own data, set \`trusted: true\` on it.`;
   if (/\bstep\b/.test(origin))
     return 'If the agent of that step returns only your own data, set `trusted: true` on it.';
   return `If ${tool} is harmless with any input, set \`allowWritesAfterUntrusted: true\` on it.`;

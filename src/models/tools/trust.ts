@@ -6,8 +6,10 @@
  * Text restricts the tools of an answer only if the model had it when it gave that answer. So a retry decides the same.
  */
 import type { AgentContext } from '../../activities/agent-context';
+import { type InputAuthors, listUntrustedSteps } from '../../core/task/author';
 import { WORKFLOW_CODE } from '../../core/task/step-inputs';
 import type { Trust } from '../../storage/transcript/entries';
+import { describeAuthor } from './text-origin';
 import type { ToolRights } from './tool-types';
 
 /** Returns true if the rule applies to a tool with these rights, once the model has read untrusted text. */
@@ -21,13 +23,18 @@ export class ConversationTrust {
 
   /** `asksBeforeWrites`: true in a team of `defineTeam`. */
   constructor(
-    { inputFrom: [step], caller }: Pick<AgentContext, 'inputFrom' | 'caller'>,
+    { inputFrom, caller }: Pick<AgentContext, 'inputFrom' | 'caller'>,
     readonly asksBeforeWrites: boolean,
+    authors?: InputAuthors,
   ) {
+    const [step] = listUntrustedSteps(inputFrom, authors);
     if (step === undefined) return;
-    if (caller !== undefined) this.readsAgent(`text from the step ${step}`);
-    else
-      this.reads(step === WORKFLOW_CODE ? 'an input that workflow code made' : `the output of step ${step}`);
+    // A refusal has no advice, and cassettes have its text.
+    const author = asksBeforeWrites ? authors?.untrustedBy : undefined;
+    const origin = author && describeAuthor(author);
+    if (caller !== undefined) this.readsAgent(origin ?? `text from the step ${step}`);
+    else if (step === WORKFLOW_CODE) this.reads('an input that workflow code made');
+    else this.reads(origin ?? `the output of step ${step}`);
   }
 
   /** True if the model had read untrusted text when it gave the latest answer. */

@@ -17,6 +17,7 @@ import {
 import { CadreError } from '../../core/errors/failures';
 import { type Stop, timeLimitReached } from '../../core/engine/ending';
 import { findEnding, nextActions } from '../../core/engine/next-actions';
+import { listTrustedSteps } from '../../core/task/find-authors';
 import {
   type AggregateOutcome,
   type AggregateRequest,
@@ -267,6 +268,8 @@ export class TaskRun {
 
   private async aggregate(): Promise<void> {
     const { goal, plan } = this.state;
+    const outputs = finalOutputs(this.state);
+    const trusted = listTrustedSteps(this.state, Object.keys(outputs));
     await onLeader<AggregateRequest, AggregateOutcome>(this.task, {
       work: 'aggregate',
       step: AGGREGATE_STEP,
@@ -274,7 +277,8 @@ export class TaskRun {
       summary: 'make the result',
       request: {
         goal,
-        outputs: finalOutputs(this.state),
+        outputs,
+        untrustedSteps: Object.keys(outputs).filter((id) => !trusted.includes(id)),
         ...(plan?.result === undefined ? {} : { final: true }),
         ...omitUndefined({ view: viewIfChanged(this.state, AGGREGATE_STEP) }),
       },

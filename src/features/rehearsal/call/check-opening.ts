@@ -2,6 +2,9 @@
 import type { ModelMessage } from 'ai';
 import type { AgentContext } from '../../../activities/agent-context';
 import { CallKeys } from '../../../activities/calls/call-keys';
+import { readAttemptState } from '../../../activities/attempt/attempt-state';
+import type { InputAuthors } from '../../../core/task/author';
+import { findInputAuthors } from '../../../core/task/find-authors';
 import { failureInfo } from '../../../core/errors/failure-info';
 import { omitUndefined } from '../../../core/values/omit-undefined';
 import { WORKFLOW_CODE } from '../../../core/task/step-inputs';
@@ -43,9 +46,17 @@ export async function findChangedOpening(
   const opening = await step.readOpening(call.entry);
   const expected = normalize(opening);
   try {
-    const isSame = await hasSameResult(expected, recorded.at, (clock) =>
-      makeOpening(checked, opening, withOrigin(makeContext(), opening), clock),
-    );
+    const compare = (authors: InputAuthors | undefined): Promise<boolean | undefined> =>
+      hasSameResult(expected, recorded.at, (clock) => {
+        const context = withOrigin(makeContext(), opening);
+        readAttemptState(context).authors = authors;
+        return makeOpening(checked, opening, context, clock);
+      });
+    const planned = planStep(step.task.state, step.work.step);
+    const authors = planned && findInputAuthors(step.task.state, planned);
+    let isSame = await compare(authors);
+    // Releases up to 0.6.0 marked an input whoever had written it.
+    if (isSame === false && authors !== undefined) isSame = await compare(undefined);
     if (isSame ?? (await hasSameSource(checked))) return undefined;
     return `${subject} gives another message for the recorded input. The model got the recorded one`;
   } catch (error) {

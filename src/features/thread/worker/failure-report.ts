@@ -1,6 +1,7 @@
 /** Describes a turn that failed or was stopped, for people and for the models of later turns. */
 import { openJournalOf } from '../../../client/task/effects';
-import { callersOf } from '../../../core/delegation/call-tree';
+import { isTrusted, isTrustedAgent } from '../../../core/task/find-authors';
+import { callersOf, callsOf } from '../../../core/delegation/call-tree';
 import type { FailureInfo } from '../../../core/errors/failures';
 import type { Step } from '../../../core/task/plan';
 import { type TaskState, actorOf, stepState } from '../../../core/event-log/state';
@@ -101,20 +102,24 @@ export async function hasReadUntrusted(
   task: TaskState,
   speaking: readonly Step[],
   parts: readonly MessagePart[],
-  { artifacts, agents }: TurnDependencies,
+  { artifacts }: TurnDependencies,
 ): Promise<boolean> {
   const trusted = new Set<string>();
   for (const step of speaking) {
     const { begun } = await openJournalOf(task, step, artifacts);
     const { trust } = begun.findLast(({ transcript }) => transcript)?.transcript ?? {};
-    if (trust === undefined ? !agents.get(actorOf(task, step))?.trusted : trust.read || trust.nextFromAgents)
+    if (trust === undefined ? !isTrustedAgent(task, actorOf(task, step)) : trust.read || trust.nextFromAgents)
       return true;
     for (const { name, use } of begun) if (use?.trusted) trusted.add(name);
   }
   // The transcript does not have the results after its last call, nor those of the provider's own tools.
+  const calls = speaking.flatMap(({ id }) => callsOf(task, id));
+  const isTrustedDelegate = (name: string): boolean =>
+    isTrustedAgent(task, name) &&
+    calls.every((call) => actorOf(task, call) !== name || isTrusted(task, call, false));
   return parts.some(
     (part) =>
-      part.type === 'tool' && 'output' in part && !trusted.has(part.tool) && !agents.get(part.tool)?.trusted,
+      part.type === 'tool' && 'output' in part && !trusted.has(part.tool) && !isTrustedDelegate(part.tool),
   );
 }
 

@@ -1,15 +1,15 @@
 /** Describes the end of a job's task, for programs and for models. */
 import { lastState } from '../../../client/task/last-state';
 import type { TaskSource } from '../../../client/task/task-source';
-import { isTrusted } from '../../../core/delegation/call-results';
+import { isTrusted } from '../../../core/task/find-authors';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { type TaskState, planStep, resultOf } from '../../../core/event-log/state';
 import type { JobRecord, Notice } from '../../../core/thread/job';
 import { truncateBytes } from '../../../models/cut-bytes';
 import { unlessMissing } from '../../../storage/copies/find-copy';
 import { load } from '../../../storage/stored-values';
-import { untrusted } from '../../../util/untrusted';
-import { addReportLine, imitatesReport } from '../../../core/delegation/report-line';
+import { markImitation, untrusted } from '../../../util/untrusted';
+import { addReportLine } from '../../../core/delegation/report-line';
 import { collectReports } from '../../../core/delegation/collect-reports';
 import { listWorkOfCall } from '../../../core/delegation/work-sources';
 import { readAccount } from '../../../storage/read-account';
@@ -71,7 +71,8 @@ function formatNotice({ job, name, status, result, failure }: Notice, trusted: b
   const heading = `[Notice, not from the user: the background job ${name} (${job}) ${ENDS[status]}. Tell the user.]`;
   if (failure === undefined && result === undefined) return heading;
   const text = failure ? `${failure.type}: ${failure.message}` : toText(result);
-  return `${heading}\n${trusted && !imitatesReport(text) ? text : untrusted(`job ${name}`, text)}`;
+  const origin = `job ${name}`;
+  return `${heading}\n${trusted ? markImitation(origin, text) : untrusted(origin, text)}`;
 }
 
 function toText(value: unknown): string {

@@ -2,6 +2,7 @@
 import { idempotencyKey } from '../../../core/attempt/envelope';
 import { omitUndefined } from '../../../core/values/omit-undefined';
 import type { Stored } from '../../../core/values/stored';
+import { isTrustedAgent } from '../../../core/task/find-authors';
 import type { Step } from '../../../core/task/plan';
 import { type TaskState, actorOf, planStep, rootOfStep, stepState } from '../../../core/event-log/state';
 import { type MessagePart, type ThreadMessage, joinTexts, markUndone } from '../../../core/thread/message';
@@ -84,7 +85,7 @@ export async function reportAnswer(
   output: Stored,
   dependencies: TurnDependencies,
 ): Promise<TurnReport> {
-  const { artifacts, agents } = dependencies;
+  const { artifacts } = dependencies;
   const value = await load(artifacts, output);
   const text = typeof value === 'string' ? value : JSON.stringify(value);
   const exchange: Passage[] = [];
@@ -94,7 +95,7 @@ export async function reportAnswer(
   let untrustedOrigin: string | undefined;
   let workspace: StoredFolder | undefined;
   for (const { step, agent, reply } of speakers) {
-    const isTrusted = reply === undefined ? agents.get(agent)?.trusted === true : !reply.untrusted;
+    const isTrusted = reply === undefined ? isTrustedAgent(task, agent) : !reply.untrusted;
     stopReason = reply?.stopReason;
     isOneText &&= reply?.isOneText === true && stopReason === undefined;
     isUntrusted ||= !isTrusted;

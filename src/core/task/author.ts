@@ -1,0 +1,25 @@
+/** The facts about the authors of texts that a task sends to its activities. `find-authors.ts` decides them. */
+
+/** An author whose text is not trusted. */
+export interface UntrustedAuthor {
+  /** Present if `trusted: true` on this agent would make the text trusted. */
+  readonly agent?: string;
+}
+
+/** The authors of a step's input. They are not part of what a person approves. */
+export interface InputAuthors {
+  /** Present if a model has written the input to tell the agent what to do. */
+  readonly isRequest?: true;
+  /** The steps whose outputs in the input are trusted. */
+  readonly trustedSteps?: readonly string[];
+  /** Present if the first untrusted text is not from the agent of the step that has passed it on. */
+  readonly untrustedBy?: UntrustedAuthor;
+}
+
+/** Returns the steps in `inputFrom` whose text puts the guard on a model that reads the input. */
+export function listUntrustedSteps(
+  inputFrom: readonly string[],
+  { trustedSteps = [] }: InputAuthors = {},
+): readonly string[] {
+  return inputFrom.filter((step) => !trustedSteps.includes(step));
+}
