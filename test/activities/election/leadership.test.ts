@@ -454,6 +454,7 @@ describe('deciding a vote', () => {
     expect(await end('arbitrate', request(undefined, ...given))).toEqual({
       choice,
       by: 'leader',
+      isTrusted: true,
       reason,
       term: TERM,
     });
