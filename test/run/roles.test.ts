@@ -159,7 +159,8 @@ describe('the arbiter', () => {
     const question = `Can it go out? ${'Notes. '.repeat(10_000)}`;
     expect(await vote({ choices, question })).toMatchObject({ choice: 'wait', by: 'leader' });
     const prompt = requests['arbiter']?.[0]?.messages[0]?.text ?? '';
-    expect(JSON.parse(prompt.split('Input:\n')[1] ?? '')).toMatchObject({
+    const json = prompt.split('Input:\n')[1]?.replaceAll(/<\/?untrusted [^>]*>/g, '');
+    expect(JSON.parse(json ?? '')).toMatchObject({
       input: question,
       ballots: [{ agent: 'ann' }, { agent: 'bob' }],
     });

@@ -88,11 +88,7 @@ export function findUndoAuthors(state: TaskState, step: Step, input: unknown): I
 function isRequest(state: TaskState, { call }: Step): boolean {
   if (call !== undefined) return call.place !== undefined;
   // Only a job has `untrusted` in its state. If the job is a task, the task's code writes the inputs of its steps.
-  return (
-    state.untrusted !== undefined &&
-    !state.defined &&
-    state.plan?.steps.filter((one) => !one.call).length === 1
-  );
+  return state.untrusted !== undefined && state.plannedBy === 'caller';
 }
 
 /** Returns the author of the untrusted text that the step `id` has passed on, unless that is the step's own agent. */
@@ -106,7 +102,8 @@ function findOtherAuthor(
   const agent = actorOf(state, step);
   const { kind } = stepState(state, id);
   // A caller passes on what it has read, whether its own output is trusted or not.
-  if (kind !== 'completed' && kind !== 'failed') return isTrustedAgent(state, agent) ? UNNAMED : undefined;
+  const isCaller = kind !== 'completed' && kind !== 'failed';
+  if (isCaller) return step.run || isTrustedAgent(state, agent) ? UNNAMED : undefined;
   const author = findUntrustedAuthor(state, step, kind === 'failed') ?? UNNAMED;
   return author.agent === agent ? undefined : author;
 }

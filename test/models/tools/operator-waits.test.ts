@@ -13,6 +13,8 @@ const pay = { ...base, trusted: true };
 const sdk = tool({ inputSchema: z.object({}), execute: () => 'ok' });
 const worker = modelAgent({ ...common, name: 'worker' });
 const payer = modelAgent({ ...common, name: 'payer', trusted: true, tools: { pay } });
+const back = modelAgent({ ...common, name: 'back', trusted: true, handoffs: ['front', worker] });
+const front = modelAgent({ ...common, name: 'front', trusted: true, handoffs: [back] });
 const url = 'http://127.0.0.1:1/mcp';
 
 const makeAgent = (options: object): AnyAgent => modelAgent({ ...common, name: 'desk', ...options });
@@ -44,6 +46,7 @@ test.each<[string, string, object, string[]]>([
   ],
   ['desk: save', 'save', { tools: { save: { ...base, approval: () => false } } }, ['on tools.save.']],
   ['desk: pay', 'the agent worker', { tools: { pay }, agents: [worker] }, ['on the agent worker.']],
+  ['desk: pay', 'the agent worker', { tools: { pay }, agents: [front] }, ['on the agent worker.']],
   ['payer: pay', 'its caller desk', { tools: { find }, agents: [payer] }, ['its entry in `agents` of desk']],
   ['payer: pay', 'its caller desk', { tools: { find }, handoffs: [payer] }, ['on tools.pay.']],
   ['payer: pay', 'its caller desk', { agents: [{ agent: payer, trusted: false }] }, ['on tools.pay.']],
