@@ -18,9 +18,9 @@ function makeAgent(name: string, tools: readonly string[], options: object = {})
   return modelAgent({ name, description: name, instructions: 'Work.', model, ...options });
 }
 
-function run(agents: AnyAgent[], body: Parameters<typeof defineTask>[0]['run'], answers = {}) {
+function run(agents: AnyAgent[], body: Parameters<typeof defineTask>[0]['run'], approvals = {}) {
   const task = defineTask({ name: 'job', description: 'Runs', input: z.object({}), run: body as never });
-  return callTask('job', {}, { config: defineTeam({ agents, tasks: [task] }), answers });
+  return callTask('job', {}, { config: defineTeam({ agents, tasks: [task] }), approvals });
 }
 
 const payer = makeAgent('payer', ['pay'], { tools: { pay } });
@@ -91,7 +91,7 @@ test("a person's refusal stays trusted when a delegate passes it on", async () =
     tools: { pay },
   });
   const read = await run([lead], (_input, { call }) => call(lead, 'Hello'), { 'lead.manager.reader': 'no' });
-  expect(read).toContain('refused');
+  expect(read).toContain('A person said no');
   expect(read).toContain('paid');
   expect(read).not.toContain('<untrusted');
 });
