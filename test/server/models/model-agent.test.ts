@@ -1,5 +1,7 @@
 // Model agents run steps of tasks on a real server, with a scripted model over HTTP.
+import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
+import { TemporalBreakers } from '../../../src/client/breaker/breakers';
 import { modelAgent } from '../../../src/models/model-agent';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
 import type { LoggedTaskEvent } from '../../../src/core/event-log/projection';
@@ -61,7 +63,8 @@ async function log(task: TaskHandle): Promise<LoggedTaskEvent[]> {
 
 const one = (name: string) => [{ id: 'one', agent: name, instruction: 'ask' }];
 
-test('a provider can ask for a pause, and no attempt is used up', async () => {
+/** Runs a step whose first call the provider answers with a pause of 2 s. */
+async function expectPause(): Promise<void> {
   const task = await start(
     ({ call }) =>
       model.calls.length === 1 ? { kind: 'error', status: 429, retryAfter: 2 } : `after ${call}`,
@@ -73,9 +76,11 @@ test('a provider can ask for a pause, and no attempt is used up', async () => {
   expect(paused).toBeGreaterThanOrEqual(2000);
   expect(model.calls).toHaveLength(2);
   const events = await log(task);
-  expect(events.filter(({ type }) => type === 'stepRefused')).toMatchObject([
-    { breaker: 'openai/asked', why: 'paced', attemptsUsed: 0 },
-  ]);
+  const refusals = events.filter((event) => event.type === 'stepRefused');
+  expect(Math.max(...refusals.map(({ retryAfter }) => retryAfter))).toBeGreaterThanOrEqual(2000);
+  // The shared breaker's pause begins when the report arrives. If that is late, it refuses the step for the rest.
+  for (const refusal of refusals)
+    expect(refusal).toMatchObject({ breaker: 'openai/asked', why: 'paced', attemptsUsed: 0 });
   // The rejected call was not paid, so it is neither counted nor reported as repeated.
   expect(events).toContainEqual(
     expect.objectContaining({
@@ -84,6 +89,18 @@ test('a provider can ask for a pause, and no attempt is used up', async () => {
     }),
   );
   expect(events.filter(({ type }) => type === 'decisionsRecorded')).toEqual([]);
+}
+
+test('a provider can ask for a pause, and no attempt is used up', expectPause);
+
+test('no attempt is used up either if the shared breaker learns of the pause late', async () => {
+  const spy = jest.spyOn(TemporalBreakers.prototype, 'report');
+  spy.mockImplementationOnce(async function (this: TemporalBreakers, key, report) {
+    await delay(600);
+    return this.report(key, report);
+  });
+  await expectPause();
+  expect(spy).toHaveBeenCalled();
 });
 
 test('a provider that is down opens the breaker of its model, and the fallback runs the step', async () => {
