@@ -3,6 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestWorkflowEnvironment } from '@temporalio/testing';
+import type { NativeConnection } from '@temporalio/worker';
 import type { AnyAgent } from '../activities/define-agent';
 import type { Task } from '../activities/tasks/define-task';
 import { CadreClient } from '../assembly/cadre-client';
@@ -18,7 +19,7 @@ import { FileArtifactStore } from '../storage/artifact-store';
 import { cacheFolder } from '../storage/folders';
 import { MemoryLedger } from '../storage/memory-ledger';
 import { CadreWorker } from '../assembly/cadre-worker';
-import { installRuntime } from '../workers/runtime';
+import { installTestRuntime } from '../workers/runtime';
 import { fetchTestServerBinary } from '../workers/local-server';
 import { omitUndefined } from '../core/values/omit-undefined';
 import { warnOfUnknown } from '../util/warn-of-options';
@@ -26,6 +27,8 @@ import type { TenantBudget } from '../activities/budget/tenant-budget';
 import type { Hooks } from '../activities/hooks';
 import { EXTENSION_FIELDS, type TemporalExtensions, extensionsIn } from '../storage/temporal-extensions';
 import { orderBallots } from './ballot-order';
+import { KEEP_TIMERS } from './keep-timers';
+import { withPlugins } from '../client/extensions/extend-client';
 import { timeSkippingClient } from './time-skipping-client';
 import { startTimeSkippingServer } from './time-skipping-server';
 import { without } from '../activities/agent-fields';
@@ -109,7 +112,7 @@ export class TestCadre {
       onTurnEnd,
     } = options;
     const worker = await CadreWorker.create({
-      connection: environment.nativeConnection,
+      connection: workerConnection(environment),
       namespace: environment.namespace ?? 'default',
       cadre,
       agents,
@@ -182,6 +185,15 @@ export class TestCadre {
   }
 }
 
+/** Adds the plugin that an environment lacks if the test has created it. A worker applies each plugin once. */
+function workerConnection({
+  nativeConnection,
+  supportsTimeSkipping,
+}: TestWorkflowEnvironment): NativeConnection {
+  if (!supportsTimeSkipping) return nativeConnection;
+  return withPlugins(nativeConnection, [...nativeConnection.plugins, KEEP_TIMERS]);
+}
+
 function withOrderedBallots(
   extensions: TemporalExtensions,
   { client, supportsTimeSkipping }: TestWorkflowEnvironment,
@@ -222,10 +234,10 @@ async function timeSkippingEnvironment(): Promise<TestWorkflowEnvironment> {
   return startTimeSkippingServer(path);
 }
 
-/** Reduces the SDK's logs to errors, unless the process has already installed a runtime. */
+/** Reduces the SDK's logs, unless the process has already installed a runtime. */
 function quieten(): void {
   try {
-    installRuntime('ERROR');
+    installTestRuntime();
   } catch {
     // The runtime can be installed only once per process. Keep the existing log level.
   }

@@ -15,8 +15,10 @@ import {
   type WorkflowResultType,
 } from '@temporalio/client';
 import type { TestWorkflowEnvironment } from '@temporalio/testing';
+import { addInterceptor } from '../client/extensions/extend-client';
 import { msToTs } from '../core/time/sdk-time';
 import { omitUndefined } from '../core/values/omit-undefined';
+import { terminateWhenIdle } from './terminate-when-idle';
 
 type TestConnection = TestWorkflowEnvironment['connection'];
 type TestService = NonNullable<TestConnection['testService']>;
@@ -51,7 +53,15 @@ class SteppingClient extends Client {
 
   constructor(options: ClientOptions) {
     super(options);
-    this.workflow = new SteppingWorkflowClient({ ...this.workflow.options, connection: this.connection });
+    const { workflow: interceptors = [] } = addInterceptor(
+      terminateWhenIdle(this),
+      this.options.interceptors,
+    );
+    this.workflow = new SteppingWorkflowClient({
+      ...this.workflow.options,
+      connection: this.connection,
+      interceptors,
+    });
   }
 }
 

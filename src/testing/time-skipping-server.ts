@@ -8,6 +8,7 @@ import { pickPort } from '../workers/ports';
 import { probe } from '../workers/local-server/probe';
 import { JAVA_START_SCRIPT } from '../workers/local-server/test-server';
 import { pollFor } from '../util/waiting';
+import { KEEP_TIMERS } from './keep-timers';
 
 /** Time limit of the start, and the interval between checks, in ms. */
 const START_TIMEOUT = 60_000;
@@ -28,6 +29,7 @@ function startWithSdk(
 ): Promise<TestWorkflowEnvironment> {
   return TestWorkflowEnvironment.createTimeSkipping({
     server: { executable: { type: 'existing-path', path }, ...options },
+    plugins: [KEEP_TIMERS],
   });
 }
 

@@ -1,6 +1,7 @@
 import { ApplicationFailure } from '@temporalio/common';
 import {
   DefaultLogger,
+  type LogEntry,
   type LogLevel,
   type MetricsExporterConfig,
   Runtime,
@@ -13,6 +14,9 @@ import { logFormat, logLine } from './telemetry/log-line';
 
 /** A warning of the SDK that is not logged: workers without workflows are intended. */
 const AGENTS_ONLY = 'No workflows registered, not polling for workflow tasks';
+
+/** A warning of the SDK's native code: the server has rejected a workflow task. */
+const TASK_REJECTED = 'Error while completing workflow activation';
 
 /** True if a stopping worker or former leader has handed work back, which is not an error. */
 function isHandingBack(error: unknown): boolean {
@@ -32,18 +36,38 @@ export function installRuntime(
   nativeLogs: 'forward' | 'console' = 'forward',
   metrics?: MetricsExporterConfig,
 ): void {
+  const nativeLevel = level === 'TRACE' ? 'TRACE' : 'ERROR';
+  install({ level, nativeLevel, nativeLogs, metrics, isShown: () => true });
+}
+
+/** Configures the runtime for a test. It logs errors, and rejected workflow tasks, which can make a test hang. */
+export function installTestRuntime(): void {
+  const isShown = ({ level, message }: LogEntry): boolean =>
+    level === 'ERROR' || message.includes(TASK_REJECTED);
+  install({ level: 'WARN', nativeLevel: 'WARN', nativeLogs: 'forward', metrics: undefined, isShown });
+}
+
+interface RuntimeSettings {
+  readonly level: LogLevel;
+  readonly nativeLevel: LogLevel;
+  readonly nativeLogs: 'forward' | 'console';
+  readonly metrics: MetricsExporterConfig | undefined;
+  readonly isShown: (entry: LogEntry) => boolean;
+}
+
+function install({ level, nativeLevel, nativeLogs, metrics, isShown }: RuntimeSettings): void {
   const format = logFormat();
   telemetry.hasJsonLogs = format === 'json';
   Runtime.install({
     logger: new DefaultLogger(level, (entry) => {
       if (entry.message === AGENTS_ONLY || isHandingBack(entry.meta?.['error'])) return;
-      process.stderr.write(logLine(entry, format, hidesContent()));
+      if (isShown(entry)) process.stderr.write(logLine(entry, format, hidesContent()));
     }),
     telemetryOptions: {
       ...omitUndefined({ metrics }),
       logging: {
         ...(nativeLogs === 'forward' ? { forward: {} } : { console: format === 'json' ? { format } : {} }),
-        filter: makeTelemetryFilterString({ core: level === 'TRACE' ? 'TRACE' : 'ERROR', other: 'ERROR' }),
+        filter: makeTelemetryFilterString({ core: nativeLevel, other: 'ERROR' }),
       },
     },
     shutdownSignals: [],

@@ -58,7 +58,9 @@ export function extendClient(client: Client, options: TemporalExtensions, cadre:
     connection: withPlugins(original.connection, []),
     // The election has no user data. If a worker with a wrong key encrypted it, no worker could lead again.
     dataConverter: loadConverter(configured.dataConverter, keyring, electionId(cadre)),
-    ...(keyring === undefined ? {} : { interceptors: guardingStarts(cadre, configured.interceptors) }),
+    ...(keyring === undefined
+      ? {}
+      : { interceptors: addInterceptor(startGuard(cadre), configured.interceptors) }),
   });
   extendedClients.set(extended, { original, extensions, keyring });
   return extended;
@@ -121,15 +123,15 @@ function startGuard(cadre: string): WorkflowClientInterceptor {
   };
 }
 
-function guardingStarts(
-  cadre: string,
+/** Adds a workflow interceptor after the others, in either of the SDK's two formats. */
+export function addInterceptor(
+  added: WorkflowClientInterceptor,
   { workflow = [], ...others }: ClientInterceptors = {},
 ): ClientInterceptors {
-  const guard = startGuard(cadre);
   return {
     ...others,
     workflow: Array.isArray(workflow)
-      ? [...workflow, guard]
-      : { calls: [...(workflow.calls ?? []), () => guard] },
+      ? [...workflow, added]
+      : { calls: [...(workflow.calls ?? []), () => added] },
   };
 }
