@@ -183,7 +183,8 @@ test('a breaker that was closed and idle for ten minutes ends, and the next repo
   });
   await worker.runUntil(async () => {
     const quiet = new TemporalBreakers(environment.client, cadre);
-    const report = { settings: BREAKER_DEFAULTS, calls: [FAILED] };
+    // `tell` repeats a report that times out, and each copy counts. They must not open the breaker.
+    const report = { settings: { ...BREAKER_DEFAULTS, minimumCalls: 1000 }, calls: [FAILED] };
     await tell('quiet', report, quiet);
     const handle = environment.client.workflow.getHandle(breakerId(cadre, 'quiet'));
     await environment.sleep('9m');
