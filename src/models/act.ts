@@ -250,7 +250,8 @@ export async function act<Input, Output>(
     const isConversation = remembering?.isConversation === true;
     const build = isConversation ? buildMessage : buildPrompt;
     const request = await withHandedFiles(await build(definition, input, context), context);
-    const prompt = await withFailedCalls(request, remembering, attempt.scope?.rowCalls ?? context.artifacts);
+    const calls = attempt.scope?.rowCalls ?? context.artifacts;
+    const prompt = await withFailedCalls(request, remembering, calls, remembered?.sender === 'user');
     const opening = {
       prompt: earlier?.isQuoted ? announceNextCall(toMessages(prompt)) : prompt,
       earlierPrompt: earlier || isConversation ? undefined : buildEarlierPrompt(definition, input, context),

@@ -1,6 +1,6 @@
 import { isRecord } from '../values/json';
 import type { ThreadMessage } from './message';
-import type { SentText } from './records';
+import type { Author, SentText } from './records';
 
 export type PagePart = NonNullable<NonNullable<SentText['ui']>['parts']>[number];
 
@@ -19,6 +19,12 @@ export const WITHOUT_TEXT = '[The user sent a message without text.]';
 export function toModelContent(sent: SentText): ThreadMessage['parts'] {
   const { parts } = userMessage('', sent);
   return parts.length > 0 ? parts : [{ type: 'text', text: WITHOUT_TEXT }];
+}
+
+/** Returns the author of the text that {@link toModelContent} returns. */
+export function findSender({ notice, text, files }: SentText): Author {
+  if (notice !== undefined) return 'job';
+  return text.trim() === '' && files.length === 0 ? 'cadre' : 'user';
 }
 
 export function isDataPart({ type }: PagePart): boolean {

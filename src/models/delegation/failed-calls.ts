@@ -5,6 +5,7 @@ import type { Remembering } from '../../core/delegation/types';
 import { type CallStore, openCallStore } from '../../storage/call-places';
 import { usesEarlierLayout } from '../../storage/compat/earlier-layout';
 import { readAccount } from '../../storage/read-account';
+import type { Authored } from '../../core/thread/records';
 import { toMessages } from '../prompt';
 
 /** Matches the text that {@link withFailedCalls} adds. */
@@ -15,6 +16,7 @@ export async function withFailedCalls(
   prompt: string | ModelMessage[],
   remembering: Remembering | undefined,
   store: CallStore,
+  isFromUser = false,
 ): Promise<string | ModelMessage[]> {
   // Workers of earlier versions find a model's call by its request, so that must not change.
   if (remembering?.failed === undefined || usesEarlierLayout()) return prompt;
@@ -25,12 +27,18 @@ export async function withFailedCalls(
   const first = messages.find((message) => message.role === 'user');
   if (first === undefined) return prompt;
   const index = messages.indexOf(first);
+  const nameAuthors = ({ length }: string): Authored =>
+    isFromUser ? { writtenBy: 'cadre', joinedTexts: [{ length, writtenBy: 'user' }] } : {};
   if (typeof first.content === 'string')
-    return messages.with(index, { ...first, content: note + first.content });
+    return messages.with(index, { ...first, content: note + first.content, ...nameAuthors(first.content) });
   // The note joins an existing text if possible, so that cassettes can ignore it.
   const part = first.content.find((one) => one.type === 'text');
   const content = part
-    ? first.content.with(first.content.indexOf(part), { ...part, text: note + part.text })
-    : [{ type: 'text' as const, text: note }, ...first.content];
+    ? first.content.with(first.content.indexOf(part), {
+        ...part,
+        text: note + part.text,
+        ...nameAuthors(part.text),
+      })
+    : [{ type: 'text' as const, text: note, ...(isFromUser && { writtenBy: 'cadre' }) }, ...first.content];
   return messages.with(index, { ...first, content });
 }

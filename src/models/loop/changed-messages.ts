@@ -25,7 +25,7 @@ export function applySummary(
     !(typeof content === 'string' && content.startsWith(SUMMARY_OPENING));
   return [
     ...changed.slice(0, first).filter(isSaid),
-    { role: 'user', content: summaryText({ ...summary, corrections: [] }) },
+    { role: 'user', content: summaryText({ ...summary, corrections: [], userWords: [] }) },
     ...changed.slice(first).flatMap(afterSummary),
   ];
 }

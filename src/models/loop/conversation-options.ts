@@ -11,7 +11,7 @@ import type {
 import type { AgentContext } from '../../activities/agent-context';
 import type { AttemptState } from '../../activities/attempt/attempt-state';
 import type { AgentLike } from '../../activities/tasks/step';
-import type { Exchange, History, HistoryBlock } from '../../core/thread/records';
+import type { Author, Exchange, History, HistoryBlock } from '../../core/thread/records';
 import type { ThreadSummaries } from '../../storage/thread/thread-summaries';
 import type { EarlierTurns } from '../../storage/transcript/entries';
 import type { BreakerKeys } from '../call/breaker-key';
@@ -120,6 +120,8 @@ export interface CheckedWork {
 /** The turns or calls before a conversation. */
 export interface Past {
   readonly earlier?: EarlierTurns | undefined;
+  /** The author of the message that follows them. */
+  readonly sender: Author;
   /** Number of the last turns that a provider has refused, or may have. */
   readonly refused: number;
   /** Number of further refused turns, which are not in the conversation because they were replaced. */

@@ -1,7 +1,8 @@
 /** Finds the part of a conversation that a summary replaces. */
 import type { ModelMessage } from 'ai';
-import { jsonBytes, valueAt } from '../../core/values/json';
+import { valueAt } from '../../core/values/json';
 import { filesIn } from '../../core/values/stored-file';
+import { skipAuthors } from '../../storage/transcript/authors';
 import type { TranscriptMessage } from '../../storage/transcript/entries';
 import type { StepTranscript } from './transcript';
 
@@ -53,8 +54,10 @@ function listCuts(messages: readonly TranscriptMessage[], start: number): number
   return cuts;
 }
 
+/** Authors do not count, because no model gets them. */
 export function sizeOf(value: unknown): number {
-  return filesIn(value).reduce((total, { bytes }) => total + bytes / FILE_RATIO, jsonBytes(value));
+  const text = Buffer.byteLength(JSON.stringify(value, skipAuthors) ?? '');
+  return filesIn(value).reduce((total, { bytes }) => total + bytes / FILE_RATIO, text);
 }
 
 /** Like {@link sizeOf}, for messages whose files have their contents. */

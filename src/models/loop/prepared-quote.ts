@@ -12,9 +12,11 @@ import {
   listParagraphs,
   quoteExchanges,
 } from '../../storage/transcript/as-text';
+import { removeAuthors } from '../../storage/transcript/authors';
 import type { EarlierTurns } from '../../storage/transcript/entries';
 import { replaceQuote } from '../../storage/transcript/quotes';
 import { type Quote, readHanded } from '../delegation/handed-conversation';
+import { restoreAuthors } from './changed-authors';
 import type { Conversing } from './transcript';
 
 /** Ends a run before its first call. The next run starts with the changed quote. */
@@ -110,10 +112,11 @@ async function renderPiece(
   const speakers = { ...reader, others: listOtherSpeakers(agent, exchanges) };
   const messages = joinExchanges(agent, exchanges).map(withoutFiles);
   // The hook may change its messages in place.
-  const copy = JSON.parse(JSON.stringify(messages)) as ModelMessage[];
+  const copy = JSON.parse(JSON.stringify(removeAuthors(messages))) as ModelMessage[];
   const result = await hook([...copy, { role: 'user', content: LAST_MESSAGE }], exchanges);
   const end = result.findLastIndex(({ content }) => JSON.stringify(content).includes(LAST_MESSAGE));
-  const shown = result.slice(0, end < 0 ? undefined : end).filter(({ role }) => role !== 'system');
+  const changed = result.slice(0, end < 0 ? undefined : end).filter(({ role }) => role !== 'system');
+  const shown = restoreAuthors(changed, messages);
   const [request] = messages;
   // The request is a user's text in the whole prompt too, so the hook can still change it there.
   if (isOpen && request?.role === 'user' && shown[0]?.role !== 'user') shown.unshift(request);

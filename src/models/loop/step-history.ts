@@ -9,6 +9,7 @@
 import type { ModelMessage, ToolSet } from 'ai';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { Summary } from '../../storage/transcript/entries';
+import { removeAuthors } from '../../storage/transcript/authors';
 import { joinMessages } from '../../storage/transcript/view';
 import { mapConcurrently } from '../../util/map-concurrently';
 import { applySummary, isSameList } from './changed-messages';
@@ -160,10 +161,8 @@ export class StepHistory {
     const { changed } = this;
     const { transcript } = this.options;
     if (changed === undefined) return undefined;
-    const messages = joinMessages([
-      ...changed.messages,
-      ...transcript.messages.slice(changed.length, length),
-    ]);
+    const added = transcript.messages.slice(changed.length, length);
+    const messages = removeAuthors(joinMessages([...changed.messages, ...added]));
     const summary = transcript.summaryAt(length);
     if (summary === undefined || summary.until === changed.summary?.until) return messages;
     return applySummary(messages, summary, transcript.messages.slice(summary.until, length));

@@ -8,10 +8,11 @@ import type { AgentContext } from '../../activities/agent-context';
 import { countOf } from '../../core/text/count-of';
 import { type FailureType, isCadreError } from '../../core/errors/failures';
 import type { ChatMessage, Exchange, History, Passage, SentText } from '../../core/thread/records';
-import { toModelContent } from '../../core/thread/user-message';
+import { findSender, toModelContent } from '../../core/thread/user-message';
 import { partsOf } from '../../storage/thread/earlier-turns';
 import { addPackedBlock, packExchanges, readExchanges } from '../../storage/thread/history-blocks';
 import { TurnRecords } from '../../storage/thread/thread-store';
+import { attributePrompt } from '../../storage/transcript/authors';
 import { mapConcurrently } from '../../util/map-concurrently';
 import { holdsUntrusted } from '../../util/untrusted';
 import { type MessageFunction, PromptFunctions } from '../prompt-functions';
@@ -30,6 +31,7 @@ const MESSAGE_FAILURES: readonly FailureType[] = ['ConfigInvalid', 'InputInvalid
 const LEFT_OUT: ChatMessage = {
   role: 'user',
   content: '[This message is left out, because it could not be read.]',
+  writtenBy: 'cadre',
 };
 
 export class ImportedPrompts<Input> {
@@ -79,7 +81,7 @@ export class ImportedPrompts<Input> {
       const messages = await this.runPrompt(sent, unprompted?.notes ?? []);
       this.hasChanged = true;
       this.isUntrusted ||= this.hasUntrusted(messages);
-      return { ...rest, messages: [...messages, ...answers] };
+      return { ...rest, messages: [...attributePrompt(messages, findSender(sent)), ...answers] };
     } catch (error) {
       this.context.signal.throwIfAborted();
       if (isCadreError(error) && !MESSAGE_FAILURES.some((type) => type === error.type)) throw error;
@@ -102,7 +104,10 @@ export class ImportedPrompts<Input> {
       mayBeEmpty: sent.text.trim() === '',
     });
     const content = made.length === 0 ? toModelContent(sent) : sent.files;
-    return withAttachments(made, [...content, ...notes.map((text) => ({ type: 'text', text }))]);
+    return withAttachments(made, [
+      ...content,
+      ...notes.map((text) => ({ type: 'text', text, writtenBy: 'cadre' })),
+    ]);
   }
 
   private async parseInput(text: string): Promise<Input> {

@@ -10,14 +10,19 @@ import { omitUndefined } from '../../core/values/omit-undefined';
 import { oneLine } from '../../core/text/one-line';
 import { isAccountTrouble } from '../../core/errors/outcome';
 import { type StoredFile, filesIn, isStoredFile } from '../../core/values/stored-file';
-import type { ChatMessage, Exchange } from '../../core/thread/records';
+import type { ChatMessage, Exchange, History } from '../../core/thread/records';
+import { hasMarkedSummary } from '../../storage/thread/earlier-turns';
 import { hideFilesFrom, isHiddenFrom } from '../../storage/thread/hidden-files';
-import type { View } from '../../storage/transcript/entries';
+import type { EarlierTurns, View } from '../../storage/transcript/entries';
 import { isOverflow } from '../context-overflow';
 import type { Past } from '../loop/conversation-options';
 import type { StepTranscript } from '../loop/transcript';
 
-export const HIDDEN_MESSAGE = '[A message that could not be processed]';
+export const HIDDEN_MESSAGE: ChatMessage = {
+  role: 'user',
+  content: '[A message that could not be processed]',
+  writtenBy: 'cadre',
+};
 const HIDDEN_ANSWER =
   '[This turn is hidden, because the provider refused it. Its calls may have had effects.]';
 
@@ -33,6 +38,8 @@ const GROUPS = 8;
 interface Version {
   readonly exchanges: readonly Exchange[];
   readonly dropsSummary?: true;
+  /** Present if the user's words next to the summary are the suspect. */
+  readonly dropsWords?: true;
 }
 
 interface Search {
@@ -64,8 +71,11 @@ export class RefusedContent {
     if (step > 0 && !isLarge) return false;
     if (this.search?.step !== step) {
       const model = findRefuser(error) ?? transcript.view.earlier?.model;
+      const hasWords = showsUserWords(transcript.view.earlier);
       const list =
-        step > 0 ? hideOldestFiles(exchanges, model) : listVersions(exchanges, model, turn, isLarge);
+        step > 0
+          ? hideOldestFiles(exchanges, model)
+          : listVersions(exchanges, model, turn, { isLarge, hasWords });
       // A fallback may have refused files in an earlier turn, which this request still had.
       const isKnown =
         model !== transcript.view.earlier?.model &&
@@ -77,11 +87,22 @@ export class RefusedContent {
     const { value: version } = versions.next();
     if (version === undefined || view.earlier === undefined || view.summary !== undefined) return false;
     const blocks = [await turn.storeTurns(version.exchanges)];
-    const history = version.dropsSummary ? { blocks } : { ...view.earlier.history, blocks };
+    const history: History = { ...keepSummary(view.earlier.history, version), blocks };
     const earlier = { ...view.earlier, ...omitUndefined({ model }), history };
     await transcript.setView({ ...view, earlier: { ...earlier, hasHidden: true } });
     return true;
   }
+}
+
+function showsUserWords(earlier: EarlierTurns | undefined): boolean {
+  return earlier?.history.userWords !== undefined && hasMarkedSummary(earlier);
+}
+
+/** Returns the fields of `history` that stay in `version`. */
+function keepSummary(history: History, { dropsSummary, dropsWords }: Version): Partial<History> {
+  if (dropsSummary) return {};
+  const { userWords: _userWords, ...withoutWords } = history;
+  return dropsWords ? withoutWords : history;
 }
 
 /** Returns true if the provider may have refused a request for its content. */
@@ -135,7 +156,7 @@ function* listVersions(
   exchanges: readonly Exchange[],
   model: string | undefined,
   { refused, refusedReplaced }: Past,
-  isLarge: boolean,
+  { isLarge, hasWords }: { readonly isLarge: boolean; readonly hasWords: boolean },
 ): Generator<Version, undefined> {
   const change = (from: number, to: number, hide: (exchange: Exchange) => Exchange): Version => ({
     exchanges: exchanges.map((exchange, index) => (index >= from && index < to ? hide(exchange) : exchange)),
@@ -161,6 +182,7 @@ function* listVersions(
   }
   if (old < all) yield change(old, all, (one) => changeMessages(one, hideUserMessage));
   if (refused + refusedReplaced < 2) return;
+  if (hasWords) yield { exchanges, dropsWords: true };
   const size = Math.ceil(old / GROUPS);
   for (let to = old; to > 0; to -= size) yield change(to - size, to, hideTurn);
   yield { ...change(0, all, hideTurn), dropsSummary: true };
@@ -184,14 +206,11 @@ function hideFiles(
 }
 
 function hideUserMessage(message: ChatMessage): ChatMessage {
-  return message.role === 'user' ? { role: 'user', content: HIDDEN_MESSAGE } : message;
+  return message.role === 'user' ? HIDDEN_MESSAGE : message;
 }
 
 function hideTurn(exchange: Exchange): Exchange {
-  const messages = [
-    { role: 'user', content: HIDDEN_MESSAGE },
-    { role: 'assistant', content: HIDDEN_ANSWER },
-  ];
+  const messages = [HIDDEN_MESSAGE, { role: 'assistant', content: HIDDEN_ANSWER }];
   return exchange.slice(0, 1).map(({ agent }) => ({ agent, messages }));
 }
 

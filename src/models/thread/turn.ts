@@ -15,7 +15,7 @@ import type { History, Reply, SentText, StartedTurn } from '../../core/thread/re
 import { toEndingFields } from '../../core/thread/stop-reason';
 import { ANSWER_STEP } from '../../core/thread/turn';
 import { isTurn, turnOfTask } from '../../core/thread/turn-of-task';
-import { toModelContent } from '../../core/thread/user-message';
+import { findSender, toModelContent } from '../../core/thread/user-message';
 import { writeBlock } from '../../storage/thread/history-blocks';
 import { takeOpenedTurn } from '../../storage/thread/opened-turns';
 import { TurnRecords, transcriptFolder } from '../../storage/thread/thread-store';
@@ -115,6 +115,7 @@ export class Turn<Input> {
             ...omitUndefined({ untrusted }),
           }
         : undefined,
+      sender: isHanded ? 'caller' : findSender(this.sent),
       folder: isTurn(context.task) ? transcriptFolder(start.key) : undefined,
       ended: start.state.ended,
       summaries: new ThreadSummaries(context.artifacts, start.key),

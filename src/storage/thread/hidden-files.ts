@@ -1,6 +1,6 @@
 /** Hides a file of an earlier turn from the models that have refused it. Other models still get it. */
 import { type StoredFile, isStoredFile } from '../../core/values/stored-file';
-import type { Exchange } from '../../core/thread/records';
+import type { ChatMessage, Exchange } from '../../core/thread/records';
 
 /** A file in a stored message. */
 interface FilePart extends StoredFile {
@@ -30,10 +30,10 @@ export function hideFilesFrom(
 
 /** Returns the turns as `model` reads them. */
 export function showFilesTo(model: string | undefined, exchanges: readonly Exchange[]): Exchange[] {
-  const show = (part: FilePart): object => {
+  const show = (part: FilePart, { writtenBy }: ChatMessage): object => {
     const text = findNote(model, part);
     const { hiddenFrom: _hiddenFrom, ...file } = part;
-    return text === undefined ? file : { type: 'text', text };
+    return text === undefined ? file : { type: 'text', text, ...(writtenBy && { writtenBy: 'cadre' }) };
   };
   return exchanges.map((exchange) => mapFiles(exchange, show));
 }
@@ -42,13 +42,16 @@ function findNote(model: string | undefined, { hiddenFrom }: FilePart): string |
   return hiddenFrom?.[model ?? UNKNOWN_MODEL];
 }
 
-function mapFiles(exchange: Exchange, change: (file: FilePart) => object): Exchange {
+function mapFiles(exchange: Exchange, change: (file: FilePart, message: ChatMessage) => object): Exchange {
   return exchange.map((passage) => ({
     ...passage,
     messages: passage.messages.map((message) =>
       typeof message.content === 'string'
         ? message
-        : { ...message, content: message.content.map((part) => (isStoredFile(part) ? change(part) : part)) },
+        : {
+            ...message,
+            content: message.content.map((part) => (isStoredFile(part) ? change(part, message) : part)),
+          },
     ),
   }));
 }

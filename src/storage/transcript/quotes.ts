@@ -3,7 +3,8 @@
  * delegate. It is stored as messages with their speakers, and is always rendered from those.
  */
 import type { ModelMessage, ToolResultPart } from 'ai';
-import type { Exchange } from '../../core/thread/records';
+import type { ChatMessage, Exchange } from '../../core/thread/records';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { isStoredFile } from '../../core/values/stored-file';
 
 type Part = Exclude<ModelMessage['content'], string>[number];
@@ -12,11 +13,16 @@ type Part = Exclude<ModelMessage['content'], string>[number];
 export function keepQuotable(exchange: Exchange): Exchange {
   return exchange.map((passage) => ({
     ...passage,
-    messages: (passage.messages as readonly ModelMessage[]).map(({ role, content }) => ({
-      role,
-      content: typeof content === 'string' ? content : content.flatMap(keepQuotablePart),
-    })),
+    messages: passage.messages.map(keepQuotableMessage),
   }));
+}
+
+function keepQuotableMessage({ role, content, writtenBy, joinedTexts }: ChatMessage): ChatMessage {
+  return {
+    role,
+    content: typeof content === 'string' ? content : (content as readonly Part[]).flatMap(keepQuotablePart),
+    ...omitUndefined({ writtenBy, joinedTexts }),
+  };
 }
 
 function keepQuotablePart(part: Part): object[] {

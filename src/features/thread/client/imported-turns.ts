@@ -15,7 +15,7 @@ import {
   UNFINISHED_TOOL,
   joinTexts,
 } from '../../../core/thread/message';
-import type { ChatMessage } from '../../../core/thread/records';
+import type { Authored, ChatMessage } from '../../../core/thread/records';
 import { turnId } from '../../../core/thread/turn';
 import { type PagePart, isDataPart, isLinkedFile } from '../../../core/thread/user-message';
 import type { Upload } from '../../../storage/copies/upload';
@@ -38,7 +38,7 @@ interface Destination extends ImportOptions {
 
 const VALUE_MAXIMUM_LENGTH = 50_000;
 const DENIED = 'The call was refused.';
-const OPENING: ChatMessage = { role: 'user', content: '[The conversation begins.]' };
+const OPENING: ChatMessage = { role: 'user', content: '[The conversation begins.]', writtenBy: 'cadre' };
 const NO_ANSWER: ChatMessage = { role: 'assistant', content: '[This message got no answer.]' };
 
 /** Throws InputTooLarge. */
@@ -130,12 +130,12 @@ function toMessageParts(part: UiPart): MessagePart[] {
 
 function toChatMessage({ role, parts, ui }: ThreadMessage, options: ImportOptions): ChatMessage {
   const toText = (text: string): MessagePart => ({ type: 'text', text });
-  const content = [
-    ...parts.map((part) => (part.type === 'tool' ? toText(describeCall(part, options)) : part)),
-    ...describeLinkedFiles(ui?.parts).map(toText),
-  ];
-  if (content.length === 0) return { role, content: '[A message without text]' };
-  return { role, content: role === 'user' ? content : joinTexts(content) };
+  const said = parts.map((part) => (part.type === 'tool' ? toText(describeCall(part, options)) : part));
+  const notes = describeLinkedFiles(ui?.parts).map(toText);
+  const byCadre: Authored = role === 'user' ? { writtenBy: 'cadre' } : {};
+  if (said.length + notes.length === 0) return { role, content: '[A message without text]', ...byCadre };
+  if (role !== 'user') return { role, content: joinTexts([...said, ...notes]) };
+  return { role, content: [...said, ...notes.map((note) => ({ ...note, ...byCadre }))], writtenBy: 'user' };
 }
 
 function describeLinkedFiles(parts: readonly PagePart[] = []): string[] {

@@ -9,7 +9,7 @@ import { openJournalOf } from '../../../client/task/effects';
 import { type TaskState, planStep } from '../../../core/event-log/state';
 import type { Step } from '../../../core/task/plan';
 import { oneLine, truncate } from '../../../core/text/one-line';
-import type { ChatMessage, SentText } from '../../../core/thread/records';
+import type { Author, ChatMessage, SentText } from '../../../core/thread/records';
 import { ANSWER_STEP } from '../../../core/thread/turn';
 import { WITHOUT_TEXT } from '../../../core/thread/user-message';
 import { filesIn } from '../../../core/values/stored-file';
@@ -32,10 +32,10 @@ export async function readAsked(
   ended: EndedTask,
   overflowed: boolean,
   dependencies: TurnDependencies,
-): Promise<ChatMessage['content']> {
+): Promise<ChatMessage> {
   const text = await readShownText(ended, dependencies);
   const asked = text === undefined ? undefined : { text, files: ended.sent.files };
-  return formatAsked(asked, overflowed, ended.said);
+  return formatAsked(asked, overflowed, ended.sent.notice ? 'job' : 'user', ended.said);
 }
 
 /** Returns undefined if it is not known how the agent would change the text. */
@@ -96,12 +96,22 @@ async function readOpening(
 export function formatAsked(
   asked: Asked | undefined,
   overflowed: boolean,
+  writtenBy: Author,
   said: readonly { readonly text: string }[] = [],
-): ChatMessage['content'] {
+): ChatMessage {
   if (asked === undefined) return HIDDEN_MESSAGE;
   const { files } = asked;
   const texts = [asked, ...said].map(({ text }) => text).filter((text) => text.trim() !== '');
-  if (texts.length === 0 && files.length === 0) return WITHOUT_TEXT;
+  if (texts.length === 0 && files.length === 0)
+    return { role: 'user', content: WITHOUT_TEXT, writtenBy: 'cadre' };
+  return { role: 'user', content: formatContent(texts, files, overflowed), writtenBy };
+}
+
+function formatContent(
+  texts: readonly string[],
+  files: Asked['files'],
+  overflowed: boolean,
+): ChatMessage['content'] {
   if (overflowed) {
     const names = files.map(({ name }) => `[file ${oneLine(name, 100)}]`);
     return [...texts.map((text) => truncate(text, OVERFLOWED_TEXT_LENGTH)), ...names].join('\n');

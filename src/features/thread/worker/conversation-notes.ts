@@ -30,7 +30,7 @@ const DISMISSED = 'This message got no answer, and all calls that waited for the
 
 interface Note {
   /** The user's message, and the sentences that answer it. */
-  readonly content: ChatMessage['content'];
+  readonly asked: ChatMessage;
   readonly sentences: readonly string[];
   readonly isUntrusted?: boolean;
 }
@@ -61,7 +61,7 @@ export class ConversationNotes {
       for (const call of calls.slice(last + 1)) {
         const account = await this.describeWork(task, call);
         await this.add(key, {
-          content: await this.readUnanswered(task, call),
+          asked: await this.readUnanswered(task, call),
           sentences: [
             isDismissed(task, call.id) ? DISMISSED : UNANSWERED,
             ...account,
@@ -84,9 +84,9 @@ export class ConversationNotes {
     const task = await readTurnState(temporal, turn, this.state.undoing?.[turn] !== undefined);
     if (task === undefined) {
       // Temporal has removed the turn's history.
-      const content = isReplaced ? REPLACED : '[An earlier turn was undone.]';
+      const asked = fromCadre(isReplaced ? REPLACED : '[An earlier turn was undone.]');
       const sentences = ['Check the effects of its calls before you rely on them or repeat them.'];
-      for (const key of keys) await this.add(key, { content, sentences });
+      for (const key of keys) await this.add(key, { asked, sentences });
       return;
     }
     for (const [key, calls] of listConversationCalls(task)) {
@@ -94,7 +94,7 @@ export class ConversationNotes {
         const sentences = await this.describeWork(task, call);
         if (sentences.length === 0) continue;
         await this.add(key, {
-          content: isReplaced ? REPLACED : await this.nameUndone(task, call),
+          asked: fromCadre(isReplaced ? REPLACED : await this.nameUndone(task, call)),
           sentences,
         });
       }
@@ -105,7 +105,7 @@ export class ConversationNotes {
   private async addHandoffs(key: string, task: TaskState, call: Step): Promise<void> {
     for (const handoff of callsOf(task, call.id).filter(isHandoff)) {
       const sentences = await this.describeWork(task, handoff);
-      if (sentences.length > 0) await this.add(key, { content: HANDED_OFF, sentences });
+      if (sentences.length > 0) await this.add(key, { asked: fromCadre(HANDED_OFF), sentences });
     }
   }
 
@@ -114,7 +114,7 @@ export class ConversationNotes {
     return `[The turn of this earlier message was undone. It is no new request.]\n${text}`;
   }
 
-  private async readUnanswered(task: TaskState, call: Step): Promise<ChatMessage['content']> {
+  private async readUnanswered(task: TaskState, call: Step): Promise<ChatMessage> {
     const now = stepState(task, call.id);
     const failure = now.kind === 'failed' && now.failure.type !== 'Cancelled' ? now.failure : undefined;
     // The code has given the call up for another reason than its failure, so a guard may have blocked the message.
@@ -122,7 +122,7 @@ export class ConversationNotes {
     const mayBeBlocked = failure === undefined && !isStopped;
     const isHidden = mayBeBlocked || (failure !== undefined && isRefusedAnswer(failure));
     const asked = isHidden ? undefined : await readPrompted(task, call, this.artifacts);
-    return formatAsked(asked, failure?.message.includes('context window') === true);
+    return formatAsked(asked, failure?.message.includes('context window') === true, 'user');
   }
 
   /** The sentences have only the names of tools and agents. */
@@ -136,16 +136,17 @@ export class ConversationNotes {
     return formatAccount(await readAccount(sources, this.artifacts));
   }
 
-  private async add(key: string, { content, sentences, isUntrusted }: Note): Promise<void> {
-    const messages = [
-      { role: 'user', content },
-      { role: 'assistant', content: `[${sentences.join(' ')}]` },
-    ];
+  private async add(key: string, { asked, sentences, isUntrusted }: Note): Promise<void> {
+    const messages = [asked, { role: 'assistant', content: `[${sentences.join(' ')}]` }];
     const before = { blocks: [], ...this.notes.get(key), ...(isUntrusted && { untrusted: isUntrusted }) };
     // All agents read an imported passage unchanged.
     const passage = { agent: 'The assistant', messages, imported: true } as const;
     this.notes.set(key, await appendExchange(this.artifacts, this.thread, before, [passage]));
   }
+}
+
+function fromCadre(content: string): ChatMessage {
+  return { role: 'user', content, writtenBy: 'cadre' };
 }
 
 function hasHistory(task: TaskState, call: Step): boolean {

@@ -24,7 +24,7 @@ import type { ArtifactStore } from '../../../storage/artifact-store';
 import { adoptFiles } from '../../../storage/store-file';
 import { conversationAt } from '../../../storage/transcript/entries';
 import { TranscriptReader, listChanges } from '../../../storage/transcript/read-transcript';
-import { joinMessages } from '../../../storage/transcript/view';
+import { attributeOpening, joinMessages } from '../../../storage/transcript/view';
 import { readWorkingVersion } from '../../workspace/client/turn-workspace';
 import { describeEffects } from '../client/turn-effects';
 import type { TurnDependencies } from './dependencies';
@@ -62,8 +62,7 @@ export async function reportDismissal(
   const streamed = toMessageParts(shown ?? []);
   const parts = markUndone(streamed, (await describeEffects(task, streamed, artifacts)).undoneCalls);
   const recorded = await readConversation(task, step, artifacts);
-  const asked =
-    handed.length === 0 ? [{ role: 'user', content: await readAsked(ended, false, dependencies) }] : [];
+  const asked = handed.length === 0 ? [await readAsked(ended, false, dependencies)] : [];
   const messages = recorded ?? asked;
   const handedParts = handed.flatMap((passage) => earlierParts(passage.messages, []));
   const ownParts = withoutKnown(parts, handedParts);
@@ -96,9 +95,11 @@ async function readConversation(
   const place = journal.begun.findLast(({ transcript }) => transcript)?.place;
   if (place === undefined) return undefined;
   const changes = listChanges(journal.begun, conversationAt(place));
-  const all = await new TranscriptReader(journal, artifacts).readMessages(changes);
+  const stored = await new TranscriptReader(journal, artifacts).readMessages(changes);
+  const view = changes.findLast((change) => change.view)?.view;
+  const all = view === undefined ? stored : attributeOpening(view, stored);
   // After a handoff, the opening repeats the conversation that the thread already has.
-  const opening = step.id === ANSWER_STEP ? 0 : changes.findLast(({ view }) => view)?.view?.opening;
+  const opening = step.id === ANSWER_STEP ? 0 : view?.opening;
   const messages = joinMessages(all.slice(opening));
   return canonicalJson(withoutOpenCalls(messages)) === canonicalJson(messages) ? messages : undefined;
 }

@@ -43,10 +43,7 @@ export async function reportFailure(ended: EndedTask, dependencies: TurnDependen
     ? HIDDEN_MESSAGE
     : await readAsked(ended, overflowed, dependencies);
   const keepsUntrusted = (isUntrusted && half !== '') || holdsUntrusted(JSON.stringify(asked));
-  const messages = [
-    { role: 'user', content: asked },
-    { role: 'assistant', content: half === '' ? note : `${half}\n\n${note}` },
-  ];
+  const messages = [asked, { role: 'assistant', content: half === '' ? note : `${half}\n\n${note}` }];
   return {
     outcome: { failure },
     answer: { id: turn, role: 'assistant', turn, text: joinTexts(parts), parts, agent, failure },
@@ -77,10 +74,7 @@ export async function reportLoss(
   const failure = { type, message };
   const note =
     '[The answer to this message was lost. Its calls may have run, so check their effects before you repeat them.]';
-  const messages = [
-    { role: 'user', content: await readAsked(ended, false, dependencies) },
-    { role: 'assistant', content: note },
-  ];
+  const messages = [await readAsked(ended, false, dependencies), { role: 'assistant', content: note }];
   return {
     outcome: { failure },
     answer: { id: turn, role: 'assistant', turn, text: '', parts: [], agent, failure },

@@ -1,6 +1,12 @@
 /** Keeps the notice of a job in its thread: if its turn never begins, and if an edit replaces that turn. */
 import { type Notice, jobOfTask } from '../../../core/thread/job';
-import type { EndedTurn, SentText, StartedTurn, ThreadState } from '../../../core/thread/records';
+import type {
+  ChatMessage,
+  EndedTurn,
+  SentText,
+  StartedTurn,
+  ThreadState,
+} from '../../../core/thread/records';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { appendExchange } from '../../../storage/thread/history-blocks';
 import { JobList } from '../../../storage/thread/job-list';
@@ -80,8 +86,8 @@ async function addToHistory(
   sent: SentText,
   answer: string,
 ): Promise<ThreadState> {
-  const messages = [
-    { role: 'user', content: sent.text },
+  const messages: ChatMessage[] = [
+    { role: 'user', content: sent.text, writtenBy: 'job' },
     { role: 'assistant', content: answer.trim() || NO_ANSWER },
   ];
   // All agents read an imported passage unchanged.

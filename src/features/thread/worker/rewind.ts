@@ -9,7 +9,7 @@
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { LEFT_THREAD_MEMO } from '../../../core/naming/names';
 import { omitUndefined } from '../../../core/values/omit-undefined';
-import { NEW_THREAD, type SentText, type ThreadState } from '../../../core/thread/records';
+import { type ChatMessage, NEW_THREAD, type SentText, type ThreadState } from '../../../core/thread/records';
 import { appendExchange } from '../../../storage/thread/history-blocks';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import { untrusted } from '../../../util/untrusted';
@@ -81,8 +81,8 @@ export async function rewind(
     replaced.length === 0
       ? `Earlier turns ${state.undoing === undefined ? 'were' : 'are being'} undone`
       : 'I have replaced earlier messages, which you no longer see';
-  const messages = [
-    { role: 'user', content: `[${cause}.]` },
+  const messages: ChatMessage[] = [
+    { role: 'user', content: `[${cause}.]`, writtenBy: 'cadre' },
     { role: 'assistant', content: note },
   ];
   const history = await appendExchange(artifacts, key, state.history, [{ agent, messages }]);

@@ -16,7 +16,7 @@ import type {
   TurnOutcome,
 } from '../../../core/thread/records';
 import { ANSWER_STEP } from '../../../core/thread/turn';
-import { toModelContent } from '../../../core/thread/user-message';
+import { findSender, toModelContent } from '../../../core/thread/user-message';
 import { RESULT_BYTES, truncateBytes } from '../../../models/cut-bytes';
 import { earlierParts } from '../../../models/thread/earlier-parts';
 import { load } from '../../../storage/stored-values';
@@ -105,7 +105,10 @@ export async function reportAnswer(
       exchange.push({ agent, messages: reply.messages });
       continue;
     }
-    const asked = exchange.length === 0 ? [{ role: 'user', content: toModelContent(sent) }] : [];
+    const asked =
+      exchange.length === 0
+        ? [{ role: 'user', content: toModelContent(sent), writtenBy: findSender(sent) }]
+        : [];
     const short = truncateBytes(text, RESULT_BYTES).trim() || '(no text)';
     const content = isTrusted ? short : untrusted(`agent ${agent}`, short);
     exchange.push({ agent, messages: [...asked, { role: 'assistant', content }] });

@@ -4,13 +4,14 @@
  */
 import { isRecord, valueAt } from '../../../core/values/json';
 import { DROPPED_CALL } from '../../../models/loop/dropped-call';
+import { NOTE_LABEL } from '../../../storage/transcript/as-text';
 import { isPartOfAnswer } from './earlier-roles';
 import { mapTexts } from './earlier-texts';
 
 const REMINDER = `Your last answer was not used: ${DROPPED_CALL}.`;
 /** A handoff and `remembers` quote a conversation as text. The group is the answer, which follows its reminder again. */
 const QUOTED_TRY = new RegExp(
-  `^(\\S+ said:\\n(?:(?!\\n\\n\\S+ said:\\n)[^])*?)\\n\\n(?:The user said:\\n)?${REMINDER}[^\\n]*\\n\\n(?=\\1)`,
+  `^(\\S+ said:\\n(?:(?!\\n\\n\\S+ said:\\n)[^])*?)\\n\\n(?:The user said:\\n|${NOTE_LABEL})?${REMINDER}[^\\n]*\\n\\n(?=\\1)`,
   'gm',
 );
 
