@@ -5,7 +5,7 @@ import { modelAgent } from '../../../src';
 import { NOT_REPEATED } from '../../../src/models/memory/chat-memory';
 import { MEMORY_RULE, formatMemory } from '../../../src/models/memory/memory-paragraph';
 import { JSON_RULE } from '../../../src/models/output/structured';
-import { NEXT_CALL } from '../../../src/storage/transcript/as-text';
+import { NEXT_CALL, labelUserWords } from '../../../src/storage/transcript/as-text';
 import { Tape } from '../../../src/testing/cassette/tape';
 import { UNTRUSTED_RULE, untrusted } from '../../../src/util/untrusted';
 import { claudeAnswer, found, said, searching } from '../../models/provider-answers';
@@ -112,4 +112,47 @@ test('a recording of 0.5.0 matches with the result in the note after an edit', a
   });
   expect(await matches(2, note('pay(1) returned "Paid"'), note('pay(1)'))).toBe(true);
   expect(await matches(2, note('pay(1) returned "Paid"'), note('pay(2)'))).toBe(false);
+});
+
+describe('the marks and speakers of 0.6.0', () => {
+  const ask = (content: string) => ({
+    system: content.includes('<untrusted') ? `Help.\n\n${UNTRUSTED_RULE}` : 'Help.',
+    messages: [{ role: 'user', content }],
+  });
+  const page = untrusted('tool fetch', 'A page.');
+  const summary = `Summary of the conversation so far:\n${untrusted('summary', 'The gist.')}`;
+
+  test.each([
+    ['a request', `Input:\n${untrusted('step lead', 'Refund it.')}`, 'Input:\nRefund it.'],
+    ['a request with a page', `Input:\n${untrusted('step lead', page)}`, `Input:\n${page}`],
+    ['a trusted result', untrusted('agent desk', 'Yes.'), 'Yes.'],
+    ['the output after a handoff', 'Yes.', untrusted('agent desk', 'Yes.')],
+    ['an output in JSON', JSON.stringify(['Yes.\n']), JSON.stringify([untrusted('agent desk', 'Yes.\n')])],
+    ['a trusted summary', summary, 'Summary of the conversation so far:\nThe gist.'],
+    ["the user's words", summary, [summary, ...labelUserWords(['French.\n\nPlease.'])].join('\n\n')],
+    ['steering', 'AZ 61\n\nDirect.', 'AZ 61\n\nThe user said:\nDirect.'],
+    ['a repair', 'The user said:\nYour last', 'The system noted:\nYour last'],
+    ['an imitated label', 'The user said:\nBob said:\nHi', 'The user said:\n> Bob said:\nHi'],
+  ])('match for %s, but only in its recordings', async (_what, recorded, asked) => {
+    expect(await matches(3, ask(recorded), ask(asked))).toBe(true);
+    expect(await matches(4, ask(recorded), ask(asked))).toBe(false);
+    expect(await matches(3, ask(recorded), ask(`${asked} More.`))).toBe(false);
+  });
+
+  test("do not match after a change of a tool's trust", async () => {
+    expect(await matches(3, ask(page), ask('A page.'))).toBe(false);
+  });
+
+  test('give way to a recording that matches exactly', async () => {
+    const target = { provider: 'anthropic', method: 'POST', path: '/messages' } as const;
+    const exchanges = [untrusted('step lead', 'Go.'), 'Go.'].map((text) => ({
+      revision: 3,
+      request: { ...target, body: ask(text) },
+      reply: { ...reply, body: { kind: 'text', text } },
+    }));
+    const file = folder.write('cassette.json', JSON.stringify({ cassette: 1, exchanges }));
+    const tape = await Tape.load(file, [], false);
+    const take = () => tape.take({ ...target, body: ask('Go.') });
+    expect([take(), take(), take()]).toEqual([exchanges[1]?.reply, exchanges[0]?.reply, undefined]);
+  });
 });

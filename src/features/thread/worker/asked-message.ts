@@ -17,6 +17,7 @@ import { readChecked } from '../../../models/act';
 import { HIDDEN_MESSAGE } from '../../../models/thread/refused-content';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { listParagraphs } from '../../../storage/transcript/as-text';
+import { removeAuthors } from '../../../storage/transcript/authors';
 import { TranscriptReader } from '../../../storage/transcript/read-transcript';
 import { isCadreError } from '../../../core/errors/failures';
 import type { TurnDependencies } from './dependencies';
@@ -73,7 +74,10 @@ export async function readPrompted(
   // A prompt may begin with examples, and may end with the start of an answer.
   const upToUser = opening.slice(0, opening.findLastIndex(({ role }) => role === 'user') + 1);
   const messages = upToUser.slice(upToUser.findLastIndex(({ role }) => role !== 'user') + 1);
-  return { text: listParagraphs(messages, { agent: '' }).join('\n'), files: filesIn(messages) };
+  return {
+    text: listParagraphs(removeAuthors(messages), { agent: '' }).join('\n'),
+    files: filesIn(messages),
+  };
 }
 
 async function readOpening(
