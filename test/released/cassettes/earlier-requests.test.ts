@@ -84,14 +84,14 @@ test.each([
   ['', 'agent clerk', 'Step "lead.clerk" (clerk) failed: Broken'],
   ['Input:\n', 'step buyer', 'Buy it.'],
 ])(
-  'only a recording of 0.5.0 matches without the marks that a failure caused: %s%s',
+  'only an earlier recording matches without the marks that a failure caused: %s%s',
   async (start, from, text) => {
     const [marked, plain] = [untrusted(from, text), text].map((one) => ({
       messages: [{ role: 'user', content: start + one }],
     }));
     expect(await matches(2, marked, plain)).toBe(true);
-    expect(await matches(3, marked, plain)).toBe(false);
-    expect(await matches(2, plain, marked)).toBe(false);
+    expect(await matches(4, marked, plain)).toBe(false);
+    expect(await matches(4, plain, marked)).toBe(false);
   },
 );
 

@@ -150,13 +150,14 @@ describe('a summary', () => {
   test("that is marked keeps only a person's short messages, and a write still asks", async () => {
     const thread = open('desk');
     await thread.append([{ id: 'old', role: 'user', parts: [{ type: 'text', text: 'Imported.' }] }]);
-    await say(thread, `[Note] ${WISH}`, ['', use('weather')]);
+    await say(thread, `[Note] ${WISH}`, ['']);
     await say(thread, 'Replaced.', [use('manual')], { id: 'first' });
     await say(thread, 'Edited.', [], { replaces: 'first' });
     await say(thread, 'Report.', [use('report', { input: 'sales' })]);
     await waitFor(() => lastText().includes('[Notice'));
+    await say(thread, 'Weather?', [use('weather')]);
     await summarise(thread);
-    expect(listWords()).toEqual(['Imported.', `[Note] ${WISH}`, 'Edited.', 'Report.']);
+    expect(listWords()).toEqual(['Imported.', `[Note] ${WISH}`, 'Edited.', 'Report.', 'Weather?']);
     expect(lastText()).not.toMatch(/Your last answer|Notice|Replaced/);
 
     replies = [use('order')];
