@@ -252,7 +252,9 @@ describe('a handoff', () => {
 
   test("does not label the placeholder of a failed turn as the user's", async () => {
     const thread = open('desk');
-    await expect(say(thread, 'One.', [{ kind: 'answer', finish: 'content-filter' }])).rejects.toThrow();
+    await expect(say(thread, 'One.', [{ kind: 'answer', finish: 'content-filter' }])).rejects.toThrow(
+      'failed',
+    );
     await say(thread, 'Two.', [use('transfer_to_next')]);
     expect(lastText()).toContain('The system noted:\n[A message that could not be processed]');
   });
