@@ -23,7 +23,14 @@ import { isCadreError } from '../../../core/errors/failures';
 import type { TurnDependencies } from './dependencies';
 import type { EndedTask } from './turn-report';
 
-type Asked = Pick<SentText, 'text' | 'files'>;
+interface Asked extends Pick<SentText, 'text' | 'files'> {
+  /** Default: the user. */
+  readonly writtenBy?: Author | undefined;
+}
+
+interface Opening extends Pick<Asked, 'writtenBy'> {
+  readonly messages: readonly ModelMessage[];
+}
 
 /** Length to which a message is cut after it has exceeded the context window. */
 const OVERFLOWED_TEXT_LENGTH = 4000;
@@ -35,8 +42,10 @@ export async function readAsked(
   dependencies: TurnDependencies,
 ): Promise<ChatMessage> {
   const text = await readShownText(ended, dependencies);
-  const asked = text === undefined ? undefined : { text, files: ended.sent.files };
-  return formatAsked(asked, overflowed, ended.sent.notice ? 'job' : 'user', ended.said);
+  const { files, notice } = ended.sent;
+  const writtenBy: Author = notice ? 'job' : 'user';
+  const asked = text === undefined ? undefined : { text, files, writtenBy };
+  return formatAsked(asked, overflowed, ended.said);
 }
 
 /** Returns undefined if it is not known how the agent would change the text. */
@@ -71,12 +80,14 @@ export async function readPrompted(
     throw error;
   });
   if (opening === undefined) return undefined;
+  const { messages: all, writtenBy } = opening;
   // A prompt may begin with examples, and may end with the start of an answer.
-  const upToUser = opening.slice(0, opening.findLastIndex(({ role }) => role === 'user') + 1);
+  const upToUser = all.slice(0, all.findLastIndex(({ role }) => role === 'user') + 1);
   const messages = upToUser.slice(upToUser.findLastIndex(({ role }) => role !== 'user') + 1);
   return {
     text: listParagraphs(removeAuthors(messages), { agent: '' }).join('\n'),
     files: filesIn(messages),
+    writtenBy,
   };
 }
 
@@ -84,27 +95,27 @@ async function readOpening(
   task: TaskState,
   step: Step,
   artifacts: ArtifactStore,
-): Promise<ModelMessage[] | undefined> {
+): Promise<Opening | undefined> {
   const journal = await openJournalOf(task, step, artifacts, step.agent);
   const first = journal.begun.findLast(({ transcript }) => transcript?.from === 0)?.transcript;
   if (first?.view !== undefined) {
     const messages = await new TranscriptReader(journal, artifacts).readMessages([first]);
-    return messages.slice(0, first.view.opening);
+    return { messages: messages.slice(0, first.view.opening), writtenBy: first.view.openingBy };
   }
   // The step has ended before its first model call, for example at its budget.
   const entry = journal.begun.findLast(({ name }) => name === `${step.agent}: prompt`);
-  return entry && ((await journal.recall(entry.call))?.result as ModelMessage[] | undefined);
+  const messages = entry && ((await journal.recall(entry.call))?.result as ModelMessage[] | undefined);
+  return messages && { messages };
 }
 
 /** `said`: the texts from `turn.say`. */
 export function formatAsked(
   asked: Asked | undefined,
   overflowed: boolean,
-  writtenBy: Author,
   said: readonly { readonly text: string }[] = [],
 ): ChatMessage {
   if (asked === undefined) return HIDDEN_MESSAGE;
-  const { files } = asked;
+  const { files, writtenBy = 'user' } = asked;
   const texts = [asked, ...said].map(({ text }) => text).filter((text) => text.trim() !== '');
   if (texts.length === 0 && files.length === 0)
     return { role: 'user', content: WITHOUT_TEXT, writtenBy: 'cadre' };

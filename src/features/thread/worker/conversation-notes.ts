@@ -122,7 +122,7 @@ export class ConversationNotes {
     const mayBeBlocked = failure === undefined && !isStopped;
     const isHidden = mayBeBlocked || (failure !== undefined && isRefusedAnswer(failure));
     const asked = isHidden ? undefined : await readPrompted(task, call, this.artifacts);
-    return formatAsked(asked, failure?.message.includes('context window') === true, 'user');
+    return formatAsked(asked, failure?.message.includes('context window') === true);
   }
 
   /** The sentences have only the names of tools and agents. */
