@@ -254,7 +254,8 @@ export async function act<Input, Output>(
     const prompt = await withFailedCalls(request, remembering, calls, remembered?.sender === 'user');
     const opening = {
       prompt: earlier?.isQuoted ? announceNextCall(toMessages(prompt)) : prompt,
-      earlierPrompt: earlier || isConversation ? undefined : buildEarlierPrompt(definition, input, context),
+      earlierPrompt:
+        earlier || isConversation ? undefined : await buildEarlierPrompt(definition, input, context),
     };
     // With a workspace, the agent's output is more than the answer of its model.
     const inRole = role && workspace === undefined ? followRole(conversation, role) : conversation;

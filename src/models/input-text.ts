@@ -6,6 +6,7 @@ import { listUntrustedSteps } from '../core/task/author';
 import { WORKFLOW_CODE } from '../core/task/step-inputs';
 import { isRecord } from '../core/values/json';
 import { usesEarlierLayout } from '../storage/compat/earlier-layout';
+import { escapeLabels } from '../storage/transcript/as-text';
 import { markWithoutGuard, untrusted } from '../util/untrusted';
 
 type KnownAuthors = Pick<AttemptState, 'authors' | 'untrustedOutputs'>;
@@ -26,17 +27,18 @@ export function formatInput(
   input: unknown,
   { inputFrom, authors, untrustedOutputs }: InputSources,
 ): string[] {
+  if (input === undefined || input === null) return [];
+  // The marks would tell the model to ignore its request. The request may quote a stranger who imitates a speaker.
+  if (authors?.isRequest) return [`Input:\n${escapeLabels(toText(input))}`];
   const needs = listNeeds(input);
   if (needs !== undefined) {
     return Object.entries(needs).map(([step, output]) => {
-      const isPlain = authors?.isRequest ?? authors?.trustedSteps?.includes(step);
+      const isPlain = authors?.trustedSteps?.includes(step);
       const text = isPlain ? toText(output) : untrusted(`step ${step}`, toText(output));
       return `Output of step ${step}:\n${text}`;
     });
   }
-  if (input === undefined || input === null) return [];
-  // The marks would tell the model to ignore its request.
-  const steps = authors?.isRequest ? [] : listUntrustedSteps(inputFrom, authors);
+  const steps = listUntrustedSteps(inputFrom, authors);
   if (steps.length > 0) return [`Input:\n${untrusted(describeOrigin(steps), toText(input))}`];
   const hasOutputs = untrustedOutputs !== undefined && untrustedOutputs.origins.size > 0;
   return [`Input:\n${hasOutputs ? markOutputs(input, untrustedOutputs) : toText(input)}`];

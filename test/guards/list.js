@@ -482,6 +482,53 @@ const ACCESS = [
     test: { file: 'test/models/differential/guards.test.ts', title: 'an approval holds for %s' },
   },
   {
+    title: 'authors: the output after a handoff is that of the last agent',
+    file: 'src/core/task/find-authors.ts',
+    text: 'return findUntrustedAuthor(state, handoff, false);',
+    replacement: 'return own;',
+    test: {
+      file: 'test/activities/team/authors.test.ts',
+      title: 'names the last agent of a handoff, for a call from code',
+    },
+  },
+  {
+    title: "authors: a user's function around a handoff stays an author",
+    file: 'src/core/task/find-authors.ts',
+    text: 'if (own !== undefined && !handoff.call?.isAnswer) return own;',
+    replacement: '',
+    test: {
+      file: 'test/activities/team/authors.test.ts',
+      title: 'a function around a model agent stays the author of its output after a handoff',
+    },
+  },
+  {
+    title: "authors: an agent cannot imitate a person's refusal",
+    file: 'src/core/task/find-authors.ts',
+    text: '&& isPersonsRefusal(now.failure);',
+    replacement: '&& (void isPersonsRefusal, true);',
+    test: {
+      file: 'test/activities/team/authors.test.ts',
+      title: 'an approved agent that fails like a refusal stays the author of its failure',
+    },
+  },
+  {
+    title: 'authors: a vote with an untrusted voter or arbiter is untrusted',
+    file: 'src/core/task/find-authors.ts',
+    text: 'return isByQuorum || now.isDecisionTrusted ? undefined : UNNAMED;',
+    replacement: 'return void isByQuorum;',
+    test: { file: 'test/server/trust/paths.test.ts', title: '%s' },
+  },
+  {
+    title: 'authors: a summary of untrusted text keeps its marks',
+    file: 'src/models/loop/compaction.ts',
+    text: 'isSummaryTrusted: !hasReadUntrusted',
+    replacement: 'isSummaryTrusted: (void hasReadUntrusted, true)',
+    test: {
+      file: 'test/features/thread/server/speakers.test.ts',
+      title: "that is marked keeps only a person's short messages, and a write still asks",
+    },
+  },
+  {
     title: 'a text file of AI SDK 7 keeps its untrusted marks',
     file: 'src/models/providers/convert-files.ts',
     text: "file.type === 'text' && holdsUntrusted(file.text)",

@@ -101,7 +101,7 @@ export class CallMatcher {
       tallies,
       writes,
       followsWork,
-      isWrapped,
+      isAnswer,
       showsActivity,
       ...options
     } = all;
@@ -134,7 +134,7 @@ export class CallMatcher {
           tallies,
           writes,
           followsWork,
-          isWrapped,
+          isAnswer,
           showsActivity,
         }),
         ...continued,

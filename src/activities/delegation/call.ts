@@ -43,7 +43,7 @@ export type HandoffOptions = Omit<AgentCallOptions, 'conversation'> & {
   readonly tallies?: readonly CallTally[];
   readonly writes?: readonly string[];
   readonly followsWork?: true;
-  readonly isWrapped?: true;
+  readonly isAnswer?: true;
   readonly showsActivity?: true;
 };
 

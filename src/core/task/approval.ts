@@ -104,4 +104,18 @@ export function isApprovalFailure({ type }: Pick<FailureInfo, 'type'>): boolean 
   return APPROVAL_FAILURES.some((one) => one === type);
 }
 
+export const NO_ANSWER: FailureInfo = { type: 'ApprovalTimedOut', message: 'Nobody answered in time' };
+const SAID_NO = 'A person said no';
+
+/** Returns the failure of a step that a person has refused. */
+export function refusalFailure(note: string): FailureInfo {
+  return { type: 'ApprovalRefused', message: note === '' ? SAID_NO : `${SAID_NO}: ${note}` };
+}
+
+/** Like {@link isApprovalFailure}, but false for an agent's own failure of such a type. */
+export function isPersonsRefusal(failure: FailureInfo): boolean {
+  const { message } = failure;
+  return isApprovalFailure(failure) && (message === NO_ANSWER.message || message.startsWith(SAID_NO));
+}
+
 const APPROVAL_FAILURES: readonly FailureType[] = ['ApprovalRefused', 'ApprovalTimedOut'];

@@ -11,7 +11,7 @@ import { type TaskState, actorOf, planStep, policyOf, stepState } from '../event
 import { PERSON } from '../naming/names';
 import { valueAt } from '../values/json';
 import { omitUndefined } from '../values/omit-undefined';
-import { isApprovalFailure } from './approval';
+import { isPersonsRefusal } from './approval';
 import { type InputAuthors, type UntrustedAuthor, listUntrustedSteps } from './author';
 import { type Step, withFallbacks } from './plan';
 import { inputSteps, stepInputs } from './step-inputs';
@@ -38,7 +38,7 @@ export function findUntrustedAuthor(
   const handoff = findAnsweringHandoff(state, step);
   if (handoff === undefined) return own;
   // A user's function around the agent may have changed the answer.
-  if (handoff.call?.isWrapped && own !== undefined) return own;
+  if (own !== undefined && !handoff.call?.isAnswer) return own;
   return findUntrustedAuthor(state, handoff, false);
 }
 
@@ -148,7 +148,7 @@ function isOnlyRefusal(state: TaskState, step: Step): boolean {
   const now = stepState(state, step.id);
   if (now.kind !== 'failed') return false;
   const cause = uncaughtCall(state, step, now.failure);
-  if (cause === undefined) return step.approval !== undefined && isApprovalFailure(now.failure);
+  if (cause === undefined) return step.approval !== undefined && isPersonsRefusal(now.failure);
   const ended = stepState(state, cause.id);
   if (ended.kind !== 'failed') return false;
   const passedOn = callError({ id: cause.id, agent: actorOf(state, cause) }, ended.failure);

@@ -2,7 +2,14 @@
  * Messages from people and timers to a task, and the events that they cause. The workflow and the log share
  * this code.
  */
-import { type HumanAnswer, ANSWERS, NOTE_MAXIMUM_LENGTH, readHumanAnswer } from './approval';
+import {
+  type HumanAnswer,
+  ANSWERS,
+  NOTE_MAXIMUM_LENGTH,
+  readHumanAnswer,
+  NO_ANSWER,
+  refusalFailure,
+} from './approval';
 import { type QuestionFailure, TASK_ANSWERS_MAXIMUM_BYTES } from './questions';
 import { CadreError, type FailureInfo, inputInvalid } from '../errors/failures';
 import { isRecord, jsonBytes } from '../values/json';
@@ -118,8 +125,7 @@ export function answerEvents(state: TaskState, answering: HumanAnswer, at: numbe
   }
   const answered: TaskEvent = { type: 'approvalAnswered', ...answering, at };
   if (answer === 'yes') return [answered];
-  const message = `A person said no${note === '' ? '' : `: ${note}`}`;
-  return [answered, failureEvent(state, step, { type: 'ApprovalRefused', message })];
+  return [answered, failureEvent(state, step, refusalFailure(note))];
 }
 
 /** Name of the memo that lists the steps that wait for an answer, by step id. */
@@ -253,4 +259,3 @@ export function timerEvents(state: TaskState, summary: string): TaskEvent[] {
 
 /** The same failure as that of an activity that reaches this limit. */
 const OUT_OF_TIME: FailureInfo = { type: 'TimedOut', message: 'Timed out: SCHEDULE_TO_CLOSE' };
-const NO_ANSWER: FailureInfo = { type: 'ApprovalTimedOut', message: 'Nobody answered in time' };

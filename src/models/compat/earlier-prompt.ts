@@ -2,6 +2,7 @@
 import type { ModelMessage } from 'ai';
 import type { AgentContext } from '../../activities/agent-context';
 import type { MessageFunction } from '../prompt-functions';
+import { load } from '../../storage/stored-values';
 import { readAuthors } from '../input-text';
 import { stepPrompt } from '../prompt';
 
@@ -9,14 +10,16 @@ import { stepPrompt } from '../prompt';
  * Returns the default prompt of 0.3.0, which had a line for an empty instruction, and marks for every step in the
  * input. Undefined if today's is the same.
  */
-export function buildEarlierPrompt<Input>(
+export async function buildEarlierPrompt<Input>(
   { prompt }: { readonly prompt?: MessageFunction<Input> },
   input: Input,
   context: AgentContext,
-): string | undefined {
-  if (prompt !== undefined || context.conversation !== undefined) return undefined;
-  const differs = context.instruction === '' || readAuthors(input, context).authors !== undefined;
-  return differs ? stepPrompt(input, context, undefined, true) : undefined;
+): Promise<string | undefined> {
+  const { conversation, instruction, artifacts } = context;
+  const hasFewerMarks = readAuthors(input, context).authors !== undefined;
+  const lacksLine = instruction === '' && conversation === undefined;
+  if (prompt !== undefined || !(hasFewerMarks || lacksLine)) return undefined;
+  return stepPrompt(input, context, conversation && (await load(artifacts, conversation)), true);
 }
 
 /** Replaces the text of a default prompt, and keeps its files. */

@@ -84,7 +84,7 @@ async function makeOpening(
   const made = await (turn?.makeOpening() ?? withHandedFiles(await build(speaker, input, context), context));
   const own = new FileContents(context.artifacts).toReferences(toMessages(made));
   const messages = remembering ? await withEarlierCalls(own, recorded, remembering, context) : own;
-  const earlier = turn ? undefined : buildEarlierPrompt(speaker, input, context);
+  const earlier = turn ? undefined : await buildEarlierPrompt(speaker, input, context);
   const isEarlier = earlier !== undefined && JSON.stringify(recorded).includes(JSON.stringify(earlier));
   return normalize(isEarlier ? replacePromptText(messages, earlier) : messages);
 }
