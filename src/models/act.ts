@@ -243,7 +243,7 @@ export async function act<Input, Output>(
   const ending = mayBeSilent ? new DelegateEnding(transcript, mayWrite) : undefined;
   const remembering = isOwnStep ? attempt.remembering : undefined;
   const converseInStep = async (): Promise<Output> => {
-    const reader = { reader: definition.name, model: modelName(conversation.settings.model) };
+    const reader = { reader: definition.name, model: modelName(conversation.settings.model), input };
     const remembered = remembering && (await openEarlierCalls(remembering, context, reader));
     const earlier = remembered?.earlier;
     if (earlier?.untrusted) conversation.tools.trust.readsAgent('text of an earlier call');

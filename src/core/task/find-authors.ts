@@ -105,7 +105,8 @@ function findOtherAuthor(
   const isCaller = kind !== 'completed' && kind !== 'failed';
   if (isCaller) return step.run || isTrustedAgent(state, agent) ? UNNAMED : undefined;
   const author = findUntrustedAuthor(state, step, kind === 'failed') ?? UNNAMED;
-  return author.agent === agent ? undefined : author;
+  // A reader would take "the agent of that step" for the one in the plan, and not for its replacement.
+  return author.agent !== undefined && author.agent === step.agent ? undefined : author;
 }
 
 function findAmongAgents(state: TaskState, agents: readonly string[]): UntrustedAuthor | undefined {

@@ -1,4 +1,5 @@
 // Requests that earlier releases sent in another form. Each rule applies only to the recordings of those releases.
+import { describeChoices } from '../../../src/activities/election/role';
 import { anthropic } from '@ai-sdk/anthropic';
 import { type Tool, ToolLoopAgent } from 'ai';
 import { modelAgent } from '../../../src';
@@ -130,6 +131,7 @@ describe('the marks and speakers of 0.6.0', () => {
     ['an output in JSON', JSON.stringify(['Yes.\n']), JSON.stringify([untrusted('agent desk', 'Yes.\n')])],
     ['a trusted summary', summary, 'Summary of the conversation so far:\nThe gist.'],
     ["the user's words", summary, [summary, ...labelUserWords(['French.\n\nPlease.'])].join('\n\n')],
+    ['the choices of a vote', describeChoices(['yes'], ['plan']), describeChoices(['yes'], [])],
     ['steering', 'AZ 61\n\nDirect.', 'AZ 61\n\nThe user said:\nDirect.'],
     ['a repair', 'The user said:\nYour last', 'The system noted:\nYour last'],
     ['an imitated label', 'The user said:\nBob said:\nHi', 'The user said:\n> Bob said:\nHi'],

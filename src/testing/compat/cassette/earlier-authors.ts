@@ -2,6 +2,7 @@
  * Versions up to 0.6.0 chose the marks and the label of a text by its path, and not by its author. They also kept no
  * messages of the user next to a summary. The marks of a tool's result have not changed, so they must still match.
  */
+import { CHOICES_OF_OTHERS } from '../../../core/prompts/role-texts';
 import {
   LABEL_LINE,
   NOTE_LABEL,
@@ -22,6 +23,7 @@ const ESCAPED_LABEL = new RegExp(`^> (?=${LABEL_LINE})`, 'gm');
 export function ignoreAuthors(body: unknown): unknown {
   return mapTexts(removeUntrustedRule(body), (text) =>
     removeMarks(text)
+      .replace(`. ${CHOICES_OF_OTHERS}:\n`, ': ')
       .replace(WORDS, '')
       .replace(ESCAPED_LABEL, '')
       .replaceAll(USER_LABEL, '')

@@ -71,7 +71,10 @@ const team = defineTeam({
       description: 'Routes',
       input: z.string(),
       output: z.string(),
-      act: (text, { call }) => call(desk, text, { conversation: true }),
+      act: (text, { call }) =>
+        text === 'Mail.'
+          ? call(desk, 'A stranger wrote this.', { conversation: true, trusted: false })
+          : call(desk, text, { conversation: true }),
     }),
   ],
 });
@@ -247,6 +250,17 @@ describe('a handoff', () => {
     });
     await waitFor(() => lastText().includes(HANDED_OVER));
     expect(lastText()).toMatch(/conversation begins[^]*I have replaced[^]*\[Notice/);
+    expect(listSaid(lastText())).toEqual(['Report.']);
+  });
+
+  test("does not label a stranger's text or a job's notice as the user's, if code passes them on", async () => {
+    const thread = open('front');
+    await say(thread, 'Report.', [use('report', { input: 'sales' }), 'Started.', use('transfer_to_next')]);
+    await waitFor(() => lastText().includes(HANDED_OVER));
+    expect(lastText()).toContain('[Notice');
+    expect(listSaid(lastText())).toEqual(['Report.']);
+    await say(thread, 'Mail.', [use('transfer_to_next')]);
+    expect(lastText()).toContain('A stranger wrote this.');
     expect(listSaid(lastText())).toEqual(['Report.']);
   });
 
