@@ -45,6 +45,7 @@ export type { AgentLog } from './activities/agent-log';
 export type { Answer, Ask, Question } from './activities/ask';
 export { person } from './activities/person';
 export type { Call, RecordedCalls } from './activities/calls/call';
+export type { Board } from './activities/board/board';
 export type { AgentKnowledge } from './activities/crdt/learning';
 export type { Once, OnceOptions, Reconciled } from './activities/saga/once';
 export { type CadreConfig, defineConfig } from './activities/define-config';

@@ -12,6 +12,7 @@ import type { CallAgent } from './delegation/call';
 import type { Stored } from '../core/values/stored';
 import type { ScopeFields } from '../core/task/task-scope';
 import type { StoredFolder } from '../core/values/stored-folder';
+import type { Board } from './board/board';
 
 /** Context of one attempt: the second argument of an agent's `act` and `compensate`. */
 export interface AgentContext extends ScopeFields {
@@ -128,6 +129,8 @@ export interface AgentContext extends ScopeFields {
    * Only agents that run a step can write; agents that undo, vote or lead can only read.
    */
   readonly knowledge: AgentKnowledge;
+  /** The notes that the steps of this task post for each other while they run. */
+  readonly board: Board;
   readonly artifacts: ArtifactStore;
   readonly log: AgentLog;
 }

@@ -50,6 +50,7 @@ import { accountActivities } from '../activities/budget/account-activities';
 import { ClosedAccounts } from '../storage/closed-accounts';
 import { makeJobAccess } from '../features/job/worker/job-access';
 import type { NoteStore } from '../activities/attempt/attempt-note';
+import { TemporalBoards } from '../client/board/temporal-boards';
 
 const PASS_ATTEMPTS = 6;
 /** In ms. A cancellation waits for a pass. */
@@ -85,6 +86,7 @@ export function assembleActivities(
     storeGate: options.storeGate,
     cache,
     notes,
+    boards: new TemporalBoards(options.client),
     jobs: makeJobAccess({ temporal: options.client, cadre, agents: team.agents }),
   });
   const own = ownActivities(options.activities, activities);

@@ -83,6 +83,10 @@ function statementOf(event: LoggedTaskEvent, replacements: Replacements): string
       return suspensionStatement(event);
     case 'stepRechecked':
       return 'The step runs again to check whether its code was rolled back';
+    case 'notePosted':
+      return `The step ${event.note.step} posted a note`;
+    case 'noteIgnored':
+      return `A note was ignored: ${event.why}`;
     case 'messageArrived':
       return `The message "${event.name}" arrived with the id ${event.id}`;
     case 'messageIgnored':

@@ -180,6 +180,10 @@ export class EventFormatter {
       }
       case 'stepSuspended':
         return formatSuspension(event, this.every);
+      case 'notePosted':
+        return `${event.note.step} posted a note`;
+      case 'noteIgnored':
+        return this.every ? `ignored a note: ${event.why}` : undefined;
       case 'messageArrived':
         return `the message "${event.name}" arrived${this.every ? ` (id ${event.id})` : ''}`;
       case 'messageIgnored':

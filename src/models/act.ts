@@ -46,6 +46,7 @@ import { withFailedCalls } from './delegation/failed-calls';
 import { modelName } from './providers/model-object';
 import { announceNextCall } from '../storage/transcript/view';
 import { buildEarlierPrompt } from './compat/earlier-prompt';
+import { BOARD_TOOLS } from './board/post-note';
 
 /** A model agent after the checks of its options. */
 export interface CheckedAgent<Input, Output> {
@@ -126,7 +127,8 @@ export async function openAgent<Input, Output>(
   }
   const ofJobs = await jobs.open(context, workspace);
   const withJobs = ofJobs ? addTools(opened, ofJobs.tools, 'background jobs') : opened;
-  const own = workspace?.addTools(withJobs) ?? withJobs;
+  const withBoard = definition.board ? addTools(withJobs, BOARD_TOOLS, 'the board') : withJobs;
+  const own = workspace?.addTools(withBoard) ?? withBoard;
   const { settings: declared, ...loop } =
     per === undefined ? own : addTools(own, makeMemoryTools(per, tools, chatMemory), 'the memory');
   tools.trustsTool = (tool) => loop.rights(tool).trusted === true;
@@ -185,6 +187,7 @@ export async function openAgent<Input, Output>(
       ...(facts ? [facts] : []),
     ],
     chatMemory,
+    board: definition.board ? attempt.board : undefined,
     hasMarkedInstructions: holdsUntrusted(instructions ?? ''),
     maxSteps: prepared.maxSteps ?? maxSteps,
     followsStepCount: 'agent' in definition && (prepared.maxSteps ?? definition.maxSteps) === undefined,

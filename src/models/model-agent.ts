@@ -38,6 +38,7 @@ import { JobTools } from './delegation/job-tools';
 import { readCallRules } from './rules/call-rules';
 import { checkDeclaredRules } from './rules/declared-rules';
 import { listHashedSettings } from './compat/hashed-settings';
+import { POST_NOTE } from './board/post-note';
 
 /** The result of an agent to which the conversation is handed. Its workspace becomes that of the step. */
 type HandedResult<Output> = Output extends WithWorkspace<infer Result> ? Result : Output;
@@ -176,6 +177,7 @@ export function modelAgent<Input, Output>(accepted: AnyDefinition<Input, Output,
   const factory = 'agent' in definition ? makeAgentLoop(definition) : makeModelLoop(definition);
   const toolNames = Object.keys(('agent' in definition ? definition.rights : definition.tools) ?? {});
   const delegates = readDelegates(definition.name, definition, toolNames);
+  checkBoard(definition, [...toolNames, ...delegates.keys()]);
   const jobs = new JobTools(definition.name, delegates);
   const per = readMemoryField(definition.name, definition.memory, [...toolNames, ...delegates.keys()]);
   const space =
@@ -223,7 +225,12 @@ export function modelAgent<Input, Output>(accepted: AnyDefinition<Input, Output,
   const options = { ...definition, model: factory.option ?? factory.model };
   const builtIn = markBuiltIn({ ...agent, resolvedPolicy }, 'modelAgent', options);
   const named = [...delegates.values()].filter(({ isNamed }) => isNamed).map((one) => one.agent.name);
-  const stepOnly = [...delegates.keys(), ...factory.toolSteps.keys(), ...listAskingTools(definition)];
+  const stepOnly = [
+    ...delegates.keys(),
+    ...factory.toolSteps.keys(),
+    ...listAskingTools(definition),
+    ...(definition.board ? [POST_NOTE] : []),
+  ];
   const withTools = markStepOnlyTools(markNamedHandoffs(builtIn, named), stepOnly);
   const gated = listGatedDelegates(delegates);
   const required = [...checked.rules]
@@ -248,6 +255,19 @@ function listAskingTools<Input, Output>(
   return Object.entries(tools).flatMap(([name, tool]) =>
     valueAt(tool, ['approval']) === true ? [name] : [],
   );
+}
+
+/** Throws ConfigInvalid. `tools`: the names of the agent's tools and delegates. */
+function checkBoard(
+  { name, board = false, policy }: Pick<AnyDefinition<unknown, unknown, Model>, 'name' | 'board' | 'policy'>,
+  tools: readonly string[],
+): void {
+  if (typeof board !== 'boolean') throw invalid(name, 'board', 'true or false', board);
+  if (!board) return;
+  if (policy?.local)
+    throw invalid(name, 'board', 'left out, because an agent with `policy.local` has none', board);
+  if (tools.includes(POST_NOTE))
+    throw invalid(name, 'tools', "without the name of the board's tool", POST_NOTE);
 }
 
 function warnOfUnused(name: string, definition: Record<string, unknown>): void {
@@ -301,4 +321,5 @@ const OWN_FIELDS = [
   'handoffs',
   'calls',
   'check',
+  'board',
 ] as const;

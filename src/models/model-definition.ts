@@ -35,6 +35,11 @@ interface Common<Input, Output, Handoff, Prompted, Chosen>
    * to an agent of the team, so that two agents can hand over to each other. Default: none.
    */
   readonly handoffs?: readonly Handoff[];
+  /**
+   * Gives the model the tool `postNote`, and shows it the new and the withdrawn notes of the task's other steps between
+   * its calls. Notes are untrusted, so its write tools ask a person after the first one. Default false.
+   */
+  readonly board?: boolean;
   /** Any Standard Schema. Default: accepts any input from the plan. */
   readonly input?: StandardSchemaV1<unknown, Input>;
   /**

@@ -28,6 +28,7 @@ import { isProjectTeam } from './team-of-project';
 import { LocalSaves, memoryOf } from './save-knowledge';
 import { resolveDefaults, warnOfDeprecated } from '../activities/team/defaults';
 import { copyData } from '../util/copy-data';
+import { openLoneBoard } from './lone-board';
 
 /** Root of the idempotency keys in tests. */
 export const TEST_ROOT = 'test/run';
@@ -137,6 +138,7 @@ export async function callAgent<Input, Output>(
       ...stores,
       memory: memoryOf(known),
       models: openModelAccess,
+      boards: { open: openLoneBoard },
       isOnlyAttempt: true,
     }),
     'act',

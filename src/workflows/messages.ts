@@ -29,11 +29,14 @@ import {
   RESIGN_UPDATE,
   RESOLVE_UPDATE,
   MESSAGE_SIGNAL,
+  NOTE_SIGNAL,
+  BOARD_QUERY,
 } from '../core/naming/names';
 import type { RowAddress, TaskState } from '../core/event-log/state';
 import type { HumanDecision } from '../core/task/human-input';
 import { DISMISS_UPDATE } from '../core/thread/dismissal';
 import type { TaskMessage } from '../core/delegation/types';
+import type { BoardAnswer, PostedNote } from '../core/board/notes';
 
 /** Result of the query `state`. */
 export interface TaskReport {
@@ -143,3 +146,9 @@ export const knowledgeQuery = defineQuery<KnowledgePart, [seen?: ContextJson]>('
 
 /** Gives a task a message for `receive`. */
 export const messageSignal = defineSignal<[TaskMessage]>(MESSAGE_SIGNAL);
+
+/** Adds a note to the board of a task. */
+export const noteSignal = defineSignal<[PostedNote]>(NOTE_SIGNAL);
+
+/** Asks a task for its board. `known`: the number of notes that the reader has. Default 0. */
+export const boardQuery = defineQuery<BoardAnswer, [known?: number]>(BOARD_QUERY);

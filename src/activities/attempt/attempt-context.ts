@@ -25,6 +25,8 @@ import type { AttemptStart } from './attempt-options';
 import type { AttemptRecords } from './attempt-records';
 import { type StepAccess, attachAttemptState } from './attempt-state';
 import { copyData } from '../../util/copy-data';
+import { NO_BOARD } from '../board/board';
+import { StepBoard } from '../board/step-board';
 
 const NOTHING_KEPT = 'Only an agent that runs a step can write to its knowledge';
 
@@ -52,6 +54,18 @@ export function makeAttemptContext(
     run: (call) => tracked(() => records.calls.run(observedCall(call))),
     ...(scope.rowCalls?.isSteerable === false ? {} : { progress: () => records.calls.progress() }),
   };
+  const board =
+    access.openBoard &&
+    new StepBoard(
+      access.openBoard,
+      { action: idempotencyKey(envelope), step: envelope.step, agent: stores.effects?.agent ?? '' },
+      {
+        calls,
+        readSignal: () => basis.controller.signal,
+        isFirst: () => attempt.isFirst,
+        isInsideRecord: () => records.recorder?.isInsideCallback === true,
+      },
+    );
   const fields: Omit<AgentContext, 'signal'> = {
     ...goalFields(start),
     instruction: start.instruction,
@@ -83,6 +97,9 @@ export function makeAttemptContext(
     ask: makeStepAsk(basis, attempt),
     decide: (decision) => void attempt.decisions.push(checkDecision(decision)),
     knowledge: learning.knowledge,
+    board: board
+      ? { post: (value) => tracked(() => board.post(value)), read: () => tracked(() => board.read()) }
+      : NO_BOARD,
     artifacts: stores.artifacts,
     log: scope.log,
   };
@@ -90,6 +107,7 @@ export function makeAttemptContext(
   return attachAttemptState(context, {
     scope,
     learning,
+    board,
     runTool: (branch, run) => (records.recorder ? records.recorder.runTool(branch, run) : run()),
     jobs: access.jobs,
     ...(access.asksBeforeWrites && { asksBeforeWrites: true }),

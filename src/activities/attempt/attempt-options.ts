@@ -14,6 +14,7 @@ import type { PartWriters } from '../part-writers';
 import type { AttemptModelsOptions } from './attempt-models';
 import type { AttemptNote } from './attempt-note';
 import type { StoreRetries } from './store-retries';
+import type { BoardPort } from '../../core/board/notes';
 
 /** The options of an attempt, grouped by their job. */
 export interface AttemptOptions {
@@ -86,6 +87,8 @@ export interface AttemptAccess {
   readonly delegation?: AgentCalls | undefined;
   /** Knowledge of the agent. Absent: the agent has none and cannot write any. */
   readonly learning?: Learning | undefined;
+  /** Absent: the agent has no board. */
+  readonly openBoard?: (() => BoardPort) | undefined;
   /** Absent: the agent cannot use `context.model` and `context.tool`. */
   readonly models?: AttemptModelsOptions;
   /** Absent: the agent cannot start background jobs. */

@@ -27,6 +27,7 @@ import { hasTeamDefaults } from '../team/team-mark';
 import type { Task } from '../tasks/define-task';
 import type { JobAccess } from '../job-access';
 import { type NoteStore, openAttemptNote } from './attempt-note';
+import type { Boards } from '../board/find-board';
 
 /** Time in ms after which a voter reports an outage, well before the default time limit of its vote. */
 const VOTER_WAIT = 10_000;
@@ -65,6 +66,8 @@ export interface AgentDependencies extends AgentStores {
   readonly cache?: RecordCache | undefined;
   /** Absent: agents cannot start background jobs. */
   readonly jobs?: JobAccess | undefined;
+  /** @internal Absent: only the steps of rows and local runs have a board. */
+  readonly boards?: Boards | undefined;
   /** @internal Absent: all attempts keep their heartbeat timeout if the worker dies. */
   readonly notes?: NoteStore | undefined;
   /** Maximum lifetime of the worker in ms, including its grace. Absent: no limit. */
@@ -84,7 +87,7 @@ export interface AttemptWork<Output, Result> {
   readonly agent: AnyAgent;
   readonly envelope: Envelope;
   readonly start: AttemptStart & Pick<ActRequest, 'undoable'>;
-  readonly access: Pick<AttemptAccess, 'learning' | 'delegation'>;
+  readonly access: Pick<AttemptAccess, 'learning' | 'delegation' | 'openBoard'>;
   /** Loads the input, and runs the agent's `act` or `compensate`. Calls `onStart` just after it has called that function. */
   act(attempt: Attempt, onStart: () => void): Promise<Output>;
   /** Stores the output, and returns the result of the activity. */

@@ -9,6 +9,7 @@ import type { AgentLog } from '../agent-log';
 import type { Draws } from '../budget/budgets';
 import { isUndisturbed } from './is-undisturbed';
 import type { UnwrittenResults } from './unwritten-results';
+import type { BoardPort } from '../../core/board/notes';
 
 /** Identifies one attempt on the server. */
 export interface AttemptAddress {
@@ -56,6 +57,8 @@ export interface AttemptScope {
   readonly isUndisturbed?: (() => Promise<boolean>) | undefined;
   /** Present in a batch row. Absent: calls are recorded in the artifact store. */
   readonly rowCalls?: RowCallRecords | undefined;
+  /** Present for a step of a row or a local run. Absent: the task's workflow has the board. */
+  readonly localBoard?: BoardPort | undefined;
 }
 
 /** Returns the team of an attempt. Each task queue of a team starts with its name, which has no dot. */

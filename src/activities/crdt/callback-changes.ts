@@ -84,6 +84,11 @@ export class ChangeRecorder {
     return frame?.recorder === this ? frame : { recorder: this, branch: undefined, callbacks: [] };
   }
 
+  /** True in a tool, or in the callback of `once` or `calls.run`. */
+  get isInsideCallback(): boolean {
+    return this.frame.callbacks.some(({ hasEnded }) => !hasEnded);
+  }
+
   /** Returns the changes for one record. All requests of that record in this attempt get the same object. */
   open(kind: 'effect' | 'call', name: string): CallbackChanges {
     const key = `${kind} ${name}`;

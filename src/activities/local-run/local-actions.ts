@@ -51,6 +51,8 @@ import { telemetry } from '../telemetry/telemetry';
 import { separatesAgents } from '../../core/task/replacement';
 import { type EarlyUndo, earlyUndoReason } from '../../core/saga/early-undo';
 import { flattensHandoffs } from '../../core/delegation/handoff-limits';
+import type { BoardPort } from '../../core/board/notes';
+import { openLocalBoard } from './local-board';
 
 export interface LocalRunOptions {
   /** Waits for the key that a called task has added to the state. Absent for a row, which cannot take one. */
@@ -96,6 +98,7 @@ export class LocalActions {
   private readonly errors = new Map<string, unknown>();
   /** Refusals of this run. After a refusal of an earlier run, the breaker knows how much of the wait is left. */
   private readonly refused = new Set<string>();
+  private readonly board: BoardPort;
 
   constructor(
     private readonly log: RunRecord,
@@ -105,6 +108,7 @@ export class LocalActions {
     private readonly wake: () => void,
   ) {
     this.clocks.restore(log.state, Date.now());
+    this.board = openLocalBoard(log, (event) => this.record(event));
   }
 
   private get state(): TaskState {
@@ -168,7 +172,7 @@ export class LocalActions {
       handedBack:
         now.kind === 'refused' ? afterRefusal(now) : 'handedBack' in now ? now.handedBack : undefined,
       run: (scope, handedBack) =>
-        act(scope, this.envelope(id, 'act'), {
+        act({ ...scope, localBoard: this.board }, this.envelope(id, 'act'), {
           ...actRequest(this.state, step, this.options.inlineMaximum, handedBack, this.reassigns),
           ...(isSingle ? {} : ofCalls),
         }),

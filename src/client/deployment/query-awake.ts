@@ -23,11 +23,16 @@ const WAKE_INTERVAL = 5000;
 const QUERY_INTERVAL = 250;
 
 /** Sends the query `name` to the workflow `id`, and wakes its function if needed. The caller sets the deadline. */
-export async function queryAwake<Answer>(client: Client, id: string, name: string): Promise<Answer> {
+export async function queryAwake<Answer>(
+  client: Client,
+  id: string,
+  name: string,
+  { runId, args = [] }: { readonly runId?: string; readonly args?: unknown[] } = {},
+): Promise<Answer> {
   const over = new AbortController();
   void keepAwake(client, id, over.signal);
   try {
-    return await client.workflow.getHandle(id).query<Answer>(name);
+    return await client.workflow.getHandle(id, runId).query<Answer, unknown[]>(name, ...args);
   } finally {
     over.abort();
   }

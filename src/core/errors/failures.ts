@@ -290,6 +290,10 @@ export const FAILURES = {
     retryable: false,
     fix: 'Empty a collection of the team with `cadre knowledge --clear NAME`, or remove facts of a user with `cadre knowledge --per FIELD=ID --forget TEXT`. Store large values as artifacts.',
   },
+  BoardFull: {
+    retryable: false,
+    fix: 'Post fewer or shorter notes. Return large findings as the output of the step.',
+  },
   HistoryFileInvalid: {
     retryable: false,
     fix: "Use a file from `cadre export ID`, or a JSON history from Temporal's tools.",

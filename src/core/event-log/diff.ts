@@ -299,6 +299,8 @@ function keyed(state: TaskState): Record<string, unknown> {
     cancellation: _why,
     calls: _calls,
     changedInOrder: _changedInOrder,
+    // The ids and the order of notes differ in each run.
+    board: _board,
     // The names of receipts and of stored answers differ in each run.
     storedAnswers: _storedAnswers,
     saves: _saves,
@@ -378,6 +380,9 @@ const COUNTED = {
   // The output of `receive` has the data, and the final state has the unread messages.
   messageArrived: undefined,
   messageIgnored: undefined,
+  // The order of notes depends on the timing of their authors.
+  notePosted: undefined,
+  noteIgnored: undefined,
   messageRead: undefined,
   messageRejected: ['problem'],
   queueRequested: undefined,

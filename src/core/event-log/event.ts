@@ -34,6 +34,7 @@ import type { RowCounts } from '../delegation/map';
 import type { NoWrites, WorkReport } from '../delegation/work-report';
 import type { Doubt } from '../delegation/doubts';
 import type { TaskWarning } from '../task/task-warning';
+import type { PostedNote } from '../board/notes';
 
 /** Model usage of all attempts. For failed work, the failure contains it. Absent if there were no calls. */
 type Usage = readonly ModelUsage[];
@@ -88,6 +89,9 @@ export type TaskEvent =
   | ({ readonly type: 'stepSuspended'; readonly step: string; readonly usage?: Usage } & Suspension)
   /** A parked caller runs again, because its code may have been rolled back. */
   | { readonly type: 'stepRechecked'; readonly step: string }
+  | { readonly type: 'notePosted'; readonly note: PostedNote }
+  /** A signal with a note has added nothing to the board. A retry may repeat a note. */
+  | { readonly type: 'noteIgnored'; readonly why: 'repeated' | 'tooMany' | 'invalid' }
   | ({ readonly type: 'messageArrived' } & TaskMessage)
   | {
       readonly type: 'messageIgnored';

@@ -128,6 +128,8 @@ const CHANGES: Changes<TaskEventType> = {
   }),
   taskCancelled: (state, _event, put) => ({ ...withoutSuspended(state, put), phase: { kind: 'cancelled' } }),
   taskTerminated: (state, { how }) => ({ ...state, phase: { kind: 'terminated', how } }),
+  notePosted: (state, { note }) => ({ ...state, board: [...(state.board ?? []), note] }),
+  noteIgnored: unchanged,
   aggregateFailed: unchanged,
   approvalTimedOut: unchanged,
   assignRequested: unchanged,

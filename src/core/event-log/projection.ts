@@ -25,6 +25,7 @@ import {
   TASK_WORKFLOW,
   compensatingAgent,
   MESSAGE_SIGNAL,
+  NOTE_SIGNAL,
   PASS_ACTIVITY,
   QUEUE_SIGNAL,
 } from '../naming/names';
@@ -90,6 +91,7 @@ import { hasProgressed } from '../attempt/handed-back';
 import { completedEvent } from '../saga/take-back';
 import { noticeEvents } from '../task/queue';
 import { RUN_STEP } from '../delegation/types';
+import { noteEvent } from '../board/note-event';
 
 /** An event with its log entry. */
 export type LoggedTaskEvent = LogEntry & TaskEvent;
@@ -219,6 +221,8 @@ export class TaskProjection {
       case 'signalled':
         if (fact.name === MESSAGE_SIGNAL && !this.isOwn)
           yield { event: messageEvent(this.current, fact.input[0]), actor: 'caller', cause: this.begun };
+        if (fact.name === NOTE_SIGNAL && !this.isOwn)
+          yield { event: noteEvent(this.current, fact.input[0]), actor: 'task', cause: this.begun };
         if (fact.name === QUEUE_SIGNAL)
           for (const event of noticeEvents(this.current.queue, fact.input[0]))
             yield { event, actor: 'task', cause: this.begun };
@@ -619,6 +623,8 @@ export class TaskProjection {
       case 'planRequested':
       case 'pinned':
       case 'rowsCounted':
+      case 'notePosted':
+      case 'noteIgnored':
       case 'messageIgnored':
       case 'messageRejected':
       case 'stepAdded':

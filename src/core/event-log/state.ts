@@ -25,6 +25,7 @@ import type { Envelope } from '../attempt/envelope';
 import type { NoWrites, WorkReport } from '../delegation/work-report';
 import type { Doubt } from '../delegation/doubts';
 import type { Leftovers } from '../delegation/call-tally';
+import type { PostedNote } from '../board/notes';
 
 /** The phase of a task. */
 export type TaskPhase =
@@ -153,6 +154,8 @@ export interface TaskState extends TaskScope, SaveState {
   readonly calls?: CallsState;
   /** Present if a message was sent to the task. */
   readonly mailbox?: Mailbox;
+  /** Present if a step has posted a note: all notes in the order of their arrival, including withdrawn ones. */
+  readonly board?: readonly PostedNote[];
   /** Steps that have a different agent than in the plan, by step id. */
   readonly assignments?: Readonly<Record<string, Assignment>>;
   /** Failed steps, in the order in which they failed. The first one that no agent takes over fails the task. */

@@ -190,6 +190,8 @@ class Causes {
       case 'planFailed':
       case 'pinned':
       case 'messageArrived':
+      case 'notePosted':
+      case 'noteIgnored':
       case 'messageIgnored':
       case 'stepAdded':
       case 'queueRequested':

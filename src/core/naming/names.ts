@@ -200,6 +200,9 @@ export const DECIDE_ACTIVITY = 'cadreDecide';
 export const PASS_ACTIVITY = 'cadrePass';
 /** Signal with a message from `task.send`. */
 export const MESSAGE_SIGNAL = 'message';
+/** Signal with a note for the task's board, and the query that reads the board. */
+export const NOTE_SIGNAL = 'note';
+export const BOARD_QUERY = 'board';
 
 /** Local activity that fetches a value from the artifact store for workflow code. */
 export const LOAD_ACTIVITY = 'load';

@@ -199,6 +199,8 @@ class TimelineBuilder {
       case 'planFailed':
       case 'pinned':
       case 'messageArrived':
+      case 'notePosted':
+      case 'noteIgnored':
       case 'messageIgnored':
       case 'messageRead':
       case 'messageRejected':

@@ -21,6 +21,7 @@ import type { ProviderOptions } from '../providers/provider-options';
 import type { ToolRun } from '../tools/tool-run';
 import type { ToolRights } from '../tools/tool-types';
 import type { ChatMemory } from '../memory/chat-memory';
+import type { StepBoard } from '../../activities/board/step-board';
 
 /** A model of the agent's list. */
 export interface Candidate {
@@ -88,6 +89,8 @@ export interface Conversation<Value> {
   readonly remembered?: RememberedCalls | undefined;
   /** Present in a chat whose agent has a memory. */
   readonly chatMemory?: ChatMemory | undefined;
+  /** Present if the model gets the notes of other steps. */
+  readonly board?: StepBoard | undefined;
   /** True if a function has put marked text into the instructions. */
   readonly hasMarkedInstructions?: boolean;
   /** Paragraphs to add to the instructions. */

@@ -56,6 +56,7 @@ import { ToolSearch } from './tool-search';
 import type { Conversing, StepTranscript } from './transcript';
 import { countCalls } from './count-calls';
 import { checkProviderRules } from '../rules/provider-rules';
+import type { NoteDelivery } from '../board/note-delivery';
 
 /** AI SDK 6 copies all messages of a run after each step. So Cadre's own loop starts again after this many. */
 const STEPS_PER_RUN = 25;
@@ -67,6 +68,7 @@ interface RunParts {
   readonly compaction: Compaction;
   readonly events: HookEvents;
   readonly quote: PreparedQuote;
+  readonly notes: NoteDelivery;
   /** The first step, if an earlier attempt has recorded its answer. */
   readonly recorded: OpenStep | undefined;
 }
@@ -411,7 +413,8 @@ export class LoopRun {
     const isLong =
       conversation.hasOwnLoop === true && this.taken.steps >= STEPS_PER_RUN && state.unfinished === undefined;
     const isResumed = resumed?.hasRemoved === true || recorded?.isImported === true;
-    return (this.continues = compaction.isDue || isResumed || isLong);
+    const startsAgain = compaction.isDue || isResumed || isLong;
+    return (this.continues = startsAgain || (await this.parts.notes.betweenSteps()));
   }
 
   private get missingCalls(): number {

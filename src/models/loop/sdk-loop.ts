@@ -28,6 +28,7 @@ import {
   requestMoreWork,
 } from '../rules/unfinished-work';
 import { isWriteTool } from '../tools/provider-tools';
+import { NoteDelivery } from '../board/note-delivery';
 
 const UNPARSABLE_REPAIR =
   'The server could not parse your last answer, so none of it was used. Try again, and write each tool call in the exact format, with valid JSON.';
@@ -55,6 +56,7 @@ export interface AnswerEnding {
 export class SdkLoop {
   private readonly events: HookEvents;
   private readonly quote: PreparedQuote;
+  private readonly notes: NoteDelivery;
 
   constructor(
     private readonly conversation: Conversing<unknown>,
@@ -65,16 +67,18 @@ export class SdkLoop {
   ) {
     this.events = new HookEvents(conversation);
     this.quote = new PreparedQuote(conversation);
+    this.notes = new NoteDelivery(conversation);
   }
 
   /** Returns when the model has no more calls, or the loop must stop. */
   async ask(): Promise<LoopEnd> {
-    const { conversation, models, steering, compaction, events, quote } = this;
+    const { conversation, models, steering, compaction, events, quote, notes } = this;
     events.open();
     for (;;) {
       if (await compaction.runIfDue()) models.forgetShortening();
       const recorded = await conversation.transcript.readRecordedStep();
-      const run = new LoopRun({ conversation, models, steering, compaction, events, quote, recorded });
+      await notes.beforeRun();
+      const run = new LoopRun({ conversation, models, steering, compaction, events, quote, notes, recorded });
       try {
         const answer = await run.generate();
         if (run.continues) continue;

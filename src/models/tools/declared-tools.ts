@@ -11,6 +11,7 @@ import { isRunByProvider } from './browser-tool';
 import type { ToolApproval } from './tool-approval';
 import type { ToolRights } from './tool-types';
 import { isRestrictedWrite } from './trust';
+import { BOARD_TOOLS } from '../board/post-note';
 
 export interface DeclaredTool {
   /** The name that the model sees. `SERVER_*` means all tools of an MCP server. */
@@ -38,6 +39,7 @@ export function listDeclaredTools(agent: object): DeclaredTool[] {
   const fixed: (readonly [string, ToolRights])[] = [
     ...Object.entries(space ? FILE_TOOLS : {}).map(([name, { rights }]) => [name, rights] as const),
     ...(per === undefined ? [] : Object.entries(MEMORY_RIGHTS)),
+    ...Object.entries<ToolRights>(definition.board ? BOARD_TOOLS : {}),
   ];
   return [
     ...listOwnTools(definition),

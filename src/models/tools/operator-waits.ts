@@ -76,7 +76,8 @@ function listOwnSources(agent: AnyAgent, team: readonly AnyAgent[]): Source[] {
         .filter(({ resolvedPolicy }) => !resolvedPolicy.trusted)
         .map(({ name }) => ({ name: `the agent ${name}`, option: `the agent ${name}` }));
     });
-  return [...tools, ...new Map(delegates.map((source) => [source.name, source])).values()];
+  const board = readChecked(agent)?.definition.board ? [{ name: 'the board', option: undefined }] : [];
+  return [...tools, ...board, ...new Map(delegates.map((source) => [source.name, source])).values()];
 }
 
 /** Returns the agents that can write the result of a call: the called one, and all to which handoffs lead. */

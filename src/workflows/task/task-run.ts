@@ -66,6 +66,7 @@ import { takeBack, waitForTerminated } from '../saga/take-back';
 import { wakeThread } from './wake-thread';
 import { patched } from '../patches';
 import { EarlyUndos } from '../saga/early-undos';
+import { serveBoard } from './serve-board';
 
 /** The fields of a task's input from which its plan is made. */
 type GivenPlan = Pick<TaskInput, 'plan' | 'task' | 'input'>;
@@ -156,6 +157,7 @@ export class TaskRun {
     setHandler(messageSignal, (message) => this.receive(message), {
       description: 'Gives the task a message for `receive`',
     });
+    serveBoard(this.task);
     const resume = readResume(start);
     this.queue.listen(resume?.origin.kind === 'continuedAsNew');
     const { row } = this.state;

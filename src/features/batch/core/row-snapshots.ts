@@ -131,7 +131,8 @@ export function restart(
     resolutions: countRetries(before),
     usage: pick(before.usage, (key) => !isRenewedWork(key)),
     ...(stack.length === 0 ? {} : { stack }),
-    ...omitUndefined({ saves: before.saves }),
+    // A step that keeps its records continues with the positions of the notes that it has read.
+    ...omitUndefined({ saves: before.saves, board: before.board }),
   };
   const spent = addByAgent(
     row.facts.spent ?? {},

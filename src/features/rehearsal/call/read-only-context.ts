@@ -27,6 +27,7 @@ import type { ArtifactStore } from '../../../storage/artifact-store';
 import { Unrehearsable } from './not-rehearsed';
 import { withRealClock } from './recorded-clock';
 import type { StepRecord } from './step-record';
+import { makeReadCall, selectNotes } from '../../../activities/board/step-board';
 
 export interface ContextSource extends Pick<AgentContext, 'signal' | 'log'> {
   readonly temporal: Client;
@@ -43,6 +44,7 @@ export function makeReadOnlyContext(source: ContextSource): AgentContext {
   const { inputs, work, task } = step;
   const { instruction, caller, conversation, workspace } = inputs;
   const envelope = makeEnvelope(task.state, work.step, 'act', work.actor);
+  const calls = withRealClock(replayCalls(step));
   return {
     ...goalFields(inputs),
     ...scopeFields(envelope),
@@ -69,7 +71,15 @@ export function makeReadOnlyContext(source: ContextSource): AgentContext {
     call: refusing('call'),
     once: rejecting('once'),
     ask: rejecting('ask'),
-    calls: withRealClock(replayCalls(step)),
+    calls,
+    board: {
+      // The task has got this note when the function first ran.
+      post: () => Promise.resolve(),
+      async read() {
+        const view = await calls.run(makeReadCall(work.actor, refusing('board.read')));
+        return selectNotes(task.state.board ?? [], view);
+      },
+    },
     knowledge: openKnowledge(source, envelope),
     artifacts: withRealClock({
       get: (reference) => task.artifacts.get(reference),

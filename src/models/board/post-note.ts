@@ -1,0 +1,23 @@
+/** The tool with which a model posts on the board of its task. */
+import { z } from 'zod';
+import type { AnyTools, ModelTool } from '../tools/model-tools';
+
+export const POST_NOTE = 'postNote';
+const TEXT_MAXIMUM_LENGTH = 1000;
+
+const input = z.object({ text: z.string().trim().min(1).max(TEXT_MAXIMUM_LENGTH) });
+
+const postNote: ModelTool<z.infer<typeof input>> = {
+  description:
+    'Tells the other agents that work on this task a finding, or what you are working on. Their notes come to you without a call.',
+  input,
+  // A note changes nothing outside the task, and its readers get it as untrusted text.
+  effect: 'read',
+  trusted: true,
+  async run({ text }, { board }) {
+    await board.post(text);
+    return 'Posted.';
+  },
+};
+
+export const BOARD_TOOLS: AnyTools = { [POST_NOTE]: postNote };
