@@ -32,6 +32,7 @@ test.each<[string, object]>([
     'has only exempt jobs',
     { agents: [{ agent: worker, background: true, allowWritesAfterUntrusted: true }] },
   ],
+  ['only posts notes', { tools: { find }, board: true }],
   ['has a workspace without a network', { workspace: true }],
 ])('an agent that %s causes no warning', (_what, options) => {
   expect(warnOf(makeAgent(options))).toEqual([]);
@@ -63,6 +64,7 @@ test.each<[string, string, object, string[]]>([
     ['Untrusted: true` on mcp.git.tools.push.'],
   ],
   ['desk: git_*', 'git_*', { mcp: { git: { url, tools: 'all' } } }, ["in place of 'all'"]],
+  ['desk: pay', 'the board', { tools: { pay }, board: true }, ['on tools.pay.']],
   ['desk: forget', 'find', { tools: { find }, memory: { per: 'user' } }, ['on tools.find.']],
   [
     'desk: pay',

@@ -113,6 +113,16 @@ const routedAfterStranger = (options = {}) =>
     inChat('router', [TEXT], { desk: [PROBE] }),
   );
 
+/** `author` posts the text. The call of the probe itself is trusted. */
+const noted = (author: AnyAgent) =>
+  given(
+    { act: ({ board }) => board.post(TEXT).then(() => 'Done.') },
+    inTask({ listener: [PROBE] }, async ({ call }) => {
+      await call(author, GO);
+      return call(team.listener, GO, { trusted: true });
+    }),
+  );
+
 const remembering = (script: Script) =>
   leading({ lead: [delegate('keeper'), delegate('keeper', 'Go on.')], ...script });
 const PAYS_INSIDE = { inner: (({ call }) => call(payer, TEXT)) satisfies Run };
@@ -570,6 +580,11 @@ export const PATHS = {
       'a fact is untrusted if the model saves it after untrusted text',
       asks(recalled(TEXT, SPAM)),
     ),
+  },
+  'a note on the board': {
+    guard: asks(noted(scraper)),
+    trusted: limit('a trusted agent may post the text of a stranger', asks(noted(router))),
+    speaker: NO_WORDS,
   },
   'a workspace': {
     guard: asks(

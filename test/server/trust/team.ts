@@ -101,6 +101,7 @@ export const lead = swarm('lead', {
 export const custom = speaker('custom', {
   prompt: (_input: unknown, context: AgentContext) => findTrial(context).prompt(context),
 });
+export const listener = speaker('listener', { ...trusted, board: true });
 const assistant = speaker('assistant', { memory: { per: 'user.id' } });
 const editor = speaker('editor', { ...trusted, workspace: true });
 export const builder = speaker('builder', { workspace: true, agents: [editor] });
@@ -152,6 +153,7 @@ const COMMON = [
     hiredFirst,
     ...spares,
     custom,
+    listener,
     assistant,
     builder,
   ],
