@@ -1,67 +1,31 @@
-// Five researchers read a library in two rounds. They share their findings, and claim each page before they read it.
-import { createHash } from 'node:crypto';
-import {
-  type AgentContext,
-  ApplicationFailure,
-  type ToolContext,
-  defineTeam,
-  defineTask,
-  modelAgent,
-  untrusted,
-} from 'cadre';
+// Three researchers plan a shipment at the same time. They share their findings on the task's board while they work.
+import { ApplicationFailure, defineTask, defineTeam, modelAgent, untrusted } from 'cadre';
 import { z } from 'zod';
 
 const model = 'openai/gpt-6-luna';
-const input = z.object({ topic: z.string(), pages: z.array(z.string()) });
-
-/**
- * Returns true if the page belongs to this step. Running steps do not see each other's knowledge, so this needs a record:
- * its first write wins. The record names the step, so a retry gets its own pages again.
- */
-async function claim(page: string, { artifacts, task, step }: ToolContext): Promise<boolean> {
-  const hash = (text: string) => createHash('sha256').update(text).digest('hex');
-  const owner = await artifacts.record(`claims/${hash(task)}/${hash(page)}`, Buffer.from(step));
-  return Buffer.from(owner).toString() === step;
-}
 
 async function fetchPage(page: string, signal: AbortSignal): Promise<string> {
   const response = await fetch(`${process.env['LIBRARY_URL']}/${encodeURIComponent(page)}`, { signal });
-  // An ApplicationFailure retries the step. The model would get any other error, and leave its page unread.
+  // An ApplicationFailure retries or fails the step. The model would get any other error.
   if (response.status >= 500) throw ApplicationFailure.retryable(`The library answered ${response.status}`);
+  if (response.status === 410) throw ApplicationFailure.nonRetryable(`The page "${page}" is gone`);
   return response.text();
-}
-
-/** Findings come from pages, so they are marked as untrusted. The team keeps them, with one map per topic. */
-async function formatFindings(topic: string, knowledge: AgentContext['knowledge']): Promise<string> {
-  const findings = Object.entries(await knowledge.lastWriteMap(topic).value());
-  const lines = findings.map(([page, finding]) => `- ${page}: ${JSON.stringify(finding)}`);
-  return `Findings so far:\n${untrusted('findings', lines.join('\n'))}`;
 }
 
 const researcher = modelAgent({
   name: 'researcher',
-  description: 'Reads two pages about a topic',
+  description: 'Answers a question from the library',
   model,
-  instructions: 'Read two pages that have no finding yet, one at a time. Note a finding after each page.',
-  input,
-  prompt: async ({ topic, pages }, { knowledge }) =>
-    `Topic: ${topic}\nPages: ${pages.join(', ')}\n${await formatFindings(topic, knowledge)}`,
+  instructions: 'Answer the question from the library. Post each finding that the others may need.',
+  input: z.string(),
+  // The model gets the tool postNote, and the notes of the other researchers between its calls.
+  board: true,
   tools: {
     read: {
-      description: 'Returns a page, unless another researcher has it',
+      description: 'Returns a page of the library',
       input: z.object({ page: z.string() }),
       effect: 'read',
-      run: async ({ page }, context) =>
-        (await claim(page, context)) ? fetchPage(page, context.signal) : 'Another researcher has this page.',
-    },
-    note: {
-      description: 'Saves what a page says about the topic',
-      input: z.object({ topic: z.string(), page: z.string(), finding: z.string() }),
-      allowWritesAfterUntrusted: true,
-      run({ topic, page, finding }, { knowledge }) {
-        knowledge.lastWriteMap(topic).set(page, finding);
-        return 'Noted.';
-      },
+      run: ({ page }, { signal }) => fetchPage(page, signal),
     },
   },
 });
@@ -70,27 +34,30 @@ const writer = modelAgent({
   name: 'writer',
   description: 'Writes a report',
   model,
-  instructions: 'Write a report from the findings.',
-  input: z.object({ topic: z.string() }),
-  prompt: async ({ topic }, { knowledge }) => `Topic: ${topic}\n${await formatFindings(topic, knowledge)}`,
+  instructions: 'Write a report from the route and the notes.',
+  input: z.string(),
+  // A note may quote a stranger's page, so the prompt marks all notes as untrusted.
+  async prompt(route, { board }) {
+    const lines = (await board.read()).map(({ step, value }) => `- ${step}: ${JSON.stringify(value)}`);
+    return [untrusted('route', route), untrusted('notes', lines.join('\n'))].join('\n');
+  },
 });
 
 export const survey = defineTask({
   name: 'survey',
-  description: 'Reads pages about a topic, and writes a report',
-  input,
-  // Each step sees the findings of the steps that completed before it started.
-  async run({ topic, pages }, { call }) {
-    for (const round of ['first', 'second']) {
-      const ids = [1, 2, 3, 4, 5].map((number) => `${round}-${number}`);
-      await Promise.all(ids.map((id) => call(researcher, { topic, pages }, { id })));
-    }
-    return call(writer, { topic });
+  description: 'Researches a shipment across the Channel, and writes a report',
+  input: z.object({ cargo: z.string() }),
+  async run({ cargo }, { call }) {
+    const [route] = await Promise.all([
+      call(researcher, `Which route should the ${cargo} take?`, { id: 'route' }),
+      // The report needs only the route. If one of the others fails, its notes are withdrawn.
+      Promise.allSettled([
+        call(researcher, 'Which ports are open?', { id: 'ports' }),
+        call(researcher, 'What are the fares?', { id: 'fares' }),
+      ]),
+    ]);
+    return call(writer, route);
   },
 });
 
-export default defineTeam({
-  cadre: 'researchers',
-  agents: [researcher, writer],
-  tasks: [survey],
-});
+export default defineTeam({ cadre: 'researchers', agents: [researcher, writer], tasks: [survey] });

@@ -1,7 +1,7 @@
-// Five researchers on two workers read 20 pages in two rounds, with a scripted model and a local library. The demo kills
-// a worker in the first round, after each researcher has noted one page and claimed another. Run it with `npm run demo:researchers`.
+// Three researchers share a board, with a scripted model and a local library. One changes course after another's note,
+// their worker is killed, and the note of a failed one is withdrawn. Run it with `npm run demo:researchers`.
 const { spawn } = require('node:child_process');
-const { once } = require('node:events');
+const { EventEmitter, once } = require('node:events');
 const { mkdtempSync, rmSync } = require('node:fs');
 const { createServer } = require('node:http');
 const { tmpdir } = require('node:os');
@@ -9,13 +9,34 @@ const { join } = require('node:path');
 const { createInterface } = require('node:readline');
 const { CadreClient } = require('cadre/client');
 const { ScriptedModel } = require('cadre/testing');
-const { PAGES, answer, listKnownPages, writePage } = require('./script');
+const { CLOSED, PAGES, RUMOUR, answer, listNotes } = require('./script');
 
 const CLI = join(__dirname, '..', '..', 'dist', 'cli', 'main.js');
 const CONFIG = ['--config', join(__dirname, 'cadre.config.ts')];
 const DATA = mkdtempSync(join(tmpdir(), 'cadre-researchers-'));
-const RESEARCHERS = 5;
+/** The library holds each page back until this milestone, so that every run has the same order. */
+const GATES = {
+  harbours: 'calais requested',
+  forum: 'ports completed',
+  calais: 'fares posted',
+  tariff: 'worker killed',
+  dunkirk: 'fares failed',
+};
 const children = [];
+const reached = new Set();
+const milestones = new EventEmitter();
+
+/** Marks a milestone as reached. Prints `line` the first time. */
+function reach(milestone, line) {
+  if (reached.has(milestone)) return;
+  if (line !== undefined) console.log(`  ${line}`);
+  reached.add(milestone);
+  milestones.emit(milestone);
+}
+
+async function waitFor(milestone) {
+  if (!reached.has(milestone)) await once(milestones, milestone);
+}
 
 function check(holds, claim) {
   console.log(`${holds ? '✓' : '✗'} ${claim}`);
@@ -38,80 +59,92 @@ async function start(args, variables) {
   throw new Error(`cadre ${args[0]} ended before it was ready. Run it to see why.`);
 }
 
-/**
- * Starts the library, which serves `/WORKER/PAGE` and adds each page that it sends to `sent`. In the first round, it
- * answers only when all researchers wait. At their second pages, it calls `kill` with the worker that has most of them.
- */
-async function startLibrary(sent, kill) {
-  const send = ({ page, response }) => response.end(writePage(page), () => sent.push(page));
-  const held = [];
-  const serve = async (request, response) => {
-    const [, worker, page] = request.url.split('/');
-    if (held.length === 2 * RESEARCHERS) {
-      send({ page, response });
-      return;
-    }
-    if (held.push({ worker, page, response }) % RESEARCHERS !== 0) return;
-    const waiting = held.slice(-RESEARCHERS);
-    if (held.length === RESEARCHERS) {
-      waiting.forEach(send);
-      return;
-    }
-    const [a, b] = ['A', 'B'].map((name) => waiting.filter((one) => one.worker === name));
-    const [lost, others] = a.length > b.length ? [a, b] : [b, a];
-    await kill(lost[0].worker, lost.length);
-    others.forEach(send);
+/** Starts the library, and returns its address. */
+async function startLibrary() {
+  const serve = async ({ url }, response) => {
+    const page = url.slice(1);
+    reach(`${page} requested`);
+    await waitFor(GATES[page]);
+    response.writeHead(page in PAGES ? 200 : 410).end(PAGES[page]);
   };
   const server = createServer((request, response) => void serve(request, response));
   await once(server.listen(0, '127.0.0.1').unref(), 'listening');
   return `http://127.0.0.1:${server.address().port}`;
 }
 
-function checkRun({ calls }, sent) {
+const isRoute = ({ messages }) => messages[0].text.includes('Which route');
+
+/** Answers with the script, and prints what the researcher of the route learns and does. */
+function answerAndReport(request) {
+  const reply = answer(request);
+  if (!isRoute(request)) return reply;
+  const { arrived, withdrawn } = listNotes(request);
+  for (const note of arrived) reach(`got ${note}`, `route   gets the note "${note}"`);
+  for (const note of withdrawn) reach(`lost ${note}`, `route   is told that "${note}" is withdrawn`);
+  const page = reply.toolCalls?.[0].input.page;
+  if (page !== undefined) reach(`chose ${page}`, `route   looks up the ferry to ${page}`);
+  return reply;
+}
+
+/** Starts a worker, kills it while two researchers wait for a page, and starts another one. */
+async function runWorkers(library) {
+  const startWorker = () => start(['worker', ...CONFIG], { LIBRARY_URL: library });
+  const { child } = await startWorker();
+  await Promise.all([waitFor('tariff requested'), waitFor('dunkirk requested')]);
+  child.kill('SIGKILL');
+  await child.ended;
+  reach('worker killed', '        (the demo kills the worker, and starts another one)');
+  await startWorker();
+}
+
+/** Prints the notes and the ends of the steps. Returns all events when the task has ended. */
+async function follow(task) {
+  const events = [];
+  for await (const event of task.events({ follow: true })) {
+    events.push(event);
+    const { type, note, step = note?.step } = event;
+    const report = (verb, text) => reach(`${step} ${verb}`, `${step.padEnd(6)}  ${text}`);
+    // The library would wait in vain for the milestones of such a step.
+    if (type === 'stepFailed' && step !== 'fares')
+      throw new Error(`${step} failed: ${event.failure.message}`);
+    if (type === 'notePosted') report('posted', `posts "${note.value}"`);
+    if (type === 'stepFailed') report('failed', `fails: ${event.failure.message}`);
+    if (type === 'stepCompleted' && step !== 'run') report('completed', 'completes');
+  }
+  return events;
+}
+
+function checkRun({ calls }, events, report) {
   const requests = calls.map(({ request }) => request);
-  const seen = requests.filter(({ turn }) => turn === 1).map((request) => listKnownPages(request).length);
-  const [first, second, writer] = [seen.slice(0, 5), seen.slice(5, 10), seen.slice(10)];
-  check(first.join() === '0,0,0,0,0', `Findings that the first round saw: ${first.join(', ')}.`);
-  check(second.join() === '10,10,10,10,10', `Findings that the second round saw: ${second.join(', ')}.`);
-  check(writer.join() === '20', `Findings that the writer saw: ${writer.join(', ')}.`);
+  const route = requests.filter(isRoute);
+  const [first, last] = [route[0], route.at(-1)].map(listNotes);
   check(
-    requests.some(({ messages }) => messages.at(-1).text.includes('Another researcher')),
-    'Researchers asked for the same pages, and the claims refused them.',
+    first.arrived.length === 0 && last.arrived.includes(CLOSED) && reached.has('chose dunkirk'),
+    "A running researcher changed course after another's note.",
   );
-  const pages = new Set(sent).size;
-  check(sent.length === 20 && pages === 20, `The library sent ${pages} pages in ${sent.length} responses.`);
+  const select = (type) => events.filter((event) => event.type === type);
+  const retried = new Set(select('stepRetried').map(({ step }) => step));
+  const turns = new Set(requests.map(({ messages, turn }) => `${turn} ${messages[0].text}`));
+  check(
+    retried.has('route') && select('notePosted').length === 2 && turns.size === requests.length,
+    'The killed worker lost no note and doubled none, and no model call was repeated.',
+  );
+  check(
+    last.withdrawn.join() === RUMOUR && report.includes(CLOSED) && !report.includes(RUMOUR),
+    "The failed researcher's note was withdrawn: its reader was told, and the writer never saw it.",
+  );
 }
 
 async function main(model) {
   Object.assign(process.env, { OPENAI_BASE_URL: model.url, OPENAI_API_KEY: 'any', CADRE_DATA: DATA });
   process.env.TEMPORAL_ADDRESS = (await start(['server'])).address;
-  const [workers, sent] = [{}, []];
-  const library = await startLibrary(sent, async (name, researchers) => {
-    workers[name].child.kill('SIGKILL');
-    await workers[name].child.ended;
-    console.log(`  (the demo kills worker ${name}, which runs ${researchers} of the researchers)`);
-  });
-  // One worker cannot take all five researchers.
-  for (const name of ['A', 'B'])
-    workers[name] = await start(['worker', '--concurrency', '4', ...CONFIG], {
-      LIBRARY_URL: `${library}/${name}`,
-    });
-  const nameWorker = (identity) => (identity.startsWith(`${workers.A.child.pid}@`) ? 'A' : 'B');
-
+  const library = await startLibrary();
   const client = await CadreClient.connect({ cadre: 'researchers' });
   try {
-    // The team keeps its findings, also on a server that was already running.
-    const task = await client.start('survey', { topic: `Lighthouses ${Date.now()}`, pages: PAGES });
-    const [started, retried] = [new Map(), new Set()];
-    for await (const event of task.events({ follow: true })) {
-      if (event.type === 'stepStarted') started.set(event.step, nameWorker(event.worker));
-      if (event.type === 'stepRetried') retried.add(event.step);
-      if (event.type !== 'stepCompleted' || event.step === 'run') continue;
-      const note = retried.has(event.step) ? ', after a retry' : '';
-      console.log(`  ${event.step.padEnd(8)}  completed on worker ${started.get(event.step)}${note}`);
-    }
-    console.log(`\n${String(await task.result())}\n`);
-    checkRun(model, sent);
+    const task = await client.start('survey', { cargo: 'lamps' });
+    const [events, report] = await Promise.all([follow(task), task.result(), runWorkers(library)]);
+    console.log(`\n${String(report)}\n`);
+    checkRun(model, events, String(report));
   } finally {
     await client.close();
   }
@@ -126,7 +159,7 @@ async function cleanUp(model) {
   rmSync(DATA, { recursive: true, force: true });
 }
 
-void ScriptedModel.start(answer, { strict: true }).then((model) =>
+void ScriptedModel.start(answerAndReport, { strict: true }).then((model) =>
   main(model)
     .catch((error) => check(false, error.message))
     .then(() => cleanUp(model)),

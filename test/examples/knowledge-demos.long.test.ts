@@ -1,14 +1,9 @@
-// Runs the examples of knowledge and memory: first their teams on one worker, then their demos like a user.
+// Runs the examples of the board and of memory: first the assistant on one worker, then both demos like a user.
 import { randomUUID } from 'node:crypto';
-import { once } from 'node:events';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { TestCadre } from 'cadre/testing';
 import { assistant } from '../../examples/assistant/cadre.config';
 import { answer as answerUser } from '../../examples/assistant/script';
-import config, { survey } from '../../examples/researchers/cadre.config';
-import { PAGES, answer, listKnownPages, writePage } from '../../examples/researchers/script';
 import { modelOfFile } from '../models/scripted';
 import { codeBlocks } from '../docs/code-blocks';
 import { Cli, ROOT } from '../support/cli';
@@ -17,59 +12,12 @@ import { TemporaryFolder } from '../support/temporary-folder';
 
 const folder = TemporaryFolder.ofEachTest();
 const model = modelOfFile();
-const sent: string[] = [];
-/** Pages whose next request fails. */
-const failing = new Set<string>();
-const library = createServer(({ url = '' }, response) => {
-  const page = url.slice(1);
-  if (failing.delete(page)) response.writeHead(503).end();
-  else {
-    sent.push(page);
-    response.end(writePage(page));
-  }
-});
 let team: TestCadre;
 
 beforeAll(async () => {
-  await once(library.listen(0, '127.0.0.1'), 'listening');
-  process.env['LIBRARY_URL'] = `http://127.0.0.1:${(library.address() as AddressInfo).port}`;
-  team = await TestCadre.create({ agents: [...(config.agents ?? []), assistant], tasks: [survey] });
+  team = await TestCadre.create({ agents: [assistant] });
 });
-afterAll(async () => {
-  await team.close();
-  library.close().closeAllConnections();
-});
-
-async function runSurvey(topic: string, pages: string[]): Promise<string> {
-  model.becomes(answer);
-  sent.length = 0;
-  model.calls.length = 0;
-  return (await team.client.start<typeof survey>('survey', { topic, pages })).result();
-}
-
-test('later steps see all findings, and each page is read once although its step is retried', async () => {
-  const pages = PAGES.slice(0, 4);
-  failing.add('lighthouse-3');
-  expect(await runSurvey('Lamps', pages)).toBe('A report on 4 lighthouses.');
-  expect(failing.size).toBe(0);
-  expect(sent.toSorted()).toEqual(pages);
-  const prompts = model.calls.map(({ request }) => request).filter(({ turn }) => turn === 1);
-  const round = (known: string[]): string[][] => Array.from({ length: 5 }, () => known);
-  expect(prompts.map(listKnownPages)).toEqual([...round([]), ...round(pages), pages]);
-});
-
-test('each task has its own claims', async () => {
-  // The steps of both tasks have the same ids. So a shared claim would show only in the names of the records.
-  const listFolders = async (): Promise<Set<string | undefined>> => {
-    const folders = new Set<string | undefined>();
-    for await (const { name } of team.client.artifacts.listRecords?.('claims') ?? [])
-      folders.add(name.split('/')[1]);
-    return folders;
-  };
-  const before = await listFolders();
-  expect(await runSurvey('Keepers', PAGES.slice(0, 2))).toBe('A report on 2 lighthouses.');
-  expect((await listFolders()).size).toBe(before.size + 1);
-});
+afterAll(() => team.close());
 
 /** Sends the message in a new thread, and returns the answer. */
 async function chat(id: string, text: string): Promise<string> {
@@ -127,17 +75,23 @@ function findOutput(guide: string, command: string): string | undefined {
     ?.code.slice(line.length);
 }
 
-test('the researchers lose no finding and read no page twice, although a worker is killed', async () => {
+test('a researcher changes course after a note, survives a killed worker, and is told of a withdrawal', async () => {
   const stdout = await runDemo('researchers');
-  expect(stdout).toMatch(/kills worker [AB], which runs [34] of/);
-  expect(stdout).toMatch(/first-\d +completed on worker [AB], after a retry/);
-  expect(stdout.match(/^[✓✗].*/gm)).toEqual([
-    '✓ Findings that the first round saw: 0, 0, 0, 0, 0.',
-    '✓ Findings that the second round saw: 10, 10, 10, 10, 10.',
-    '✓ Findings that the writer saw: 20.',
-    '✓ Researchers asked for the same pages, and the claims refused them.',
-    '✓ The library sent 20 pages in 20 responses.',
-  ]);
+  const lines = stdout.split('\n').map((line) => line.trim().replace(/ +/g, ' '));
+  const story = [
+    'route looks up the ferry to calais',
+    'ports posts "The port of Calais is closed."',
+    'route gets the note "The port of Calais is closed."',
+    'route looks up the ferry to dunkirk',
+    '(the demo kills the worker, and starts another one)',
+    'fares fails: The page "tariff" is gone',
+    'route is told that "The ferry to Dunkirk is free today." is withdrawn',
+    'The port of Calais is closed. Take the ferry to Dunkirk at 10:00. Its fare is unknown.',
+    "✓ A running researcher changed course after another's note.",
+    '✓ The killed worker lost no note and doubled none, and no model call was repeated.',
+    "✓ The failed researcher's note was withdrawn: its reader was told, and the writer never saw it.",
+  ];
+  expect(lines.filter((line) => story.includes(line))).toEqual(story);
 }, 300_000);
 
 test('the assistant prints the lines of the guide', async () => {
