@@ -80,7 +80,7 @@ function answerAndReport(request) {
   if (!isRoute(request)) return reply;
   const { arrived, withdrawn } = listNotes(request);
   for (const note of arrived) reach(`got ${note}`, `route   gets the note "${note}"`);
-  for (const note of withdrawn) reach(`lost ${note}`, `route   is told that "${note}" is withdrawn`);
+  for (const note of withdrawn) reach(`lost ${note}`, `route   gets the withdrawal of "${note}"`);
   const page = reply.toolCalls?.[0].input.page;
   if (page !== undefined) reach(`chose ${page}`, `route   looks up the ferry to ${page}`);
   return reply;
@@ -131,7 +131,7 @@ function checkRun({ calls }, events, report) {
   );
   check(
     last.withdrawn.join() === RUMOUR && report.includes(CLOSED) && !report.includes(RUMOUR),
-    "The failed researcher's note was withdrawn: its reader was told, and the writer never saw it.",
+    "The failed researcher's note was withdrawn: its reader was notified, and the writer never saw it.",
   );
 }
 

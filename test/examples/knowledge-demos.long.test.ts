@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { TestCadre } from 'cadre/testing';
-import { assistant } from '../../examples/assistant/cadre.config';
+import config from '../../examples/assistant/cadre.config';
 import { answer as answerUser } from '../../examples/assistant/script';
 import { modelOfFile } from '../models/scripted';
 import { codeBlocks } from '../docs/code-blocks';
@@ -15,7 +15,7 @@ const model = modelOfFile();
 let team: TestCadre;
 
 beforeAll(async () => {
-  team = await TestCadre.create({ agents: [assistant] });
+  team = await TestCadre.create(config);
 });
 afterAll(() => team.close());
 
@@ -75,7 +75,7 @@ function findOutput(guide: string, command: string): string | undefined {
     ?.code.slice(line.length);
 }
 
-test('a researcher changes course after a note, survives a killed worker, and is told of a withdrawal', async () => {
+test('a researcher changes course after a note, survives a killed worker, and gets a withdrawal', async () => {
   const stdout = await runDemo('researchers');
   const lines = stdout.split('\n').map((line) => line.trim().replace(/ +/g, ' '));
   const story = [
@@ -85,11 +85,11 @@ test('a researcher changes course after a note, survives a killed worker, and is
     'route looks up the ferry to dunkirk',
     '(the demo kills the worker, and starts another one)',
     'fares fails: The page "tariff" is gone',
-    'route is told that "The ferry to Dunkirk is free today." is withdrawn',
+    'route gets the withdrawal of "The ferry to Dunkirk is free today."',
     'The port of Calais is closed. Take the ferry to Dunkirk at 10:00. Its fare is unknown.',
     "✓ A running researcher changed course after another's note.",
     '✓ The killed worker lost no note and doubled none, and no model call was repeated.',
-    "✓ The failed researcher's note was withdrawn: its reader was told, and the writer never saw it.",
+    "✓ The failed researcher's note was withdrawn: its reader was notified, and the writer never saw it.",
   ];
   expect(lines.filter((line) => story.includes(line))).toEqual(story);
 }, 300_000);
