@@ -45,7 +45,7 @@ function warnIfLimited(role: string, agent: AnyAgent, advice: string): void {
   const unusable = listUnusable(agent);
   if (unusable.length === 0) return;
   warnOnce(
-    `The ${role} "${agent.name}" cannot use ${unusable.join(', ')}: a ${role} cannot call agents, run tools with \`compensate\` or ask a person. ${advice}`,
+    `The ${role} "${agent.name}" cannot use ${unusable.join(', ')}: a ${role} cannot call agents, run tools with \`compensate\`, use the board or ask a person. ${advice}`,
     'CADRE_ROLE_LIMIT',
   );
 }
