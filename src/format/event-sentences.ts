@@ -11,6 +11,7 @@ import { formatWorkReport } from '../core/task/step-notes';
 import type { Replacements } from './replacements';
 import { duration } from './units';
 import { displayAgent, displayMessage, displayStep } from '../core/naming/display-names';
+import { NOTE_IGNORED, formatNote, formatNoteChanges } from './notes';
 
 const RESOLVED = {
   retry: 'to try the step again',
@@ -27,7 +28,8 @@ const UNDO_RESOLVED = {
 /** Returns the text of an event, with the usage of models that it reports. `replacements` has seen the earlier events. */
 export function eventSentence(event: LoggedTaskEvent, replacements: Replacements): string {
   const text = `${displayMessage(statementOf(event, replacements))}${notesOf(event)}`;
-  return /[.?!…]$/.test(text) ? text : `${text}.`;
+  const sentence = /[.?!…]$/.test(text) ? text : `${text}.`;
+  return [sentence, ...formatNoteChanges(event).map((change) => `${change}.`)].join(' ');
 }
 
 function statementOf(event: LoggedTaskEvent, replacements: Replacements): string {
@@ -84,9 +86,9 @@ function statementOf(event: LoggedTaskEvent, replacements: Replacements): string
     case 'stepRechecked':
       return 'The step runs again to check whether its code was rolled back';
     case 'notePosted':
-      return `The step ${event.note.step} posted a note`;
+      return `The agent posted a note: ${formatNote(event.note)}`;
     case 'noteIgnored':
-      return `A note was ignored: ${event.why}`;
+      return `A note was ignored: ${NOTE_IGNORED[event.why]}`;
     case 'messageArrived':
       return `The message "${event.name}" arrived with the id ${event.id}`;
     case 'messageIgnored':

@@ -24,6 +24,7 @@ import { someOf, formatRepeat, formatWait } from '../core/delegation/call-format
 import { MESSAGES_MAXIMUM } from '../core/delegation/waits';
 import { displayAgent, displayMessage, displayStep } from '../core/naming/display-names';
 import { explainTimeout } from './explain-timeout';
+import { NOTE_IGNORED, formatNote, formatNoteChanges } from './notes';
 
 const LINE_MAXIMUM_LENGTH = 160;
 export const RETURNED = {
@@ -74,7 +75,9 @@ export class EventFormatter {
     if (event.type === 'stepSuspended')
       for (const { id, call } of event.calls) if (call?.mayRepeat) this.repeats.set(id, call.mayRepeat);
     const text = this.every ? this.full(event) : this.brief(event);
-    return text === undefined ? undefined : `${displayMessage(text)}${notesOf(event)}`;
+    const own = text === undefined ? [] : [`${displayMessage(text)}${notesOf(event)}`];
+    const parts = [...own, ...formatNoteChanges(event)];
+    return parts.length === 0 ? undefined : parts.join('; ');
   }
 
   private brief(event: LoggedTaskEvent): string | undefined {
@@ -181,9 +184,9 @@ export class EventFormatter {
       case 'stepSuspended':
         return formatSuspension(event, this.every);
       case 'notePosted':
-        return `${event.note.step} posted a note`;
+        return `posted a note: ${formatNote(event.note)}`;
       case 'noteIgnored':
-        return this.every ? `ignored a note: ${event.why}` : undefined;
+        return this.every ? `ignored a note: ${NOTE_IGNORED[event.why]}` : undefined;
       case 'messageArrived':
         return `the message "${event.name}" arrived${this.every ? ` (id ${event.id})` : ''}`;
       case 'messageIgnored':
@@ -379,6 +382,7 @@ function toldOf(decisions: Stored<readonly Decision[]> | undefined): string {
 
 /** Returns the subject of an event: a step, the planner or `task`. */
 export function whoOf(event: LoggedTaskEvent): string {
+  if (event.type === 'notePosted') return event.note.step;
   if ('step' in event) return typeof event.step === 'string' ? event.step : event.step.id;
   return event.type === 'planned' ? event.by : event.type === 'planFailed' ? event.actor : 'task';
 }

@@ -12,6 +12,7 @@ import { Replacements } from '../../format/replacements';
 import type { OpenLog } from './log-source';
 import { type Output, count, size } from '../../cli-kit/output';
 import { displayAgent, displayStep } from '../../core/naming/display-names';
+import { listEventNotes } from '../../format/notes';
 
 /** Filter for the events of a log. Without a field, all events match. */
 export interface LogFilter {
@@ -36,13 +37,20 @@ export function filterOf({ agent, type, step }: LogFilter): (event: LoggedTaskEv
   return (event) =>
     (types === undefined || types.includes(event.type)) &&
     (step === undefined || stepsOf(event).some((id) => id === step || displayStep(id) === step)) &&
-    (agent === undefined || isAgent(event.actor) || ('agent' in event && isAgent(event.agent)));
+    (agent === undefined || agentsOf(event).some(isAgent));
 }
 
-/** Returns the step of an event, and the calls that the event adds. */
+/** Returns the step of an event, the calls that the event adds, and the steps of its notes. */
 function stepsOf(event: LoggedTaskEvent): string[] {
-  if (!('step' in event)) return [];
-  return [whoOf(event), ...(event.type === 'stepSuspended' ? event.calls.map(({ id }) => id) : [])];
+  const authors = listEventNotes(event).map(({ step }) => step);
+  if (!('step' in event)) return authors;
+  const calls = event.type === 'stepSuspended' ? event.calls.map(({ id }) => id) : [];
+  return [whoOf(event), ...calls, ...authors];
+}
+
+function agentsOf(event: LoggedTaskEvent): (string | undefined)[] {
+  const authors = listEventNotes(event).map(({ agent }) => agent);
+  return [event.actor, ...('agent' in event ? [event.agent] : []), ...authors];
 }
 
 /** Writes the matching events as they arrive, as lines or as JSON. Writes a message if no event matches. */

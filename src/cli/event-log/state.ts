@@ -23,6 +23,7 @@ import { describeTeam } from '../../format/team';
 import { progressOf } from '../../core/task/progress';
 import { displayAgent, displayStep } from '../../core/naming/display-names';
 import { formatUndoTiming } from '../../core/task/step-notes';
+import { writeBoard } from '../../cli-kit/task/write-board';
 
 const CELL_MAXIMUM_LENGTH = 120;
 
@@ -171,6 +172,7 @@ function writeState({ id, moment, outputs, decisions, leader }: Shown, output: O
   const decided = [...decisions].flatMap(([of, value]) => decisionRows(of, value));
   if (decided.length > 0) output.table([['DECIDED', 'WHAT', 'WHY'], ...decided]);
   writeUndone(state, output);
+  writeBoard(moment.notes, output, Infinity);
 }
 
 function factsOf(

@@ -14,6 +14,7 @@ import type { UndoStatus } from '../../core/saga/take-back';
 import type { TaskWarning } from '../../core/task/task-warning';
 import { listResultWarnings } from '../../core/task/result-warnings';
 import { omitUndefined } from '../../core/values/omit-undefined';
+import { type TaskNote, listNotes } from '../../core/event-log/task-notes';
 
 export type { PendingStep };
 
@@ -24,6 +25,8 @@ export interface TaskDescription {
   readonly state: TaskState;
   /** Doubts about the work of a completed task, such as a write that never succeeded. Absent after a clean run. */
   readonly warnings?: readonly TaskWarning[];
+  /** The notes of the task's board in the order of their arrival, including withdrawn ones. Absent if there are none. */
+  readonly notes?: readonly TaskNote[];
   readonly pending: readonly PendingStep[];
   /** Time of the next attempt for each step that waits for a breaker, by step id. In ms since 1970. */
   readonly refusedUntil: Readonly<Record<string, number>>;
@@ -113,7 +116,7 @@ function toDescription(
     id: description.workflowId,
     runId: description.runId,
     state,
-    ...omitUndefined({ warnings: listResultWarnings(state) }),
+    ...omitUndefined({ warnings: listResultWarnings(state), notes: listNotes(state) }),
     pending,
     refusedUntil: Object.fromEntries(refused),
     events,

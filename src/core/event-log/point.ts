@@ -2,6 +2,8 @@
 import type { LoggedTaskEvent } from './projection';
 import { TaskFold } from './fold';
 import type { TaskState } from './state';
+import { type TaskNote, listNotes } from './task-notes';
+import { omitUndefined } from '../values/omit-undefined';
 
 /**
  * A point in a log: after the event with this number, after all events up to this time (ms since 1970), or
@@ -15,6 +17,8 @@ export interface TaskMoment {
   readonly number: number;
   readonly time: number | undefined;
   readonly state: TaskState;
+  /** The notes of the task's board in the order of their arrival, including withdrawn ones. Absent if there are none. */
+  readonly notes?: readonly TaskNote[];
 }
 
 /** Returns true if the event is after `point`. All later events are then also after it. */
@@ -34,5 +38,11 @@ export async function momentAt(events: AsyncIterable<LoggedTaskEvent>, point: Po
     fold.next(event);
     last = event;
   }
-  return { number: last?.number ?? 0, time: last?.time, state: fold.state };
+  const { state } = fold;
+  return {
+    number: last?.number ?? 0,
+    time: last?.time,
+    state,
+    ...omitUndefined({ notes: listNotes(state) }),
+  };
 }

@@ -92,11 +92,12 @@ import { completedEvent } from '../saga/take-back';
 import { noticeEvents } from '../task/queue';
 import { RUN_STEP } from '../delegation/types';
 import { noteEvent } from '../board/note-event';
+import { type NoteChanges, NoteTracker } from './note-tracker';
 
 /** An event with its log entry. */
 export type LoggedTaskEvent = LogEntry & TaskEvent;
 
-export interface LogEntry {
+export interface LogEntry extends NoteChanges {
   /** Sequence number, from 1, continued across all runs of the task. */
   readonly number: number;
   /** Server time, in ms since 1970. */
@@ -137,6 +138,7 @@ type Reading = { event: TaskEvent; actor: string; cause?: number | undefined };
 /** Reads the facts of a task in order. */
 export class TaskProjection {
   private readonly fold = new TaskFold();
+  private readonly notes = new NoteTracker();
   private count = 0;
   /** True for a user's workflow, whose signals have their own meaning. */
   private isOwn = false;
@@ -179,6 +181,7 @@ export class TaskProjection {
         eventId,
         runId,
         ...withSource(event, fact),
+        ...this.notes.next(this.current),
       });
     }
     return logged;
@@ -221,8 +224,7 @@ export class TaskProjection {
       case 'signalled':
         if (fact.name === MESSAGE_SIGNAL && !this.isOwn)
           yield { event: messageEvent(this.current, fact.input[0]), actor: 'caller', cause: this.begun };
-        if (fact.name === NOTE_SIGNAL && !this.isOwn)
-          yield { event: noteEvent(this.current, fact.input[0]), actor: 'task', cause: this.begun };
+        if (fact.name === NOTE_SIGNAL && !this.isOwn) yield this.readNote(fact.input[0]);
         if (fact.name === QUEUE_SIGNAL)
           for (const event of noticeEvents(this.current.queue, fact.input[0]))
             yield { event, actor: 'task', cause: this.begun };
@@ -244,6 +246,11 @@ export class TaskProjection {
       default:
         yield* this.readEnd(fact);
     }
+  }
+
+  private readNote(note: unknown): Reading {
+    const event = noteEvent(this.current, note);
+    return { event, actor: event.type === 'notePosted' ? event.note.agent : 'task', cause: this.begun };
   }
 
   private *readStart(fact: HistoryFact & { kind: 'workflowStarted' }): Generator<Reading> {

@@ -42,8 +42,10 @@ import { isDismissed } from '../thread/dismissal';
 import { listBlockingUndos, listOpenUndos } from '../saga/undo-waits';
 import { findFailedUndo, isOfEarlierAgent } from '../saga/failed-undos';
 import { formatWarning, listResultWarnings } from './result-warnings';
+import { formatNoteCount, listNotes } from '../event-log/task-notes';
 
 const ROWS_MAXIMUM = 20;
+const NOTES_SHOWN = 10;
 /** Maximum length of a question that is shown on one line. */
 const QUESTION_SHOWN = 200;
 /** Number of hash digits shown. They are enough to tell inputs apart. */
@@ -77,6 +79,7 @@ export function taskDetails(
     ...compensationLines(state),
     ...askingLines(state, id),
     ...messageLines(state, id),
+    ...boardLines(state),
   );
   return [...lines, WEB_UI_END].join('\n');
 }
@@ -119,6 +122,19 @@ function messageLines(state: TaskState, id: string): string[] {
       : [`- ${escaped(formatWait(wait))}: ${asCode(sendCommand(id, wait.message))}`],
   );
   return lines.length === 0 ? [] : ['', ...lines.slice(0, ROWS_MAXIMUM)];
+}
+
+/** Lists the latest notes of the board. */
+function boardLines(state: TaskState): string[] {
+  const notes = listNotes(state);
+  if (notes === undefined) return [];
+  const rows = notes.slice(-NOTES_SHOWN).map(({ step, agent, value, withdrawn }) => {
+    const cells = [step, agent, withdrawn ? 'withdrawn' : 'posted', JSON.stringify(value)];
+    return `| ${cells.map(escapedLine).join(' | ')} |`;
+  });
+  const rest = notes.length > NOTES_SHOWN ? `. These are the latest ${NOTES_SHOWN}.` : '';
+  const title = `**Board**: ${formatNoteCount(notes)}${rest}`;
+  return ['', title, '', '| step | agent | state | note |', '|---|---|---|---|', ...rows];
 }
 
 function compensationLines(state: TaskState): string[] {

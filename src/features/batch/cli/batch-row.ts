@@ -14,6 +14,8 @@ import { rowTaskId } from '../../../core/task/rows';
 import type { TaskSource } from '../../../client/task/task-source';
 import { displayMessage, displayStep } from '../../../core/naming/display-names';
 import { writeWarnings } from '../../../cli-kit/task/write-warnings';
+import { writeBoard } from '../../../cli-kit/task/write-board';
+import { listNotes } from '../../../core/event-log/task-notes';
 
 const INPUT_MAXIMUM_LENGTH = 1000;
 
@@ -21,7 +23,8 @@ export async function showRow(source: TaskSource, found: FoundRow, output: Outpu
   const { batch, row, input, events, run } = found;
   const result = await resultOf(source, found);
   const halfDone = result === undefined ? halfDoneRow(row, run) : undefined;
-  output.value({ ...(result ?? { row, kind: 'open', halfDone }), input, events });
+  const notes = listNotes(run.state);
+  output.value({ ...(result ?? { row, kind: 'open', halfDone }), input, events, notes });
   const open = events.length === 0 ? 'not started' : 'not ended';
   output.line(
     `${output.paint('bold', rowTaskId(batch, row))}  ${result?.kind ?? (halfDone ? 'half done' : open)}`,
@@ -37,6 +40,7 @@ export async function showRow(source: TaskSource, found: FoundRow, output: Outpu
       ]),
     ),
   );
+  writeBoard(notes, output);
   output.line();
   if (result === undefined)
     output.line(`  → npx --no-install cadre show ${batch}  shows the state of the batch`);

@@ -2,6 +2,8 @@ import type { TaskEvent } from '../../../core/event-log/event';
 import type { LoggedTaskEvent } from '../../../core/event-log/projection';
 import { type FoundRow, readRow } from './read-row';
 import type { TaskSource } from '../../../client/task/task-source';
+import { TaskFold } from '../../../core/event-log/fold';
+import { NoteTracker } from '../../../core/event-log/note-tracker';
 
 /** Returns the events of a batch's row so far. Undefined if `id` is not a row, or if its task has the log. */
 export async function rowLog(source: TaskSource, id: string): Promise<LoggedTaskEvent[] | undefined> {
@@ -23,16 +25,33 @@ function eventsOf(row: FoundRow): LoggedTaskEvent[] {
   // The stored events of a row have none for its end.
   const end: TaskEvent =
     record?.kind === 'failed' ? { type: 'taskFailed', failure: record.failure } : { type: 'taskCompleted' };
-  return row.events
+  const events = row.events
     .flatMap(({ at, events }) => events.map((event) => ({ at, event })))
     .concat(record === undefined ? [] : { at: row.events.at(-1)?.at ?? 0, event: end })
-    .map(({ at, event }, index) => ({
-      ...event,
-      number: index + 1,
-      time: at,
-      actor: 'agent' in event && event.agent !== undefined ? event.agent : 'task',
-      // The batch's history has no events of its rows.
-      eventId: 0,
-      runId: '',
-    }));
+    .map(
+      ({ at, event }, index): LoggedTaskEvent => ({
+        ...event,
+        number: index + 1,
+        time: at,
+        actor: findActor(event),
+        // The batch's history has no events of its rows.
+        eventId: 0,
+        runId: '',
+      }),
+    );
+  return row.run.state.board === undefined ? events : addNoteChanges(events);
+}
+
+function findActor(event: TaskEvent): string {
+  if (event.type === 'notePosted') return event.note.agent;
+  return 'agent' in event && event.agent !== undefined ? event.agent : 'task';
+}
+
+function addNoteChanges(events: readonly LoggedTaskEvent[]): LoggedTaskEvent[] {
+  const fold = new TaskFold();
+  const notes = new NoteTracker();
+  return events.map((event) => {
+    fold.next(event);
+    return { ...event, ...notes.next(fold.passing) };
+  });
 }

@@ -5,6 +5,7 @@ import type { LoggedTaskEvent } from '../../../../core/event-log/projection';
 import { duration } from '../../../../format/units';
 import { addsCall, whoOf } from '../../../../format/event';
 import { displayStep } from '../../../../core/naming/display-names';
+import { listEventNotes } from '../../../../format/notes';
 
 const ROW_HEIGHT = 30;
 /** Rows above and below the visible ones, so that fast scrolling shows no gaps. */
@@ -31,7 +32,7 @@ export function LogList({ events, words, at, step, onChange }: LogListProps): JS
     const numbers: number[] = [];
     for (const [index, event] of events.entries()) {
       const who = whoOf(event);
-      if (step !== undefined && who !== step && !addsCall(event, step)) continue;
+      if (step !== undefined && !isAboutStep(event, step)) continue;
       if (
         wanted === '' ||
         `${who} ${displayStep(who)} ${event.type} ${words[index]}`.toLowerCase().includes(wanted)
@@ -89,6 +90,11 @@ export function LogList({ events, words, at, step, onChange }: LogListProps): JS
       </div>
     </section>
   );
+}
+
+function isAboutStep(event: LoggedTaskEvent, step: string): boolean {
+  if (whoOf(event) === step || addsCall(event, step)) return true;
+  return listEventNotes(event).some((note) => note.step === step);
 }
 
 /** Returns the height of an element. Reading it while the page changes would compute the layout of the whole page each time. */

@@ -48,8 +48,16 @@ import { listUnsettled } from '../../../../core/saga/compensation-stack';
 import { placeErrors, readTaskFailure } from '../../../../format/error-places';
 import { TaskFailure } from '../parts/run-failure';
 import { TaskWarnings } from '../parts/task-warnings';
+import { BoardList } from '../parts/board-list';
 
-const TABS = { team: 'Agents', timeline: 'Timeline', log: 'Log', undo: 'Undo', compare: 'Compare' } as const;
+const TABS = {
+  team: 'Agents',
+  timeline: 'Timeline',
+  log: 'Log',
+  board: 'Board',
+  undo: 'Undo',
+  compare: 'Compare',
+} as const;
 type Tab = keyof typeof TABS;
 
 interface TaskViewProps {
@@ -84,6 +92,7 @@ export function TaskView({ id, facts }: TaskViewProps): JSX.Element {
   const hasPlan = (state.plan?.steps ?? []).filter((one) => one.call === undefined).length > 1;
   const showsGraph = wantsGraph ?? (hasPlan || !hasModels);
   const decisions = questions.filter((question) => question.kind === 'parked');
+  const tabs = (Object.keys(TABS) as Tab[]).filter((one) => one !== 'board' || model.latest.board);
   const hasPanel = tab !== 'compare';
   const places = placeErrors(state, {
     cards: decisions.filter(({ undoing }) => !undoing).map((question) => question.step),
@@ -125,7 +134,7 @@ export function TaskView({ id, facts }: TaskViewProps): JSX.Element {
           )}
           <div class="tab-row">
             <div class="tabs" role="tablist">
-              {(Object.keys(TABS) as Tab[]).map((one) => (
+              {tabs.map((one) => (
                 <button
                   key={one}
                   type="button"
@@ -134,6 +143,7 @@ export function TaskView({ id, facts }: TaskViewProps): JSX.Element {
                   onClick={() => setTab(one)}
                 >
                   {TABS[one]}
+                  {one === 'board' && ` (${state.board?.length ?? 0})`}
                 </button>
               ))}
             </div>
@@ -154,6 +164,7 @@ export function TaskView({ id, facts }: TaskViewProps): JSX.Element {
               />
             )}
             {tab === 'timeline' && <Timeline model={model} places={places} at={shown} trace={trace} />}
+            {tab === 'board' && <BoardList state={state} onSelect={setSelected} />}
             {tab === 'undo' && (
               <UndoList
                 state={state}
