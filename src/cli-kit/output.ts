@@ -4,19 +4,13 @@
  */
 import { styleText } from 'node:util';
 import { isRecord } from '../core/values/json';
+import { escapeBidi } from '../core/text/escape-bidi';
 
 type Style = Parameters<typeof styleText>[0];
 
 /** Styles, which stay, and all control characters but tabs and ends of lines. */
 // oxlint-disable-next-line no-control-regex -- styles begin with a control character.
 const CONTROL = /(\u001b\[[\d;]*m)|[^\P{Cc}\n\t]/gu;
-/** Bidirectional embeddings, overrides and isolates. They change the order in which a terminal shows text. */
-const BIDI_CONTROL = /[\u202a-\u202e\u2066-\u2069]/gu;
-
-/** Returns `text` with a code such as `[U+202E]` in place of each bidirectional control character, as in the workbench. */
-function escapeBidi(text: string): string {
-  return text.replace(BIDI_CONTROL, (found) => `[U+${found.charCodeAt(0).toString(16).toUpperCase()}]`);
-}
 
 /** Writes results to standard output. With `--json`, standard output only contains JSON. */
 export class Output {

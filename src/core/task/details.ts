@@ -43,6 +43,7 @@ import { listBlockingUndos, listOpenUndos } from '../saga/undo-waits';
 import { findFailedUndo, isOfEarlierAgent } from '../saga/failed-undos';
 import { formatWarning, listResultWarnings } from './result-warnings';
 import { formatNoteCount, listNotes } from '../event-log/task-notes';
+import { escapeBidi } from '../text/escape-bidi';
 
 const ROWS_MAXIMUM = 20;
 const NOTES_SHOWN = 10;
@@ -128,13 +129,13 @@ function messageLines(state: TaskState, id: string): string[] {
 function boardLines(state: TaskState): string[] {
   const notes = listNotes(state);
   if (notes === undefined) return [];
-  const rows = notes.slice(-NOTES_SHOWN).map(({ step, agent, value, withdrawn }) => {
-    const cells = [step, agent, withdrawn ? 'withdrawn' : 'posted', JSON.stringify(value)];
-    return `| ${cells.map(escapedLine).join(' | ')} |`;
+  const lines = notes.slice(-NOTES_SHOWN).map(({ step, value, withdrawn }) => {
+    const mark = withdrawn ? ' (**withdrawn**)' : '';
+    return `- ${escapedLine(step)}${mark}: ${escapedLine(escapeBidi(JSON.stringify(value)))}`;
   });
   const rest = notes.length > NOTES_SHOWN ? `. These are the latest ${NOTES_SHOWN}.` : '';
   const title = `**Board**: ${formatNoteCount(notes)}${rest}`;
-  return ['', title, '', '| step | agent | state | note |', '|---|---|---|---|', ...rows];
+  return ['', title, '', ...lines];
 }
 
 function compensationLines(state: TaskState): string[] {

@@ -90,3 +90,17 @@ test('the commands name the workflow that asks, also after a resume', () => {
     '`npx --no-install cadre saga resolve order-42.resume pay',
   );
 });
+
+test('the details have the start of the latest 10 notes, and no board without notes', () => {
+  const notes = Array.from(
+    { length: 500 },
+    (_, number): TaskEvent => ({
+      type: 'notePosted',
+      note: { id: `${number}`, step: 'reserve', agent: 'stock', value: `${number} `.padEnd(250, '*') },
+    }),
+  );
+  const details = taskDetails(state(...notes));
+  expect(details).toContain('**Board**: 500 notes. These are the latest 10.\n\n- reserve: "490 \\*');
+  expect(details.length).toBeLessThan(3000);
+  expect(taskDetails(state())).not.toContain('Board');
+});

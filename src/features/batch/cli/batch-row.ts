@@ -16,6 +16,7 @@ import { displayMessage, displayStep } from '../../../core/naming/display-names'
 import { writeWarnings } from '../../../cli-kit/task/write-warnings';
 import { writeBoard } from '../../../cli-kit/task/write-board';
 import { listNotes } from '../../../core/event-log/task-notes';
+import type { TaskEvent } from '../../../core/event-log/event';
 
 const INPUT_MAXIMUM_LENGTH = 1000;
 
@@ -32,13 +33,7 @@ export async function showRow(source: TaskSource, found: FoundRow, output: Outpu
   output.line(`  input  ${oneLine(JSON.stringify(input), INPUT_MAXIMUM_LENGTH)}`);
   if (halfDone !== undefined) output.line(`  steps  ${formatHalfDone(halfDone)}`);
   output.table(
-    events.flatMap(({ at, events: all }) =>
-      all.map((event) => [
-        stamp(at),
-        event.type,
-        'step' in event && typeof event.step === 'string' ? displayStep(event.step) : '',
-      ]),
-    ),
+    events.flatMap(({ at, events: all }) => all.map((event) => [stamp(at), event.type, formatStep(event)])),
   );
   writeBoard(notes, output);
   output.line();
@@ -46,6 +41,11 @@ export async function showRow(source: TaskSource, found: FoundRow, output: Outpu
     output.line(`  → npx --no-install cadre show ${batch}  shows the state of the batch`);
   else output.line(result.kind === 'failed' ? failureText(result, events, output) : resultText(result));
   if (result?.kind === 'completed') writeWarnings(result.warnings, output);
+}
+
+function formatStep(event: TaskEvent): string {
+  if (event.type === 'notePosted') return displayStep(event.note.step);
+  return 'step' in event && typeof event.step === 'string' ? displayStep(event.step) : '';
 }
 
 /** Writes only the result, and returns the exit code. */

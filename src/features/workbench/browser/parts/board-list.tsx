@@ -31,13 +31,18 @@ export function BoardList({ state, onSelect }: BoardListProps): JSX.Element {
   );
 }
 
+function formatValue(value: TaskNote['value']): string {
+  const isText = typeof value === 'string' && value.trim() !== '';
+  return visibleText(isText ? value : JSON.stringify(value));
+}
+
 interface NoteProps extends Pick<BoardListProps, 'onSelect'> {
   readonly note: TaskNote;
 }
 
 function Note({ note: { step, agent, value, withdrawn }, onSelect }: NoteProps): JSX.Element {
   const [isOpen, setOpen] = useState(false);
-  const text = useMemo(() => visibleText(typeof value === 'string' ? value : JSON.stringify(value)), [value]);
+  const text = useMemo(() => formatValue(value), [value]);
   const isLong = text.length > PREVIEW_LENGTH;
   const shown = isOpen ? text : oneLine(text, PREVIEW_LENGTH);
   return (
