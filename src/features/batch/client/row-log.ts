@@ -25,7 +25,7 @@ function eventsOf(row: FoundRow): LoggedTaskEvent[] {
   // The stored events of a row have none for its end.
   const end: TaskEvent =
     record?.kind === 'failed' ? { type: 'taskFailed', failure: record.failure } : { type: 'taskCompleted' };
-  const events = row.events
+  const log = row.events
     .flatMap(({ at, events }) => events.map((event) => ({ at, event })))
     .concat(record === undefined ? [] : { at: row.events.at(-1)?.at ?? 0, event: end })
     .map(
@@ -39,7 +39,7 @@ function eventsOf(row: FoundRow): LoggedTaskEvent[] {
         runId: '',
       }),
     );
-  return row.run.state.board === undefined ? events : addNoteChanges(events);
+  return row.run.state.board === undefined ? log : addNoteChanges(log);
 }
 
 function findActor(event: TaskEvent): string {
