@@ -129,8 +129,12 @@ export interface AgentContext extends ScopeFields {
    * Only agents that run a step can write; agents that undo, vote or lead can only read.
    */
   readonly knowledge: AgentKnowledge;
-  /** The notes that the steps of this task post for each other while they run. */
-  readonly board: Board;
+  /**
+   * The notes that the steps of this task post for each other while they run. Cadre always passes it, and the functions
+   * that you write inside `defineAgent` and `modelAgent` have it in their types. It is optional here, so that a test can
+   * build a context without it.
+   */
+  readonly board?: Board;
   readonly artifacts: ArtifactStore;
   readonly log: AgentLog;
 }

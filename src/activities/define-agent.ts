@@ -22,9 +22,10 @@ import { type KnownOptions, unknownFields } from '../core/errors/ignored-options
 import { without } from './agent-fields';
 import { omitUndefined } from '../core/values/omit-undefined';
 import { warnOfIgnored, warnOfUnknown } from '../util/warn-of-options';
+import type { WithBoard } from './board/board';
 
 /** Definition of an agent, for {@link defineAgent}. `Input` and `Output` are inferred from the schemas. */
-export interface AgentDefinition<Input, Output> {
+export interface AgentDefinition<Input, Output, Added = unknown> {
   /** Name of the agent in plans, and of its activity. Must match `[a-z][a-z0-9-]{0,62}`. */
   name: string;
   /** Purpose of the agent in one sentence, for planners. */
@@ -62,7 +63,7 @@ export interface AgentDefinition<Input, Output> {
    * `context.idempotencyKey` to external services. Errors are retried by the policy. Throw
    * `ApplicationFailure.nonRetryable(...)` if a retry cannot help.
    */
-  act(input: Input, context: AgentContext): Promise<Output> | Output;
+  act(input: Input, context: AgentContext & Added): Promise<Output> | Output;
   /**
    * Undoes the work of `act` when the task fails or is cancelled. It can run more than once. It must succeed
    * if there is nothing to undo, because an interrupted action may not have happened. Its
@@ -163,7 +164,7 @@ export function defineAgent<
   Given = unknown,
   Put extends Output = Output,
 >(
-  definition: AgentDefinition<Input, Output> & AgentSchemas<Name, Input, Given, Put>,
+  definition: AgentDefinition<Input, Output, WithBoard> & AgentSchemas<Name, Input, Given, Put>,
 ): Agent<Input, Output> & AgentSchemas<Name, Input, Given, Put> {
   checkDefinition(definition);
   warnOfFields(definition);

@@ -17,7 +17,6 @@ import { scopeFields } from '../core/task/task-scope';
 import { StepTranscript } from './loop/transcript';
 import type { Model } from './loop/conversation-options';
 import { Learning, NO_KNOWLEDGE } from '../activities/crdt/learning';
-import { NO_BOARD } from '../activities/board/board';
 
 /** Options of {@link generate}. */
 export interface Generation<Value, Chosen = Model> {
@@ -54,20 +53,13 @@ export interface Generation<Value, Chosen = Model> {
  * ModelUnavailable, ModelUnknown, ModelKeyMissing, BudgetReached.
  */
 export async function generate<Value>(
-  given: Omit<AgentContext, 'board' | 'call' | 'context' | 'knowledge' | keyof typeof NO_MODELS> &
+  given: Omit<AgentContext, 'call' | 'context' | 'knowledge' | keyof typeof NO_MODELS> &
     Partial<Record<'knowledge', object>>,
   generation: Generation<Value, AcceptedModel>,
 ): Promise<Value> {
   // The conversation has no tools, so it needs no knowledge.
   const { knowledge } = new Learning(NO_KNOWLEDGE);
-  const context = {
-    call: refuseCall,
-    board: NO_BOARD,
-    ...NO_MODELS,
-    ...scopeFields({}),
-    ...given,
-    knowledge,
-  };
+  const context = { call: refuseCall, ...NO_MODELS, ...scopeFields({}), ...given, knowledge };
   warnOfUnknown('generate', generation, {
     model: true,
     system: true,

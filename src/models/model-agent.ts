@@ -39,6 +39,7 @@ import { readCallRules } from './rules/call-rules';
 import { checkDeclaredRules } from './rules/declared-rules';
 import { listHashedSettings } from './compat/hashed-settings';
 import { POST_NOTE } from './board/post-note';
+import type { WithBoard } from '../activities/board/board';
 
 /** The result of an agent to which the conversation is handed. Its workspace becomes that of the step. */
 type HandedResult<Output> = Output extends WithWorkspace<infer Result> ? Result : Output;
@@ -49,9 +50,9 @@ type Handoff = AnyAgent | string;
 /** A name does not tell the type of its agent's output. */
 type HandedOutput<Target> = Target extends AnyAgent ? OutputOf<Target> : unknown;
 
-type AnyDefinition<Input, Output, Chosen> = (
-  | ModelAgentDefinition<Input, Output, unknown, Handoff, AcceptedPrompt, Chosen>
-  | WrappedAgentDefinition<Input, Output, Handoff, AcceptedPrompt, Chosen>
+type AnyDefinition<Input, Output, Chosen, Added = unknown> = (
+  | ModelAgentDefinition<Input, Output, unknown, Handoff, AcceptedPrompt, Chosen, Added>
+  | WrappedAgentDefinition<Input, Output, Handoff, AcceptedPrompt, Chosen, Added>
 ) &
   Partial<WorkspaceField<Input>>;
 
@@ -77,8 +78,8 @@ export function modelAgent<
   Given = unknown,
 >(
   definition: (
-    | ModelAgentDefinition<Input, Output, Tools, Handoff, AcceptedPrompt, AcceptedModel>
-    | WrappedAgentDefinition<Input, Output, Handoff, AcceptedPrompt, AcceptedModel>
+    | ModelAgentDefinition<Input, Output, Tools, Handoff, AcceptedPrompt, AcceptedModel, WithBoard>
+    | WrappedAgentDefinition<Input, Output, Handoff, AcceptedPrompt, AcceptedModel, WithBoard>
   ) &
     WorkspaceField<Input> & {
       readonly name: Name;
@@ -112,7 +113,15 @@ export function modelAgent<
   const Handoffs extends readonly Handoff[] = [],
   Given = unknown,
 >(
-  definition: ModelAgentDefinition<Input, Output, Tools, Handoff, AcceptedPrompt, AcceptedModel> & {
+  definition: ModelAgentDefinition<
+    Input,
+    Output,
+    Tools,
+    Handoff,
+    AcceptedPrompt,
+    AcceptedModel,
+    WithBoard
+  > & {
     readonly name: Name;
     readonly input?: StandardSchemaV1<Given, Input>;
     readonly handoffs?: Handoffs;
@@ -132,7 +141,7 @@ export function modelAgent<
   const Handoffs extends readonly Handoff[] = [],
   Given = unknown,
 >(
-  definition: WrappedAgentDefinition<Input, Output, Handoff, AcceptedPrompt, AcceptedModel> & {
+  definition: WrappedAgentDefinition<Input, Output, Handoff, AcceptedPrompt, AcceptedModel, WithBoard> & {
     readonly name: Name;
     readonly input?: StandardSchemaV1<Given, Input>;
     readonly handoffs?: Handoffs;
@@ -149,17 +158,19 @@ export function modelAgent<
   Tools = Record<string, never>,
 >(
   definition: (
-    | (ModelAgentDefinition<Input, Output, Tools, Handoff, AcceptedPrompt, AcceptedModel> & {
+    | (ModelAgentDefinition<Input, Output, Tools, Handoff, AcceptedPrompt, AcceptedModel, WithBoard> & {
         readonly agent?: undefined;
       })
-    | (WrappedAgentDefinition<Input, Output, Handoff, AcceptedPrompt, AcceptedModel> & {
+    | (WrappedAgentDefinition<Input, Output, Handoff, AcceptedPrompt, AcceptedModel, WithBoard> & {
         readonly model?: undefined;
         readonly tools?: undefined;
       })
   ) &
     Partial<WorkspaceField<Input>> & { readonly name: Name },
 ): Agent<Input, Output> & { readonly name: Name };
-export function modelAgent<Input, Output>(accepted: AnyDefinition<Input, Output, AcceptedModel>): AnyAgent {
+export function modelAgent<Input, Output>(
+  accepted: AnyDefinition<Input, Output, AcceptedModel, WithBoard>,
+): AnyAgent {
   // `makeModelLoop` and `runPrepare` refuse the models that only the wider type has.
   const definition = accepted as AnyDefinition<Input, Output, Model>;
   const { input, output, maxSteps = DEFAULT_STEPS, stream, policy, workspace: option, ...rest } = definition;

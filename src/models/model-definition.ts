@@ -15,7 +15,7 @@ import type { WorkspaceOption } from './workspace/options';
 import type { Task } from '../activities/tasks/define-task';
 
 /** Fields that both kinds of model agents have in addition to those of `defineAgent`. */
-interface Common<Input, Output, Handoff, Prompted, Chosen>
+interface Common<Input, Output, Handoff, Prompted, Chosen, Added>
   extends Omit<AgentDefinition<Input, Output>, 'input' | 'output' | 'act' | 'agents' | 'memory'> {
   readonly memory?: AgentMemory & {
     /**
@@ -48,7 +48,7 @@ interface Common<Input, Output, Handoff, Prompted, Chosen>
    * goal, the step's instruction and the input as JSON. In a thread, it returns only the new message, and gets
    * the data parts of the user's message as `dataParts`.
    */
-  readonly prompt?: MessageFunction<NoInfer<Input>, Prompted>;
+  readonly prompt?: MessageFunction<NoInfer<Input>, Prompted, Added>;
   /**
    * Returns the settings for one request, such as the model that a user has picked. It runs in every attempt and in
    * rehearsals. Its result is not recorded, so it can contain an API key. Default: the agent's settings apply.
@@ -56,7 +56,7 @@ interface Common<Input, Output, Handoff, Prompted, Chosen>
    * @example
    * prepare: (_input, { context }) => ({ model: context['plan'] === 'pro' ? large : small })
    */
-  readonly prepare?: PromptFunction<NoInfer<Input>, PreparedSettings<Chosen>>;
+  readonly prepare?: PromptFunction<NoInfer<Input>, PreparedSettings<Chosen>, Added>;
   /**
    * Schema of the answer, which must be an object, since some providers accept no other type. The model gets
    * the schema and answers with JSON. An answer that does not match is sent back with the problem, at most
@@ -110,16 +110,17 @@ export interface ModelAgentDefinition<
   Handoff = AnyAgent,
   Prompted = Prompt,
   Chosen = Model,
-> extends Common<Input, Output, Handoff, Prompted, Chosen> {
+  Added = unknown,
+> extends Common<Input, Output, Handoff, Prompted, Chosen, Added> {
   /**
    * `provider/model`, or a model object of the AI SDK. In a list, the next model continues the conversation if one is
    * down, out of credit, or refused by its breaker. Default: the model from `prepare`, or CADRE_MODEL.
    */
   readonly model?: Chosen | readonly Chosen[];
   /** System prompt: the agent's task and how to do it. The result of a function is recorded like `prompt`. */
-  readonly instructions: string | PromptFunction<NoInfer<Input>, string>;
+  readonly instructions: string | PromptFunction<NoInfer<Input>, string, Added>;
   /** Tools that the model can call, by name. Default: none. */
-  readonly tools?: ModelTools<Tools>;
+  readonly tools?: ModelTools<Tools, Added>;
   /**
    * MCP servers whose tools the model can call, by name. The model sees a tool as `SERVER_TOOL`. Default:
    * none.
@@ -140,8 +141,14 @@ export interface ModelAgentDefinition<
 }
 
 /** Options of {@link modelAgent} for an existing agent of the AI SDK. */
-export interface WrappedAgentDefinition<Input, Output, Handoff = AnyAgent, Prompted = Prompt, Chosen = Model>
-  extends Common<Input, Output, Handoff, Prompted, Chosen> {
+export interface WrappedAgentDefinition<
+  Input,
+  Output,
+  Handoff = AnyAgent,
+  Prompted = Prompt,
+  Chosen = Model,
+  Added = unknown,
+> extends Common<Input, Output, Handoff, Prompted, Chosen, Added> {
   /**
    * `ToolLoopAgent` of AI SDK 6 or 7. It keeps its model, instructions, tools, output and hooks. Its calls are recorded,
    * and its `maxRetries` becomes 0. The answer must be text, or match the agent's output. If its model is a
@@ -154,7 +161,7 @@ export interface WrappedAgentDefinition<Input, Output, Handoff = AnyAgent, Promp
     generate(options: never): unknown;
   };
   /** Returns a system prompt that replaces the agent's own. Default: the agent keeps its instructions. */
-  readonly instructions?: PromptFunction<NoInfer<Input>, string>;
+  readonly instructions?: PromptFunction<NoInfer<Input>, string, Added>;
   /** Rights of the agent's tools, by name. Required for each tool. Default: the agent has no tools. */
   readonly rights?: Readonly<Record<string, ToolRights & ToolCompensation>>;
 }

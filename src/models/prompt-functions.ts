@@ -46,9 +46,9 @@ type Version7AnswerPart =
   | { readonly type: 'custom' | 'reasoning-file' | 'tool-approval-request' | 'tool-approval-response' };
 
 /** Makes a prompt from the input of a step. */
-export type PromptFunction<Input, Result = Prompt> = (
+export type PromptFunction<Input, Result = Prompt, Added = unknown> = (
   input: Input,
-  context: PromptContext,
+  context: PromptContext & Added,
 ) => Result | Promise<Result>;
 
 /** A data part of a user's message, in the format of the AI SDK's UI messages. */
@@ -59,15 +59,16 @@ export interface DataPart {
 }
 
 /** The function `prompt` of a model agent. */
-export type MessageFunction<Input, Result = AcceptedPrompt> = (
+export type MessageFunction<Input, Result = AcceptedPrompt, Added = unknown> = (
   input: Input,
-  context: PromptContext & {
-    /**
-     * The data parts of the user's message, in their order. Empty outside a thread. They come from the browser, so
-     * check them with a schema, and never take a right or an identity from them.
-     */
-    readonly dataParts?: readonly DataPart[];
-  },
+  context: PromptContext &
+    Added & {
+      /**
+       * The data parts of the user's message, in their order. Empty outside a thread. They come from the browser, so
+       * check them with a schema, and never take a right or an identity from them.
+       */
+      readonly dataParts?: readonly DataPart[];
+    },
 ) => Result | Promise<Result>;
 
 const ALLOWS_SYSTEM = Symbol.for('cadre.allowsSystem');

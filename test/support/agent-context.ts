@@ -1,4 +1,3 @@
-import { NO_BOARD } from '../../src/activities/board/board';
 import { tmpdir } from 'node:os';
 import type { AgentContext } from '../../src/activities/agent-context';
 import { Learning, NO_KNOWLEDGE } from '../../src/activities/crdt/learning';
@@ -40,7 +39,6 @@ export function fakeAgentContext(overrides: Partial<AgentContext> = {}): FakeAge
     calls: { run: (call) => call.run() },
     ask: () => Promise.reject(new Error('nobody answers here')),
     decide: (decision) => void decisions.push(decision),
-    board: NO_BOARD,
     knowledge: new Learning(NO_KNOWLEDGE).knowledge,
     artifacts: new FileArtifactStore(tmpdir()),
     log: { debug: ignore, info: ignore, warn: ignore, error: ignore },

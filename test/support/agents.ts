@@ -1,11 +1,12 @@
 import { z } from 'zod';
 import { type AgentDefinition, type AnyAgent, defineAgent } from '../../src/activities/define-agent';
 import type { AgentContext } from '../../src/activities/agent-context';
+import type { WithBoard } from '../../src/activities/board/board';
 
 /** Returns an agent that accepts any input and output, and runs a function of the test. */
 export function agent(
   name: string,
-  act: (input: unknown, context: AgentContext) => unknown,
+  act: (input: unknown, context: AgentContext & WithBoard) => unknown,
   options: Partial<
     Pick<
       AgentDefinition<unknown, unknown>,

@@ -22,7 +22,8 @@ import { type Json, jsonBytes } from '../../core/values/json';
 import { strictJson } from '../../core/values/strict-json';
 import { copyData } from '../../util/copy-data';
 import { hashJson } from '../../util/hash-json';
-import type { Call, RecordedCalls } from '../calls/call';
+import type { RecordedCalls } from '../calls/call';
+import type { PlacedCall } from '../calls/placed-call';
 import type { Board } from './board';
 
 const ID_LENGTH = 20;
@@ -96,8 +97,16 @@ export class StepBoard implements Board {
   }
 }
 
-export function makeReadCall(agent: string, run: () => Promise<BoardView>): Call<BoardView> {
-  return { kind: 'tool', name: `${agent}: board`, request: {}, run, unpaid: () => true, trace: false };
+export function makeReadCall(agent: string, run: () => Promise<BoardView>): PlacedCall<BoardView> {
+  return {
+    kind: 'tool',
+    name: `${agent}: board`,
+    request: {},
+    run,
+    unpaid: () => true,
+    trace: false,
+    hasNoUsage: true,
+  };
 }
 
 export function selectNotes(

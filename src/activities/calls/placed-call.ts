@@ -13,6 +13,8 @@ export interface PlacedCall<Result> extends Call<Result> {
   readonly ready?: Promise<unknown>;
   /** True if the call only approves a tool with `compensate`. The step of that tool asks Temporal. */
   readonly runsAsStep?: boolean;
+  /** True if the call has no cost to report, so that it needs no heartbeat. Temporal Cloud bills each one. */
+  readonly hasNoUsage?: boolean;
   /** Absent: an aborted call of a model counts with its reservation. */
   readonly onAbort?: OnAbort;
 }

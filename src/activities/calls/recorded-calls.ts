@@ -128,9 +128,10 @@ export class AttemptCalls implements RecordedCalls {
     // The key is made before the first `await`, so that concurrent calls keep their order.
     const key = call.placed?.key ?? this.keys.next(call);
     const changes = this.options.recorder?.open('call', key);
+    const lookUp = (): ReturnType<AttemptCalls['lookUp']> => this.lookUp(key, call.hasNoUsage);
     for (;;) {
       this.options.signal.throwIfAborted();
-      const { tries, known } = await (changes?.lookUp(() => this.lookUp(key)) ?? this.lookUp(key));
+      const { tries, known } = await (changes?.lookUp(lookUp) ?? lookUp());
       if (known !== undefined) {
         await changes?.replay(known);
         return copyData(known.result) as Result;
@@ -150,9 +151,12 @@ export class AttemptCalls implements RecordedCalls {
   }
 
   /** Returns how often the call has begun, and its record if it has one. */
-  private async lookUp(key: string): Promise<{ tries: number; known: CallRecord | undefined }> {
+  private async lookUp(
+    key: string,
+    hasNoUsage = false,
+  ): Promise<{ tries: number; known: CallRecord | undefined }> {
     await this.openAndCheck();
-    this.options.onOpen?.();
+    if (!hasNoUsage) this.options.onOpen?.();
     const tries = this.journal.countTries(key);
     return { tries, known: tries === 0 ? undefined : await this.recall(key) };
   }

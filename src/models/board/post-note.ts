@@ -1,13 +1,14 @@
 /** The tool with which a model posts on the board of its task. */
 import { z } from 'zod';
 import type { AnyTools, ModelTool } from '../tools/model-tools';
+import type { WithBoard } from '../../activities/board/board';
 
 export const POST_NOTE = 'postNote';
 const TEXT_MAXIMUM_LENGTH = 1000;
 
 const input = z.object({ text: z.string().trim().min(1).max(TEXT_MAXIMUM_LENGTH) });
 
-const postNote: ModelTool<z.infer<typeof input>> = {
+const postNote: ModelTool<z.infer<typeof input>, WithBoard> = {
   description:
     'Tells the other agents that work on this task a finding, or what you are working on. Their notes come to you without a call.',
   input,

@@ -17,7 +17,9 @@ import { omitUndefined } from '../../core/values/omit-undefined';
 import type { AiTool, ToolContext, ToolOptions, ToolRights } from './tool-types';
 
 /** A function that a model can call. */
-export interface ModelTool<Input = unknown> extends ToolRights<Input>, ToolCompensation<Input> {
+export interface ModelTool<Input = unknown, Added = unknown>
+  extends ToolRights<Input>,
+    ToolCompensation<Input> {
   /** Purpose of the tool. The model uses it to choose a tool. */
   readonly description: string;
   /**
@@ -30,7 +32,7 @@ export interface ModelTool<Input = unknown> extends ToolRights<Input>, ToolCompe
    * again. If the function throws, the model gets the error message. `ApplicationFailure` and Cadre failures
    * end the attempt instead, which is then retried by the agent's policy.
    */
-  run(input: Input, context: ToolContext): unknown;
+  run(input: Input, context: ToolContext & Added): unknown;
 }
 
 /** A tool without `run`. The page of a chat gives its output. Elsewhere, a person does. */
@@ -51,9 +53,9 @@ export interface SdkTool<Input = unknown> extends ToolRights<Input>, ToolCompens
 }
 
 /** Tools by name, with the type of each tool's input. */
-export type ModelTools<Inputs> = {
+export type ModelTools<Inputs, Added = unknown> = {
   readonly [Name in keyof Inputs]:
-    | ModelTool<Inputs[Name]>
+    | ModelTool<Inputs[Name], Added>
     | SdkTool<Inputs[Name]>
     | BrowserTool<Inputs[Name]>;
 };

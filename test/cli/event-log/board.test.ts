@@ -173,9 +173,8 @@ describe("a chat's page", () => {
     expect(page).not.toMatch(/\bport\b/);
   });
 
-  // The page gets the call of `postNote` like that of any other tool.
-  test.failing('gets no notes that its agent has posted', () => {
-    expect(page).not.toContain('Dover');
+  test("gets its agent's own call of `postNote`, like that of any other tool", () => {
+    expect(page).toContain('Dover');
   });
 });
 

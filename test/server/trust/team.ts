@@ -53,7 +53,7 @@ function speaker(name: string, options: Readonly<Record<string, unknown>> = {}):
 
 function coder(...[name, act, options]: Parameters<typeof agent>): AnyAgent {
   if (options?.trusted) TRUSTED.add(name);
-  const record = (given: unknown, context: AgentContext) => {
+  const record = (given: unknown, context: Parameters<typeof act>[1]) => {
     findTrial(context).agentsByStep.set(context.step, name);
     return act(given, context);
   };

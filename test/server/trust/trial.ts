@@ -3,6 +3,7 @@
  * The trial scripts their models and code, answers their questions, and records what the probe sees.
  */
 import type { AgentContext } from '../../../src';
+import type { WithBoard } from '../../../src/activities/board/board';
 import type { QuestionEvent } from '../../../src/activities/hooks';
 import type { RunContext } from '../../../src/activities/run/run-context';
 import type { CadreClient } from '../../../src/assembly/cadre-client';
