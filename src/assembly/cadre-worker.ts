@@ -1,7 +1,7 @@
 /** Creates, runs and stops the Temporal workers of one process. The caller connects to the server and ends the process. */
 import { NativeConnection, Runtime } from '@temporalio/worker';
 import type { Leadership } from '../activities/define-config';
-import { Breakers } from '../activities/breaker/breakers';
+import { Breakers, makeBreakerDependencies } from '../activities/breaker/breakers';
 import { Budgets } from '../activities/budget/budgets';
 import { TemporalReplicas } from '../client/crdt/temporal-replicas';
 import { TemporalBreakers } from '../client/breaker/breakers';
@@ -54,6 +54,7 @@ import { recordsAllWork } from '../activities/model-agent-mark';
 import { DeathWatch } from '../workers/deaths/death-watch';
 import { endLostAttempts } from '../workers/deaths/end-lost-attempts';
 import { MemoryLedger } from '../storage/memory-ledger';
+import { testHooks } from '../workers/test-hooks';
 
 interface WorkerStart {
   readonly storeGate: StoreGate;
@@ -107,6 +108,7 @@ export class CadreWorker {
    * or the lease is out of range.
    */
   static async create(given: CadreWorkerOptions, threads = new WorkflowThreads()): Promise<CadreWorker> {
+    const { present = { term: undefined }, skipsTime = false } = testHooks.get(given) ?? {};
     const options = withWholeTeam(given);
     const cadre = validName('cadre', options.cadre ?? DEFAULT_CADRE);
     const identity = options.identity ?? workerIdentity(options.agents, options.tasks);
@@ -136,8 +138,11 @@ export class CadreWorker {
       options.lifetime === undefined,
     );
     const telemetry = new WorkerTelemetry(options, client, storeGate);
-    const breakers = new Breakers(options.agents, new TemporalBreakers(client, cadre), (message) =>
-      Runtime.instance().logger.warn(message, { cadre }),
+    const breakers = new Breakers(
+      options.agents,
+      new TemporalBreakers(client, cadre),
+      (message) => Runtime.instance().logger.warn(message, { cadre }),
+      { ...makeBreakerDependencies(), skipsTime },
     );
     const accounts = new TemporalBudgets(client, cadre, artifacts);
     const throttles = new WorkerThrottles(
@@ -183,7 +188,7 @@ export class CadreWorker {
       namespace,
       queueStatus: queueStatus(client, cloud),
       stopping: stopping.signal,
-      present: { term: undefined },
+      present,
       storeGate,
     };
     warnOfOptions(options, settled);

@@ -38,6 +38,12 @@ import { resolveConfig, workerOptions } from '../assembly/config';
 import { isProjectTeam } from './team-of-project';
 import { pollUntil } from '../util/waiting';
 import { resolveDefaults, warnOfDeprecated } from '../activities/team/defaults';
+import { fixedLeaders } from '../client/election/leader';
+import type { PresentTerm } from '../workers/election/leader-worker';
+import { testHooks } from '../workers/test-hooks';
+import type { CadreWorkerOptions } from '../workers/worker-options';
+import { FixedLeader } from './fixed-leader';
+import { workerIdentity } from '../workers/build-id';
 
 export interface TestCadreOptions extends Hooks, TemporalExtensions {
   /** Agents of the team under test. */
@@ -76,11 +82,11 @@ export class TestCadre {
    * Starts the server and the worker. Throws ServerUnavailable if the test server is not installed; install
    * it with `npx --no-install cadre server --fetch`.
    *
-   * It also takes the result of `defineTeam`, but does not use its name, `leadership` or `lease`. Other agents and tasks
+   * It also takes the result of `defineTeam`, but does not use its name or `lease`, and holds no election. Other agents and tasks
    * get the defaults of `defineTeam` if the configuration in the working directory calls it.
    */
   static async create(given: TestCadreOptions): Promise<TestCadre> {
-    const options = withTeamDefaults(given);
+    const { leadership, ...options } = withTeamDefaults(given);
     warnOfDeprecated(resolveDefaults(options), 'TestCadre');
     warnOfUnknown('TestCadre.create', options, {
       agents: true,
@@ -111,10 +117,11 @@ export class TestCadre {
       onEnd,
       onTurnEnd,
     } = options;
-    const worker = await CadreWorker.create({
+    const ofWorker = {
       connection: workerConnection(environment),
       namespace: environment.namespace ?? 'default',
       cadre,
+      identity: workerIdentity(agents, tasks),
       agents,
       tasks,
       artifacts,
@@ -125,18 +132,21 @@ export class TestCadre {
       term: 1,
       ...withOrderedBallots(extensions, environment),
       ...omitUndefined({ budget, tenantBudget, workflowsPath, activities, onQuestion, onEnd, onTurnEnd }),
-    });
+    };
+    const present: PresentTerm = { term: undefined };
+    testHooks.set(ofWorker, { present, skipsTime: environment.supportsTimeSkipping });
+    const worker = await CadreWorker.create(ofWorker);
+    const client = new CadreClient(timeSkippingClient(environment), { cadre, artifacts, ...extensions });
+    const now = (): Promise<number> => environment.currentTimeMs();
+    const leading = { cadre, identity: ofWorker.identity, isElected: leadership !== 'server', present, now };
+    fixedLeaders.set(client.temporal, new FixedLeader(leading, await now()));
     const running = worker.run();
-    return new TestCadre(
-      environment,
-      new CadreClient(timeSkippingClient(environment), { cadre, artifacts, ...extensions }),
-      async () => {
-        worker.shutdown();
-        await running;
-        if (options.environment === undefined) await environment.teardown();
-        await rm(folder, { recursive: true, force: true });
-      },
-    );
+    return new TestCadre(environment, client, async () => {
+      worker.shutdown();
+      await running;
+      if (options.environment === undefined) await environment.teardown();
+      await rm(folder, { recursive: true, force: true });
+    });
   }
 
   /** Starts a task and waits for its result, skipping waiting times. */
@@ -203,12 +213,14 @@ function withOrderedBallots(
   return { ...extensions, interceptors: { ...extensions.interceptors, activity } };
 }
 
-function withTeamDefaults(options: TestCadreOptions): TestCadreOptions {
+function withTeamDefaults(
+  options: TestCadreOptions,
+): TestCadreOptions & Pick<CadreWorkerOptions, 'leadership'> {
   if (hasTeamDefaults(options)) {
     const { environment, workflowsPath, ...team } = options;
     const loaded = workerOptions(resolveConfig(team, process.cwd()));
     return {
-      ...without(loaded, ['cadre', 'leadership', 'lease']),
+      ...without(loaded, ['cadre', 'lease']),
       ...omitUndefined({ environment, workflowsPath }),
     };
   }

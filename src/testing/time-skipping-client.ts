@@ -19,6 +19,7 @@ import { addInterceptor } from '../client/extensions/extend-client';
 import { msToTs } from '../core/time/sdk-time';
 import { omitUndefined } from '../core/values/omit-undefined';
 import { terminateWhenIdle } from './terminate-when-idle';
+import { completeService } from './complete-service';
 
 type TestConnection = TestWorkflowEnvironment['connection'];
 type TestService = NonNullable<TestConnection['testService']>;
@@ -40,7 +41,10 @@ export function timeSkippingClient({ client, supportsTimeSkipping }: TestWorkflo
   const { loadedDataConverter, plugins, ...options } = client.options;
   const stepping = new SteppingClient({
     ...omitUndefined(options),
-    connection: Object.create(client.connection, { plugins: { value: [] } }) as TestConnection,
+    connection: Object.create(client.connection, {
+      plugins: { value: [] },
+      workflowService: { value: completeService(client.connection.workflowService) },
+    }) as TestConnection,
     dataConverter: loadedDataConverter,
   });
   // `extendClient` needs them for a converter that replaces this one.

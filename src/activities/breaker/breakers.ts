@@ -34,11 +34,14 @@ const CHECK_INTERVAL = 5000;
 /** Maximum time in ms that a worker waits for the server when it starts or stops. */
 const SERVER_TIMEOUT = 1000;
 
-const DEFAULT_DEPENDENCIES: Omit<BreakerDependencies, 'id'> = {
-  now: () => performance.now(),
-  random: Math.random,
-  later: (work, wait) => void setTimeout(work, wait).unref(),
-};
+export function makeBreakerDependencies(): BreakerDependencies {
+  return {
+    id: randomUUID(),
+    now: () => performance.now(),
+    random: Math.random,
+    later: (work, wait) => void setTimeout(work, wait).unref(),
+  };
+}
 
 export class Breakers {
   private readonly byKey = new Map<string, LocalBreaker>();
@@ -54,7 +57,7 @@ export class Breakers {
     private readonly shared: SharedBreakers,
     /** Gets a sentence for the log when this worker learns that a breaker has changed its state. */
     private readonly onChange: (message: string) => void = () => undefined,
-    private readonly dependencies: BreakerDependencies = { ...DEFAULT_DEPENDENCIES, id: randomUUID() },
+    private readonly dependencies: BreakerDependencies = makeBreakerDependencies(),
   ) {
     checkBreakers(agents);
     this.chosen = new ChosenBreakers({

@@ -13,6 +13,8 @@ export type SendReport = (report: BreakerReport) => Promise<BreakerReply>;
 export interface BreakerDependencies {
   /** Unique id of the worker. */
   readonly id: string;
+  /** True if the server's clock may be far ahead of `now`. Only the shared breaker then knows whether a wait is over. */
+  readonly skipsTime?: boolean;
   /** Monotonic clock in ms. */
   readonly now: () => number;
   /** Returns a random number from 0 to 1. */

@@ -129,6 +129,8 @@ export class LocalBreaker {
     const at = this.dependencies.now();
     if (waited || this.suspected) return this.ask(waited);
     const { phase, pacedUntil = at } = this.state;
+    const isWaiting = phase.kind !== 'closed' || pacedUntil > at;
+    if (isWaiting && this.dependencies.skipsTime) return this.ask(false);
     if (phase.kind === 'closed') {
       if (pacedUntil > at) return this.refuse('paced', pacedUntil - at);
       if (this.isAboutToOpen(phase.window, at)) return this.refuse('failing', this.minimumWait());

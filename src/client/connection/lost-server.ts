@@ -6,6 +6,8 @@ import { ServerError } from './server-error';
 import { isOverLimit } from './server-limits';
 import { decodingError } from '../extensions/unreadable-payload';
 
+export const USE_REAL_SERVER =
+  'That is a limit of the time-skipping test server, so test this on a real one: pass its `environment` to TestCadre.create';
 const LIMIT_FIX = 'Send fewer requests at once, or raise the limits of the namespace.';
 /** The errors of a worker's native code have no `code`. Their text has the status, by name or by description. */
 const NATIVE_ERRORS: readonly string[] = ['TransportError', 'UnexpectedError'];
@@ -31,7 +33,15 @@ export function orLostServer(error: unknown): unknown {
     const message = `The Temporal server rejects the credentials: ${reason}`;
     return new ServerError('AccessDenied', message, { cause }).replacing(error);
   }
+  // The SDK's own message, such as "Failed to list schedules", would hide the limit.
+  if (hasStatus(error, GRPC_STATUS.unimplemented))
+    return new ServerError('CallInvalid', describeUnimplemented(reason), { cause }).replacing(error);
   return decodingError(error) ?? error;
+}
+
+function describeUnimplemented(reason: string): string {
+  const method = /WorkflowService\/(\w+)/.exec(reason)?.[1] ?? `this request (${reason})`;
+  return `The Temporal server does not implement ${method}. ${USE_REAL_SERVER}`;
 }
 
 /** The SDK wraps some errors of gRPC. */

@@ -6,7 +6,7 @@ export class ServerError extends CadreError {
   readonly #remedy: string | undefined;
 
   constructor(
-    type: 'AccessDenied' | 'ServerUnreachable',
+    type: 'AccessDenied' | 'ServerUnreachable' | 'CallInvalid',
     message: string,
     { cause, fix }: { readonly cause: unknown; readonly fix?: string },
   ) {

@@ -67,8 +67,19 @@ const RESIGN_TIME_LIMIT = 5000;
 /** Maximum difference between this clock and the server's, in ms. */
 const CLOCK_TOLERANCE = 10_000;
 
+/** A leader without an election, which only its own process knows. */
+export interface LeaderSource {
+  read(): LeaderReport;
+  resign(): Promise<Announcement>;
+}
+
+/** The leaders of test teams, by their clients. */
+export const fixedLeaders: WeakMap<Client, LeaderSource> = new WeakMap();
+
 /** Returns the leader of `cadre`. Needs no worker. */
 export async function readLeader(client: Client, cadre: string): Promise<LeaderReport> {
+  const fixed = fixedLeaders.get(client);
+  if (fixed !== undefined) return fixed.read();
   const election = electionId(cadre);
   const description = await describeElection(client, election);
   const [polled, deciders, functions] = await Promise.all([
@@ -128,6 +139,8 @@ export class Leader {
    * workflows forwards the request within 5 s. Throws ServerUnreachable.
    */
   async resign(): Promise<Announcement> {
+    const fixed = fixedLeaders.get(this.client);
+    if (fixed !== undefined) return fixed.resign();
     const by = Date.now() + RESIGN_TIME_LIMIT;
     try {
       const { term, leader, status, election } = await this.client.withDeadline(by, () => this.read());

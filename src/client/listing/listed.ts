@@ -1,6 +1,6 @@
 /**
- * Lists workflows on the server. The list is about a second behind. It is empty on the time-skipping test
- * server.
+ * Lists workflows on the server. The list is about a second behind. It is empty for a worker on the
+ * time-skipping test server.
  */
 import type { Client, ListOptions, WorkflowExecutionInfo } from '@temporalio/client';
 import { GRPC_STATUS, hasStatus } from '../connection/grpc-status';
