@@ -418,7 +418,7 @@ const ROWS: readonly Row[] = [
     has({ book: 'Oslo' }),
   ),
   row('agents.leave', (client) => client.agents.leave('analysis'), expect.any(Array)),
-  limit('delete', async (client) => (await client.delete('report')) !== undefined, true),
+  limit('delete', async (client) => (await client.delete('heard')) !== undefined, true),
   limit('erase', async (client) => (await client.erase({ owner: 'ada' })) !== undefined, true),
   row('prune', async (client) => (await client.prune({ olderThan: '400 days' })) !== undefined, true),
   limit('schedules.apply', (client) => client.schedules.apply(TEAM.tasks ?? []), [has({ task: 'daily' })]),
