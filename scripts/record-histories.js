@@ -500,6 +500,7 @@ async function main() {
       await recordForked(client, temporal);
       await recordElection(client, temporal);
       await recordBreaker(client, temporal);
+      await recordLabelledBreaker(client, temporal);
       await recordThrottle(client, temporal);
       await recordTenants(client, temporal, 'throttle-turns');
       await recordBudget(client, temporal);
@@ -972,6 +973,17 @@ async function recordOwn(client, temporal, shape) {
   const task = client.task(workflowId);
   await attend(task, ['yes']);
   await writeRuns(task, temporal, shape);
+}
+
+/** Records a breaker whose timers say that it is open, then isolated. */
+async function recordLabelledBreaker(client, temporal) {
+  if (isRecorded('breaker-labelled')) return;
+  for (const how of ['trip', 'isolate', 'release', 'trip']) await client.breakers.operate('labelled', how);
+  const { breakerId } = require('../dist/core/naming/names');
+  write(
+    'breaker-labelled',
+    await temporal.workflow.getHandle(breakerId(client.cadre, 'labelled')).fetchHistory(),
+  );
 }
 
 /**

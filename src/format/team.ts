@@ -10,7 +10,8 @@ import { firstCharacters, oneLine } from '../core/text/one-line';
 import { type ArtifactReference, type Stored, isArtifactReference } from '../core/values/stored';
 import { BallotBox, type BallotEvent } from '../core/task/ballot-box';
 import { type Step, hasAgent } from '../core/task/plan';
-import { type TaskState, actorOf, stepState } from '../core/event-log/state';
+import { fillInput, outputReferences } from '../core/task/output-reference';
+import { type StepState, type TaskState, actorOf, stepState } from '../core/event-log/state';
 import { listStepNotes } from '../core/task/step-notes';
 import { usageRows } from '../core/task/usage';
 import { type VoteOutcome, readBallotStep } from '../core/task/vote';
@@ -37,6 +38,8 @@ export interface TeamRow {
   /** Absent for tools, waits and the task's function. The same applies to `output`. */
   readonly input: Stored | undefined;
   readonly output: Stored | undefined;
+  /** The outputs to which `input` refers, by step id. Undefined for a step that has not completed. */
+  readonly needs: ReadonlyMap<string, Stored | undefined>;
   /** Replacements, and an ending that was not clean. */
   readonly notes: readonly string[];
   readonly ballots: readonly { readonly text: string; readonly isSpoiled: boolean }[];
@@ -59,6 +62,7 @@ export function describeTeam(state: TaskState, ballots: BallotBox = new BallotBo
       cost: own === undefined ? '' : formatPrice(own),
       input: hasValues ? inputOfCall(step) : undefined,
       output: hasValues && now.kind === 'completed' ? now.output : undefined,
+      needs: readNeeds(state, step),
       notes: listStepNotes(state, step.id),
       ballots: ballots.list(step.id).map((ballot) => ({
         text: oneLine(formatBallot(ballot, now.kind === 'voting'), BALLOT_MAXIMUM_LENGTH),
@@ -78,7 +82,7 @@ export function isTeamwork({ plan, assignments }: TaskState): boolean {
 
 /** Returns the first values of `rows` that are in the artifact store and are small enough to read for a preview. */
 export function selectReads(rows: readonly TeamRow[]): ArtifactReference[] {
-  return limitReads(rows.flatMap(({ input, output }) => [input, output]));
+  return limitReads(rows.flatMap(({ input, output, needs }) => [input, output, ...needs.values()]));
 }
 
 /** Applies the limits of {@link selectReads} to any values. */
@@ -89,16 +93,42 @@ export function limitReads(values: readonly (Stored | undefined)[]): ArtifactRef
 
 /** Returns the start of a row's input and output, each on one line. A value that was not read shows its size. */
 export function listPreviews(
-  { step, input, output }: TeamRow,
+  { step, input, output, needs }: TeamRow,
   values: ReadValues,
 ): { readonly label: 'in' | 'out'; readonly text: string }[] {
   const formatOutput = step.vote === undefined ? formatValue : formatOutcome;
   return [
-    ...(input === undefined ? [] : [{ label: 'in' as const, text: formatStart(input, values, formatValue) }]),
+    ...(input === undefined ? [] : [{ label: 'in' as const, text: formatInput(input, needs, values) }]),
     ...(output === undefined
       ? []
       : [{ label: 'out' as const, text: formatStart(output, values, formatOutput) }]),
   ];
+}
+
+function readNeeds(state: TaskState, { input, call }: Step): TeamRow['needs'] {
+  // The input of a call is a value, even if it looks like a reference.
+  const ids = call === undefined ? outputReferences(input) : [];
+  const outputOf = (now: StepState): Stored | undefined =>
+    now.kind === 'completed' ? now.output : undefined;
+  return new Map(ids.map((id) => [id, outputOf(stepState(state, id))]));
+}
+
+/** Shows the input with the outputs to which it refers. Until all of them are known, it names their steps. */
+function formatInput(input: Stored, needs: TeamRow['needs'], values: ReadValues): string {
+  if (needs.size === 0 || isArtifactReference(input)) return formatStart(input, values, formatValue);
+  const sources = `(from ${needs.size === 1 ? 'the output' : 'the outputs'} of ${[...needs.keys()].join(', ')})`;
+  const outputs = new Map<string, unknown>();
+  for (const [id, stored] of needs) {
+    const isUnread = isArtifactReference(stored) && !values.has(stored.artifact);
+    if (stored === undefined || isUnread) return oneLine(sources, PREVIEW_MAXIMUM_LENGTH);
+    outputs.set(id, isArtifactReference(stored) ? values.get(stored.artifact) : stored.value);
+  }
+  try {
+    return formatStart({ value: fillInput(input.value, outputs) }, values, formatValue);
+  } catch {
+    // An output lacks the field, so the step has failed with that message.
+    return oneLine(sources, PREVIEW_MAXIMUM_LENGTH);
+  }
 }
 
 function formatStart(stored: Stored, values: ReadValues, format: (value: unknown) => string): string {

@@ -86,6 +86,9 @@ const PATCHES = {
   'undoes-early': '0.6.0',
   /** Each handoff is a level of delegation. Only tasks with a handoff near that limit record this patch. */
   'flattens-handoffs': '0.6.0',
+
+  /** No timer shows that a breaker is open. Only runs in which it is not closed record this patch. */
+  'shows-open-breaker': 'unreleased',
 } as const satisfies Record<string, Release>;
 
 /** Calls Temporal's `patched`. It records a marker and returns true, except in the replay of a history without one. */

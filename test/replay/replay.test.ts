@@ -61,6 +61,7 @@ test('there is a recording for every kind of workflow', () => {
       'batch-undone',
       'batch-waited',
       'breaker',
+      'breaker-labelled',
       'breaker-resumed',
       'budget',
       'budget-raised',
@@ -176,6 +177,7 @@ test.each([
   ['flattens-handoffs', 'handoffs.json'],
   ['announce-undo', 'turn-undone.json'],
   ['stopped-turn-leaves', 'turn-left.json'],
+  ['shows-open-breaker', 'breaker-labelled.json'],
 ])('the patch %s is in %s', (id, file) => {
   const marker = Buffer.from(JSON.stringify({ id, deprecated: false })).toString('base64');
   expect(readFileSync(join(FOLDER, file), 'utf8').includes(marker)).toBe(true);

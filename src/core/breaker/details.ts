@@ -52,6 +52,13 @@ export function formatReason(why: BreakerReason): string {
     : `${slow} of ${countOf(calls, 'call')} ${slow === 1 ? 'was' : 'were'} slow`;
 }
 
+/** Returns a label that stays the same while probes come and go, because each new one costs a timer. */
+export function formatOpenLabel({ phase }: BreakerState): string {
+  if (phase.kind === 'closed') return BREAKER_WORDS.closed;
+  if (phase.kind === 'isolated') return 'open: isolated by hand';
+  return `open: ${formatReason(phase.why.by === 'hand' ? { by: 'hand', note: '' } : phase.why)}`;
+}
+
 /** Returns a breaker's state as short Markdown for the Web UI's current details. */
 export function breakerDetails(key: string, state: BreakerState, at: number): string {
   const { phase, settings, opened, refused, pacedUntil = 0 } = state;

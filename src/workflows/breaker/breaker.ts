@@ -16,7 +16,7 @@ import {
 } from '../../core/breaker/start';
 import { breakerQuery, operateUpdate, reportUpdate } from '../messages';
 import type { BreakerEvent, BreakerState } from '../../core/breaker/breaker';
-import { breakerDetails } from '../../core/breaker/details';
+import { breakerDetails, formatOpenLabel } from '../../core/breaker/details';
 import {
   type BreakerReply,
   commandEvents,
@@ -54,6 +54,8 @@ export async function breaker(start: BreakerStart): Promise<void> {
 
 /** A closed breaker ends after this time without a report, in ms. */
 const QUIET = 10 * 60 * 1000;
+/** Length in ms of the timer whose label says that the breaker is open. Another one follows it. */
+const LABEL_TIME = 30 * 24 * 60 * 60 * 1000;
 
 /**
  * One run of a breaker. Decides when to end and when to continue as new. `core/breaker/breaker.ts` interprets
@@ -102,7 +104,7 @@ class BreakerRun {
    */
   async execute(): Promise<void> {
     for (;;) {
-      await condition(() => this.isClosed() || this.isLong());
+      await this.waitWhileOpen();
       await this.quiet();
       await condition(allHandlersFinished);
       if (this.isLong()) await this.continueAsNew();
@@ -110,10 +112,25 @@ class BreakerRun {
     }
   }
 
-  /** Resolves when the idle time may be over, or when the history is long. */
+  /** Resolves when the breaker is closed, or when the history is long. */
+  private async waitWhileOpen(): Promise<void> {
+    const isOver = (): boolean => this.isClosed() || this.isLong();
+    // The Web UI shows the label of a timer on the workflow's first page, and needs no worker for that.
+    while (this.showsOpen() && !this.isLong()) {
+      const label = formatOpenLabel(this.current.state);
+      await sleepOrUntil(LABEL_TIME, label, () => isOver() || formatOpenLabel(this.current.state) !== label);
+    }
+    await condition(isOver);
+  }
+
+  private showsOpen(): boolean {
+    return !this.isClosed() && patched('shows-open-breaker');
+  }
+
+  /** Resolves when the idle time may be over, when the breaker opens, or when the history is long. */
   private async quiet(): Promise<void> {
     const left = this.heard + QUIET - Date.now();
-    await sleepOrUntil(left, 'ends if closed and quiet', () => this.isLong());
+    await sleepOrUntil(left, 'ends if closed and quiet', () => this.isLong() || this.showsOpen());
   }
 
   private isClosed(): boolean {
