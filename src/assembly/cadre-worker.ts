@@ -24,6 +24,7 @@ import { workerIdentity } from '../workers/build-id';
 import { extendWorker } from '../workers/extensions/extend-worker';
 import { WorkflowThreads } from '../workers/workflow-worker-threads';
 import { StartingLedgerCheck, checkLedgerReach } from '../workers/local-ledger';
+import { containStrayRejections } from '../workers/stray-rejections';
 import { deploymentOf } from '../workers/deployment';
 import { checkConnection, checkSdk } from '../client/sdk';
 import { keyringOf } from '../client/extensions/extend-client';
@@ -122,6 +123,7 @@ export class CadreWorker {
       );
     checkSdk();
     checkNodeMembers();
+    containStrayRejections();
     // The main pool runs the tasks of a batch's rows.
     const servesMain = roles.includes('agents') && (options.serve?.includes(MAIN) ?? true);
     if (roles.includes('workflows') || servesMain) checkRuntime(options.tasks ?? []);

@@ -11,6 +11,11 @@ const [, , file = '', exportName = 'handler'] = process.argv;
 
 // Exit with the emulator. If this process is frozen at that time, its guard kills it.
 process.once('disconnect', () => process.exit(1));
+// Lambda's own runtime ends the process from such a listener, whatever other listeners do.
+process.on('unhandledRejection', (error) => {
+  console.error('Runtime.UnhandledPromiseRejection', error);
+  process.exit(128);
+});
 
 void load().then(
   (handler) => {

@@ -23,6 +23,7 @@ import type { CadreWorkerOptions } from '../../../workers/worker-options';
 import { type LoadedConfig, resolveConfig, workerOptions } from '../../../assembly/config';
 import type { Deployment } from '../../../workers/deployment';
 import { installRuntime } from '../../../workers/runtime';
+import { shieldListeners } from '../../../workers/stray-rejections';
 import { WorkflowThreads } from '../../../workers/workflow-worker-threads';
 import { omitUndefined } from '../../../core/values/omit-undefined';
 import { warnOfIgnored, warnOfUnknown } from '../../../util/warn-of-options';
@@ -106,6 +107,7 @@ export function lambdaWorker(config: CadreConfig = {}, options: LambdaWorkerOpti
   const workerThreads = new WorkflowThreads(true);
   return async (_event, context) => {
     const began = performance.now();
+    shieldListeners();
     const { lifetime, grace, deadline } = divideTimeLimit(context.getRemainingTimeInMillis(), chosenGrace);
     const timeLeft = (): number => Math.max(0, began + deadline - performance.now());
     const at = withConnectionPlugins(resolveConnection(), loaded);

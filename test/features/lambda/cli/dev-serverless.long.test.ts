@@ -1,4 +1,5 @@
 // `cadre dev --serverless`: a team without a running worker, on a real Temporal server with its worker controller.
+import { readFileSync } from 'node:fs';
 import { type AddressInfo } from 'node:net';
 import { type Http2Server, createServer } from 'node:http2';
 import { join } from 'node:path';
@@ -239,3 +240,15 @@ async function listen(version: string): Promise<Http2Server> {
   stops.push(() => new Promise((closed) => server.close(closed)));
   return server;
 }
+
+test('a rejection that an agent leaves unhandled does not end its function', async () => {
+  writeTeam('first');
+  const forget = `void Promise.reject(new Error('forgotten'));\n    await new Promise(setImmediate);\n    const { answer }`;
+  const team = readFileSync(join(folder.path, 'cadre.config.ts'), 'utf8');
+  folder.write('cadre.config.ts', team.replace('const { answer }', forget));
+  const dev = await start('1');
+  expect(await answer(await asking(await client(), 'forgetful'))).toEqual({ sell: 'first: yes' });
+  await dev.says(/A promise was rejected/);
+  expect(dev.stdout + dev.stderr).not.toContain('Runtime.UnhandledPromiseRejection');
+  await stop(dev);
+}, 240_000);
