@@ -295,11 +295,21 @@ const MONEY = [
   {
     title: 'an aborted call is settled at once',
     file: 'src/activities/calls/recorded-calls.ts',
-    text: "else if (isAborted && call.kind === 'model') {",
+    text: "else if (call.kind === 'model') {",
     replacement: 'else if (false) {',
     test: {
       file: 'test/models/aborted-calls.test.ts',
       title: 'an aborted %s settles its call at once (stream: %s)',
+    },
+  },
+  {
+    title: 'a failed call frees the rest of its reservation',
+    file: 'src/activities/calls/recorded-calls.ts',
+    text: "else if (call.kind === 'model') {",
+    replacement: "else if (this.options.signal.aborted && call.kind === 'model') {",
+    test: {
+      file: 'test/models/aborted-calls.test.ts',
+      title: 'a call that fails with %s counts its estimate',
     },
   },
   {

@@ -1,4 +1,4 @@
-// A call that Cadre aborts is settled at once with an estimate, which the journal keeps.
+// A call that is aborted, or fails without a refusal, is settled at once with an estimate, which the journal keeps.
 import { join } from 'node:path';
 import type {
   LanguageModelV3,
@@ -45,10 +45,15 @@ interface Options extends Pick<LanguageModelV3CallOptions, 'tools'> {
   /** The signal that aborts. Absent: the model answers. */
   readonly aborts?: 'attempt' | 'request';
   readonly artifacts?: FileArtifactStore;
+  /** The fields of the error that the model throws. */
+  readonly fails?: object;
 }
 
 /** Makes one call in a new attempt. A stream is aborted after {@link TEXT}. */
-function ask(charge: Charge, { stream = false, aborts, artifacts = openStore(), ...request }: Options) {
+function ask(
+  charge: Charge,
+  { stream = false, aborts, fails, artifacts = openStore(), ...request }: Options,
+) {
   const controllers = { attempt: new AbortController(), request: new AbortController() };
   const { signal } = controllers.attempt;
   const abort = (): Error => {
@@ -61,6 +66,7 @@ function ask(charge: Charge, { stream = false, aborts, artifacts = openStore(), 
     provider: 'test',
     async doGenerate() {
       if (aborts !== undefined) throw abort();
+      if (fails !== undefined) throw Object.assign(new Error('failed'), fails);
       const usage = { inputTokens: { total: 10 }, outputTokens: { total: 2 } };
       return {
         content: [{ type: 'text', text: 'whole' }],
@@ -102,6 +108,32 @@ test.each([
   expect(account).toEqual({ reserved: new Map(), used: [amountOf(usage)] });
 });
 
+test.each([
+  ['status 502', { statusCode: 502 }],
+  ['status 504', { statusCode: 504 }],
+  ['a broken answer', { statusCode: 200 }],
+  ['a lost connection', { code: 'ECONNRESET' }],
+  ['output that its server cannot parse', { statusCode: 500, message: 'Failed to parse input' }],
+])('a call that fails with %s counts its estimate', async (_what, fails) => {
+  const account = new Account();
+  await expect(ask(account, { fails })).rejects.toThrow(/failed/i);
+  const [usage] = (await readJournal()) as [ModelUsage];
+  expect(usage).toMatchObject({ calls: 1, unseen: 1 });
+  expect(usage.inputTokens).toBeGreaterThan(10_000);
+  expect(usage.tokens).toBeLessThan(20_000);
+  expect(account).toEqual({ reserved: new Map(), used: [amountOf(usage)] });
+});
+
+test.each([{ statusCode: 429 }, { statusCode: 503 }, { code: 'ECONNREFUSED' }])(
+  'a call that is refused with %j is free',
+  async (fails) => {
+    const account = new Account();
+    await expect(ask(account, { fails })).rejects.toThrow('failed');
+    expect(await readJournal()).toEqual([]);
+    expect(account).toEqual({ reserved: new Map(), used: [{ tokens: 0, microUsd: 0, calls: 0 }] });
+  },
+);
+
 test('the allowance grows with the time, up to the reservation', () => {
   const call = { model: 'p/m', price: PRICE, inputBytes: 300, fileTokens: 50, outputBytes: 30 };
   const after = (elapsedMs: number): ModelUsage =>
@@ -111,10 +143,13 @@ test('the allowance grows with the time, up to the reservation', () => {
   expect(after(60_000)).toMatchObject({ tokens: 5000, microUsd: 40_000 });
 });
 
-test("an aborted call with a provider's tool counts its reservation", async () => {
+test.each([
+  ['stopped', { aborts: 'attempt' }],
+  ['failed', { fails: { statusCode: 502 } }],
+] as const)("a %s call with a provider's tool counts its reservation", async (message, end) => {
   const account = new Account();
   const tools = [{ type: 'provider', id: 'openai.code_interpreter', name: 'code', args: {} } as const];
-  await expect(ask(account, { aborts: 'attempt', tools })).rejects.toThrow('stopped');
+  await expect(ask(account, { ...end, tools })).rejects.toThrow(message);
   const [usage] = (await readJournal()) as [ModelUsage];
   expect(usage.tokens).toBeGreaterThan(OUTPUT_LIMIT);
   expect(account).toEqual({ reserved: new Map(), used: [amountOf(usage)] });

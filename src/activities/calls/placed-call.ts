@@ -15,14 +15,12 @@ export interface PlacedCall<Result> extends Call<Result> {
   readonly runsAsStep?: boolean;
   /** True if the call has no cost to report, so that it needs no heartbeat. Temporal Cloud bills each one. */
   readonly hasNoUsage?: boolean;
-  /** Absent: an aborted call of a model counts with its reservation. */
+  /** Absent: an aborted or failed call of a model counts with its reservation. */
   readonly onAbort?: OnAbort;
 }
 
-/** The cost of a model call that was aborted. */
+/** The cost of a model call that was aborted, or has failed without a refusal. */
 export interface OnAbort {
-  /** The signal of the request. It can abort while the attempt continues, as before a fallback. */
-  readonly signal: AbortSignal | undefined;
   /** Returns the usage so far, at most `reserved`. Undefined: the call counts with its reservation. */
   readonly estimate: (elapsedMs: number, reserved: Amount) => ModelUsage | undefined;
 }

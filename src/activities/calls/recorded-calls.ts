@@ -364,15 +364,14 @@ export class AttemptCalls implements RecordedCalls {
   }
 
   private async send<Result>(call: PlacedCall<Result>, entry: CallEntry): Promise<Result> {
-    const { signal } = this.options;
     const began = performance.now();
     try {
       const isFree = call.hasOwnLimit && !this.charges.hasBudget(entry);
       return await call.run(isFree ? undefined : entry.reserves);
     } catch (error) {
-      const isAborted = signal.aborted || call.onAbort?.signal?.aborted === true;
       if (this.isUnpaid(call, error)) await this.markUnpaid(entry);
-      else if (isAborted && call.kind === 'model') {
+      else if (call.kind === 'model') {
+        // The call was aborted, or failed after the provider may have begun, as behind a gateway.
         const estimate = call.onAbort?.estimate(performance.now() - began, entry.reserves ?? NOTHING);
         await this.settleAborted(entry, estimate ?? reservedUsage(entry));
       }
@@ -467,6 +466,8 @@ export class AttemptCalls implements RecordedCalls {
     const entry = this.journal.findEntry(key, tries);
     const estimate = entry && (await this.journal.readEstimate(entry));
     if (entry !== undefined && estimate !== undefined) this.settleEarlier(entry, estimate);
+    // This attempt has seen the try fail, and gives the call to the next model.
+    if (entry?.by === this.by) return;
     this.options.log.warn('An earlier attempt started this call but recorded no result: it is made again', {
       call: callIndex(key),
       name,

@@ -1,4 +1,4 @@
-/** Estimates the usage of a call that Cadre has aborted. Providers report usage only at the end of an answer. */
+/** Estimates the usage of a call that was aborted or has failed. Providers report usage only at the end of an answer. */
 import { Buffer } from 'node:buffer';
 import type { LanguageModelV3StreamPart } from '@ai-sdk/provider';
 import type { Amount, ModelUsage } from '../../core/budget/usage';

@@ -81,7 +81,7 @@ export function priceCall(
     ...(hasMiddleware && { hasOwnLimit: true }),
     reservesLess: (asked, short) => smallerReservation(asked, short, most, models),
     usageOf: (answer) => withStatedCost(priceAnswer(answer, params, own, most, models.advisors), answer),
-    onAbort: { signal: params.abortSignal, estimate },
+    onAbort: { estimate },
     trace: chatTrace(params),
     messages: () => params.prompt.map(promptMessage),
   };
