@@ -8,6 +8,7 @@ import { isRecord, parseJson, valueAt } from '../core/values/json';
 import { oneLine } from '../core/text/one-line';
 import { NOT_SENT, codesOf, isOutOfCredit, isUnpaid, outcomeOf } from '../core/errors/outcome';
 import { SECRET_NAME, Secrets } from '../core/text/secrets';
+import { findSoleError, readStatus } from './providers/error-body';
 import { retryHeader } from './providers/retry-after';
 import { omitUndefined } from '../core/values/omit-undefined';
 
@@ -76,7 +77,8 @@ function providerError(error: unknown): ProviderError {
     : { message: String(error) };
   const headers = isRecord(responseHeaders) ? Object.entries(responseHeaders) : [];
   const asked = headers.some(([name]) => RETRY_HEADERS.includes(name.toLowerCase()));
-  const status = typeof statusCode === 'number' && statusCode >= 100 ? statusCode : undefined;
+  const isAnswered = typeof statusCode === 'number' && statusCode >= 100;
+  const status = isAnswered ? readStatus(parseJson(String(responseBody)), statusCode) : undefined;
   const reason = reasonIn(error) ?? String(message);
   return new ProviderError(
     oneLine(withoutSecrets(reason), MESSAGE_MAXIMUM_LENGTH),
@@ -96,13 +98,19 @@ function providerError(error: unknown): ProviderError {
 
 /**
  * Returns the message in the body of an error response. Supports `{error: {message}}`, a list of these,
- * `{error: "text"}`, `{detail}` and `{message}`. The AI SDK reads only the first format and otherwise returns
- * the name of the HTTP status.
+ * `{error: "text"}`, `{detail}`, `{message}` and plain text. The AI SDK reads only the first format and otherwise
+ * returns the name of the HTTP status.
  */
 function reasonIn(error: unknown): string | undefined {
   if (!isRecord(error) || typeof error['responseBody'] !== 'string') return undefined;
   const { statusCode, responseBody } = error;
-  return typeof statusCode === 'number' && statusCode >= 400 ? wordsOf(parseJson(responseBody)) : undefined;
+  const body = parseJson(responseBody);
+  const isRefused = typeof statusCode === 'number' && statusCode >= 400;
+  // Any other body with status 200 may contain the model's answer.
+  if (!isRefused && findSoleError(body) === undefined) return undefined;
+  if (body !== undefined) return wordsOf(body);
+  const isPlainText = !/^\s*[<{[]/.test(responseBody);
+  return isPlainText ? wordsOf(responseBody) : undefined;
 }
 
 /** Collects the messages in an error body. FastAPI uses `msg` for the problem with a field. */

@@ -14,6 +14,7 @@ import type {
 import { isRecord, valueAt } from '../core/values/json';
 import { answerToolOf } from './output/answer-tool';
 import { refusalIn, refusalAnswer } from './output/refusal';
+import { readStatus } from './providers/error-body';
 import { omitUndefined } from '../core/values/omit-undefined';
 
 /** Receives a part of an answer's stream. */
@@ -114,6 +115,7 @@ class Answer {
   private refusal = '';
   /** The latest event, as the provider has sent it. */
   private lastEvent: unknown;
+  private events = 0;
   /** True if the AI SDK has reported a complete stream as an error, because it has no finish reason. */
   private lacksReason = false;
   /** True if the latest choice had `finish_reason: null`. Such a host ends a complete answer with a reason. */
@@ -157,7 +159,8 @@ class Answer {
         this.lacksReason = isMissingReason(part.error) && isClosingEvent(this.lastEvent);
         if (this.lacksReason) return;
         // If the answer had started, the call may have been charged, whatever the status of the error.
-        throw findFailure(part.error, this.content.length > 0);
+        if (this.events !== 1) throw findFailure(part.error, this.content.length > 0);
+        throw withStatedStatus(findFailure(part.error, false), this.lastEvent);
       // Tool calls contain the whole input, and warnings are not recorded.
       case 'tool-input-start':
       case 'tool-input-delta':
@@ -172,6 +175,7 @@ class Answer {
 
   private noteEvent(event: unknown): void {
     this.lastEvent = event;
+    this.events += 1;
     const choices = valueAt(event, ['choices']);
     if (Array.isArray(choices) && choices.length > 0)
       this.awaitsReason = valueAt(choices[0], ['finish_reason']) === null;
@@ -269,6 +273,12 @@ function findFailure(error: unknown, begun: boolean): Error {
   }
   const message = isRecord(error) ? error['message'] : error;
   return brokenOffError(typeof message === 'string' ? message : 'the stream ended with an error', { error });
+}
+
+/** Gives `failure` the status that the error in `event` states, which is the first of its stream. */
+function withStatedStatus(failure: Error, event: unknown): Error {
+  const statusCode = readStatus(event, 200);
+  return statusCode === 200 ? failure : Object.assign(failure, { statusCode });
 }
 
 const UNREADABLE: readonly string[] = ['AI_JSONParseError', 'AI_TypeValidationError'];

@@ -9,6 +9,7 @@ import type {
 import { CadreError } from '../../core/errors/failures';
 import { isRecord } from '../../core/values/json';
 import { warnOnce } from '../../util/warn-of-options';
+import { withErrorBodies } from './error-body';
 import { generateWithDefaults } from './missing-fields';
 import { hasStoredTools, withStrictSchemas, withoutStorage } from './openai-model';
 
@@ -92,7 +93,7 @@ export function languageModel<Name extends string>(model: Name | ModelObject): N
 
 /** Returns `model` with JSON schemas converted to a form that its provider accepts, and without stored answers. */
 export function openModelObject(model: ModelObject): LanguageModelV3 {
-  const adapted = languageModel<never>(model);
+  const adapted = languageModel<never>(withErrorBodies(model));
   const strict = withStrictSchemas(adapted);
   const opened = model.provider.endsWith('.responses') ? withoutStorage(strict, hasStoredTools) : strict;
   return isAdapter(adapted) ? Object.assign(opened, { [ADAPTER]: true }) : opened;
