@@ -86,7 +86,7 @@ export function assembleActivities(
     storeGate: options.storeGate,
     cache,
     notes,
-    boards: new TemporalBoards(options.client),
+    boards: new TemporalBoards(options.client, options.stopping),
     jobs: makeJobAccess({ temporal: options.client, cadre, agents: team.agents }),
   });
   const own = ownActivities(options.activities, activities);

@@ -3,21 +3,27 @@
  *
  * 1. The steps of a task share their reads, and each query fetches only the new notes.
  * 2. A read first describes the workflow, which is no billed action. It queries only if the task may have changed.
+ * 3. A worker that stops reads the history instead. It answers no more queries, and it may be the only one.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { type Client, QueryNotRegisteredError, WorkflowNotFoundError } from '@temporalio/client';
+import { temporal } from '@temporalio/proto';
 import type { BoardAnswer, BoardContent, BoardPort, PostedNote } from '../../core/board/notes';
+import { readBoard } from '../../core/board/withdrawal';
 import { CadreError } from '../../core/errors/failures';
+import { TaskProjection } from '../../core/event-log/projection';
 import { BOARD_QUERY, NOTE_SIGNAL } from '../../core/naming/names';
 import { orAborted } from '../../core/time/or-aborted';
 import { GRPC_STATUS, hasStatus } from '../connection/grpc-status';
 import { queryAwake } from '../deployment/query-awake';
+import { readFacts } from '../event-log/history-reader';
 
 interface Execution {
   readonly workflowId: string;
   readonly runId: string;
 }
 
+const { PENDING_WORKFLOW_TASK_STATE_STARTED: STARTED } = temporal.api.enums.v1.PendingWorkflowTaskState;
 /** Time limit of one request, and the pause before the next one, in ms. */
 const REQUEST_TIME_LIMIT = 10_000;
 const RETRY_PAUSE = 250;
@@ -28,6 +34,8 @@ const PASSING_STATUSES = [
   GRPC_STATUS.resourceExhausted,
   GRPC_STATUS.failedPrecondition,
   GRPC_STATUS.cancelled,
+  // A worker's native connection reports a reset with this status.
+  GRPC_STATUS.unknown,
 ];
 
 export class TemporalBoards {
@@ -37,12 +45,16 @@ export class TemporalBoards {
     if (this.opened.get(runId)?.deref() === undefined) this.opened.delete(runId);
   });
 
-  constructor(private readonly client: Client) {}
+  /** `stopping` aborts when the worker begins to stop. */
+  constructor(
+    private readonly client: Client,
+    private readonly stopping: AbortSignal,
+  ) {}
 
   open(execution: Execution): BoardPort {
     const known = this.opened.get(execution.runId)?.deref();
     if (known !== undefined) return known;
-    const board = new WorkflowBoard(this.client, execution);
+    const board = new WorkflowBoard(this.client, execution, this.stopping);
     this.opened.set(execution.runId, new WeakRef(board));
     this.cleanup.register(board, execution.runId);
     return board;
@@ -62,6 +74,7 @@ class WorkflowBoard implements BoardPort {
   constructor(
     private readonly client: Client,
     private readonly execution: Execution,
+    private readonly stopping: AbortSignal,
   ) {}
 
   send(note: PostedNote, signal: AbortSignal): Promise<void> {
@@ -93,7 +106,7 @@ class WorkflowBoard implements BoardPort {
   private loadInTurn(): Promise<BoardContent> {
     this.nextLoad ??= this.loading.then(() => {
       this.nextLoad = undefined;
-      const loading = this.withinLimit(() => this.load());
+      const loading = this.load();
       this.loading = loading.catch(() => undefined);
       return loading;
     });
@@ -101,6 +114,15 @@ class WorkflowBoard implements BoardPort {
   }
 
   private async load(): Promise<BoardContent> {
+    try {
+      if (!this.stopping.aborted) return await this.withinLimit(() => this.askWorkflow());
+    } catch (error) {
+      if (!this.stopping.aborted) throw error;
+    }
+    return this.withinLimit(() => this.readHistory());
+  }
+
+  private async askWorkflow(): Promise<BoardContent> {
     const { workflowId, runId } = this.execution;
     // The test server does not describe a workflow task in progress, during which it holds a signal back.
     if (this.hasSent) this.knownLength = undefined;
@@ -109,13 +131,25 @@ class WorkflowBoard implements BoardPort {
     const isBusy = Boolean(raw.pendingWorkflowTask);
     if (historyLength === this.knownLength && !isBusy) return this.content;
     const { notes } = this.content;
-    const answer = await queryAwake<BoardAnswer>(this.client, workflowId, BOARD_QUERY, {
+    const answering = queryAwake<BoardAnswer>(this.client, workflowId, BOARD_QUERY, {
       runId,
       args: [notes.length],
     });
+    const answer = await orAborted(answering, this.stopping);
     // The answer includes a workflow task that was in progress. Its completion is the event after the answer's last.
     this.knownLength = isBusy ? answer.historyLength + 1 : historyLength;
     this.content = { notes: [...notes, ...answer.added], withdrawn: answer.withdrawn };
+    return this.content;
+  }
+
+  private async readHistory(): Promise<BoardContent> {
+    const { workflowId, runId } = this.execution;
+    const handle = this.client.workflow.getHandle(workflowId, runId);
+    // The server keeps a signal out of the history until the running workflow task has ended.
+    while ((await handle.describe()).raw.pendingWorkflowTask?.state === STARTED) await delay(RETRY_PAUSE);
+    const projection = new TaskProjection();
+    for await (const fact of readFacts(this.client, workflowId, { firstRunId: runId })) projection.next(fact);
+    this.content = readBoard(projection.state);
     return this.content;
   }
 

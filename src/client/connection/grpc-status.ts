@@ -7,6 +7,7 @@ import { CadreError, isCadreError } from '../../core/errors/failures';
  */
 export const GRPC_STATUS = {
   cancelled: 1,
+  unknown: 2,
   invalidArgument: 3,
   deadlineExceeded: 4,
   notFound: 5,
