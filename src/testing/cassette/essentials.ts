@@ -3,15 +3,16 @@ import { isRecord } from '../../core/values/json';
 import { wellFormed } from '../../models/providers/well-formed';
 import type { RecordedRequest } from './exchange';
 import { normalizeAcrossReleases } from '../compat/cassette/normalize-body';
+import { removeNotes } from './remove-notes';
 
 /**
- * Removes all that depends on budgets and on Cadre's version: the output limit, cache breakpoints, earlier reasoning,
- * lone surrogates, and earlier forms of schemas, results and texts.
+ * Removes all that depends on budgets, on timing and on Cadre's version: the output limit, the messages of a board, cache
+ * breakpoints, earlier reasoning, lone surrogates, and earlier forms of schemas, results and texts.
  */
 export function essentialOf(request: RecordedRequest): RecordedRequest {
   const body = [...LIMITS, ...BREAKPOINTS, ...REASONING].reduce(
     (of: unknown, field) => without(of, field.split('.')),
-    request.body,
+    removeNotes(request),
   );
   return { ...request, body: normalizeAcrossReleases(wellFormed(body) ?? null) };
 }
