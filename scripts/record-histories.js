@@ -153,6 +153,16 @@ async function main() {
       await Promise.all([call({ name: 'undoable' }, 1), call({ name: 'caller' }, 2)]);
       return call({ name: last }, 3);
     }),
+    agent('noter', async (fails, { board }) => {
+      await board.post({ fails });
+      if (fails) throw ApplicationFailure.nonRetryable('for good', 'Broken');
+      return (await board.read()).length;
+    }),
+    agent('note-reader', async (_input, { board, call }) => {
+      await call({ name: 'noter' }, true).catch(() => undefined);
+      await call({ name: 'noter' }, false);
+      return board.read();
+    }),
     // Passes the options of a model's handoff.
     agent('relay', async (left, { call, artifacts }) =>
       left === 0
@@ -338,6 +348,7 @@ async function main() {
     'delegate-failed': { goal: 'delegate', plan: { steps: [step('a', 'delegator', { input: 'broken' })] } },
     // `handoffs-refused` is the same task before the patch `flattens-handoffs`.
     handoffs: { goal: 'hand off', plan: { steps: [step('a', 'relay', { input: 6 })] } },
+    notes: { goal: 'share notes', plan: { steps: [step('a', 'note-reader')], sharesKnowledge: true } },
     retried: { goal: 'retry', plan: { steps: [step('a', 'flaky'), step('b', 'echo', { needs: ['a'] })] } },
     'handed-back': { goal: 'hand back', plan: { steps: [step('a', 'handed')] } },
     failed: {

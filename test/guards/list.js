@@ -369,6 +369,26 @@ const MONEY = [
       title: 'does not repeat a request that was cut off at the limit of %s',
     },
   },
+  {
+    title: 'board: a retry repeats its reads, and so its paid calls',
+    file: 'src/activities/board/step-board.ts',
+    text: 'if (this.attempt.isInsideRecord()) {',
+    replacement: 'if (this.attempt.isInsideRecord() || true) {',
+    test: {
+      file: 'test/server/board/retries.test.ts',
+      title: 'a retry doubles no note, repeats its reads and pays no call again',
+    },
+  },
+  {
+    title: 'board: steps that post at once cannot overfill it',
+    file: 'src/core/board/note-event.ts',
+    text: 'return hasRoom(board, note) ?',
+    replacement: 'return hasRoom([], note) ?',
+    test: {
+      file: 'test/server/board/retries.test.ts',
+      title: 'steps that post at once get 500 notes in, and BoardFull for the others',
+    },
+  },
 ];
 
 /** @type {Guard[]} */
@@ -751,6 +771,17 @@ const ENCRYPTION = [
     test: {
       file: 'test/storage/postgres/login-guard.test.ts',
       title: 'an empty sslrootcert is refused before the server gets a message',
+    },
+  },
+  {
+    title: 'board: a note is sent with the key of its worker',
+    file: 'src/assembly/worker-activities.ts',
+    text: 'new TemporalBoards(options.client,',
+    replacement:
+      'new TemporalBoards(new (options.client.constructor as any)({ connection: options.client.connection }),',
+    test: {
+      file: 'test/server/board/features.test.ts',
+      title: 'with a key, no history, answer of a query or stored file has a note',
     },
   },
 ];
@@ -1417,6 +1448,16 @@ const EFFECTS = [
     test: {
       file: 'test/models/rules/people-and-chats.test.ts',
       title: 'a refused required call ends %s without another question or agent',
+    },
+  },
+  {
+    title: 'board: a post does not hold an effect until its worker has stopped',
+    file: 'src/assembly/worker-activities.ts',
+    text: 'new TemporalBoards(options.client, options.stopping)',
+    replacement: 'new TemporalBoards(options.client, new (globalThis as any).AbortController().signal)',
+    test: {
+      file: 'test/server/board/crashes.test.ts',
+      title: 'a step can post while its only worker stops',
     },
   },
 ];
