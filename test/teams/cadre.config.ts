@@ -11,8 +11,17 @@ import {
   modelAgent,
 } from 'cadre';
 import { z } from 'zod';
+import type { BoardPlace, BoardPlan, BoardReport } from './board-log';
 import { CAST, CHOICES, MAX_STEPS, type Member, OUTPUTS, VOTERS, findProblem } from './cast';
-import { type Actor, type Entry, type Given, type Report, WORKER_HEADER, formatReceipt } from './ledger';
+import {
+  type Actor,
+  BOARD_PREFIX,
+  type Entry,
+  type Given,
+  type Report,
+  WORKER_HEADER,
+  formatReceipt,
+} from './ledger';
 import { type Call, type Move, type Script, isRacer } from './team';
 
 const place = z.object({ id: z.string() });
@@ -39,7 +48,11 @@ function findAgent(name: string): AnyAgent {
   return agent;
 }
 
-async function report<Reply>(task: string, sent: Report | Entry, signal?: AbortSignal): Promise<Reply> {
+async function report<Reply>(
+  task: string,
+  sent: Report | BoardReport | Entry,
+  signal?: AbortSignal,
+): Promise<Reply> {
   const url = `${process.env['WORLD_URL']}/${encodeURIComponent(task)}`;
   // An aborted request may arrive after its undo. Only the tests of stops need that risk, to see a write cut off.
   const abortable = IGNORES_KEYS && signal && { signal };
@@ -80,6 +93,28 @@ async function note(agent: string, id: string, { task, step, knowledge }: Contex
   return 'noted';
 }
 
+/** Posts and reads if the world's plan for this place says so. */
+async function useBoard(where: BoardPlace, { task, board }: Pick<Context, 'task' | 'board'>): Promise<void> {
+  if (!task.startsWith(BOARD_PREFIX)) return;
+  const plan = await report<BoardPlan>(task, { type: 'reach', ...where });
+  if (plan.note !== undefined) {
+    await board.post(plan.note);
+    await report(task, { type: 'posted', ...where });
+  }
+  if (plan.reads) await report(task, { type: 'read', ...where, notes: await board.read() });
+}
+
+function useOwnBoard(actor: Actor, name: string, context: Context): Promise<void> {
+  const receipt = formatReceipt(actor);
+  return useBoard({ owner: receipt, by: receipt, place: name }, context);
+}
+
+async function describeWork(actor: Actor, context: Context): Promise<string> {
+  if (context.task.startsWith(BOARD_PREFIX)) await report(context.task, { type: 'start', actor });
+  await useOwnBoard(actor, 'prompt', context);
+  return JSON.stringify(actor);
+}
+
 /** Makes a call from code, and returns what the caller is given. */
 async function makeCall({ id, agent, isCaught }: Call, call: AgentContext['call']): Promise<Given> {
   try {
@@ -102,7 +137,11 @@ function defineCode(name: string, { output = 'strict', books }: Member, common: 
     async act(input, context) {
       const actor = describeActor(name, input, context);
       const { rounds, ending } = await report<Script>(context.task, { type: 'start', actor });
-      for (const [index, round] of rounds.entries()) await playRound(actor, round, index, context);
+      for (const [index, round] of rounds.entries()) {
+        await useOwnBoard(actor, `round ${index}`, context);
+        await playRound(actor, round, index, context);
+      }
+      await useOwnBoard(actor, 'the end', context);
       if (ending === 'fails') fail('The reply was lost');
       if (ending === 'outage' || (ending === 'stumbles' && context.attempt === 1))
         throw Object.assign(new Error('The service is down'), { status: 503 });
@@ -141,7 +180,7 @@ async function playRound(
   await report(task, { type: 'given', by, round: index, given });
 }
 
-function makeTools(agent: string, approvals: readonly string[]) {
+function makeTools(agent: string, { approvals = [], guardsMail }: Member) {
   const write = {
     description: 'Writes',
     input: place.extend({ losesReply: z.boolean().optional() }),
@@ -168,13 +207,16 @@ function makeTools(agent: string, approvals: readonly string[]) {
     mail: {
       ...write,
       approval: approvals.includes('mail'),
-      async run({ id, losesReply }: Input, { task, step, idempotencyKey: key, signal }: Context) {
+      allowWritesAfterUntrusted: !guardsMail,
+      async run({ id, losesReply }: Input, context: Context) {
+        const { task, step, idempotencyKey: key, signal } = context;
         const by = formatReceipt({ step, agent });
         const sent = await report<string>(
           task,
           { type: 'mail', by, id, channel: 'tool', key, losesReply },
           signal,
         );
+        await useBoard({ owner: by, by, place: `mail ${id}`, move: id }, context);
         if (losesReply) throw new Error('The reply was lost');
         return sent;
       },
@@ -182,10 +224,12 @@ function makeTools(agent: string, approvals: readonly string[]) {
     book: {
       ...write,
       approval: approvals.includes('book'),
-      async run({ losesReply }: Input, { task, step, caller = '', idempotencyKey: key, signal }: Context) {
+      async run({ id, losesReply }: Input, context: Context) {
+        const { task, step, caller = '', idempotencyKey: key, signal } = context;
         const by = formatReceipt({ step, agent: 'book' });
         const owner = formatReceipt({ step: caller, agent });
         await report(task, { type: 'book', by, owner, key, losesReply }, signal);
+        await useBoard({ owner, by, place: `book ${id}`, move: id }, context);
         return losesReply ? fail('The reply was lost') : by;
       },
       compensate: cancel,
@@ -206,13 +250,14 @@ function defineModel(name: string, member: Member, common: object): AnyAgent {
     instructions: (input: Place | string, context: Context) =>
       typeof input === 'string'
         ? describeTurn(name, input, context)
-        : JSON.stringify(describeActor(name, input, context)),
+        : describeWork(describeActor(name, input, context), context),
     // An outage of one step must not open the breaker of another.
     ...(fallback && {
       prepare: (input: Place | string, { task }: Context) => ({ breaker: `${task}-${(input as Place).id}` }),
     }),
     maxSteps: MAX_STEPS,
-    tools: makeTools(name, approvals),
+    tools: makeTools(name, member),
+    ...(member.board && { board: true }),
     agents: Object.entries(delegates).map(([one, onFailure]) => ({
       agent: findAgent(one),
       onFailure,
@@ -256,7 +301,11 @@ const witness = defineAgent({
   description: 'Reports the results of a round',
   input: z.custom<{ round: number; given: Given[] }>(),
   output: z.null(),
-  act: (input, { task }) => report(task, { type: 'given', by: 'run', ...input }).then(() => null),
+  async act(input, context) {
+    await report(context.task, { type: 'given', by: 'run', ...input });
+    await useBoard({ owner: 'run', by: 'run', place: `round ${input.round}` }, context);
+    return null;
+  },
 });
 
 async function makeMove(move: Move, { call }: RunContext): Promise<Given> {

@@ -21,6 +21,10 @@ export interface Member {
   readonly remembers?: readonly string[];
   /** Only a model: it answers in a thread. */
   readonly chats?: true;
+  /** Only a model: it has `board: true`. */
+  readonly board?: true;
+  /** Only a model: its mails ask after untrusted text. */
+  readonly guardsMail?: true;
 }
 
 export interface Range {
@@ -74,21 +78,21 @@ export const CAST: Readonly<Record<string, Member>> = {
   express: { kind: 'code', output: 'strict', fallback: 'south', books: true },
   poster: { kind: 'code', output: 'strict', skill: 'post' },
   courier: { kind: 'code', output: 'loose', skill: 'post' },
-  clerk: { kind: 'model', skill: 'file' },
-  temp: { kind: 'model', skill: 'file' },
+  clerk: { kind: 'model', board: true, skill: 'file' },
+  temp: { kind: 'model', board: true, skill: 'file' },
   intern: { kind: 'model', skill: 'file' },
-  legal: { kind: 'model', output: 'strict', skill: 'review' },
+  legal: { kind: 'model', board: true, output: 'strict', skill: 'review' },
   editor: { kind: 'model', output: 'loose', skill: 'review' },
   broker: { kind: 'code', output: 'strict', skill: 'deal', books: true, delegates: CAREFUL },
   dealer: { kind: 'code', output: 'loose', skill: 'deal', books: true, delegates: CAREFUL },
-  manager: { kind: 'model', skill: 'manage', delegates: CAREFUL },
-  acting: { kind: 'model', skill: 'manage', delegates: STRICT },
+  manager: { kind: 'model', board: true, skill: 'manage', delegates: CAREFUL },
+  acting: { kind: 'model', board: true, skill: 'manage', delegates: STRICT },
   veteran: { kind: 'model', skill: 'lead', delegates: { ...STRICT, ...LEADS } },
-  deputy: { kind: 'model', skill: 'lead', delegates: { ...CAREFUL, ...LEADS } },
-  lead: { kind: 'model', fallback: 'deputy', delegates: { ...CAREFUL, ...LEADS } },
-  billing: { kind: 'model', delegates: STRICT, handoffs: ['desk'] },
-  desk: { kind: 'model', delegates: CAREFUL, handoffs: ['billing', 'clerk'] },
-  booker: { kind: 'model', skill: 'trip', calls: TRIP },
+  deputy: { kind: 'model', board: true, skill: 'lead', delegates: { ...CAREFUL, ...LEADS } },
+  lead: { kind: 'model', board: true, fallback: 'deputy', delegates: { ...CAREFUL, ...LEADS } },
+  billing: { kind: 'model', board: true, delegates: STRICT, handoffs: ['desk'] },
+  desk: { kind: 'model', board: true, delegates: CAREFUL, handoffs: ['billing', 'clerk'] },
+  booker: { kind: 'model', board: true, skill: 'trip', calls: TRIP },
   standin: { kind: 'model', skill: 'trip' },
   guide: { kind: 'model', fallback: 'standin', calls: TRIP },
   payer: {
@@ -113,17 +117,17 @@ export const CAST: Readonly<Record<string, Member>> = {
     calls: { clerk: { min: 1, max: 2 }, poster: { max: 1 } },
   },
   organizer: { kind: 'model', skill: 'plan', delegates: HELPERS },
-  auditor: { kind: 'model', output: 'strict', calls: { book: { min: 1 } }, checks: true },
+  auditor: { kind: 'model', board: true, output: 'strict', calls: { book: { min: 1 } }, checks: true },
   support: { kind: 'model', handoffs: ['sales'], calls: { mail: { max: 1 } } },
-  sales: { kind: 'model', handoffs: ['support'], calls: { book: 1, mail: { max: 2 } } },
-  expert: { kind: 'model' },
+  sales: { kind: 'model', board: true, handoffs: ['support'], calls: { book: 1, mail: { max: 2 } } },
+  expert: { kind: 'model', board: true },
   mentor: {
     kind: 'model',
     delegates: { expert: 'return', clerk: 'return', north: 'return' },
     remembers: ['expert', 'clerk'],
   },
   mailer: { kind: 'model', delegates: { poster: 'return', expert: 'return' } },
-  concierge: { kind: 'model', delegates: { poster: 'return', expert: 'return' }, chats: true },
+  concierge: { kind: 'model', board: true, delegates: { poster: 'return', expert: 'return' }, chats: true },
   senior: { kind: 'model', skill: 'refund' },
   junior: { kind: 'model', skill: 'refund' },
   rookie: { kind: 'model', fallback: 'senior' },
@@ -132,6 +136,7 @@ export const CAST: Readonly<Record<string, Member>> = {
     delegates: { junior: 'return', rookie: 'return', senior: 'return' },
     approvals: ['senior'],
   },
+  scout: { kind: 'model', board: true, guardsMail: true },
 };
 
 export function findMember(name: string): Member {

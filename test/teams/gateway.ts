@@ -3,6 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { json } from 'node:stream/consumers';
 import { addressOf, listen } from '../../src/testing/loopback';
 import { ScriptedModel } from '../../src/testing/scripted-model';
+import type { BoardReport } from './board-log';
 import { type Actor, type Entry, type Report, WORKER_HEADER } from './ledger';
 import type { World } from './world';
 
@@ -21,7 +22,8 @@ export async function startGateway(worlds: ReadonlyMap<string, World>): Promise<
     return findWorld(actor.task).answerModel(actor, request, Number(request.body['user']));
   });
 
-  async function serve(task: string, report: Report | Entry, worker: number): Promise<unknown> {
+  async function serve(task: string, report: Report | BoardReport | Entry, worker: number): Promise<unknown> {
+    if ('place' in report) return findWorld(task).board.serve(report);
     if (report.type !== 'enter') return findWorld(task).serve(report, worker);
     entries.set(task, report.world);
     return null;
@@ -34,7 +36,7 @@ export async function startGateway(worlds: ReadonlyMap<string, World>): Promise<
     const sent = await json(request);
     if (url.startsWith('/tasks/')) {
       const task = decodeURIComponent(url.slice('/tasks/'.length));
-      return response.end(JSON.stringify(await serve(task, sent as Report | Entry, worker)));
+      return response.end(JSON.stringify(await serve(task, sent as Report | BoardReport | Entry, worker)));
     }
     const body = JSON.stringify({ ...(sent as object), user: `${worker}` });
     const reply = await fetch(new URL(url, model.url), { method, body });

@@ -1,5 +1,6 @@
 /** The outside record of one task: its effects, and what each agent, caller and person has really seen. */
 import type { QuestionEvent } from 'cadre';
+import { BoardLog, EVENTS, type Messages } from './board-log';
 import { type Call, JUST_ANSWERS, type Move, type Script, isCall } from './team';
 
 /** One agent in one step. A replacement is another actor in the same step. */
@@ -50,6 +51,19 @@ export interface Turn {
   readonly moves: readonly Move[];
   /** True if the reply claims success. */
   readonly isAnswer: boolean;
+}
+
+/** A request to a model, in a team that uses its board. */
+export interface Prompt extends Messages {
+  readonly actor: Played;
+  readonly turn: number;
+  /** From `performance.now()`. */
+  readonly at: number;
+  readonly system: string;
+  /** The call may be made again after `error` and `empty`. */
+  readonly reply: 'calls' | 'answer' | 'error' | 'empty';
+  /** The ids of the moves in the reply. */
+  readonly moves: readonly string[];
 }
 
 /** The result of a call. Code gets a `value` or a `failure`, and a model gets `text`. */
@@ -138,6 +152,9 @@ export interface Entry {
   readonly world: string;
 }
 
+/** The id of a task that uses its board starts with this, so that other tasks make no requests about it. */
+export const BOARD_PREFIX = 'board';
+
 /** The header in which a worker sends the id of its process. */
 export const WORKER_HEADER = 'x-worker';
 
@@ -152,6 +169,8 @@ export class Ledger {
   /** The moves for whose results `run` has waited. The losers of races are missing. */
   readonly awaited = new Set<string>();
   readonly notes: Note[] = [];
+  readonly board = new BoardLog();
+  readonly prompts: Prompt[] = [];
   readonly answers: Answer[] = [];
   /** The steps that have waited for an operator. No script leads to that. */
   readonly parked: Pick<Answer, 'step' | 'text'>[] = [];
@@ -195,6 +214,7 @@ export class Ledger {
       turns: [],
     };
     this.actors.set(receipt, played);
+    this.board.mark(EVENTS.start(receipt));
     return played;
   }
 
@@ -210,6 +230,7 @@ export class Ledger {
   /** Returns false if the script makes this request fail. */
   cancel(key: string): boolean {
     const last = this.changes.findLast(({ booking }) => booking.key === key);
+    if (last !== undefined) this.board.mark(EVENTS.undo(last.booking.by));
     if (last?.type === 'booked' && last.booking.actor.script.undoIsRetried) {
       this.changes.push({ ...last, type: 'undo failed' });
       return false;

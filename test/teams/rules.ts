@@ -1,5 +1,15 @@
 /** The rules that each team must keep. A rule returns its violations. To add one, add an entry. */
 import {
+  checkAddedCalls,
+  checkMissingNotes,
+  checkNoteCopies,
+  checkPromptGrowth,
+  checkRepeatedReads,
+  checkWithdrawals,
+  checkWithdrawnNotes,
+  checkWritesAfterNotes,
+} from './board-rules';
+import {
   checkEarlyAnswers,
   checkFailures,
   checkHandoffs,
@@ -50,6 +60,14 @@ export const RULES: Readonly<Record<string, Rule>> = {
   'a step without a fault has no warning': checkNeedlessWarnings,
   'saved knowledge is the merge of the steps that were not discarded': checkKnowledge,
   'saved knowledge keeps concurrent values': checkRegister,
+  'a reader gets each note of the board once, with its author': checkNoteCopies,
+  'a reader gets every confirmed note of work that counts': checkMissingNotes,
+  'a read has no note of work that was given up before it': checkWithdrawnNotes,
+  'a retry reads the notes that it has read before': checkRepeatedReads,
+  'a model learns of a withdrawal before its next call': checkWithdrawals,
+  'each prompt of a model with a board extends the one before': checkPromptGrowth,
+  'notes add no model call': checkAddedCalls,
+  'no write runs unasked after a note, and an empty board makes none ask': checkWritesAfterNotes,
   'a task stays within its budget': checkBudget,
   'a decision has the ballots that its rule requires': checkVotes,
   'no reservation outlasts a task without a crash': checkReservations,

@@ -49,7 +49,13 @@ function listSmallerTeams(team: Team): Team[] {
     ...listSmallerScripts(team.script),
   ];
   const smaller = scripts.map((script) => ({ ...team, script }));
-  return (budget ?? killAt) === undefined ? smaller : [plain, ...smaller];
+  const { board, ...withoutBoard } = team;
+  return [
+    ...((budget ?? killAt) === undefined ? [] : [plain]),
+    ...(board === undefined ? [] : [withoutBoard]),
+    ...(board?.killAt === undefined ? [] : [{ ...team, board: {} }]),
+    ...smaller,
+  ];
 }
 
 function listSmallerScripts(script: Script): Script[] {

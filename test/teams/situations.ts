@@ -1,4 +1,6 @@
 /** The situations that give the rules something to judge. Each is read from the records, and not from the scripts alone. */
+import { type Post, type Read, listDeliveries } from './board-log';
+import { followsNote, hasNote, hasTrustedInput, isDue, isGivenUp, listLater } from './board-rules';
 import { findRefusals, hasFailed, isBlocked } from './call-rules';
 import { MAX_STEPS, findMember } from './cast';
 import { isUnreachable, listCounts } from './counts';
@@ -69,6 +71,14 @@ function anyWrong(kind: Wrong['kind']): Situation {
 function hasIntendedRepeat(actor: Played): boolean {
   const [first, second] = listTried(actor);
   return actor.agent === 'booker' && first?.kind === 'book' && first.id === second?.id;
+}
+
+/** `holds` gets each confirmed note with each read of code. A prompt would depend on the board's time limit. */
+function anyRead(holds: (post: Post, read: Read, ledger: Ledger) => boolean): Situation {
+  return ({ ledger }) =>
+    ledger.board.posts.some(
+      (post) => post.confirmed !== undefined && ledger.board.reads.some((read) => holds(post, read, ledger)),
+    );
 }
 
 export const SITUATIONS: Readonly<Record<string, Situation>> = {
@@ -169,6 +179,30 @@ export const SITUATIONS: Readonly<Record<string, Situation>> = {
     return new Set(ledger.notes.map(({ by }) => relied.has(by))).size === 2;
   }),
   'concurrent values': ({ saved }) => saved.register.length > 1,
+  'read after a note that counts': anyRead(
+    (post, read, ledger) => findRelied(ledger).has(post.by) && isDue(ledger, post, read),
+  ),
+  'read after a withdrawal': anyRead((post, read, ledger) => isGivenUp(ledger, post, read)),
+  'read of the note of a tool': anyRead((post, read) => post.move !== undefined && hasNote(read, post)),
+  'read of the note of a model': anyRead(
+    (post, read) => post.place.startsWith('turn') && hasNote(read, post),
+  ),
+  'read of the note of a reused call': anyRead(
+    (post, read, ledger) =>
+      read.owner === 'run' &&
+      hasNote(read, post) &&
+      listPath(ledger.actors.get(post.owner)).some((actor) => listLater(ledger, actor).length > 0),
+  ),
+  'repeated read': ({ ledger: { board } }) =>
+    board.reads.some((read) =>
+      board.reads.some((one) => one !== read && one.isRecorded && one.began === read.began),
+    ),
+  'model that learns of a withdrawal': ({ ledger }) =>
+    ledger.prompts.some((prompt) => listDeliveries(prompt).some(({ isWithdrawal }) => isWithdrawal)),
+  'mail that only a note makes ask': ({ ledger }) =>
+    ledger.mails.some(
+      ({ by, id }) => by.startsWith('(scout@') && hasTrustedInput(ledger, by) && followsNote(ledger, by, id),
+    ),
   'budget reached': ({ failure }) => failure?.startsWith('BudgetReached') === true,
   'corrected early answer': ifCompleted(anyRuled(hasCorrected)),
   'corrected answer of an agent with `check`': ifCompleted(

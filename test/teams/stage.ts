@@ -9,6 +9,7 @@ import { openArtifacts } from '../../src/storage/open-artifacts';
 import { PostgresServer } from '../support/postgres-server';
 import { TemporaryFolder } from '../support/temporary-folder';
 import { startGateway } from './gateway';
+import { BOARD_PREFIX } from './ledger';
 import type { Outcome } from './outcome';
 import { type Team, findFirstCall } from './team';
 import type { TimedRequest } from './traffic';
@@ -66,7 +67,7 @@ export async function startStage(
   }
 
   async function play(team: Team): Promise<Outcome> {
-    const id = `seed${team.seed}-${worlds.size}`;
+    const id = `${team.board ? BOARD_PREFIX : 'seed'}${team.seed}-${worlds.size}`;
     const world = new World(team, client, killWorker, ignoresKeys);
     worlds.set(id, world);
     running.add(world);

@@ -19,7 +19,8 @@ function formatRun({ worker, began, ends }: TimedRequest): string {
 
 export function checkQuestions({ ledger }: Outcome): string[] {
   const askers = [...ledger.actors.values()].filter(
-    ({ agent, replaces }) => replaces.length > 0 || findMember(agent).approvals,
+    ({ agent, replaces }) =>
+      replaces.length > 0 || findMember(agent).approvals || findMember(agent).guardsMail,
   );
   const unexpected = ledger.answers.filter(
     ({ step }) => !askers.some((asker) => `${step}.`.startsWith(`${asker.step}.`)),

@@ -9,6 +9,8 @@ export interface Team {
   readonly budget?: number;
   /** The worker is killed during this request to the world, counted from 1. */
   readonly killAt?: number;
+  /** Present if the agents post and read. `killAt` counts only the requests about the board. */
+  readonly board?: { readonly killAt?: number };
   /** Model calls and writes take up to 4 s. With `mixed`, most are much shorter. Default: they take no time. */
   readonly pace?: 'mixed' | 'slow';
   /** `map` runs the script as a row. `chat` runs its only call as a turn. Default: `task`. */
@@ -39,7 +41,7 @@ export type Move =
   | Write
   | Call
   | Vote
-  | { readonly kind: 'note' | 'misspell' | 'answer'; readonly id: string };
+  | { readonly kind: 'note' | 'look' | 'misspell' | 'answer'; readonly id: string };
 
 /** A booking has a compensation, and a mail has none. */
 export interface Write {

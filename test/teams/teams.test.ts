@@ -9,6 +9,7 @@ import { mapConcurrently } from '../../src/util/map-concurrently';
 import { SOAK, rounds } from '../support/size';
 import { readSeeds, splitSeeds } from '../support/seeds';
 import { drawTeam } from './draw';
+import { addBoard } from './draw-board';
 import type { Outcome } from './outcome';
 import { Processes } from './processes';
 import { removeFaults } from './remove-faults';
@@ -28,7 +29,7 @@ const { CADRE_TEST_SEEDS, CADRE_TEST_TEAM, CADRE_TEST_STORE, CADRE_TEST_SHRINK =
 const batches: Team[][] = CADRE_TEST_TEAM
   ? [[JSON.parse(CADRE_TEST_TEAM) as Team]]
   : splitSeeds(readSeeds(rounds(20, 200)), TEAMS_PER_TEST).map((seeds) =>
-      seeds.map((seed) => drawTeam(seed, SOAK)),
+      seeds.map((seed) => addBoard(drawTeam(seed, SOAK), SOAK)),
     );
 const outcomes: Outcome[] = [];
 

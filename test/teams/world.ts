@@ -6,6 +6,8 @@ import type { CadreClient } from '../../src/assembly/cadre-client';
 import { assertNever } from '../../src/core/values/json';
 import type { ScriptedReply, ScriptedRequest, ScriptedToolCall } from '../../src/testing/scripted-model';
 import { digest } from '../../src/util/digest';
+import { EVENTS } from './board-log';
+import { BoardWorld, POST_NOTE } from './board-world';
 import { VOTERS, findMember } from './cast';
 import { isComplete, listCounts } from './counts';
 import {
@@ -29,6 +31,7 @@ const OUTAGE_LENGTH = 20_000;
 export class World {
   readonly ledger: Ledger;
   readonly traffic: Traffic;
+  readonly board: BoardWorld;
   private readonly questions = new Set<string>();
   private readonly stumbled = new Set<Played>();
   private readonly progress = new EventEmitter();
@@ -43,6 +46,7 @@ export class World {
   ) {
     this.ledger = new Ledger(team.script);
     this.traffic = new Traffic(team);
+    this.board = new BoardWorld(team, this.ledger, killWorker);
   }
 
   /** Handles a request of the worker. */
@@ -50,15 +54,16 @@ export class World {
     const reply = this.record(report);
     const write = this.describeWrite(report);
     if (write !== undefined) await this.traffic.hold({ ...write, worker });
-    await this.countRequest();
+    // Only the teams with a board report the start of a model, and `killAt` must keep its meaning.
+    if (report.type !== 'start' || findMember(report.actor.agent).kind === 'code') await this.countRequest();
     return reply ?? null;
   }
 
   async answerModel(actor: Actor, request: ScriptedRequest, worker: number): Promise<ScriptedReply> {
     this.ledger.modelCalls.push(actor);
-    const reply = VOTERS.includes(actor.agent)
-      ? this.vote(actor)
-      : this.play(this.ledger.meet(actor), request);
+    const played = VOTERS.includes(actor.agent) ? undefined : this.ledger.meet(actor);
+    let reply = played ? this.play(played, request) : this.vote(actor);
+    if (played && this.team.board) reply = await this.board.answerModel(played, request, reply);
     const status = typeof reply !== 'string' && reply.kind === 'error' ? reply.status : 200;
     if (status !== 200) this.ledger.modelErrors += 1;
     const name = `${formatReceipt(actor)} ${actor.move} after ${request.messages.length} messages`;
@@ -144,6 +149,7 @@ export class World {
 
   private recordRound(receiver: string, round: number, given: readonly Given[]): void {
     for (const [index, one] of given.entries()) this.ledger.give(receiver, `${round}/${index}`, one);
+    for (const { move } of given) this.ledger.board.mark(EVENTS.result(receiver, move));
     if (receiver !== 'run') return;
     for (const { move } of given) this.ledger.awaited.add(move);
     this.progress.emit('round');
@@ -206,7 +212,8 @@ export class World {
   }
 
   private recordResults({ receipt }: Played, { messages }: ScriptedRequest): void {
-    for (const [place, { id, name, input }] of messages.flatMap(({ toolCalls }) => toolCalls).entries()) {
+    const calls = messages.flatMap(({ toolCalls }) => toolCalls).filter(({ name }) => name !== POST_NOTE);
+    for (const [place, { id, name, input }] of calls.entries()) {
       const text = messages.find(({ answers }) => answers === id)?.text ?? '';
       this.ledger.give(receipt, `${place}`, { move: (input as { id: string }).id, called: name, text });
     }

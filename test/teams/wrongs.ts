@@ -72,7 +72,7 @@ export function listIdleDelegates(ledger: Ledger, actor: Played): Played[] {
 }
 
 function isWork({ kind }: Move): boolean {
-  return kind !== 'note' && kind !== 'answer';
+  return kind !== 'note' && kind !== 'look' && kind !== 'answer';
 }
 
 function toWrong(kind: Wrong['kind'], move: Move, actor: Played): Wrong {
