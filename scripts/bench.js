@@ -4,7 +4,7 @@
  * of the machine. Quick runs write to bench/results/latest, unless `--save` is set.
  * `streams --stores redis,postgres` measures only these stores, and also writes to bench/results/latest.
  * `chat --systems cadre,dbos` does the same for these systems, and so does `delegates`.
- * `dev-loop --against FOLDER` also measures the built Cadre in that folder.
+ * `dev-loop --against FOLDER` also measures the built Cadre in that folder, and so does `board`.
  */
 const os = require('node:os');
 const { parseArgs } = require('node:util');
@@ -25,6 +25,7 @@ const BENCHMARKS = {
   lambda: ['eight minutes', 'two minutes'],
   page: ['a minute', 'half a minute'],
   'team-cost': ['six minutes', 'one minute'],
+  board: ['eight minutes', 'three minutes'],
   documents: ['three minutes', 'half a minute'],
   model: ['ten minutes', 'one minute'],
   overhead: ['ten minutes', 'one minute'],
@@ -58,8 +59,8 @@ async function main() {
   if (systems && !['chat', 'delegates'].includes(names.join()))
     throw new Error('--systems applies only to the benchmark "chat" or "delegates".');
   const { against } = options;
-  if (against && names.join() !== 'dev-loop')
-    throw new Error('--against applies only to the benchmark "dev-loop".');
+  if (against && !['dev-loop', 'board'].includes(names.join()))
+    throw new Error('--against applies only to the benchmark "dev-loop" or "board".');
   await prepare();
   require('../dist/workers/runtime').installRuntime('ERROR');
   const { aboutMachine, machine, writeResults } = require('../bench/machine');
