@@ -1,4 +1,5 @@
-import type { TaskEvent } from '../../src/core/event-log/event';
+import type { ReturnReason, TaskEvent } from '../../src/core/event-log/event';
+import type { LeaderWork } from '../../src/core/naming/names';
 import type { Step } from '../../src/core/task/plan';
 import { type TimelineCall, buildTimeline } from '../../src/core/timeline/build-timeline';
 import { flatSpans } from '../../src/core/timeline/span';
@@ -7,7 +8,7 @@ import { spanName, spanOutcome } from '../../src/format/timeline';
 import { step } from '../support/agents';
 import { ONE_CALL } from '../support/usage';
 
-type Timed = readonly [time: number, event: TaskEvent];
+type Timed = readonly [time: number, event: TaskEvent & { readonly cause?: number }];
 const failure = { type: 'Error', message: 'sold out' };
 const output = { value: null };
 
@@ -210,4 +211,95 @@ test('ballots are nested in their vote', () => {
     '  ballot 1 (x) 10+10 1× failed: sold out',
     '  ballot 2 (x) 10+20 cancelled',
   ]);
+});
+
+describe('a decision that the leader returns', () => {
+  /** Number of the first event that a test passes to `lines`. */
+  const FIRST = 3;
+  const outcome = { choice: 1, by: 'leader', term: 8, tally: [], voters: 2 } as const;
+  const notAssigned = (id: string): TaskEvent => ({ type: 'notAssigned', step: id, reason: '', term: 8 });
+  const returned = (work: LeaderWork, why: ReturnReason, cause = FIRST): Timed[1] => ({
+    type: 'leaderWorkReturned',
+    work,
+    why,
+    cause,
+  });
+  const repeat = (why: ReturnReason, term = 8): string[] =>
+    lines([
+      [10, { type: 'aggregateRequested', term: 0 }],
+      [40, returned('aggregate', why)],
+      [40, { type: 'aggregateRequested', term: 0 }],
+      [45, { type: 'aggregated', by: 'aggregator', term }],
+    ]).slice(1);
+
+  test.each<[LeaderWork, string, TaskEvent, TaskEvent]>([
+    [
+      'plan',
+      'plan',
+      { type: 'planRequested', term: 7 },
+      { type: 'planned', plan: { steps: [step('a', 'x')] }, policies: {}, by: 'planner', term: 8 },
+    ],
+    ['assign', 'look for another agent', { type: 'assignRequested', step: 'a', term: 7 }, notAssigned('a')],
+    [
+      'arbitrate',
+      'decide the vote',
+      { type: 'arbitrationRequested', step: 'a', why: 'tie', term: 7 },
+      { type: 'voteDecided', step: 'a', outcome },
+    ],
+    [
+      'aggregate',
+      'collect the result',
+      { type: 'aggregateRequested', term: 7 },
+      { type: 'aggregated', by: 'aggregator', term: 8 },
+    ],
+  ])('has a span for the lost leader and one for its successor: %s', (work, name, requested, decided) => {
+    const events: Timed[] = [
+      [10, requested],
+      [40, returned(work, 'heartbeatLost')],
+      [40, requested],
+      [45, decided],
+    ];
+    expect(
+      lines(events)
+        .slice(-2)
+        .map((line) => line.trim()),
+    ).toEqual([
+      `${name} 10+30 failed: the leader was lost`,
+      `${name} 40+5 decided by the next leader, in term 8`,
+    ]);
+  });
+
+  test('shows a replaced leader, and no term without an election', () => {
+    expect(repeat('staleTerm')[0]).toBe(' collect the result 10+30 failed: the leader was replaced');
+    expect(repeat('heartbeatLost', 0)[1]).toBe(' collect the result 40+5 decided by the next leader');
+  });
+
+  test.each(['refused', 'handedBack'] as const)('keeps one span if it was %s', (why) => {
+    expect(repeat(why)).toEqual([' collect the result 10+35']);
+  });
+
+  test('shows the loss only in the step and the decision that it belongs to', () => {
+    const requested = (id: string): TaskEvent => ({ type: 'assignRequested', step: id, term: 7 });
+    const events: Timed[] = [
+      [10, requested('a')],
+      [10, requested('b')],
+      [20, returned('assign', 'refused')],
+      [30, requested('a')],
+      [35, requested('b')],
+      [40, returned('assign', 'heartbeatLost', FIRST + 3)],
+      [40, requested('a')],
+      [45, notAssigned('b')],
+      [45, notAssigned('a')],
+      [50, requested('a')],
+      [55, notAssigned('a')],
+    ];
+    expect(lines(events, [], [step('a', 'x'), step('b', 'x')]).slice(1)).toEqual([
+      ' a (x) 10+? running',
+      '  look for another agent 10+30 failed: the leader was lost',
+      '  look for another agent 40+5 decided by the next leader, in term 8',
+      '  look for another agent 50+5',
+      ' b (x) 10+? running',
+      '  look for another agent 10+35',
+    ]);
+  });
 });

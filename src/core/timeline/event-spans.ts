@@ -5,6 +5,7 @@ import { RUN_STEP } from '../delegation/types';
 import type { FailureInfo } from '../errors/failures';
 import { omitUndefined } from '../values/omit-undefined';
 import type { SourceField } from '../source/error-source';
+import type { ReturnReason } from '../event-log/event';
 import { TaskFold } from '../event-log/fold';
 import type { LoggedTaskEvent } from '../event-log/projection';
 import { type TaskState, agentOf, planStep, policyOf, stepState } from '../event-log/state';
@@ -41,6 +42,10 @@ export class EventSpans {
   /** Running spans other than steps, by a key that their last event knows. */
   private readonly running = new Map<string, DraftSpan>();
   private readonly progress = new Map<string, Progress>();
+  /** Keys of the leader's spans, by the number of the request. Only its cause links returned work to a step. */
+  private readonly requests = new Map<number | undefined, string>();
+  /** Keys of the open decisions that have lost a leader. */
+  private readonly interrupted = new Set<string>();
 
   get state(): TaskState {
     return this.fold.passing;
@@ -51,6 +56,7 @@ export class EventSpans {
     this.task.startedAt ??= event.time;
     this.readTask(event);
     this.readLeader(event);
+    if (event.type === 'leaderWorkReturned') this.readLostLeader(event);
     this.readSteps(event);
     this.readAttempts(event);
     this.readWaits(event);
@@ -92,12 +98,31 @@ export class EventSpans {
     const step = 'step' in event && typeof event.step === 'string' ? event.step : undefined;
     const key = `leader ${step ?? ''}`;
     const name = LEADER_STARTS[type];
+    if (name !== undefined) this.requests.set(event.number, key);
     if (name !== undefined && !this.running.has(key)) {
       const parent = step === undefined ? this.task : this.stepSpan(step, event.time);
       this.begin(key, parent, event.time, { kind: 'leader', name, ...omitUndefined({ step }) });
     }
     const outcome = LEADER_ENDS[type];
+    if (outcome === 'completed') this.noteSuccessor(key, event);
     if (outcome !== undefined) this.finish(key, event, outcome, true);
+  }
+
+  /** Ends the span of a lost leader. The repeated request starts the span of its successor. */
+  private readLostLeader(event: EventOf<'leaderWorkReturned'>): void {
+    const key = this.requests.get(event.cause);
+    const message = LEADER_LOSSES[event.why];
+    if (key === undefined || message === undefined) return;
+    this.finish(key, { ...event, failure: { type: event.why, message } }, 'failed');
+    this.interrupted.add(key);
+  }
+
+  private noteSuccessor(key: string, decision: LoggedTaskEvent): void {
+    const wasInterrupted = this.interrupted.delete(key);
+    const span = this.running.get(key);
+    if (!wasInterrupted || span === undefined) return;
+    const term = readTerm(decision);
+    span.note = term === 0 ? 'decided by the next leader' : `decided by the next leader, in term ${term}`;
   }
 
   private readSteps(event: LoggedTaskEvent): void {
@@ -315,6 +340,11 @@ const LEADER_ENDS: ByType<Outcome> = {
   arbitrationFailed: 'failed',
   aggregateFailed: 'failed',
 };
+/** A refusal or a hand-back is no loss: the same leader may only have waited, for example for a breaker or a store. */
+const LEADER_LOSSES: Partial<Record<ReturnReason, string>> = {
+  heartbeatLost: 'the leader was lost',
+  staleTerm: 'the leader was replaced',
+};
 const WAIT_STARTS: ByType<string> = {
   approvalRequested: 'an approval',
   questionAsked: 'an answer',
@@ -330,6 +360,12 @@ const WAIT_ENDS: ByType<Outcome> = {
   approvalWithdrawn: 'cancelled',
   questionWithdrawn: 'cancelled',
 };
+
+/** Returns the leader term of a decision, which is 0 without an election. */
+function readTerm(decision: LoggedTaskEvent): number {
+  if (decision.type === 'voteDecided') return decision.outcome.term;
+  return 'term' in decision ? decision.term : 0;
+}
 
 function add(parent: DraftSpan, startedAt: number, start: Start): DraftSpan {
   const span: DraftSpan = { ...start, outcome: 'running', startedAt, children: [] };

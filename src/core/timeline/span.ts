@@ -19,7 +19,7 @@ export interface TimelineSpan extends SourceField {
   readonly usage?: readonly ModelUsage[];
   /** Message of the error. */
   readonly error?: string;
-  /** Present if the step's agent was replaced, or its model did not end cleanly. The wording may change. */
+  /** Present if the step's agent or a lost leader was replaced, or a model did not end cleanly. The wording may change. */
   readonly note?: string;
   /** Nested spans, in the order of their starts. */
   readonly children: readonly TimelineSpan[];
