@@ -98,7 +98,7 @@ function taskNameOf({ plannedBy, defined }: Pick<TaskState, 'plannedBy' | 'defin
   return plannedBy === 'caller' || (plannedBy === 'planner' && !defined) ? undefined : plannedBy;
 }
 
-function agentsThatRan(state: TaskState, step: Step): readonly string[] {
+export function agentsThatRan(state: TaskState, step: Step): readonly string[] {
   if (!hasAgent(step)) return [];
   if (step.vote) return stepState(state, step.id).kind === 'waiting' ? [] : step.vote.agents;
   const { before = [], fellBack } = assignmentOf(state, step.id) ?? {};

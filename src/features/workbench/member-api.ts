@@ -3,14 +3,18 @@ import type { AgentSetup } from './chat-api';
 
 export interface MemberApi {
   members(): Promise<readonly TeamMember[]>;
+  /** Returns the calls that the last ten tasks made from plans and from `run`, each pair once. */
+  recentCalls(): Promise<readonly RecentCall[]>;
 }
 
 export interface TeamMember {
   /** The name of an agent, or `task:NAME`, since a task and an agent can share a name. */
   readonly id: string;
   readonly name: string;
-  /** `task`: a task that an agent can call. `missing`: an agent that another one names, but the configuration lacks. */
-  readonly kind: 'agent' | 'task' | 'missing';
+  /** `missing`: an agent that is named or was called, but the configuration lacks. `client`: the source of given plans. */
+  readonly kind: 'agent' | 'task' | 'missing' | 'client';
+  /** Present for an agent that makes decisions for the leader. */
+  readonly isLeaderAgent?: true;
   readonly description: string;
   /** Present for a model agent. */
   readonly setup?: AgentSetup;
@@ -27,9 +31,19 @@ export interface TeamMember {
 }
 
 export interface MemberLink {
-  readonly kind: 'delegate' | 'handoff' | 'fallback';
+  readonly kind: 'delegate' | 'handoff' | 'fallback' | 'recent';
   /** Id of the member that gets the work. */
   readonly to: string;
+}
+
+export interface RecentCall {
+  readonly from: MemberName;
+  readonly to: MemberName;
+}
+
+export interface MemberName {
+  readonly kind: 'agent' | 'task' | 'client';
+  readonly name: string;
 }
 
 export interface MemberApproval {

@@ -1,8 +1,10 @@
 import { createOpenAI } from '@ai-sdk/openai';
 import { ToolLoopAgent } from 'ai';
 import { z } from 'zod';
+import { addRecentCalls } from '../../../src/features/workbench/browser/data/add-recent-calls';
 import { formatLeader } from '../../../src/features/workbench/browser/data/format-leader';
 import { listMembers } from '../../../src/features/workbench/cli/team-members';
+import type { RecentCall } from '../../../src/features/workbench/member-api';
 import { defineTask, defineTeam, modelAgent } from '../../../src/index';
 import { teamHash } from '../../../src/workers/team-hash';
 import { agent } from '../../support/agents';
@@ -139,6 +141,36 @@ test.each([
     );
     expect(touching).toEqual([node]);
   }
+});
+
+test("only the leader's agents are marked", () => {
+  const names = ['planner', 'assigner', 'arbiter', 'aggregator'];
+  const members = listMembers([...names, 'writer'].map((name) => agent(name, () => null)));
+  expect(members.filter(({ isLeaderAgent }) => isLeaderAgent).map(({ id }) => id)).toEqual(names);
+});
+
+const callOf = (task: string, name: string): RecentCall => ({
+  from: { kind: 'task', name: task },
+  to: { kind: 'agent', name },
+});
+
+test('recent calls add their tasks, and the agents that the configuration lacks', () => {
+  const calls = [callOf('audit', 'audit'), callOf('audit', 'remote')];
+  const links = ['audit', 'remote'].map((to) => ({ kind: 'recent', to }));
+  expect(addRecentCalls(listMembers([agent('audit', () => null)]), calls, [audit])).toMatchObject([
+    { id: 'audit', kind: 'agent', links: [] },
+    { id: 'task:audit', kind: 'task', description: 'Audits', links },
+    { id: 'remote', kind: 'missing' },
+  ]);
+});
+
+test('too many recent calls leave the lines of the configuration', () => {
+  const calls = Array.from({ length: 120 }, (_, index) =>
+    callOf(`task-${index % 10}`, `agent-${index >> 2}`),
+  );
+  const countLines = (count: number): number =>
+    layoutTeam(addRecentCalls(listMembers([bank]), calls.slice(0, count), [])).edges.length;
+  expect([countLines(30), countLines(120)]).toEqual([31, 1]);
 });
 
 test('only a team that holds an election can lack a leader', () => {

@@ -2,6 +2,7 @@
 import { readBuiltIn } from '../../../activities/built-in-mark';
 import type { AnyAgent } from '../../../activities/define-agent';
 import { wholeTeam } from '../../../activities/delegation/whole-team';
+import { LEADER_AGENTS } from '../../../activities/election/roster';
 import { isToolAgent } from '../../../activities/model-agent-mark';
 import type { Task } from '../../../activities/tasks/define-task';
 import { isTask } from '../../../activities/tasks/tasks-by-name';
@@ -11,11 +12,9 @@ import { formatRange } from '../../../models/rules/call-rules';
 import { listDeclaredTools } from '../../../models/tools/declared-tools';
 import type { AgentSetup } from '../chat-api';
 import type { MemberLink, TeamMember } from '../member-api';
+import { makeBareMember, makeMemberId } from '../bare-member';
 import { readAgentSetup } from '../server/agent-setup';
 import { listApprovals } from './member-approvals';
-
-const NO_FACTS = { links: [], calls: [], approvals: [], canUndo: false, undoableTools: [], breakers: [] };
-const MISSING = 'This agent is not in the configuration here.';
 
 /** Lists the agents and the targets of their links. The agent that asks a person appears only as such a target. */
 export function listMembers(listed: readonly AnyAgent[]): TeamMember[] {
@@ -24,12 +23,11 @@ export function listMembers(listed: readonly AnyAgent[]): TeamMember[] {
   const shown = agents.filter((agent) => readBuiltIn(agent)?.kind !== 'person' || targets.has(agent.name));
   const members = new Map(shown.map((agent) => [agent.name, describeAgent(agent)]));
   for (const task of agents.flatMap(listCalledTasks)) {
-    const id = makeMemberId(task);
-    members.set(id, { ...NO_FACTS, id, kind: 'task', name: task.name, description: task.description });
+    const member = makeBareMember({ kind: 'task', name: task.name }, task.description);
+    members.set(member.id, member);
   }
   for (const id of targets) {
-    if (!members.has(id))
-      members.set(id, { ...NO_FACTS, id, kind: 'missing', name: id, description: MISSING });
+    if (!members.has(id)) members.set(id, makeBareMember({ kind: 'agent', name: id }));
   }
   return [...members.values()];
 }
@@ -42,6 +40,7 @@ function describeAgent(agent: AnyAgent): TeamMember {
     id: agent.name,
     name: agent.name,
     kind: 'agent',
+    ...(LEADER_AGENTS.some((name) => name === agent.name) && { isLeaderAgent: true }),
     description: agent.description,
     ...(setup && { setup: { ...setup, tools: listTools(agent, setup) } }),
     links: listLinks(agent),
@@ -63,7 +62,7 @@ function listTools(agent: AnyAgent, { tools }: AgentSetup): AgentSetup['tools'] 
 
 function listLinks(agent: AnyAgent): MemberLink[] {
   const links = [...(readChecked(agent)?.delegates.values() ?? [])].map(
-    (one): MemberLink => ({ kind: one.isHandoff ? 'handoff' : 'delegate', to: makeMemberId(one.agent) }),
+    (one): MemberLink => ({ kind: one.isHandoff ? 'handoff' : 'delegate', to: identify(one.agent) }),
   );
   for (const called of agent.agents ?? []) {
     if (isToolAgent(called) || links.some(({ to }) => to === called.name)) continue;
@@ -77,6 +76,6 @@ function listCalledTasks(agent: AnyAgent): Task[] {
   return [...(readChecked(agent)?.delegates.values() ?? [])].map((one) => one.agent).filter(isTask);
 }
 
-function makeMemberId(member: AnyAgent | Task): string {
-  return isTask(member) ? `task:${member.name}` : member.name;
+function identify(member: AnyAgent | Task): string {
+  return makeMemberId({ kind: isTask(member) ? 'task' : 'agent', name: member.name });
 }

@@ -218,6 +218,7 @@ const CALLS: ReadonlySet<string> = new Set<keyof PageApi>([
   'pauseSchedule',
   'previewTry',
   'question',
+  'recentCalls',
   'rehearsal',
   'rehearsals',
   'resolve',

@@ -46,6 +46,7 @@ import { Chats } from './chats';
 import { listChatAgents } from './chat-agents';
 import { readFolderChanges } from './folder-changes';
 import { readInboxPage } from './inbox-page';
+import { RecentCalls } from './recent-calls';
 import { resultsText } from './results-download';
 import type { TeamMembers } from './required-approval';
 import { listAgentForms, runAlone } from './run-alone';
@@ -85,6 +86,7 @@ export class TeamApi implements PageApi {
   private readonly search: TaskSearch;
   private readonly costs: TeamCost;
   private readonly teamThreads: TeamThreads;
+  private readonly recent: RecentCalls;
 
   constructor(
     private readonly client: CadreClient,
@@ -95,6 +97,7 @@ export class TeamApi implements PageApi {
     this.teamThreads = new TeamThreads(client);
     this.search = new TaskSearch(client);
     this.costs = new TeamCost(client.temporal, client.cadre);
+    this.recent = new RecentCalls(client.temporal, client.cadre);
   }
 
   async team(): Promise<TeamInfo> {
@@ -132,6 +135,7 @@ export class TeamApi implements PageApi {
   };
   agents: PageApi['agents'] = () => this.client.agents.list();
   members: PageApi['members'] = async () => this.options.members?.() ?? [];
+  recentCalls: PageApi['recentCalls'] = () => this.recent.list();
   cost: PageApi['cost'] = ({ by }) => this.costs.read(by);
   days: PageApi['days'] = () => this.costs.readDays();
   rehearsals: PageApi['rehearsals'] = ({ single, limit }) => this.reports.listRehearsals(single, limit);

@@ -178,6 +178,8 @@ function teamApi(): object {
         breakers: [],
       },
     ],
+    recentCalls: async () =>
+      each((name) => ({ from: { kind: 'agent', name: 'writer' }, to: { kind: 'task', name } })),
     breakers: async () => [],
     schedules: async () => [],
     budgets: async () => each((text) => ({ account: text, rows: [], short: { message: text } })),
@@ -406,7 +408,11 @@ browserTest('names, decisions, knowledge and questions of the whole team are har
       .locator(last)
       .nth(names.length - 1)
       .waitFor({ state: 'attached' });
-    if (path === '/team') await page.getByRole('region', { name: 'Selected member' }).waitFor();
+    if (path === '/team')
+      await page
+        .getByRole('region', { name: 'Selected member' })
+        .getByText('Recently gave work to')
+        .waitFor();
     await page.evaluate('for (const one of document.querySelectorAll("details")) one.open = true');
     await expectHarmless(page, path);
     const main = page.locator('main');

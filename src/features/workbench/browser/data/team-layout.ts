@@ -3,7 +3,7 @@ import type { MemberLink, TeamMember } from '../../member-api';
 import { type GraphEdge, type GraphLayout, MARGIN, formatCurve, layoutRanks } from './graph-layout';
 
 export interface TeamLayout extends GraphLayout {
-  /** True if the team has too many links to draw. */
+  /** True if the team has too many links to draw them all. */
   readonly hidesLinks: boolean;
 }
 
@@ -21,14 +21,14 @@ const REGULAR = { nodeWidth: 184, nodeHeight: 56, gap: 24 };
 const COMPACT = { nodeWidth: 164, nodeHeight: 26, gap: 5 };
 
 /** Each kind of line meets a node at another height, as a share of the node's height. */
-const OFFSETS = { delegate: 0, handoff: -0.28, fallback: 0.28 } as const;
+const OFFSETS = { delegate: 0, handoff: -0.28, fallback: 0.28, recent: 0 } as const;
 
 export function layoutTeam(members: readonly TeamMember[]): TeamLayout {
   const size = members.length > SMALL_TEAM ? COMPACT : REGULAR;
   const { nodeWidth, nodeHeight, gap } = size;
   const allLines = listLines(members);
   const hidesLinks = allLines.length > LINES_MAXIMUM;
-  const lines = hidesLinks ? [] : allLines;
+  const lines = hidesLinks ? reduceLines(allLines) : allLines;
   const linked = new Set(lines.flatMap(({ from, to }) => [from, to]));
   const ranks = layoutRanks([...linked], lines, size);
 
@@ -55,6 +55,12 @@ export function layoutTeam(members: readonly TeamMember[]): TeamLayout {
     edges,
     hidesLinks,
   };
+}
+
+/** Leaves out the recent calls, or all lines if the configuration alone has too many. */
+function reduceLines(lines: readonly Line[]): Line[] {
+  const declared = lines.filter(({ kind }) => kind !== 'recent');
+  return declared.length > LINES_MAXIMUM ? [] : declared;
 }
 
 /** Two links of one kind in opposite directions share a line. */

@@ -12,6 +12,8 @@ export interface NodeLook {
   /** The tooltip. */
   readonly title: string | undefined;
   readonly tone: Tone;
+  /** A symbol before the name, which a compact node also has room for. `about` must say the same in words. */
+  readonly symbol?: string;
   /** True if the node is highlighted together with the selected one. */
   readonly isNear: boolean;
 }
@@ -88,7 +90,7 @@ interface GraphNodeProps extends PlacedNode, NodeLook {
 
 /** One node. It is drawn again only if something about it has changed, since a plan may have 1,000 steps. */
 const GraphNode = memo(function GraphNode(props: GraphNodeProps): JSX.Element {
-  const { id, left, top, width, height, name, about, title, tone } = props;
+  const { id, left, top, width, height, name, about, title, tone, symbol } = props;
   const { isNear, isSelected, inTabOrder, onSelect } = props;
   const mark = isSelected ? 'selected' : isNear ? 'near' : '';
   return (
@@ -103,7 +105,10 @@ const GraphNode = memo(function GraphNode(props: GraphNodeProps): JSX.Element {
       onClick={() => onSelect(id)}
     >
       <Sign tone={tone} />
-      <span class="name">{name}</span>
+      <span class="name">
+        {symbol !== undefined && <span aria-hidden="true">{symbol} </span>}
+        {name}
+      </span>
       <span class="about">{about}</span>
     </button>
   );

@@ -12,6 +12,7 @@ const LINKS = [
   { kind: 'delegate', outgoing: 'Delegates to', incoming: 'Called by' },
   { kind: 'handoff', outgoing: 'Hands off to', incoming: 'Takes over from' },
   { kind: 'fallback', outgoing: 'Falls back to', incoming: 'Fallback for' },
+  { kind: 'recent', outgoing: 'Recently gave work to', incoming: 'Recently got work from' },
 ] as const;
 
 const APPROVALS = {
@@ -40,6 +41,7 @@ export function MemberPanel({ member, members, breakers, onSelect }: MemberPanel
         {isAgent && <RunAloneLink agent={member.name} />}
       </header>
       <p>{member.description}</p>
+      {member.isLeaderAgent && <p>This agent runs on the leader and decides for the team.</p>}
       {breakers.map((breaker) => (
         <p key={breaker.key}>
           <Badge tone={BREAKER_TONES[breaker.kind]} text={`breaker ${stateWord(breaker)}`} />{' '}

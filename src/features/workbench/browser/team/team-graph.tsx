@@ -1,11 +1,13 @@
 /** The team as a graph, with a panel for the selected member. */
 import type { JSX } from 'preact';
-import { useMemo, useRef } from 'preact/hooks';
+import { useContext, useMemo, useRef } from 'preact/hooks';
 import type { BreakerStatus } from '../../../../client/breaker/breakers';
 import { stateWord } from '../../../../format/breaker';
 import type { TeamMember } from '../../member-api';
+import { addRecentCalls } from '../data/add-recent-calls';
 import { call } from '../data/call';
 import { useQueryFields } from '../data/route';
+import { Team } from '../data/team';
 import { layoutTeam } from '../data/team-layout';
 import { usePolled } from '../data/use-polled';
 import { Failure } from '../parts/failure';
@@ -14,7 +16,14 @@ import { BREAKER_TONES } from './breakers';
 import { MemberPanel } from './member-panel';
 
 const RETRY_INTERVAL = 3000;
-const KINDS = { agent: 'code', task: 'task', missing: 'not in the configuration' } as const;
+const CALLS_INTERVAL = 5000;
+const LEADER_SYMBOL = '★';
+const KINDS = {
+  agent: 'code',
+  task: 'task',
+  missing: 'not in the configuration',
+  client: 'sagas and plans',
+} as const;
 
 /** The members do not change while the server runs, so only a failed request is repeated. */
 function chooseInterval(members: unknown): number | undefined {
@@ -22,7 +31,13 @@ function chooseInterval(members: unknown): number | undefined {
 }
 
 export function TeamGraph({ breakers }: { readonly breakers: readonly BreakerStatus[] }): JSX.Element {
-  const { value: members, error } = usePolled(() => call('members'), 'members', chooseInterval);
+  const { value: configured, error } = usePolled(() => call('members'), 'members', chooseInterval);
+  const recent = usePolled(() => call('recentCalls'), 'recentCalls', CALLS_INTERVAL);
+  const tasks = useContext(Team)?.forms;
+  const members = useMemo(
+    () => configured && addRecentCalls(configured, recent.value ?? [], tasks ?? []),
+    [configured, JSON.stringify(recent.value), tasks],
+  );
   const layout = useMemo(() => layoutTeam(members ?? []), [members]);
   const [{ agent }, setQuery] = useQueryFields();
   const frame = useRef<HTMLDivElement>(null);
@@ -45,13 +60,19 @@ export function TeamGraph({ breakers }: { readonly breakers: readonly BreakerSta
       <div>
         <Graph label="Agents" layout={layout} looks={looks} selected={selected.id} onSelect={select} />
         <p class="legend faint">
-          {layout.hidesLinks && 'There are too many links to draw. Select an agent to see its links.'}
+          {layout.hidesLinks && (
+            <span>There are too many links to draw. Select an agent to see its links.</span>
+          )}
+          {recent.error !== undefined && <span>The recent tasks could not be read.</span>}
+          {members.some(({ isLeaderAgent }) => isLeaderAgent) && (
+            <span>{LEADER_SYMBOL} runs on the leader</span>
+          )}
           {[...new Set(layout.edges.map(({ kind }) => kind))].map((kind) => (
             <span key={kind}>
               <svg width="28" height="8" aria-hidden="true">
                 <path d="M0,4 h28" data-kind={kind} />
               </svg>
-              {kind}
+              {kind === 'recent' ? 'call in the last ten tasks' : kind}
             </span>
           ))}
         </p>
@@ -72,13 +93,15 @@ function describeNode(
   selected: TeamMember,
   [breaker]: readonly BreakerStatus[],
 ): NodeLook {
-  const { name, description, setup, kind } = member;
+  const { name, description, setup, kind, isLeaderAgent } = member;
   const isNear = hasLink(member, selected) || hasLink(selected, member);
-  const look = { name, title: `${name}: ${description}`, isNear };
+  const symbol = isLeaderAgent && { symbol: LEADER_SYMBOL };
+  const role = isLeaderAgent ? 'leader · ' : '';
+  const look = { name, title: `${name}: ${description}`, isNear, ...symbol };
   if (breaker !== undefined)
-    return { ...look, tone: BREAKER_TONES[breaker.kind], about: `breaker ${stateWord(breaker)}` };
+    return { ...look, tone: BREAKER_TONES[breaker.kind], about: `${role}breaker ${stateWord(breaker)}` };
   const about = setup === undefined ? KINDS[kind] : (setup.models[0] ?? 'model');
-  return { ...look, tone: kind === 'missing' ? 'partial' : 'idle', about };
+  return { ...look, tone: kind === 'missing' ? 'partial' : 'idle', about: `${role}${about}` };
 }
 
 function hasLink(from: TeamMember, { id }: TeamMember): boolean {
