@@ -2,6 +2,7 @@
 import { subscribe } from 'node:diagnostics_channel';
 import {
   type AgentContext,
+  type Board,
   type AnyAgent,
   ApplicationFailure,
   type RunContext,
@@ -26,7 +27,7 @@ import { type Call, type Move, type Script, isRacer } from './team';
 
 const place = z.object({ id: z.string() });
 type Place = z.infer<typeof place>;
-type Context = Omit<AgentContext, 'call' | 'calls' | 'checkpoint' | 'lastCheckpoint'>;
+type Context = Omit<AgentContext, 'call' | 'calls' | 'checkpoint' | 'lastCheckpoint'> & { board: Board };
 
 const MODEL = 'openai/scripted';
 /** A default breaker needs more calls to open than a step makes. */
@@ -53,6 +54,7 @@ async function report<Reply>(
   sent: Report | BoardReport | Entry,
   signal?: AbortSignal,
 ): Promise<Reply> {
+  if (sent.type === 'note') void Promise.reject(new Error('A forgotten await must harm no team'));
   const url = `${process.env['WORLD_URL']}/${encodeURIComponent(task)}`;
   // An aborted request may arrive after its undo. Only the tests of stops need that risk, to see a write cut off.
   const abortable = IGNORES_KEYS && signal && { signal };
@@ -76,7 +78,7 @@ function fail(message: string): never {
   throw ApplicationFailure.nonRetryable(message, 'Scripted');
 }
 
-async function cancel({ action }: { readonly action: string }, { task, signal }: Context): Promise<void> {
+async function cancel({ action }: { readonly action: string }, { task, signal }: AgentContext): Promise<void> {
   const isCancelled = await report<boolean>(task, { type: 'cancel', key: action }, signal);
   if (!isCancelled) fail('The undo was rejected');
 }
@@ -155,7 +157,7 @@ async function playRound(
   actor: Actor,
   round: readonly Move[],
   index: number,
-  context: AgentContext,
+  context: AgentContext & Context,
 ): Promise<void> {
   const { task, idempotencyKey, attempt, signal } = context;
   const by = formatReceipt(actor);

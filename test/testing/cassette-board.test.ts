@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { type AgentContext, ApplicationFailure, defineTask, defineTeam, modelAgent } from '../../src';
+import { type Board, ApplicationFailure, defineTask, defineTeam, modelAgent } from '../../src';
 import { NEW_NOTES, WITHDRAWN_NOTES } from '../../src/core/prompts/board-texts';
 import { callTask } from '../../src/testing/call-task';
 import { Cassette } from '../../src/testing/cassette';
@@ -71,7 +71,7 @@ function runTask(model: string, { prompt, isPageTrusted = true }: Shape, timing:
     input: z.object({ page: z.number() }),
     effect: 'read',
     trusted: isPageTrusted,
-    async run({ page }: { page: number }, { board }: AgentContext) {
+    async run({ page }: { page: number }, { board }: { board: Board }) {
       await reach(page);
       if (page === 3) {
         gates.open('fail');

@@ -45,8 +45,15 @@ export class NoteDelivery {
     if (added.length === 0 && withdrawn.length === 0) return false;
     tools.trust.readsAgent(ORIGIN);
     const paragraphs = [...formatNotes(WITHDRAWN_NOTES, withdrawn), ...formatNotes(NEW_NOTES, added)];
-    transcript.addText(paragraphs.join('\n\n'), transcript.lastRole === 'user');
+    transcript.addText(paragraphs.join('\n\n'), this.endsWithUser());
     return true;
+  }
+
+  /** A repair may have joined a user message that is not the last one. */
+  private endsWithUser(): boolean {
+    const { lastRole, messages } = this.conversation.transcript;
+    if (messages.at(-1)?.joins !== true) return lastRole === 'user';
+    return (messages.findLast(({ joins }) => !joins)?.role ?? 'user') === 'user';
   }
 
   /** Returns undefined if the board does not answer in time. The model then gets the changes before a later call. */

@@ -173,6 +173,16 @@ test('a retry sends the same prompt, and the next call has the note that came in
   expect(textsOf(requests[2])).toEqual(textsOf(requests[1]));
 });
 
+test('a note comes last also after the repair of an empty answer', async () => {
+  const silent = ScriptedModel.imitate('openai/gpt-6-luna', async (request) => {
+    const turn = requests.push(request);
+    if (turn === 2) await peer.post('late');
+    return [PAUSE, ''][turn - 1] ?? 'Done.';
+  });
+  await run(makeReader({ model: silent }));
+  expect(listUnder(NEW_NOTES)).toEqual([[], [], ['late']]);
+});
+
 test('a note adds no call to a model that has used up its steps', async () => {
   replies = [PAUSE];
   pauses = [() => peer.post('note')];

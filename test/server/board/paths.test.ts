@@ -1,7 +1,6 @@
 // Who shares a board, and whose notes count. A new way to run or end a step adds a row to one of the tables.
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
-import type { AgentContext } from '../../../src';
 import type { CadreClient } from '../../../src/assembly/cadre-client';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
 import { agent, step } from '../../support/agents';
@@ -11,7 +10,7 @@ import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 import { RUNNERS, runBatch } from './runners';
 import * as team from './team';
 import { QUICK_RETRY, READ, TEAM, acting, fail, hang, main, posting } from './team';
-import { readValues, replying, running, saying, undoable, use, worker } from './team';
+import { type Context, readValues, replying, running, saying, undoable, use, worker } from './team';
 
 let cadre: ServerCadre;
 let client: CadreClient;
@@ -30,7 +29,7 @@ beforeAll(async () => {
 afterAll(() => cadre.close());
 
 /** Returns the types of the errors of `post` and `read`. */
-async function tryBoard({ board }: AgentContext): Promise<string> {
+async function tryBoard({ board }: Context): Promise<string> {
   const results = await Promise.allSettled([board.post('refused'), board.read()]);
   return results.map((one) => (one.status === 'rejected' ? one.reason.type : 'allowed')).join();
 }

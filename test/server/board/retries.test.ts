@@ -1,10 +1,9 @@
 // A step that runs again doubles no note and reads what it has read before. The limits are the same in each attempt.
-import type { AgentContext } from '../../../src';
 import { Gates } from '../../support/gates';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 import { RUNNERS } from './runners';
 import { type Act, QUICK_RETRY, READ, TEAM, acting, colleague, listener, posting } from './team';
-import { readValues, replying, running, use, worker } from './team';
+import { type Context, readValues, replying, running, use, worker } from './team';
 
 let cadre: ServerCadre;
 
@@ -13,12 +12,12 @@ beforeAll(async () => {
 });
 afterAll(() => cadre.close());
 
-function failOnce({ attempt }: AgentContext): void {
+function failOnce({ attempt }: Context): void {
   if (attempt === 1) throw new Error('Try again');
 }
 
 /** Resolves to `posted`, or to the type of the error. */
-function tryPost({ board }: AgentContext, value: unknown): Promise<string> {
+function tryPost({ board }: Context, value: unknown): Promise<string> {
   return board.post(value).then(
     () => 'posted',
     (error: { type: string }) => error.type,
@@ -78,12 +77,11 @@ describe.each(Object.entries(RUNNERS))('in %s', (_place, runner) => {
     expect(await run(task)).toEqual({ before: ['withdrawn'], after: [] });
   });
 
-  const CALLBACKS: Record<string, (context: AgentContext, work: () => Promise<unknown>) => Promise<unknown>> =
-    {
-      once: ({ once }, work) => once('effect', work),
-      'calls.run': ({ calls }, work) => calls.run({ kind: 'tool', name: 'look', request: {}, run: work }),
-      'context.tool': ({ tool }, work) => tool('look', work)(null),
-    };
+  const CALLBACKS: Record<string, (context: Context, work: () => Promise<unknown>) => Promise<unknown>> = {
+    once: ({ once }, work) => once('effect', work),
+    'calls.run': ({ calls }, work) => calls.run({ kind: 'tool', name: 'look', request: {}, run: work }),
+    'context.tool': ({ tool }, work) => tool('look', work)(null),
+  };
   test.concurrent.each(Object.entries(CALLBACKS))(
     'a read in %s shifts no later read',
     async (_name, record) => {

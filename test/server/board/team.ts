@@ -2,13 +2,15 @@
 import { once } from 'node:events';
 import { z } from 'zod';
 import { type AgentContext, ApplicationFailure, defineTask, defineTeam, modelAgent } from '../../../src';
+import type { WithBoard } from '../../../src/activities/board/board';
 import type { AnyAgent } from '../../../src/activities/define-agent';
 import type { RunContext } from '../../../src/activities/run/run-context';
 import { step } from '../../../src/activities/tasks/step';
 import { type Script, ScriptedModel, type ScriptedReply } from '../../../src/testing/scripted-model';
 import { agent } from '../../support/agents';
 
-export type Act = (context: AgentContext, agent: string) => unknown;
+export type Context = AgentContext & WithBoard;
+export type Act = (context: Context, agent: string) => unknown;
 export type Run = (context: RunContext) => unknown;
 
 const functions = new Map<string, unknown>();
@@ -29,7 +31,7 @@ function find(input: unknown): unknown {
   return functions.get(key);
 }
 
-export async function readValues({ board }: Pick<AgentContext, 'board'>): Promise<unknown[]> {
+export async function readValues({ board }: Pick<Context, 'board'>): Promise<unknown[]> {
   return (await board.read()).map(({ value }) => value);
 }
 
@@ -37,7 +39,7 @@ export function fail(): never {
   throw ApplicationFailure.nonRetryable('It has failed for good');
 }
 
-export async function hang({ signal }: AgentContext): Promise<never> {
+export async function hang({ signal }: Context): Promise<never> {
   if (!signal.aborted) await once(signal, 'abort');
   throw signal.reason;
 }
@@ -84,7 +86,7 @@ const tools = {
     input,
     effect: 'read',
     trusted: true,
-    run: ({ key }: { key: string }, context: AgentContext) => (find(key) as Act)(context, 'tool'),
+    run: ({ key }: { key: string }, context: Context) => (find(key) as Act)(context, 'tool'),
   },
 };
 
@@ -111,8 +113,8 @@ const heir = speaker('heir', { skills: ['lead'], agents: [worker] });
 export const listener = speaker('listener', { board: true });
 /** Its instructions and its prompt have the notes. Its prompt function posts first. */
 export const briefed = speaker('briefed', {
-  instructions: async (_key: string, context: AgentContext) => `Known: ${String(await readValues(context))}`,
-  async prompt(key: string, context: AgentContext) {
+  instructions: async (_key: string, context: Context) => `Known: ${String(await readValues(context))}`,
+  async prompt(key: string, context: Context) {
     await context.board.post('briefed');
     return `${key} Notes: ${String(await readValues(context))}`;
   },

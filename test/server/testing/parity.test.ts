@@ -57,7 +57,7 @@ const done = async (client: CadreClient, name: string, id = name) => {
 const reach = (task: TaskHandle<unknown>, kind: string) =>
   until(async () => (await task.describe()).state.phase.kind === kind);
 const has = (fields: object) => expect.objectContaining(fields);
-const ADA = { agent: 'desk', owner: 'ada', context: { user: 'ada' } };
+const ADA = { agent: 'desk', owner: 'ada', context: { user: 'ada' } as never };
 
 /** The rows run in this order, and later ones find what earlier ones have left. */
 const ROWS: readonly Row[] = [
@@ -98,7 +98,7 @@ const ROWS: readonly Row[] = [
     (client) =>
       listed(
         () => client.knowledge.read().then(names),
-        (sets) => sets.length === 2,
+        (sets: string[]) => sets.length === 2,
       ),
     ['analysis', 'research'],
   ),
@@ -183,7 +183,7 @@ const ROWS: readonly Row[] = [
       const task = await done(client, 'write');
       const cost = await listed(
         () => client.cost({ by: 'agent' }),
-        ({ rows }) => rows.length > 0,
+        ({ costs }) => costs.length > 0,
       );
       return [(await task.cost()).total.calls, (await task.calls('writer')).length, cost.total.calls];
     },

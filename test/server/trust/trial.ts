@@ -53,7 +53,7 @@ export class Trial {
   /** The code of the tasks `main` and `inner`, and of the agents `router` and `scraper`. */
   main: Run = () => null;
   inner: Run = () => null;
-  act: (context: AgentContext, input: unknown) => unknown = () => null;
+  act: (context: AgentContext & WithBoard, input: unknown) => unknown = () => null;
   /** The results of the functions `prompt` and `instructions` of the agent `custom`. */
   prompt: (context: Pick<AgentContext, 'knowledge'>) => string | Promise<string> = () => 'Start.';
   instructions = '';
