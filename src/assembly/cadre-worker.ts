@@ -191,6 +191,7 @@ export class CadreWorker {
       queueStatus: queueStatus(client, cloud),
       stopping: stopping.signal,
       present,
+      grantsExtraAttempts: !testHooks.has(given),
       storeGate,
     };
     warnOfOptions(options, settled);

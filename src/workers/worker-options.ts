@@ -149,6 +149,8 @@ export type Settled = CadreWorkerOptions & {
   readonly queueStatus: QueueStatus;
   readonly stopping: AbortSignal;
   readonly present: PresentTerm;
+  /** False for the worker of `TestCadre`. */
+  readonly grantsExtraAttempts: boolean;
   readonly storeGate: StoreGate;
 };
 

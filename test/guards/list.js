@@ -409,7 +409,7 @@ const ACCESS = [
   },
   {
     title: 'a skill avoids no approval',
-    file: 'src/activities/election/assign.ts',
+    file: 'src/activities/election/candidates.ts',
     text: '[...tried, ...gated]',
     replacement: 'tried',
     test: {

@@ -17,6 +17,7 @@ import { markSource } from '../find-source';
 import type { AttemptBasis } from './attempt-basis';
 import type { AttemptRecords } from './attempt-records';
 import { deferForKey, deferForStore, deferUndo } from './defer';
+import { deferForOutage } from './extra-attempts';
 import type { HandBack } from './hand-back';
 import { isWait } from './is-wait';
 
@@ -43,7 +44,8 @@ export async function toAttemptFailure(attempt: FailedAttempt, error: unknown): 
   }
   // An agent that calls Temporal's `heartbeat` itself has replaced the number of this retry.
   if (start.attemptsAllowed !== undefined && number > 1) heartbeat.send();
-  const cause = deferIfNotAtFault(attempt, error) ?? withEarlierAttempts(error, number);
+  const wait = deferIfNotAtFault(attempt, error) ?? deferToExtraAttempt(attempt, error);
+  const cause = wait ?? withEarlierAttempts(error, number);
   const report = await tryReport(attempt, error);
   // The details of a wait have the records already.
   const recorded = isWait(failureInfo(cause)) ? undefined : heartbeat.kept.recorded;
@@ -90,6 +92,19 @@ function deferIfNotAtFault(attempt: FailedAttempt, error: unknown): Error | unde
   if (envelope.kind !== 'undo')
     return deferForKey(error, kept) ?? (storeRetries && deferForStore(error, kept));
   return storeRetries && deferUndo(error, kept);
+}
+
+/** Returns the failure with which the step pauses, if an extra attempt follows. */
+function deferToExtraAttempt(
+  { scope, limits, number, handBack }: FailedAttempt,
+  error: unknown,
+): Error | undefined {
+  if (!limits.getsExtraAttempts?.()) return undefined;
+  const pause = deferForOutage(error, number, handBack.keptWithResults());
+  // The SDK does not log a refusal.
+  if (pause !== undefined)
+    scope.log.warn('An attempt has failed in an outage, so the step pauses', { error: pause });
+  return pause;
 }
 
 /** Returns the usage of the calls, or no usage if it cannot be read. The failure of the attempt is more important. */

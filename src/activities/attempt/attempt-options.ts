@@ -73,12 +73,14 @@ interface AttemptStores {
   readonly isOnlyAttempt?: true | undefined;
 }
 
-/** The budget and the breaker that admit each call. */
+/** The budget and the breaker that admit each call, and the limit of attempts. */
 export interface AttemptLimits {
   /** Accounts that pay for the attempt's calls. Absent: no budget applies. */
   readonly charge?: Charge | undefined;
   /** The breaker for the calls of a model agent. */
   readonly callGuard?: Guard | undefined;
+  /** Absent: the step has only the attempts of its policy. */
+  readonly getsExtraAttempts?: () => boolean;
 }
 
 /** The abilities that the agent's context offers. */

@@ -10,6 +10,7 @@ import type { OpenModelAccess } from './attempt-models';
 import type { Breakers } from '../breaker/breakers';
 import type { Budgets, OnBusy } from '../budget/budgets';
 import { confirmRetry } from './confirm-retry';
+import { type AttemptedStep, getsExtraAttempts } from './extra-attempts';
 import { runGuarded } from '../breaker/guard';
 import type { AnyAgent } from '../define-agent';
 import type { Memory } from '../crdt/memory';
@@ -76,6 +77,8 @@ export interface AgentDependencies extends AgentStores {
   readonly stopping?: AbortSignal | undefined;
   /** True if steps wait for a store that is down. Absent: the outage fails the attempt. */
   readonly waitsForStores?: true | undefined;
+  /** @internal True if model agents can get extra attempts in an outage. Absent in test helpers. */
+  readonly grantsExtraAttempts?: boolean | undefined;
   /** True if no later attempt follows, as in `callAgent`. A failure then has no note of the records. */
   readonly isOnlyAttempt?: true | undefined;
   /** Closed while the worker cannot reach its store. Absent: the work stays on this worker. */
@@ -86,7 +89,7 @@ export interface AgentDependencies extends AgentStores {
 export interface AttemptWork<Output, Result> {
   readonly agent: AnyAgent;
   readonly envelope: Envelope;
-  readonly start: AttemptStart & Pick<ActRequest, 'undoable'>;
+  readonly start: AttemptStart & Pick<ActRequest, 'undoable' | 'failureHandling'>;
   readonly access: Pick<AttemptAccess, 'learning' | 'delegation' | 'openBoard'>;
   /** Loads the input, and runs the agent's `act` or `compensate`. Calls `onStart` just after it has called that function. */
   act(attempt: Attempt, onStart: () => void): Promise<Output>;
@@ -110,7 +113,13 @@ async function runAttempt<Output, Result>(
   // A compensation does not ask the breaker.
   const guard = envelope.kind === 'act' ? breakers?.findGuard(agent) : undefined;
   const callGuard = isModelAgent(agent) ? guard : undefined;
-  const { attempt, ledger, storeRetries } = openAttempt(scope, work, dependencies, { charge, callGuard });
+  const step: AttemptedStep = { agent, task: scope.task, envelope, request: start };
+  const limits: AttemptLimits = {
+    charge,
+    callGuard,
+    getsExtraAttempts: () => getsExtraAttempts(step, dependencies),
+  };
+  const { attempt, ledger, storeRetries } = openAttempt(scope, work, dependencies, limits);
   let permit: ThrottlePermit | undefined;
   let hasStarted = false;
   const onStart = (): void => {

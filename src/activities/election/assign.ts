@@ -6,7 +6,8 @@ import type { Roster, RosterEntry } from '../../core/attempt/policy';
 import { type LeaderActivity, type LeaderDependencies, leaderActivity } from './leader-activity';
 import type { Role } from './role';
 import { policiesOf } from '../pin';
-import { type RosterDependencies, makeRoster, readWorkload, rosterAgents } from './roster';
+import { type RosterDependencies, makeRoster, readWorkload } from './roster';
+import { hasCandidate, sharedSkills } from './candidates';
 
 type Choice = Omit<AssignOutcome, 'term' | 'decisions'>;
 
@@ -45,13 +46,6 @@ export async function assignBySkills(
   return withPolicy(mostSkilled(request, agents), dependencies);
 }
 
-/** Returns true if an agent that may take over the step shares a skill with one that has tried it. */
-export function hasCandidate(request: AssignRequest, { agents }: RosterDependencies): boolean {
-  const listed = rosterAgents(agents);
-  const shared = sharedSkills(request, listed);
-  return listed.some((agent) => shared(agent).length > 0);
-}
-
 function withPolicy(choice: Choice, { agents }: RosterDependencies): Choice {
   if (choice.agent === undefined) return choice;
   const { [choice.agent]: policy } = policiesOf([choice.agent], agents);
@@ -78,19 +72,6 @@ function choiceOf(output: unknown, others: readonly string[]): Choice {
     'AgentOutputInvalid',
     `Expected the assigner to choose an agent of the roster that has not tried the step, got ${JSON.stringify(agent).slice(0, 80)}`,
   );
-}
-
-type Skilled = Pick<RosterEntry, 'name' | 'skills'>;
-
-/** Returns a function that lists the skills that qualify an agent for the step. */
-function sharedSkills(
-  { tried, gated = [], skills: planned = [] }: AssignRequest,
-  agents: readonly Skilled[],
-): (agent: Skilled) => string[] {
-  const present = agents.filter(({ name }) => tried.includes(name));
-  const wanted = new Set([...planned, ...present.flatMap(({ skills }) => skills)]);
-  const excluded = new Set([...tried, ...gated]);
-  return ({ name, skills }) => (excluded.has(name) ? [] : skills.filter((skill) => wanted.has(skill)));
 }
 
 function mostSkilled(request: AssignRequest, agents: readonly RosterEntry[]): Choice {

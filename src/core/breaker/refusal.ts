@@ -26,6 +26,8 @@ export interface Refusal extends HandedBack {
   readonly retryAfter: number;
   /** Present if an attempt of the step had started, so the step may have had an effect. */
   readonly began?: true;
+  /** @internal Present in the pause before an extra attempt: the error of the last attempt. That attempt does count. */
+  readonly lastError?: string;
 }
 
 /** The `breaker` of a `paced` refusal by a worker that lacks the encryption key of the step's data. */
@@ -54,9 +56,20 @@ export function isBusyBudget({ breaker, why }: Pick<Refusal, 'breaker' | 'why'>)
   return why === 'paced' && breaker.startsWith(BUSY);
 }
 
+const UNAVAILABLE = 'unavailable ';
+
+/** Returns the cause of the pause before an extra attempt. `service`: such as `model openai/gpt-6-luna`. */
+export function outageRefusal(service: string): Pick<Refusal, 'breaker' | 'why'> {
+  return { breaker: `${UNAVAILABLE}${service}`, why: 'paced' };
+}
+
+function isOutage({ breaker, why }: Pick<Refusal, 'breaker' | 'why'>): boolean {
+  return why === 'paced' && breaker.startsWith(UNAVAILABLE);
+}
+
 /** Returns true if the field `breaker` names another part than a breaker, together with its kind. */
 function namesOtherPart(refusal: Pick<Refusal, 'breaker' | 'why'>): boolean {
-  return isStore(refusal) || isThrottle(refusal) || isBusyBudget(refusal);
+  return isStore(refusal) || isThrottle(refusal) || isBusyBudget(refusal) || isOutage(refusal);
 }
 
 /** Longest wait in ms of a step that its throttle does not wake. Released versions recorded no longer one. */
@@ -114,6 +127,7 @@ export function readRefusal(details: unknown): Refusal {
     ...(typeof throttled === 'number' && throttled > 0 ? { throttled } : {}),
     ...(Array.isArray(fields['unwritten']) ? { unwritten: fields['unwritten'] as UnwrittenResult[] } : {}),
     ...(began === true ? { began } : {}),
+    ...(typeof fields['lastError'] === 'string' ? { lastError: fields['lastError'] } : {}),
   };
 }
 
@@ -137,7 +151,12 @@ export function isStore({ breaker, why }: Pick<Refusal, 'breaker' | 'why'>): boo
 }
 
 /** Returns the text that explains why a call waits. */
-export function whyWaiting({ breaker, why }: Pick<Refusal, 'breaker' | 'why'>): string {
+export function whyWaiting({
+  breaker,
+  why,
+  lastError,
+}: Pick<Refusal, 'breaker' | 'why' | 'lastError'>): string {
+  if (lastError !== undefined) return lastError;
   if (isStore({ breaker, why })) return 'it is down or full';
   if (isBusyBudget({ breaker, why })) return BUSY_WORDS;
   if (isThrottle({ breaker, why })) return why === 'paced' ? 'its limit is reached' : 'it does not answer';

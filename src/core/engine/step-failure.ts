@@ -38,7 +38,7 @@ export function finalFailure(state: TaskState, step: Step, reassigns: boolean): 
  * Returns true if another agent might complete the step. False if a person refused or did not answer in time,
  * if a budget is used up, or if an effect that cannot be undone may have happened.
  */
-function mayBeAssigned(state: TaskState, step: AgentStep, failure: FailureInfo): boolean {
+export function mayBeAssigned(state: TaskState, step: AgentStep, failure: FailureInfo): boolean {
   if (!hasAgent(step) || keepsAgentForCalls(state, step.id)) return false;
   const assignments = triedAgents(state, step).length - (assignmentOf(state, step.id)?.fellBack ?? 0);
   return (

@@ -104,8 +104,10 @@ function recordedList(
         });
         return given.tools.map((tool) => secrets.hideIn(offeredOf(tool)) as ToolDescription);
       }).catch((error: unknown) => {
-        if (error instanceof CadreError || signal.aborted) throw error;
-        throw new CadreError('ToolsUnavailable', (error as Error).message);
+        if (signal.aborted) throw error;
+        if (error instanceof CadreError && error.type !== 'ToolsUnavailable') throw error;
+        // With `server`, the step can get extra attempts. A failed call of a tool gets none.
+        throw new CadreError('ToolsUnavailable', (error as Error).message, { details: { server: name } });
       });
       const chosen = chosenOf(agent, name, server, list);
       checkPin(name, server, chosen);

@@ -7,6 +7,8 @@ import type { AgentStep, Step } from '../../../../core/task/plan';
 import { type TaskState, actorOf, planStep, stepState } from '../../../../core/event-log/state';
 import { usageRows } from '../../../../core/task/usage';
 import { addUsage } from '../../../../core/budget/usage';
+import type { Refusal } from '../../../../core/breaker/refusal';
+import { duration } from '../../../../format/units';
 import { formatUsage } from '../../../../format/usage';
 import type { TaskModel } from '../data/task-model';
 import { Source } from './failure';
@@ -77,6 +79,7 @@ export function StepPanel({ model, state, step, trace, places, live, onTry }: St
         </p>
       ))}
       {pending !== undefined && <Attempt pending={pending} />}
+      {now.kind === 'refused' && now.lastError !== undefined && <Pause refusal={now} />}
       {said.map(([id, { text, agent }]) => (
         <Saying key={id} text={text} agent={displayAgent(agent)} />
       ))}
@@ -139,6 +142,17 @@ function Attempt({ pending }: { readonly pending: PendingStep }): JSX.Element | 
       {worker !== undefined && <span class="faint"> on {worker}</span>}
       {lastFailure !== undefined && <p>The attempt before failed: {lastFailure}</p>}
       <Source source={pending.source} />
+    </div>
+  );
+}
+
+/** The pause before an extra attempt, and its cause. */
+function Pause({ refusal }: { readonly refusal: Refusal }): JSX.Element {
+  const { attemptsUsed, retryAfter, lastError } = refusal;
+  return (
+    <div class="attempt">
+      Attempt {attemptsUsed + 1} follows after a pause of {duration(retryAfter)}
+      <p>The attempt before failed: {lastError}</p>
     </div>
   );
 }
