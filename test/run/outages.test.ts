@@ -49,7 +49,7 @@ beforeAll(async () => {
     return { kind: 'answer', toolCalls: [{ name: 'helper', input: { input: 'Help' } }] };
   });
   // The worker then does not know that it belongs to a test helper.
-  const spy = vi.spyOn(testHooks, 'has').mockReturnValue(false);
+  const spy = jest.spyOn(testHooks, 'has').mockReturnValue(false);
   cadre = await TestCadre.create(team);
   spy.mockRestore();
 });
@@ -67,7 +67,7 @@ test('a task survives seven failed attempts, and its log names the cause of each
   expect(await task.result()).toBe('Done.');
   const cause = 'for the unavailable model openai/late: openai/late answered 503: Overloaded';
   expect(await readPauses(task)).toEqual(
-    ['30.0 s', '1 min', '2 min'].map((time) => `waits ${time} ${cause}`),
+    ['30.0 s', '1 min 0 s', '2 min 0 s'].map((time) => `waits ${time} ${cause}`),
   );
 });
 
@@ -95,9 +95,10 @@ test('an MCP server that cannot list its tools causes the same pauses', async ()
 
 test('TestCadre and callTask keep five attempts', async () => {
   const plain = await TestCadre.create(team);
-  onTestFinished(() => plain.close());
   const task = await plain.client.start('ask', { name: 'tested' });
-  await expect(task.result()).rejects.toThrow('answered 503');
-  await expect(callTask('ask', { name: 'local' }, { ...team, full: true })).rejects.toThrow('answered 503');
+  await expect(task.result().finally(() => plain.close())).rejects.toThrow('answered 503');
+  await expect(callTask('ask', { name: 'local' }, { config: team, full: true })).rejects.toThrow(
+    'answered 503',
+  );
   expect([requests.get('tested'), requests.get('local')]).toEqual([5, 5]);
 });

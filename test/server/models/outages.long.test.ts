@@ -18,7 +18,7 @@ const row = defineTask({ name: 'each', ...described, run: (_input, { call }) => 
 const all = defineTask({
   name: 'all',
   ...described,
-  run: async (_input, { map }) => (await map(row, ['a'])).rows,
+  run: async (_input, { map }) => (await map(row, ['a'])).completed,
 });
 
 let cadre: ServerCadre;
@@ -53,5 +53,6 @@ test.concurrent('a row of a map pauses, and completes in its sixth attempt', asy
   await until(() => countRequests('row') === 5, 90_000);
   await delay(3000);
   expect(countRequests('row')).toBe(5);
-  expect(JSON.stringify(await task.result())).toContain('Done.');
+  expect(await task.result()).toBe(1);
+  expect(countRequests('row')).toBe(6);
 }, 120_000);
