@@ -54,7 +54,7 @@ function decide(given: Case): boolean {
       agent: agents.get('writer') as AnyAgent,
       task: given.task ?? 'task',
       envelope: given.until === undefined ? {} : { budget: { lines: [], until: given.until } },
-      request: given.lacksHandling || failureHandling === undefined ? {} : { failureHandling },
+      handling: given.lacksHandling ? undefined : failureHandling,
     },
     { agents, grantsExtraAttempts: !given.isTestHelper },
   );

@@ -29,6 +29,8 @@ export interface AttemptOptions {
 export interface AttemptStart extends AgentInput, EarlierAttempts {
   readonly attemptsAllowed?: ActRequest['attemptsAllowed'];
   readonly perCall?: ActRequest['perCall'];
+  /** @internal */
+  readonly failureHandling?: ActRequest['failureHandling'];
 }
 
 /** The work that the agent gets. */
@@ -79,7 +81,7 @@ export interface AttemptLimits {
   readonly charge?: Charge | undefined;
   /** The breaker for the calls of a model agent. */
   readonly callGuard?: Guard | undefined;
-  /** Absent: the step has only the attempts of its policy. */
+  /** @internal Absent: the step has only the attempts of its policy. */
   readonly getsExtraAttempts?: () => boolean;
 }
 

@@ -11,7 +11,7 @@ import type { HandedBack } from '../../core/attempt/handed-back';
 import { type Refusal, outageRefusal } from '../../core/breaker/refusal';
 import { CadreError, isCadreError } from '../../core/errors/failures';
 import { outcomeOf } from '../../core/errors/outcome';
-import type { ActRequest } from '../../core/task/activity-payloads';
+import type { FailureHandling } from '../../core/task/activity-payloads';
 import { oneLine } from '../../core/text/one-line';
 import { isTurn } from '../../core/thread/turn-of-task';
 import { valueAt } from '../../core/values/json';
@@ -29,7 +29,7 @@ export interface AttemptedStep {
   /** Id of the task or the row. */
   readonly task: string;
   readonly envelope: Pick<Envelope, 'budget'>;
-  readonly request: Pick<ActRequest, 'failureHandling'>;
+  readonly handling: FailureHandling | undefined;
 }
 
 export interface ExtraAttemptDependencies {
@@ -41,10 +41,9 @@ export interface ExtraAttemptDependencies {
 
 /** Returns true if the step gets the extra attempts. It gets none if anyone would act on its failure sooner. */
 export function getsExtraAttempts(
-  { agent, task, envelope, request }: AttemptedStep,
+  { agent, task, envelope, handling }: AttemptedStep,
   { agents = new Map(), grantsExtraAttempts }: ExtraAttemptDependencies,
 ): boolean {
-  const handling = request.failureHandling;
   if (!grantsExtraAttempts) return false;
   if (!isModelAgent(agent) || !hasTeamDefaults(agent)) return false;
   // The request is a ballot or an undo, its agent sets `maximumAttempts`, or an earlier release has sent it.

@@ -89,7 +89,7 @@ export interface AgentDependencies extends AgentStores {
 export interface AttemptWork<Output, Result> {
   readonly agent: AnyAgent;
   readonly envelope: Envelope;
-  readonly start: AttemptStart & Pick<ActRequest, 'undoable' | 'failureHandling'>;
+  readonly start: AttemptStart & Pick<ActRequest, 'undoable'>;
   readonly access: Pick<AttemptAccess, 'learning' | 'delegation' | 'openBoard'>;
   /** Loads the input, and runs the agent's `act` or `compensate`. Calls `onStart` just after it has called that function. */
   act(attempt: Attempt, onStart: () => void): Promise<Output>;
@@ -113,7 +113,7 @@ async function runAttempt<Output, Result>(
   // A compensation does not ask the breaker.
   const guard = envelope.kind === 'act' ? breakers?.findGuard(agent) : undefined;
   const callGuard = isModelAgent(agent) ? guard : undefined;
-  const step: AttemptedStep = { agent, task: scope.task, envelope, request: start };
+  const step: AttemptedStep = { agent, task: scope.task, envelope, handling: start.failureHandling };
   const limits: AttemptLimits = {
     charge,
     callGuard,

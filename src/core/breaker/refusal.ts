@@ -155,7 +155,7 @@ export function whyWaiting({
   breaker,
   why,
   lastError,
-}: Pick<Refusal, 'breaker' | 'why' | 'lastError'>): string {
+}: Pick<Refusal, 'breaker' | 'why'> & { readonly lastError?: string }): string {
   if (lastError !== undefined) return lastError;
   if (isStore({ breaker, why })) return 'it is down or full';
   if (isBusyBudget({ breaker, why })) return BUSY_WORDS;
