@@ -96,7 +96,9 @@ test('an MCP server that cannot list its tools causes the same pauses', async ()
 test('TestCadre and callTask keep five attempts', async () => {
   const plain = await TestCadre.create(team);
   const task = await plain.client.start('ask', { name: 'tested' });
-  await expect(task.result().finally(() => plain.close())).rejects.toThrow('answered 503');
+  const failure: unknown = await task.result().catch((error: unknown) => error);
+  await plain.close();
+  expect(String(failure)).toContain('answered 503');
   await expect(callTask('ask', { name: 'local' }, { config: team, full: true })).rejects.toThrow(
     'answered 503',
   );
