@@ -8,6 +8,7 @@ import type {
   LanguageModelV3ToolResultPart,
   LanguageModelV3Usage,
 } from '@ai-sdk/provider';
+import { NEW_NOTES } from '../core/prompts/board-texts';
 import { CadreError, isCadreError } from '../core/errors/failures';
 import { isRecord } from '../core/values/json';
 import { describeContextShift, readWindowNote } from './context-window';
@@ -89,7 +90,11 @@ export class PromptShortener {
     const { type, message, details } = error;
     const fix =
       'The conversation exceeds the context window of the model. Lower `maxResultBytes` of the tools, give the step less input, or choose a model with a larger context window.';
-    throw new CadreError(type, `${message}. ${fix}`, { details, cause: error.cause });
+    const hasNotes = JSON.stringify(prompt).includes(NEW_NOTES);
+    const board = hasNotes
+      ? ' The notes of the board are part of it, so fewer or shorter notes help too.'
+      : '';
+    throw new CadreError(type, `${message}. ${fix}${board}`, { details, cause: error.cause });
   }
 }
 

@@ -2,7 +2,8 @@
  * Keeps the process alive if code in an activity leaves a rejection unhandled. Otherwise one forgotten `await` would end
  * the steps of all tasks, on every worker that gets the retry. Node calls the listeners in the context of the promise.
  */
-import { findActivityLog } from '../util/sdk-internals/sdk-activity';
+import { log } from '@temporalio/activity';
+import { findActivityInfo } from '../util/sdk-internals/sdk-activity';
 
 type Listener = NodeJS.UnhandledRejectionListener;
 
@@ -13,9 +14,11 @@ const LENIENT = /--unhandled-rejections[= ](?:warn|none)/;
 
 const onRejection: Listener = Object.assign(
   (error: unknown): void => {
-    const log = findActivityLog();
-    if (log === undefined) passOn(error);
-    else log.warn('A promise was rejected while nothing awaited it. The step continues', { error });
+    const info = findActivityInfo();
+    if (info === undefined) return passOn(error);
+    // The log's own attributes name only the batch of a row.
+    const task = info.workflowExecution?.workflowId;
+    log.warn('A promise was rejected while nothing awaited it. The step continues', { task, error });
   },
   { [OWN]: true },
 );
@@ -44,7 +47,7 @@ export function shieldListeners(): void {
   for (const listener of process.listeners('unhandledRejection')) {
     if (OWN in listener || shielded.has(listener)) continue;
     const outsideActivities: Listener = (error, promise) => {
-      if (findActivityLog() === undefined) listener.call(process, error, promise);
+      if (findActivityInfo() === undefined) listener.call(process, error, promise);
     };
     shielded.add(outsideActivities);
     process.off('unhandledRejection', listener);

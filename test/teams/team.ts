@@ -29,7 +29,7 @@ export interface Script {
 }
 
 /**
- * - `answers` claims success, whatever has happened. `stumbles` does so after one error that is retried.
+ * - `answers` claims success, whatever has happened. `stumbles` does so after a short outage.
  * - `fails` is a permanent error, and `outage` an error that lasts until a breaker opens.
  * - `misfits` returns an output that only the loose schema accepts.
  * - `loops` calls a tool until the step limit, and then claims success. `silent` returns no text.

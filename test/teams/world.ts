@@ -33,7 +33,7 @@ export class World {
   readonly traffic: Traffic;
   readonly board: BoardWorld;
   private readonly questions = new Set<string>();
-  private readonly stumbled = new Set<Played>();
+  private readonly stumbles = new Map<Played, number>();
   private readonly progress = new EventEmitter();
   private readonly outageStarts = new Map<Played, number>();
   private requests = 0;
@@ -185,8 +185,9 @@ export class World {
     const ending = isEarly ? 'answers' : actor.script.ending;
     if (ending === 'loops' && hasTools)
       return { kind: 'answer', toolCalls: [{ name: 'look', input: { id: `page${turn}` } }] };
-    if (ending === 'stumbles' && !this.stumbled.has(actor)) {
-      this.stumbled.add(actor);
+    const stumbles = this.stumbles.get(actor) ?? 0;
+    if (ending === 'stumbles' && stumbles < this.countErrors(actor)) {
+      this.stumbles.set(actor, stumbles + 1);
       return { kind: 'error', status: 503 };
     }
     if (ending === 'fails' || (ending === 'outage' && !this.hasRecovered(actor))) {
@@ -200,6 +201,15 @@ export class World {
     actor.ended = hasTools ? 'answered' : 'cut off';
     if (findMember(actor.agent).output === undefined) return `All is done. ${actor.receipt}`;
     return { kind: 'answer', output: { receipt: ending === 'misfits' ? [actor.receipt] : actor.receipt } };
+  }
+
+  /** Returns the length of a model's short outage. Five errors need an extra attempt. The seeds of CI do not wait. */
+  private countErrors({ parent, agent }: Played): number {
+    const { seed, host = 'task' } = this.team;
+    const { skill, fallback } = findMember(agent);
+    if (seed <= 20 || fallback !== undefined) return 1;
+    const getsExtraAttempts = parent === undefined && host !== 'chat' && skill === undefined;
+    return getsExtraAttempts ? 5 : 2;
   }
 
   /** A step waits for its breaker if its fallback needs an approval, so its outage must end. */

@@ -80,7 +80,7 @@ export class NoteDelivery {
     content: BoardContent,
   ): Readonly<Record<'added' | 'withdrawn', readonly PostedNote[]>> {
     const now = toView(content);
-    const wasShown = this.makeShownCheck();
+    const wasShown = this.makeShownCheck(content);
     const added: PostedNote[] = [];
     const withdrawn: PostedNote[] = [];
     for (const [position, note] of content.notes.entries()) {
@@ -91,15 +91,19 @@ export class NoteDelivery {
     return { added, withdrawn };
   }
 
-  private makeShownCheck(): (note: PostedNote, position: number) => boolean {
+  private makeShownCheck({ withdrawn }: BoardContent): (note: PostedNote, position: number) => boolean {
     const { transcript } = this.conversation;
     const { board: before } = transcript.state;
     if (before !== undefined) return (_note, position) => isShown(before, position);
-    // A handed conversation, or an earlier call of this agent, may have brought notes along.
+    // A handed conversation, or an earlier call or turn of this agent, may have brought notes along.
+    const hasSummary = (transcript.view.summary ?? transcript.earlierTurns?.history.summary) !== undefined;
     let prompt: string | undefined;
-    return (note) => {
+    return (note, position) => {
       prompt ??= JSON.stringify([transcript.earlier, transcript.messages]);
-      return prompt.includes(JSON.stringify(formatNote(note)).slice(1, -1));
+      const mention = prompt.lastIndexOf(JSON.stringify(formatNote(note)).slice(1, -1));
+      // A summary may state the note in other words, so the model must hear of its withdrawal.
+      if (mention < 0) return hasSummary && withdrawn.includes(position);
+      return prompt.lastIndexOf(NEW_NOTES, mention) > prompt.lastIndexOf(WITHDRAWN_NOTES, mention);
     };
   }
 

@@ -31,6 +31,7 @@ import type { AiTool } from '../tools/tool-types';
 import { isSameList } from './changed-messages';
 import { type Compaction, TURNS_TOO_LONG } from './compaction';
 import type { Answer, Loop, LoopSettings } from './conversation-options';
+import { hideLatestNotes } from '../board/hide-latest-notes';
 import type { HookEvents } from './hook-events';
 import { HookModels } from './hook-models';
 import {
@@ -335,7 +336,7 @@ export class LoopRun {
       return result.messages ?? messages;
     });
     const { model, system, instructions, ...said } = await history.prepare(
-      (options) => importedCalls.runHook(hook, options),
+      (options) => importedCalls.runHook((one) => hideLatestNotes(one, hook), options),
       { ...step, model: given },
     );
     checkToolSteps(conversation.toolSteps?.keys() ?? [], conversation.settings, said);

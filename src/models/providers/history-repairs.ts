@@ -68,6 +68,12 @@ export const REPAIRS: readonly Repair[] = [
     refusal: /tool call id .*length of 9/i,
     apply: (prompt) => withIds(prompt, /^[a-z\d]{9}$/i),
   },
+  // Mistral refuses a user's message after a tool's result, such as a note or a correction.
+  {
+    mark: 'answersAdded',
+    refusal: /unexpected role \W*user\W* after role \W*tool/i,
+    apply: withAnswersAfterTools,
+  },
   // Claude refuses repeated ids and punctuation, and OpenAI refuses long ids.
   {
     mark: 'idsReplaced',
@@ -104,6 +110,16 @@ function withoutProviderTools(message: Message): Message[] {
     part.type === 'tool-call' ? !part.providerExecuted : part.type !== 'tool-result',
   );
   return [{ ...message, content }];
+}
+
+function withAnswersAfterTools(prompt: LanguageModelV3Prompt): LanguageModelV3Prompt {
+  const answer: Message = {
+    role: 'assistant',
+    content: [{ type: 'text', text: 'I have read the results.' }],
+  };
+  return prompt.flatMap((message, index) =>
+    message.role === 'user' && prompt[index - 1]?.role === 'tool' ? [answer, message] : [message],
+  );
 }
 
 /** Some of these models refuse empty reasoning, so the placeholder is a space. */

@@ -1,6 +1,7 @@
 /** Checks the option `calls` when an agent is defined. The agent's first step checks the names that only an MCP server knows. */
 import type { ToolSet } from 'ai';
 import type { CheckedAgent } from '../act';
+import { POST_NOTE } from '../board/post-note';
 import { listDelegateTools } from '../delegation/delegates';
 import { modelToolName } from '../mcp/mcp-tools';
 import { MEMORY_TOOLS } from '../memory/user-memory';
@@ -23,6 +24,7 @@ export function checkDeclaredRules<Input, Output>({
     ...listDelegateTools(delegates),
     ...(per === undefined ? [] : MEMORY_TOOLS),
     ...(space === undefined ? [] : WORKSPACE_TOOLS),
+    ...(definition.board === true ? [POST_NOTE] : []),
   ];
   let names = [...rules.keys()];
   for (const [server, { tools: chosen }] of Object.entries(isWrapped ? {} : (definition.mcp ?? {}))) {

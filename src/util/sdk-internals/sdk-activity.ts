@@ -14,11 +14,6 @@ export function findActivityInfo(): Info | undefined {
   return asyncLocalStorage.getStore()?.info;
 }
 
-/** Returns the log of the current activity, or undefined outside of one. */
-export function findActivityLog(): Context['log'] | undefined {
-  return asyncLocalStorage.getStore()?.log;
-}
-
 /** Returns a context for work that runs inside the activity `host`. */
 export function makeNestedContext(host: Context, nested: NestedContext): Context {
   const { info, signal, onHeartbeat, cancellation } = nested;

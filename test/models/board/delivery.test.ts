@@ -1,6 +1,6 @@
 // How a model with `board: true` gets the notes of others. Its tool `pause` lets the test act between two model calls.
 import { ApplicationFailure } from '@temporalio/common';
-import { ToolLoopAgent, stepCountIs } from 'ai';
+import { ToolLoopAgent, pruneMessages, stepCountIs } from 'ai';
 import { z } from 'zod';
 import { type AnyAgent, type Board, defineAgent, defineTask, defineTeam, modelAgent } from '../../../src';
 import { StepBoard } from '../../../src/activities/board/step-board';
@@ -75,7 +75,8 @@ const makeReader = (options: object = {}): AnyAgent =>
     board: true,
     ...options,
   });
-const makeWrapped = (): AnyAgent =>
+const toolCalls = 'before-last-message';
+const makeWrapped = (prunes = false): AnyAgent =>
   modelAgent({
     name: 'reader',
     description: 'Reads',
@@ -85,7 +86,9 @@ const makeWrapped = (): AnyAgent =>
       model,
       tools: { pause: { inputSchema: input, execute: pause } },
       stopWhen: stepCountIs(10),
-      prepareStep: ({ messages }) => ({ messages }),
+      prepareStep: ({ messages }) => ({
+        messages: prunes ? pruneMessages({ messages, toolCalls }) : messages,
+      }),
     }),
   });
 
@@ -181,6 +184,51 @@ test('a note comes last also after the repair of an empty answer', async () => {
   });
   await run(makeReader({ model: silent }));
   expect(listUnder(NEW_NOTES)).toEqual([[], [], ['late']]);
+});
+
+test('a hook that prunes tool calls keeps the result before a note', async () => {
+  replies = [PAUSE];
+  pauses = [() => peer.post('late')];
+  await run(makeWrapped(true));
+  expect(textsOf(requests[1]).at(-2)).toContain('Continue.');
+  expect(listUnder(NEW_NOTES)).toEqual([[], ['late']]);
+});
+
+test("a provider that refuses a note after a tool's result gets an answer between them", async () => {
+  const strict = ScriptedModel.imitate('openai/gpt-6-luna', (request) => {
+    requests.push(request);
+    const roles = request.messages.map(({ role }) => role).join();
+    const message = "Unexpected role 'user' after role 'tool'";
+    if (roles.includes('tool,user')) return { kind: 'error', status: 400, message };
+    return replies.shift() ?? 'Done.';
+  });
+  replies = [PAUSE, PAUSE];
+  pauses = [() => peer.post('one'), () => peer.post('two')];
+  await run(makeReader({ model: strict }));
+  expect(listUnder(NEW_NOTES)).toEqual([[], ['one'], ['one'], ['two']]);
+});
+
+test('the option `calls` can require a note', async () => {
+  replies = ['Done.', use('postNote', { text: 'Mine' })];
+  await run(makeReader({ calls: { postNote: { min: 1 } } }));
+  expect(requests).toHaveLength(3);
+});
+
+test('a delegate that remembers hears of a withdrawal once', async () => {
+  const reader = makeReader();
+  const turns = [use('pause'), use('reader', { task: 'Go' }), use('pause'), use('reader', { task: 'Go' })];
+  turns.push(use('reader', { task: 'Go' }));
+  const lead = makeReader({
+    name: 'lead',
+    board: false,
+    model: ScriptedModel.imitate('openai/gpt-6-luna', () => turns.shift() ?? 'Done.'),
+    agents: [{ agent: reader, remembers: true }],
+  });
+  pauses = [() => peer.post('rumour'), () => peer.fail()];
+  await run(lead);
+  const count = (heading: string) => requests.map((one) => textsOf(one).join().split(heading).length - 1);
+  expect(count(NEW_NOTES)).toEqual([1, 1, 1]);
+  expect(count(WITHDRAWN_NOTES)).toEqual([0, 1, 1]);
 });
 
 test('a note adds no call to a model that has used up its steps', async () => {

@@ -77,9 +77,8 @@ test('a worker survives the rejections of its activities, and ends at any other'
   const worker = await cli.worker();
   for (const [task, outputs] of Object.entries({ agent: 1, tool: 2, row: 1 })) {
     expect(await run(task)).toMatchObject({ outputs });
-    await worker.says(
-      new RegExp(`^(?=.*A promise was rejected)(?=.*${task}-1).*The chat service is down`, 'm'),
-    );
+    const id = task === 'row' ? '[^"]+row-1' : `${task}-1`;
+    await worker.says(new RegExp(`A promise was rejected.*"task":"${id}".*The chat service is down`));
   }
   expect(await run('parallel')).toMatchObject({ outputs: 'StepFailed' });
   expect(worker.stderr).not.toContain('PromiseRejectionHandledWarning');

@@ -33,7 +33,7 @@ test('each callAgent has an empty board with the same limits', async () => {
 });
 
 test('compensateAgent has no board', async () => {
-  const undoer = agent('undoer', () => null, { compensate: (_undo, { board }) => board.post('undone') });
+  const undoer = agent('undoer', () => null, { compensate: (_undo, { board }) => board?.post('undone') });
   const undoing = compensateAgent(undoer, { input: null, outcome: 'completed', output: null } as never);
   await expect(undoing).rejects.toMatchObject({ type: 'CallInvalid' });
 });

@@ -97,8 +97,8 @@ const ROWS: readonly Row[] = [
     'knowledge.read',
     (client) =>
       listed(
-        () => client.knowledge.read().then(names),
-        (sets: string[]) => sets.length === 2,
+        async () => names(await client.knowledge.read()),
+        (sets) => sets.length === 2,
       ),
     ['analysis', 'research'],
   ),
