@@ -152,7 +152,7 @@ const ROWS: readonly Row[] = [
       );
       return [list, await first(client.breakers.watch()), [await client.breakers.read('search')]];
     },
-    Array(3).fill([has({ key: 'search', kind: 'open' })]),
+    Array.from({ length: 3 }, () => [has({ key: 'search', kind: 'open' })]),
   ),
   row('breakers.operate', (client) => client.breakers.operate('search', 'reset'), has({ kind: 'closed' })),
   row(
@@ -375,7 +375,7 @@ const ROWS: readonly Row[] = [
         (found) => JSON.stringify(found).includes('locked'),
       );
       const resumed = await client.resumeSaga('locked').catch(({ type }) => type);
-      await saga.resume().catch(({ type }) => expect(type).toBe('NothingToResume'));
+      await saga.resume().catch((error) => (error.type === 'NothingToResume' ? null : Promise.reject(error)));
       return [
         JSON.stringify(holder).includes('locked'),
         JSON.stringify(swept).includes('locked'),
@@ -413,7 +413,7 @@ const ROWS: readonly Row[] = [
         name: 'own',
         steps: [{ id: 'book', agent: 'book', instruction: 'Book', input: 'Oslo' }],
       };
-      return (await client.startWorkflow('saga', input as never)).result();
+      return (await client.startWorkflow('saga', input)).result();
     },
     has({ book: 'Oslo' }),
   ),
