@@ -58,9 +58,7 @@ test('circuit breaker: a broken service gets no calls until a cooldown has passe
   expect(search).toHaveBeenCalledTimes(2); // both by the first task
 
   search.mockResolvedValue('news of the calm (web)');
-  while (search.mock.calls.length === 2) {
-    await team.environment.sleep('1 hour');
-    await team.run({ goal: 'the calm' });
-  }
+  await team.environment.sleep('1 hour');
+  await team.run({ goal: 'the calm' });
   expect(search).toHaveBeenLastCalledWith('news of the calm');
 });

@@ -142,7 +142,7 @@ export class CadreWorker {
     const telemetry = new WorkerTelemetry(options, client, storeGate);
     const breakers = new Breakers(
       options.agents,
-      new TemporalBreakers(client, cadre),
+      new TemporalBreakers(client, cadre, skipsTime),
       (message) => Runtime.instance().logger.warn(message, { cadre }),
       { ...makeBreakerDependencies(), skipsTime },
     );

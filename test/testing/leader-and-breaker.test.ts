@@ -1,6 +1,7 @@
 // The patterns that need time or an election, on the server that skips waiting times.
 import { z } from 'zod';
 import { defineAgent, defineTask, defineTeam } from '../../src';
+import { TemporalBreakers } from '../../src/client/breaker/breakers';
 import { TestCadre } from '../../src/testing';
 import { parseQuery } from '../../src/testing/visibility/parse-query';
 import { agent } from '../support/agents';
@@ -53,6 +54,28 @@ test.each(['fallback', 'fail'])("a breaker's cooldown follows skipped time: %s",
   expect(await quote()).toMatch(/saved rate|breaker/);
   await team.environment.sleep('1 hour');
   expect(await quote()).toBe('live rate');
+});
+
+test('a cooldown follows skipped time if the shared breaker answers slowly', async () => {
+  const quote = async () => (await team.client.start('quote-fallback', {})).result();
+  failuresLeft.fallback = Infinity;
+  while ((await team.client.breakers.read('fallback')).kind === 'closed') await quote();
+  failuresLeft.fallback = 0;
+  await team.environment.sleep('1 hour');
+  const { report } = TemporalBreakers.prototype as { report: TemporalBreakers['report'] };
+  const slow = jest.spyOn(TemporalBreakers.prototype, 'report');
+  slow.mockImplementationOnce(function (this: TemporalBreakers, ...args) {
+    const reply = report.apply(this, args);
+    // Blocks the process for longer than both time limits of a real server.
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2200);
+    return reply;
+  });
+  try {
+    expect(await quote()).toBe('live rate');
+    expect(slow).toHaveBeenCalled();
+  } finally {
+    slow.mockRestore();
+  }
 });
 
 test('a leader that resigns during a decision repeats it in a higher term, which its steps get', async () => {

@@ -39,6 +39,8 @@ import { escapedLine } from '../../core/text/details-text';
 const REPORT_TIME_LIMIT = 500;
 /** A model call waits this many ms at most. A worker's connection repeats a refused request beyond its deadline. */
 const BUSY_TIME_LIMIT = 2000;
+/** Replaces both limits if the server skips time. A worker that decides alone does not know the skipped time. */
+const SKIPPING_TIME_LIMIT = 60_000;
 /** Time limit in ms for a command or a query. */
 const COMMAND_TIME_LIMIT = 5000;
 /**
@@ -86,15 +88,19 @@ export class TemporalBreakers {
   constructor(
     private readonly client: Client,
     private readonly cadre: string,
+    private readonly skipsTime = false,
   ) {}
 
   /**
    * Sends a report to the breaker of `key`. Starts the breaker if it does not run. Rejects if there is no
-   * answer within 500 ms, or within 2 s if the server is busy.
+   * answer within 500 ms, or within 2 s if the server is busy. Waits 60 s if the server skips time.
    */
   async report(key: string, report: BreakerReport): Promise<BreakerReply> {
-    const sending = this.update<BreakerReply>(REPORT_UPDATE, key, report, Date.now() + REPORT_TIME_LIMIT);
-    const reply = await within(sending, BUSY_TIME_LIMIT, { ref: false });
+    const by = Date.now() + (this.skipsTime ? SKIPPING_TIME_LIMIT : REPORT_TIME_LIMIT);
+    const sending = this.update<BreakerReply>(REPORT_UPDATE, key, report, by);
+    const reply = await within(sending, this.skipsTime ? SKIPPING_TIME_LIMIT : BUSY_TIME_LIMIT, {
+      ref: false,
+    });
     if (reply === LATE) throw new Error(`The breaker "${key}" or its server is busy`);
     return reply;
   }
