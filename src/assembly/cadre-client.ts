@@ -55,7 +55,7 @@ import { listBlockingTasks } from '../features/queue/client/holders';
 import { type InboxItem, readInbox } from '../client/task/inbox';
 import { type ListOptions, type TaskSummary, listTasks } from '../client/task/list-tasks';
 import { type SelectionSource, listSelected } from '../client/listing/select-tasks';
-import { SELECTION_FIELDS, fixSelection, isEmptySelection } from '../core/task/selection';
+import { SELECTION_FIELDS, isEmptySelection } from '../core/task/selection';
 import type { TaskLabels } from '../core/task/labels';
 import { readRowLabels } from '../features/batch/client/row-labels';
 import { type TaskLineage, readLineage } from '../client/task/task-lineage';
@@ -675,9 +675,8 @@ export class CadreClient extends DeprecatedMethods {
    */
   list(options: ListOptions = {}): AsyncGenerator<TaskSummary> {
     warnOfUnknown('client.list', options, { limit: true, needsAttention: true, ...SELECTION_FIELDS });
-    return isEmptySelection(options)
-      ? listTasks(this.temporal, this.cadre, options)
-      : listSelected(this, this.cadre, fixSelection(options, Date.now()), options);
+    if (isEmptySelection(options)) return listTasks(this.temporal, this.cadre, options);
+    return listSelected(this, this.cadre, options);
   }
 
   /** @internal */

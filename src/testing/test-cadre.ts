@@ -42,8 +42,10 @@ import { fixedLeaders } from '../client/election/leader';
 import type { PresentTerm } from '../workers/election/leader-worker';
 import { testHooks } from '../workers/test-hooks';
 import type { CadreWorkerOptions } from '../workers/worker-options';
+import { TimedArtifactStore } from './timed-artifact-store';
 import { FixedLeader } from './fixed-leader';
 import { workerIdentity } from '../workers/build-id';
+import { testClocks } from '../client/clock';
 
 export interface TestCadreOptions extends Hooks, TemporalExtensions {
   /** Agents of the team under test. */
@@ -104,7 +106,9 @@ export class TestCadre {
     const extensions = extensionsIn(options);
     const environment = options.environment ?? (await timeSkippingEnvironment());
     const folder = await mkdtemp(join(tmpdir(), 'cadre-test-'));
-    const artifacts = new FileArtifactStore(folder);
+    const artifacts = environment.supportsTimeSkipping
+      ? new TimedArtifactStore(folder, environment)
+      : new FileArtifactStore(folder);
     const cadre = `test-${randomBytes(4).toString('hex')}`;
     const {
       agents,
@@ -140,6 +144,7 @@ export class TestCadre {
     const now = (): Promise<number> => environment.currentTimeMs();
     const leading = { cadre, identity: ofWorker.identity, isElected: leadership !== 'server', present, now };
     fixedLeaders.set(client.temporal, new FixedLeader(leading, await now()));
+    if (artifacts instanceof TimedArtifactStore) testClocks.set(client.temporal, artifacts);
     const running = worker.run();
     return new TestCadre(environment, client, async () => {
       worker.shutdown();

@@ -34,6 +34,7 @@ import { listRunning } from '../listing/list-running';
 import { type WatchOptions, watchChanges } from '../watch';
 import { LATE, within } from '../../util/waiting';
 import { escapedLine } from '../../core/text/details-text';
+import { readClock } from '../clock';
 
 /** Time limit in ms for a report to a breaker. */
 const REPORT_TIME_LIMIT = 500;
@@ -119,11 +120,11 @@ export class TemporalBreakers {
   ): Promise<BreakerStatus> {
     const command = { how, note, ...omitUndefined({ settings }) };
     checkCommand(key, command);
-    const asOf = Date.now();
+    const asOf = await readClock(this.client);
     try {
       const by = await answerBy(this.client, this.cadre, COMMAND_TIME_LIMIT);
       const state = await this.update<BreakerState>(OPERATE_UPDATE, key, command, by);
-      return this.statusOf({ key, state }, { asOf, running: true });
+      return await this.statusOf({ key, state }, { asOf, running: true });
     } catch (error) {
       const more = '; the command may still take effect once one does';
       throw refusedUpdate(error) ?? (await noAnswerError(error, this.client, `the breaker "${key}"`, more));
@@ -133,11 +134,13 @@ export class TemporalBreakers {
   /** Reads the breaker of `key`. A breaker that was never needed is closed. Throws InputInvalid, NoWorker, ServerUnreachable. */
   async read(key: string): Promise<BreakerStatus> {
     const handle = this.client.workflow.getHandle(breakerId(this.cadre, validKey('breaker', key)));
-    const asOf = Date.now();
+    const asOf = await readClock(this.client);
     try {
-      const { status } = await this.client.withDeadline(asOf + COMMAND_TIME_LIMIT, () => handle.describe());
+      const { status } = await this.client.withDeadline(Date.now() + COMMAND_TIME_LIMIT, () =>
+        handle.describe(),
+      );
       if (status.name !== 'RUNNING') {
-        return this.statusOf({ key, state: newBreaker() }, { asOf, running: false });
+        return await this.statusOf({ key, state: newBreaker() }, { asOf, running: false });
       }
       const deadline = await answerBy(this.client, this.cadre, COMMAND_TIME_LIMIT);
       const answer = await queryUntil<BreakerAnswer>(
@@ -146,7 +149,7 @@ export class TemporalBreakers {
         breakerQuery.name,
         deadline,
       );
-      return this.statusOf(answer, { asOf, running: true });
+      return await this.statusOf(answer, { asOf, running: true });
     } catch (error) {
       if (isNotFound(error)) return this.statusOf({ key, state: newBreaker() }, { asOf, running: false });
       throw await noAnswerError(error, this.client, `the breaker "${key}"`);
@@ -167,7 +170,7 @@ export class TemporalBreakers {
 
   /** Reads the breaker of `key` from its history. Throws ServerUnreachable. */
   async recorded(key: string): Promise<BreakerStatus> {
-    const asOf = Date.now();
+    const asOf = await readClock(this.client);
     const projection = new BreakerProjection();
     try {
       const facts = readFacts(this.client, breakerId(this.cadre, key), { firstRunId: PRESENT_RUN });
@@ -253,11 +256,11 @@ export class TemporalBreakers {
     );
   }
 
-  private statusOf(
+  private async statusOf(
     { key, state }: BreakerAnswer,
     { asOf, running }: Pick<BreakerStatus, 'asOf' | 'running'>,
-  ): BreakerStatus {
-    const now = Date.now();
+  ): Promise<BreakerStatus> {
+    const now = await readClock(this.client);
     const { phase, refused, opened, pacedUntil = 0 } = state;
     const next = nextProbeAt(state, now);
     return {

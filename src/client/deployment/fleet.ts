@@ -21,6 +21,7 @@ import { compareBy } from '../compare-by';
 import { listExecutions } from '../listing/list-executions';
 import { mapConcurrently } from '../../util/map-concurrently';
 import { omitUndefined } from '../../core/values/omit-undefined';
+import { readClock } from '../clock';
 
 /** Snapshot of a cadre. Times are in ms since 1970, by the server's clock. */
 export interface FleetCut extends CutSignals {
@@ -112,7 +113,7 @@ const CONCURRENT = 8;
  * invalid or future time, and the SDK's error if the server cannot list workflows.
  */
 export async function readFleetAt(client: Client, cadre: string, time?: number): Promise<FleetCut> {
-  const asOf = Date.now();
+  const asOf = await readClock(client);
   const at = checkedTime(time, asOf);
   const [executions, retention] = await Promise.all([openAt(client, cadre, at), readRetention(client)]);
   const from = retention === undefined ? undefined : asOf - retention;

@@ -2,6 +2,7 @@
 import type { Client } from '@temporalio/client';
 import { countOf } from '../../core/text/count-of';
 import type { FixedSelection } from '../../core/task/selection';
+import { readClock } from '../clock';
 
 const HOUR = 60 * 60 * 1000;
 /** A duration such as `30d` was turned into a time a moment before the check. */
@@ -24,7 +25,8 @@ export async function checkRetention(
 ): Promise<string | undefined> {
   if ((since ?? until) === undefined) return undefined;
   const retention = await readRetention(client);
-  if (retention === undefined || (since ?? 0) >= Date.now() - retention - TOLERANCE) return undefined;
+  if (retention === undefined || (since ?? 0) >= (await readClock(client)) - retention - TOLERANCE)
+    return undefined;
   const hours = Math.round(retention / HOUR);
   const length = hours % 24 === 0 ? countOf(hours / 24, 'day') : countOf(hours, 'hour');
   return `The range reaches beyond the server's retention of ${length}. Tasks that ended more than ${length} ago have expired, and are missing here`;

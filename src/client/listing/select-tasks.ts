@@ -3,7 +3,7 @@ import type { Client, WorkflowExecutionInfo } from '@temporalio/client';
 import { valueAt } from '../../core/values/json';
 import { BATCH_MEMO, BATCH_WORKFLOW, originalId } from '../../core/naming/names';
 import { omitUndefined } from '../../core/values/omit-undefined';
-import type { FixedSelection } from '../../core/task/selection';
+import { type FixedSelection, fixSelection } from '../../core/task/selection';
 import type { TaskLabels } from '../../core/task/labels';
 import { mapConcurrently } from '../../util/map-concurrently';
 import { unlessNotFound } from '../connection/grpc-status';
@@ -21,6 +21,7 @@ import { ranOnVersion } from './ran-on-version';
 import { labelsOfMemo, readLabels } from './read-labels';
 import { readThreadOfTask } from './read-thread';
 import { orUnreadable } from './unreadable-task';
+import { testClocks } from '../clock';
 
 /** A task with `unreadable` may or may not match. Report it, and do not act on it. */
 export interface SelectedTask extends TaskSummary {
@@ -105,8 +106,20 @@ export async function* selectEarlierTasks(
     yield* matches.filter(({ startedAt }) => startedAt < since);
 }
 
-/** Yields the first `limit` matches. */
-export async function* listSelected(
+/** Yields the first `limit` matches. Throws InputInvalid at once, or with the first item if the server skips time. */
+export function listSelected(
+  source: SelectionSource,
+  cadre: string,
+  options: ListOptions,
+): AsyncGenerator<TaskSummary> {
+  const clock = testClocks.get(source.temporal);
+  if (clock === undefined) return listMatches(source, cadre, fixSelection(options, Date.now()), options);
+  return (async function* () {
+    yield* listMatches(source, cadre, fixSelection(options, await clock.now()), options);
+  })();
+}
+
+async function* listMatches(
   source: SelectionSource,
   cadre: string,
   selection: FixedSelection,

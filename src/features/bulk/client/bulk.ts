@@ -25,6 +25,7 @@ import type { Action, BulkClient, TaskPreview } from './action';
 import { Cancel } from './cancel';
 import { Dismiss } from './dismiss';
 import { Retry } from './retry';
+import { readClock } from '../../../client/clock';
 
 export interface BulkOptions {
   /** The token of the preview. */
@@ -52,7 +53,7 @@ export async function previewBulk<Name extends AnyAction>(
   name: Name,
   given: TaskSelection,
 ): Promise<BulkPreview<Name>> {
-  const selection = requireSelection(name, given);
+  const selection = requireSelection(name, given, await readClock(client.temporal));
   const action: Action = new ACTIONS[name](client);
   const selected = new Map<string, SelectedTask>();
   for await (const task of action.select(selection))

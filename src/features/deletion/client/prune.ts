@@ -7,6 +7,7 @@ import { threadKey, threadWorkflowId } from '../../../core/thread/turn';
 import { isTurn } from '../../../core/thread/turn-of-task';
 import { type DeletingStore, OWNERS_FOLDER, canDelete } from '../../../storage/owner-folder';
 import { pruneUndoneWrites } from '../../../storage/knowledge/undone-writes';
+import type { ListedRecord } from '../../../storage/artifact-store';
 import { INDEX_PREFIX } from '../../../storage/task-index';
 import { THREADS_FOLDER, Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import { warnOfUnknown } from '../../../util/warn-of-options';
@@ -30,12 +31,13 @@ import { type StoredCopies, listOwnedCopies, readCopyOwner, removeOwnedCopies } 
 import { deleteRehearsal, previewRehearsalDeletion } from './delete-rehearsal';
 import { RehearsalRecords } from '../../rehearsal/client/rehearsal-records';
 import { parseWhen } from '../../../core/time/when';
+import { readClock, testClocks } from '../../../client/clock';
 
 const AT_ONCE = 16;
 /** A number without a unit may be an age or a time, whatever spaces and quotes surround it. */
 const BARE_NUMBER = /^[^\p{L}\d@]*\d+(?:\.\d+)?[^\p{L}\d]*$/u;
 
-export async function prune(client: BatchClient, options: PruneOptions): Promise<PruneReport> {
+export async function prune(given: BatchClient, options: PruneOptions): Promise<PruneReport> {
   warnOfUnknown('client.prune', options, {
     olderThan: true,
     remove: true,
@@ -46,14 +48,30 @@ export async function prune(client: BatchClient, options: PruneOptions): Promise
   const { keepThreads = false } = options;
   // Any other value would delete the threads that the caller means to keep.
   if (typeof keepThreads !== 'boolean') throw inputInvalid('`keepThreads`', 'true or false', keepThreads);
+  const client = withTestTimes(given);
   const pruning = new Pruning(
     new Surveyor(client, options.expired === true),
-    readCutoff(options, Date.now()),
+    readCutoff(options, await readClock(client.temporal)),
     keepThreads,
   );
   return withStores(client.artifacts, options.ledger, (stores) =>
     pruning.run(stores, options.remove === true),
   );
+}
+
+/**
+ * Returns a client whose store lists records with the times of a test server, if there is one. After skipped time,
+ * new records would otherwise count as old. Other readers compare these times with `Date.now()`.
+ */
+function withTestTimes(client: BatchClient): BatchClient {
+  const clock = testClocks.get(client.temporal);
+  if (clock === undefined) return client;
+  const listRecords = async function* (folder: string): AsyncIterable<ListedRecord> {
+    for await (const { name, writtenAt } of client.artifacts.listRecords?.(folder) ?? [])
+      yield { name, writtenAt: clock.writtenAt(name) ?? writtenAt };
+  };
+  const artifacts: unknown = Object.create(client.artifacts, { listRecords: { value: listRecords } });
+  return Object.create(client, { artifacts: { value: artifacts } }) as BatchClient;
 }
 
 /** Returns the time before which activity counts as old. Throws InputInvalid. */

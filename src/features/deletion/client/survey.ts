@@ -49,6 +49,7 @@ import { findEarlierActions } from './compat/earlier-actions';
 import { NOTHING_STORED, type StoredTask, readStoredTask } from './stored-task';
 import { type ThreadParts, isInThread, readThreadParts } from './thread-parts';
 import { readOtherInputs } from './compat/other-batch-inputs';
+import { readClock } from '../../../client/clock';
 
 /** Time in ms after which the server's list has the tasks that an ended task started. */
 const LIST_DELAY = 2000;
@@ -429,7 +430,8 @@ class Survey {
     const runs = generations.flat().filter(({ type }) => !SERVICE_WORKFLOWS.includes(type));
     if (runs.length === 0) return [];
     const from = runs.reduce((time, { startedAt }) => Math.min(time, startedAt), Infinity);
-    const to = runs.reduce((time, { endedAt = Date.now() }) => Math.max(time, endedAt), 0) + LATE_START;
+    const now = await readClock(this.client.temporal);
+    const to = runs.reduce((time, { endedAt = now }) => Math.max(time, endedAt), 0) + LATE_START;
     const others = (await this.surveyor.catalog.startedBetween(from, to)).filter(
       (run) => isStartedTask(run) && run.id !== id,
     );

@@ -27,6 +27,7 @@ import { type RehearsalWork, chooseChange } from './private-team';
 import { AT_ONCE, runBatch } from './run-batch';
 import { makeScoreText } from './score-text';
 import { selectCalls } from './select-calls';
+import { readClock } from '../../../client/clock';
 
 export async function rehearse(
   client: BatchClient & SelectionSource,
@@ -43,7 +44,7 @@ export async function rehearse(
   };
   const prefix = formatIdPrefix(makeFingerprint(options));
   const startedAt = Date.now();
-  const range = toIsoRange(fixSelection(pickSelection(options), startedAt));
+  const range = toIsoRange(fixSelection(pickSelection(options), await readClock(client.temporal)));
 
   await stopAbandoned(client);
   const earlier = mayContinue ? await findUnfinished(client, prefix, { source, change, signal }) : undefined;

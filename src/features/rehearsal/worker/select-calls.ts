@@ -17,6 +17,7 @@ import type { RecordedCall } from '../call/types';
 import { READS_AT_ONCE } from '../client/answer-store';
 import type { PlannedCall, RehearsalPlan } from '../client/rehearsal-records';
 import { type GivenOptions, pickSelection } from './check-options';
+import { readClock } from '../../../client/clock';
 
 interface Source {
   readonly id: string;
@@ -103,7 +104,7 @@ async function listSources(client: BatchClient & SelectionSource, options: Given
   };
   const sources = only
     ? [await findSource(client, only.id)]
-    : await select(fixSelection(pickSelection(options), Date.now()));
+    : await select(fixSelection(pickSelection(options), await readClock(client.temporal)));
   const since = sources[0]?.startedAt;
   // The batch of a map has another name and id. All other fields select it directly.
   if (since === undefined || (only ?? task) === undefined || only?.step !== undefined) return sources;

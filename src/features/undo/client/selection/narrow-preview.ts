@@ -27,6 +27,7 @@ import { type StoredPreview, requireSelection } from './preview-records';
 import { type PreviewRequest, buildPreview, previewSelection } from './preview-selection';
 import { RANGE_WARNINGS } from './range-warnings';
 import { type UndoClient, UndoRecords } from './undo-records';
+import { readClock } from '../../../../client/clock';
 
 export interface PreviewUndoOptions {
   /** The ids of the `effects` to keep, from an earlier preview of this selection. A run that lacks one of its ids is left out. */
@@ -65,7 +66,7 @@ export async function narrowPreview(
   const { origin, keys } = parseIds(ids);
   const narrows = token === undefined ? origin : await findFirstToken(client, token, origin);
   if (narrows === undefined) {
-    const selection = requireSelection('undo', given);
+    const selection = requireSelection('undo', given, await readClock(client.temporal));
     return buildPreview(client, { selection, given, selected: [], warnings: [NO_ROWS] });
   }
   const stored = await readFirst(client, narrows, given);

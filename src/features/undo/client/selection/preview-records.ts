@@ -13,6 +13,7 @@ import {
 import type { ArtifactStore } from '../../../../storage/artifact-store';
 import { digest } from '../../../../util/digest';
 import { selectionUndoId, tokenOfId } from '../../core/selection-undo';
+import { readClock } from '../../../../client/clock';
 
 export type Verb = 'undo' | 'retry' | 'cancel' | 'dismiss';
 
@@ -32,7 +33,11 @@ export interface StoredPreview<Preview> {
 }
 
 /** Throws InputInvalid, also for an empty selection. */
-export function requireSelection(verb: Verb, given: TaskSelection = {}): FixedSelection {
+export function requireSelection(
+  verb: Verb,
+  given: TaskSelection = {},
+  now: number = Date.now(),
+): FixedSelection {
   // A misspelled field would select more than the caller wants.
   if (
     typeof given !== 'object' ||
@@ -40,7 +45,7 @@ export function requireSelection(verb: Verb, given: TaskSelection = {}): FixedSe
     Object.keys(given).some((field) => !Object.hasOwn(SELECTION_FIELDS, field))
   )
     throw inputInvalid('the selection', `an object with some of ${SELECTION_KEYS.join(', ')}`, given);
-  const selection = fixSelection(given, Date.now());
+  const selection = fixSelection(given, now);
   if (!isEmptySelection(selection)) return selection;
   throw new CadreError(
     'InputInvalid',
@@ -94,7 +99,7 @@ export class PreviewRecords<Preview extends { readonly selection: FixedSelection
   /** Returns the preview that the token confirms. Throws InputInvalid if there is none, or if it has another selection. */
   async readShown(given: TaskSelection, verb: Verb): Promise<Preview> {
     const { client, token } = this;
-    const selection = requireSelection(verb, given);
+    const selection = requireSelection(verb, given, await readClock(client.temporal));
     const stored = await this.readPreview();
     if (stored === undefined)
       throw new CadreError(

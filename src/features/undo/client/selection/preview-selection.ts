@@ -25,6 +25,7 @@ import { warnOfRange } from './range-warnings';
 import { READS_AT_ONCE } from './run-undo';
 import { type UndoClient, UndoRecords } from './undo-records';
 import { warnOfLosses } from './warn-of-losses';
+import { readClock } from '../../../../client/clock';
 
 /** `before`: the number of earlier turns in its thread. */
 type SelectedTurn = { readonly run: SelectedRun; readonly before: number };
@@ -48,7 +49,7 @@ export async function previewSelection(
   source: UndoClient & SelectionSource,
   given: TaskSelection,
 ): Promise<PreviewWithEffects> {
-  const selection = requireSelection('undo', given);
+  const selection = requireSelection('undo', given, await readClock(source.temporal));
   const { selected, unreadable } = await findCallers(source, selection);
   const warnings = await warnOfRange(source, selection, selected);
   return buildPreview(source, { selection, given, selected, left: unreadable, warnings });
