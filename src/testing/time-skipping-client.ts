@@ -16,6 +16,7 @@ import {
 } from '@temporalio/client';
 import type { TestWorkflowEnvironment } from '@temporalio/testing';
 import { addInterceptor } from '../client/extensions/extend-client';
+import { CadreError } from '../core/errors/failures';
 import { msToTs } from '../core/time/sdk-time';
 import { omitUndefined } from '../core/values/omit-undefined';
 import { terminateWhenIdle } from './terminate-when-idle';
@@ -91,6 +92,13 @@ class SteppingWorkflowClient extends WorkflowClient {
       delay(10 * SHORTEST_STEP, undefined, { ref: false }),
     ]);
     return result;
+  }
+
+  /** Passes on an error that names a limit of the server. The SDK would replace its message. */
+  protected override rethrowGrpcError(...args: Parameters<WorkflowClient['rethrowGrpcError']>): never {
+    const [error] = args;
+    if (error instanceof CadreError && error.type === 'CallInvalid') throw error;
+    return super.rethrowGrpcError(...args);
   }
 
   private get testService(): TestService {

@@ -67,3 +67,11 @@ test("a breaker's status has the skipped time", async () => {
   const before = await team.environment.currentTimeMs();
   expect((await team.client.breakers.read('echo')).asOf).toBeGreaterThanOrEqual(before);
 });
+
+test('an unsupported visibility query names the limit', async () => {
+  const { workflow } = team.client.temporal;
+  const query = 'ExecutionStatus = "Running" ORDER BY StartTime DESC';
+  const limit = { message: expect.stringContaining('limit of the time-skipping test server') };
+  await expect(workflow.list({ query })[Symbol.asyncIterator]().next()).rejects.toMatchObject(limit);
+  await expect(workflow.count(query)).rejects.toMatchObject(limit);
+});
