@@ -44,6 +44,7 @@ import { type CadreWorkerOptions, warnOfElectionPrice, warnOfOptions } from '../
 import { type WorkerPart, watching, stopAfter, stoppable, leaderMembers } from '../workers/worker-parts';
 import { type Server, bundles, servedPools, serverOptions } from '../workers/queue-workers';
 import { StoreGate } from '../workers/store-gate';
+import { TemporalWatch } from '../workers/temporal-watch';
 import { warnOfDefaults } from '../workers/warn-of-defaults';
 import { WaitingParts } from '../workers/waiting-parts';
 import { assembleActivities } from './worker-activities';
@@ -236,6 +237,7 @@ export class CadreWorker {
         telemetry,
         ...leading,
         watching(breakers),
+        ...(options.lifetime === undefined ? [new TemporalWatch(client)] : []),
         ...ofAgents,
         ...(ofThrottles === undefined ? [] : [stopAfter(ofThrottles, ofAgents)]),
         ...(sweeps ? [new StartingSweep(client, cadre)] : []),

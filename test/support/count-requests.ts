@@ -38,7 +38,8 @@ export async function countRequests<Value>(
   grpc.makeUnaryRequest = function (path, ...args) {
     const done = args.pop() as (error: unknown, bytes?: Uint8Array) => void;
     const method = (path as string).split('/').at(-1) ?? '';
-    counts.calls.push(method);
+    // A worker with the same client sends this probe at any time.
+    if (method !== 'GetSystemInfo') counts.calls.push(method);
     return makeUnaryRequest.call(this, path, ...args, (error: unknown, bytes?: Uint8Array) => {
       if (bytes && method === 'ListWorkflowExecutions')
         counts.listed +=

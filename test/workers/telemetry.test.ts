@@ -2,6 +2,7 @@ import { type MetricMeter, noopMetricMeter } from '@temporalio/common';
 import type { LogEntry } from '@temporalio/worker';
 import { LABEL_VALUES_MAXIMUM, Metrics } from '../../src/activities/telemetry/metrics';
 import { readSpanReference, readTraceparent } from '../../src/core/tracing/task-trace';
+import { CadreError } from '../../src/core/errors/failures';
 import { logLine } from '../../src/workers/telemetry/log-line';
 import { metricsAddress } from '../../src/workers/telemetry/metrics-address';
 import { capturesContent, exporterKind, rootRatio } from '../../src/workers/telemetry/trace-settings';
@@ -121,7 +122,39 @@ describe('a log line', () => {
       detail: 'why',
     });
     meta['self'] = meta;
-    expect(JSON.parse(logLine(entry('a\nb', meta), 'json', false))).toEqual(fixed);
+    expect(JSON.parse(logLine(entry('a\nb', meta), 'json', false))).toEqual({
+      ...fixed,
+      workflowId: 'order',
+      detail: 'why',
+      self: '[not JSON]',
+    });
+  });
+
+  const socket = Object.assign(new Error('other side closed'), { code: 'UND_ERR_SOCKET' });
+  const loop = new Error('again');
+  loop.cause = loop;
+
+  test.each([
+    [
+      new TypeError('failed', { cause: socket }),
+      'TypeError: failed; caused by: other side closed (UND_ERR_SOCKET)',
+    ],
+    [
+      new Error('a', { cause: new Error('b', { cause: new Error('c') }) }),
+      'Error: a; caused by: b; caused by: c',
+    ],
+    [new Error('failed', { cause: 'no disk' }), 'Error: failed; caused by: no disk'],
+    [loop, 'Error: again'],
+    [
+      new Error('failed', { cause: new Error('GET https://ada:secret@example.com/v1?key=secret failed') }),
+      'Error: failed; caused by: GET https://[removed]@example.com/v1?[removed] failed',
+    ],
+    [
+      new CadreError('ModelUnavailable', 'no answer', { cause: socket }),
+      'CadreError: no answer; caused by: UND_ERR_SOCKET',
+    ],
+  ])('has the causes of an error (%#)', (error, text) => {
+    expect(JSON.parse(logLine(entry('Failed', { error }), 'json', false))).toMatchObject({ error: text });
   });
 
   test.each(['text', 'json'] as const)(

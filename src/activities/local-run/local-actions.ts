@@ -52,6 +52,7 @@ import { separatesAgents } from '../../core/task/replacement';
 import { type EarlyUndo, earlyUndoReason } from '../../core/saga/early-undo';
 import { flattensHandoffs } from '../../core/delegation/handoff-limits';
 import type { BoardPort } from '../../core/board/notes';
+import { logRowFailure } from './log-row-failure';
 import { openLocalBoard } from './local-board';
 
 export interface LocalRunOptions {
@@ -330,9 +331,7 @@ export class LocalActions {
       return [{ type: 'stepRefused', step, agent, ...refusal }];
     }
     if (!isRefusal(failure)) {
-      const { host, task, batch } = this.options;
       const thrown = sourceOfFailure(end.error);
-      if (batch && thrown.source) host.log.warn('A step of a row failed', { task, step, error: end.error });
       return [withSource(failureEvent(this.state, step, failure), thrown)];
     }
     this.refused.add(step);
@@ -381,11 +380,13 @@ export class LocalActions {
     work: Work,
     call: Omit<ActivityCall<Result>, 'task' | 'recordedUsage'>,
   ): Promise<void> {
-    const { team, task, retries, calls, wasInterrupted } = this.options;
+    const { team, host, task, retries, calls, wasInterrupted } = this.options;
     const activity = {
       ...call,
       task,
       wasInterrupted,
+      onFailure: (error: unknown, attempt: number) =>
+        logRowFailure(host.log, { task, step: call.id, agent: call.agent, attempt }, error),
       recordedUsage: () => team.recordedUsage(recordsOf(this.state, call.key), calls),
     };
     return new Retries(activity, work, this.log, team.isolation, retries !== undefined).execute();

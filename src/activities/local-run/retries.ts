@@ -36,6 +36,8 @@ export interface ActivityCall<Result> extends Pick<AttemptInfo, 'id' | 'agent' |
   recordedUsage(): Promise<readonly ModelUsage[]>;
   /** Returns true if `error` interrupts the activity instead of failing it. */
   interrupts?(error: unknown): boolean;
+  /** Gets the error of each attempt that counts. */
+  onFailure?(error: unknown, attempt: number): void;
   /** Records the end of the activity. */
   ended(end: ActivityEnd<Result>): void;
 }
@@ -167,6 +169,7 @@ export class Retries<Result> {
       return undefined;
     }
     const attemptsUsed = this.attempts.attemptsUsed + 1;
+    call.onFailure?.(error, attemptsUsed);
     const wait = retryDelay(error, call.policy.retry, attemptsUsed);
     if (wait !== undefined && Date.now() + wait < deadline) {
       this.save({ ...this.attempts, attemptsUsed, nextAt: Date.now() + wait });

@@ -61,6 +61,7 @@ import {
   withOrigin,
 } from './choose-model';
 import { readMiddlewareLimit } from './middleware-limit';
+import { reportHang, reportUnusable } from './model-outages';
 import { type PricedCall, priceCall } from './price-call';
 import { type LiveResponse, type OpenModel, receiveAnswer, sendCall } from './send-call';
 import { recordUnparsable, throwIfUnparsable } from './unparsable-answer';
@@ -166,7 +167,7 @@ export class ModelCalls {
         return answer;
       } catch (error) {
         if (context.signal.aborted || !(isDown(error) || isUnusable(choice, error))) throw error;
-        if (isUnusable(choice, error)) context.log.warn('A model of the list cannot be used', { error });
+        if (isUnusable(choice, error)) reportUnusable(choice.name, error, context.log);
         errors.push(error);
       }
     }
@@ -182,7 +183,7 @@ export class ModelCalls {
     const { artifacts } = this.conversation.context;
     const request = await withNativeDocuments(adaptRequest(choice, given), model.model.provider, artifacts);
     const system = request.prompt.length === given.prompt.length ? this.readSystem(given) : undefined;
-    const limit = choice.isOnly ? undefined : this.limitTime(given.abortSignal);
+    const limit = choice.isOnly ? undefined : this.limitTime(choice.name, given.abortSignal);
     this.isCalling = true;
     try {
       const limited = limit === undefined ? request : { ...request, abortSignal: limit.signal };
@@ -353,7 +354,10 @@ export class ModelCalls {
     return prompt.length - system.length === this.viewLength ? system : undefined;
   }
 
-  private limitTime(given: AbortSignal | undefined): {
+  private limitTime(
+    model: string,
+    given: AbortSignal | undefined,
+  ): {
     readonly signal: AbortSignal;
     readonly abort: (reason: Error) => void;
     readonly timer: NodeJS.Timeout | undefined;
@@ -365,7 +369,9 @@ export class ModelCalls {
     const onHang = (): void => {
       // On a busy worker, the time limit could otherwise end the attempt before the next model gets the call.
       this.attempt?.restartTime();
-      abort(new Error(`The call made no progress for ${Math.round(limit / 1000)} s`));
+      const reason = new Error(`The call made no progress for ${Math.round(limit / 1000)} s`);
+      reportHang(model, reason);
+      abort(reason);
     };
     const signal = given === undefined ? controller.signal : AbortSignal.any([given, controller.signal]);
     return { signal, abort, timer: limit <= TIMER_MAXIMUM ? setTimeout(onHang, limit) : undefined };

@@ -20,6 +20,7 @@ import { withSupportedEffort } from '../providers/supported-effort';
 import { withTextFiles } from '../providers/text-files';
 import { type OnPiece, isContent } from '../streamed';
 import { noteMiddlewareLimit } from './middleware-limit';
+import { watchModel } from './model-outages';
 import type { PricedModel } from './price-call';
 
 type Answer = LanguageModelV3GenerateResult;
@@ -80,7 +81,8 @@ export async function sendCall(
       throw modelFailure(error, name);
     }
   };
-  return stream === true ? showPieces(context, send, describe, mustHold) : send(stream || undefined);
+  const sending = stream === true ? showPieces(context, send, describe, mustHold) : send(stream || undefined);
+  return watchModel(name, params.abortSignal, sending);
 }
 
 /** Shows a recorded answer to the task's readers, and returns it in the form of the AI SDK. */

@@ -5,6 +5,7 @@ import type { EmbeddingModelOption } from '../../activities/model-access';
 import { CadreError } from '../../core/errors/failures';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { compatibleSdk } from '../ai-sdk';
+import { watchModel } from '../call/model-outages';
 import { modelFailure } from '../model-failure';
 import { MODEL_OBJECTS, isModelObject } from '../providers/model-object';
 import { noteStatedCost, withStatedCost } from '../cost/stated-cost';
@@ -53,6 +54,18 @@ function embed(
   const price = priceOf(name);
   // A token is at least one byte long.
   const most = values.reduce((sum, value) => sum + Buffer.byteLength(value) + SPECIAL_TOKENS, 0);
+  const send = async (): Promise<EmbeddingModelV3Result> => {
+    try {
+      const result = await model.doEmbed({ ...options, abortSignal: signal });
+      const { embeddings, usage, providerMetadata } = noteStatedCost(result, name);
+      // Some local models return typed arrays, which JSON would turn into objects.
+      const vectors = embeddings.map((vector) => Array.from(vector));
+      return { embeddings: vectors, ...omitUndefined({ usage, providerMetadata }), warnings: [] };
+    } catch (error) {
+      signal.throwIfAborted();
+      throw modelFailure(error, name);
+    }
+  };
   return guardedCalls(scope, signal).run<EmbeddingModelV3Result>({
     kind: 'model',
     trace: { operation: 'embeddings' },
@@ -62,18 +75,7 @@ function embed(
       ...reserveFor({ inputTokens: most, outputTokens: 0 }, price),
       ...(price === undefined ? { unpriced: true } : {}),
     },
-    run: async () => {
-      try {
-        const result = await model.doEmbed({ ...options, abortSignal: signal });
-        const { embeddings, usage, providerMetadata } = noteStatedCost(result, name);
-        // Some local models return typed arrays, which JSON would turn into objects.
-        const vectors = embeddings.map((vector) => Array.from(vector));
-        return { embeddings: vectors, ...omitUndefined({ usage, providerMetadata }), warnings: [] };
-      } catch (error) {
-        signal.throwIfAborted();
-        throw modelFailure(error, name);
-      }
-    },
+    run: () => watchModel(name, signal, send()),
     usageOf: ({ usage: { tokens } = { tokens: most }, providerMetadata }) => {
       const inputTokens = Number.isSafeInteger(tokens) && tokens >= 0 ? tokens : most;
       return withStatedCost(usageOf(name, { inputTokens, outputTokens: 0 }, price), { providerMetadata });

@@ -21,6 +21,7 @@ import { Secrets } from '../../core/text/secrets';
 import { type TaskScope, scopeFields } from '../../core/task/task-scope';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { HIDDEN, OAuthWatch } from './mcp-oauth';
+import { findSystemCode, reportMcpAnswer, reportMcpFailure } from './mcp-outages';
 import { dependsOnScope, loadAuthProvider, loadHeaders } from './mcp-scope';
 import type { McpAddress, McpProgram, McpServer } from './mcp-server';
 import { omitUndefined } from '../../core/values/omit-undefined';
@@ -121,13 +122,19 @@ export class McpConnections {
     clearTimeout(connection.timer);
     try {
       const client = await orAborted(connection.opening, signal);
-      return await work({ client, secrets: connection.secrets }).catch((error: unknown) => {
+      const result = await work({ client, secrets: connection.secrets }).catch((error: unknown) => {
         signal.throwIfAborted();
-        if (!isAnswer(error)) this.retire(connection);
+        if (isAnswer(error)) reportMcpAnswer(name);
+        else {
+          this.retire(connection);
+          reportMcpFailure(name, { error, isShared: connection.scope === undefined });
+        }
         throw (
           loginFailure(error, name, connection.oauth) ?? callFailure(error, name, client, connection.secrets)
         );
       });
+      reportMcpAnswer(name);
+      return result;
     } finally {
       connection.users -= 1;
       this.rest(connection);
@@ -155,7 +162,9 @@ export class McpConnections {
       scope,
       opening: opening.catch((error: unknown) => {
         this.retire(connection);
-        throw loginFailure(error, name, oauth) ?? unavailable(error, name, secrets, said.text);
+        const unopened = loginFailure(error, name, oauth) ?? unavailable(error, name, secrets, said.text);
+        reportMcpFailure(name, { error, isShared: scope === undefined, unopened });
+        throw unopened;
       }),
       secrets,
       oauth,
@@ -441,7 +450,9 @@ function unavailable(error: unknown, name: string, secrets: Secrets, said: strin
   // The MCP client wraps errors that `fetch` throws during the handshake.
   const own = [error, valueAt(error, ['cause']), valueAt(error, ['data', 'cause'])].find(isCadreError);
   if (own !== undefined) return own;
-  const problem = failureInfo(error).message;
+  const { message } = failureInfo(error);
+  const code = findSystemCode(error) ?? '';
+  const problem = message.includes(code) ? message : `${message} (${code})`;
   const all = secrets.hide(said === '' ? problem : `${problem}; its output: ${said}`);
   const words = oneLine(all, MESSAGE_MAXIMUM_LENGTH);
   return new CadreError('ToolsUnavailable', `The MCP server "${name}" cannot be reached: ${words}`);

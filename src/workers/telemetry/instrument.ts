@@ -24,12 +24,16 @@ import {
   spanOfTask,
 } from '../../core/tracing/task-trace';
 import { otelApi } from '../../util/otel-api';
+import { OUTAGES } from '../../util/outage-log';
+import { logAttempts } from './log-attempts';
 import { startTracing } from './tracing';
 import { parseRowId } from '../../core/task/rows';
 
 /** Creates a worker of the class `workers`, with the telemetry of this process. */
 export async function createInstrumented(workers: typeof Worker, options: WorkerOptions): Promise<Worker> {
-  return workers.create(instrument(options));
+  OUTAGES.log = Runtime.instance().logger;
+  const activity = [logAttempts, ...(options.interceptors?.activity ?? [])];
+  return workers.create(instrument({ ...options, interceptors: { ...options.interceptors, activity } }));
 }
 
 /** Returns `options` unchanged if there are no traces, metrics or JSON logs. */

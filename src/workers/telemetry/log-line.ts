@@ -2,12 +2,14 @@
 import type { LogEntry } from '@temporalio/worker';
 import { failureInfo } from '../../core/errors/failure-info';
 import { sourceOfFailure } from '../../core/source/error-source';
+import { formatError } from './format-error';
 
 export type LogFormat = 'text' | 'json';
 
 type Attributes = Readonly<Record<string, unknown>>;
 
 const HIDDEN = '[hidden]';
+const NOT_JSON = '[not JSON]';
 
 /** Attributes whose text is an id or a name. With encryption, the text of all others is hidden. */
 const WITHOUT_CONTENT = new Set([
@@ -55,7 +57,7 @@ export function logLine(entry: LogEntry, format: LogFormat, hidesContent: boolea
   const fixed = { time, level, message, task, trace_id: traceId, span_id: spanId };
   // An attribute cannot replace a fixed field. An attribute `message` becomes `detail`.
   const detail = rest['message'];
-  return `${jsonOf({ ...fixed, ...rest, ...fixed, detail }, fixed)}\n`;
+  return `${jsonOf({ ...fixed, ...rest, ...fixed, detail })}\n`;
 }
 
 function withoutContent(attributes: Attributes): Attributes {
@@ -67,12 +69,22 @@ function withoutContent(attributes: Attributes): Attributes {
   return Object.fromEntries(Object.entries(attributes).map(([name, value]) => [name, shown(name, value)]));
 }
 
-/** Returns `fallback` as JSON if the attributes are circular. */
-function jsonOf(attributes: Attributes, fallback: Attributes = {}): string {
+/** Replaces each attribute that cannot be written, such as a circular one. */
+function jsonOf(attributes: Attributes): string {
   try {
     return JSON.stringify(attributes, readableAttribute);
   } catch {
-    return JSON.stringify(fallback);
+    const entries = Object.entries(attributes).map(([name, one]) => [name, isWritable(one) ? one : NOT_JSON]);
+    return JSON.stringify(Object.fromEntries(entries), readableAttribute);
+  }
+}
+
+function isWritable(value: unknown): boolean {
+  try {
+    JSON.stringify(value, readableAttribute);
+    return true;
+  } catch {
+    return false;
   }
 }
 
@@ -80,5 +92,5 @@ function jsonOf(attributes: Attributes, fallback: Attributes = {}): string {
 function readableAttribute(key: string, value: unknown): unknown {
   if (key === 'taskToken') return undefined;
   if (typeof value === 'bigint') return String(value);
-  return value instanceof Error ? `${value.name}: ${value.message}` : value;
+  return value instanceof Error ? formatError(value) : value;
 }

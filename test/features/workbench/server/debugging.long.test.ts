@@ -226,7 +226,7 @@ test('a row of a batch has a timeline, messages and the line of its error', asyn
   ]);
   expect((await row.calls('guide', { messages: true }))[3]?.messages).toHaveLength(4);
   expect((await cli.run(['show', row.id])).stdout).toContain(`\n  thrown at ${at('agent')}\n`);
-  await worker.says(new RegExp(`A step of a row failed .*"source":"${at('agent')}"`));
+  await worker.says(new RegExp(`An attempt of a row failed .*"source":"${at('agent')}"`));
 });
 
 test('the timeline of a row that has become a task starts with its earlier steps', async () => {
