@@ -140,8 +140,8 @@ describe('a log line', () => {
       'TypeError: failed; caused by: other side closed (UND_ERR_SOCKET)',
     ],
     [
-      new Error('a', { cause: new Error('b', { cause: new Error('c') }) }),
-      'Error: a; caused by: b; caused by: c',
+      new Error('one', { cause: new Error('two', { cause: new Error('three') }) }),
+      'Error: one; caused by: two; caused by: three',
     ],
     [new Error('failed', { cause: 'no disk' }), 'Error: failed; caused by: no disk'],
     [loop, 'Error: again'],
