@@ -37,7 +37,7 @@ async function listVersions(
   const transcript = {
     exchanges,
     steps: Array(steps),
-    view: { earlier: { model: agentModel || model } },
+    view: { earlier: { model: agentModel || model, history: { blocks: [] } } },
     setView: ({ earlier }: { earlier: { model: string } }) => expect(earlier.model).toBe(model),
   };
   const content = new RefusedContent(
