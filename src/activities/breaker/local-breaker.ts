@@ -89,6 +89,8 @@ export class LocalBreaker {
   private turnedAwaySince: number | undefined;
   /** Kind of state in the last answer of the shared breaker. */
   private lastKind: BreakerView['kind'] = 'closed';
+  /** True if the shared breaker has not answered the last report. */
+  private isAlone = false;
   /** Number of admitted calls that have not ended. */
   private underWay = 0;
   /** Number of probes among them. `state` cannot count them, because each answer replaces its permits. */
@@ -106,11 +108,13 @@ export class LocalBreaker {
     this.exchange = new FleetExchange(this.unreported, tell, dependencies, {
       beforeReport: () => this.settle(),
       answered: (askers, reply) => {
+        this.isAlone = false;
         this.hear(reply.view);
         this.answer(askers, reply);
       },
       unanswered: (askers) => {
         this.unconfirmed = false;
+        this.isAlone = true;
         this.answerAlone(askers);
       },
     });
@@ -224,8 +228,11 @@ export class LocalBreaker {
   }
 
   /** Refuses a call for `wait` ms plus a random time. */
-  refuse(why: RefusalCause, wait: number): Admission & { kind: 'refused' } {
+  refuse(why: RefusalCause, wanted: number): Admission & { kind: 'refused' } {
     this.unreported.addRefusal();
+    // A worker that decides alone can double its cooldown many times in a second. The shared breaker may close sooner.
+    const isGuess = this.isAlone && why === 'open';
+    const wait = isGuess ? Math.min(wanted, 2 * this.settings.cooldown) : wanted;
     const jitter = Math.min(JITTER_MAXIMUM, Math.max(JITTER_MINIMUM, JITTER * wait));
     const { phase } = this.state;
     const because = phase.kind === 'open' || phase.kind === 'halfOpen' ? { because: phase.why } : {};

@@ -721,6 +721,17 @@ describe('if the shared breaker does not answer', () => {
     expect(await asked).toMatchObject({ kind: 'admitted', probe: { own: true } });
   });
 
+  test('failed probes of the worker send no step away for more than two cooldowns', async () => {
+    const stage = new Stage({ cooldownMax: 600_000 });
+    await stage.openAlone();
+    for (let probes = 0; probes < 5; probes += 1) {
+      const asked = stage.ask();
+      await stage.last.fail();
+      stage.breaker.record(admitted(await asked), 'failure');
+    }
+    expect(await stage.breaker.afterProbe(false)).toMatchObject(refused('open', 20_000) as object);
+  });
+
   test.each([
     ['success', { kind: 'admitted' }],
     ['failure', refused('open', 20_000)],
