@@ -110,8 +110,14 @@ function reasonIn(error: unknown): string | undefined {
   if (!isRefused && findSoleError(body) === undefined) return undefined;
   if (body !== undefined) return wordsOf(body);
   const isPlainText = !/^\s*[<{[]/.test(responseBody);
-  return isPlainText ? wordsOf(responseBody) : undefined;
+  return isPlainText
+    ? wordsOf(responseBody.slice(0, PLAIN_TEXT_MAXIMUM).replaceAll(LONG_TOKEN, '[removed]'))
+    : undefined;
 }
+
+const PLAIN_TEXT_MAXIMUM = 2000;
+/** A proxy may repeat a key without naming it. */
+const LONG_TOKEN = /\b(?=[\w-]*\d)[\w-]{24,}/g;
 
 /** Collects the messages in an error body. FastAPI uses `msg` for the problem with a field. */
 function wordsOf(body: unknown): string | undefined {

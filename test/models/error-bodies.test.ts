@@ -56,7 +56,16 @@ describe.each(MODELS)('%s', (provider, open) => {
       ['429 in a 500', coded(429, 500), 429, 'limited', true],
       ['502 in a 200', coded(502), 502, 'failure', false],
       ['401 in a 200', coded(401), 401, 'final', true],
-      ['an error without a status', raw({ error: WORDS }), 200, 'failure', false],
+      ['an error without a status', raw({ error: WORDS }), 502, 'failure', false],
+      [
+        'an error next to no choices',
+        raw({ choices: [], error: { code: 429, message: WORDS } }),
+        429,
+        'limited',
+        true,
+      ],
+      ['500 in a 504', coded(500, 504), 504, 'failure', false],
+      ['400 in a 429', coded(400, 429), 429, 'limited', true],
       ['a name in a 413', coded('rate_limit_exceeded', 413), 413, 'final', true],
       [
         'plain text',
@@ -94,6 +103,19 @@ test('a model with middleware asks for a whole answer next, whose error is class
   const next = () => classify(ask(opened, 'own/wrapped', true, coded(429)));
   expect(await next()).toMatchObject({ outcome: 'failure' });
   expect(await next()).toMatchObject({ outcome: 'limited', message: expect.stringContaining(WORDS) });
+});
+
+test('an error next to a usage may be paid', async () => {
+  const reply = raw({ error: { code: 500, message: WORDS }, usage: { completion_tokens: 4000 } });
+  const asking = ask(await openModel('compatible/any'), 'compatible/usage', false, reply);
+  expect(await classify(asking)).toMatchObject({ outcome: 'failure', isFree: false });
+});
+
+test('a key in plain text is not quoted', async () => {
+  const body = `Unauthorized: ${'a1'.repeat(16)} is not valid`;
+  const reply = { kind: 'raw', status: 401, body, contentType: 'text/plain' } as const;
+  const { message } = await classify(ask(await openModel('compatible/any'), 'compatible/key', true, reply));
+  expect(message).toBe('compatible/key answered 401: Unauthorized: [removed] is not valid');
 });
 
 test('a page of HTML is not quoted', async () => {

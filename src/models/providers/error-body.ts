@@ -1,8 +1,8 @@
 /** Reads responses that have only an error. Some gateways send them with status 200, and the real status in the body. */
 import { isRecord, parseJson, valueAt } from '../../core/values/json';
 
-/** The fields in which the providers' APIs return an answer. */
-const ANSWER_FIELDS: readonly string[] = ['choices', 'output', 'content', 'candidates', 'data'];
+/** The fields in which the providers' APIs return an answer, or what it has cost. */
+const ANSWER_FIELDS: readonly string[] = ['choices', 'output', 'content', 'candidates', 'data', 'usage'];
 
 /** Codes and types that stand for a status. */
 const NAMED_STATUSES: ReadonlyMap<unknown, number> = new Map([
@@ -20,7 +20,13 @@ const NAMED_STATUSES: ReadonlyMap<unknown, number> = new Map([
 export function findSoleError(body: unknown): unknown {
   const one: unknown = Array.isArray(body) ? body[0] : body;
   if (!isRecord(one) || !one['error']) return undefined;
-  return ANSWER_FIELDS.some((field) => one[field]) ? undefined : one['error'];
+  // The Responses API returns a failed answer in this form, and the AI SDK reads it.
+  if (one['object'] === 'response') return undefined;
+  return ANSWER_FIELDS.some((field) => isFilled(one[field])) ? undefined : one['error'];
+}
+
+function isFilled(value: unknown): boolean {
+  return Array.isArray(value) ? value.length > 0 : Boolean(value);
 }
 
 /** Returns the status that the error in `body` states, or else `sent`, the status of the response. */
@@ -30,17 +36,16 @@ export function readStatus(body: unknown, sent: number): number {
   const stated = fields
     .map(Number)
     .find((status) => Number.isInteger(status) && status >= 400 && status < 600);
-  if (stated !== undefined) return stated;
+  // A rate limit is waited out, and a gateway's 504 may be paid, whatever the body says.
+  const isSentSafer = sent === 429 || (sent >= 500 && Number(stated) >= 500);
+  if (stated !== undefined && !isSentSafer) return stated;
   // A name is less exact than a status. Groq calls a request that is too large `rate_limit_exceeded`.
   if (sent >= 400) return sent;
   return fields.map((name) => NAMED_STATUSES.get(name)).find(Boolean) ?? sent;
 }
 
-/**
- * Returns `response`, or throws if it has status 200 and only an error. The error has the fields of the AI SDK's own.
- * The AI SDK would discard such a body if it has asked for a stream.
- */
-export async function throwIfError(response: Response): Promise<Response> {
+/** Gives a response with status 200 and only an error the status of that error. The AI SDK would discard its body. */
+export async function withStatusOfError(response: Response): Promise<Response> {
   const isJson = response.headers.get('content-type')?.startsWith('application/json') === true;
   if (response.status !== 200 || !isJson) return response;
   let bytes: ArrayBuffer;
@@ -50,28 +55,23 @@ export async function throwIfError(response: Response): Promise<Response> {
     // The connection broke. The AI SDK reports that with the status, which shows that the call may be paid.
     return new Response(new ReadableStream({ start: (body) => body.error(error) }), response);
   }
-  const responseBody = new TextDecoder().decode(bytes);
-  const data = parseJson(responseBody);
-  if (findSoleError(data) === undefined) return new Response(bytes, response);
-  const responseHeaders = Object.fromEntries(response.headers);
-  const statusCode = readStatus(data, response.status);
-  throw Object.assign(new Error('the response has only an error'), {
-    statusCode,
-    responseHeaders,
-    responseBody,
-    data,
-  });
+  const body = parseJson(new TextDecoder().decode(bytes));
+  if (findSoleError(body) === undefined) return new Response(bytes, response);
+  // An error without a status counts as that of a gateway: it is retried, and may be paid.
+  const stated = readStatus(body, 200);
+  return new Response(bytes, { status: stated === 200 ? 502 : stated, headers: response.headers });
 }
 
 /**
- * Returns a copy of a model of the AI SDK whose responses pass {@link throwIfError}. Returns other models unchanged,
+ * Returns a copy of a model of the AI SDK whose responses pass {@link withStatusOfError}. Returns other models unchanged,
  * such as a wrapper, whose `fetch` is out of reach.
  */
 export function withErrorBodies<Model extends object>(model: Model): Model {
   const config: unknown = Reflect.get(model, 'config');
   if (!isRecord(config) || !('fetch' in config) || !isCopyable(model)) return model;
   const own = config['fetch'] as typeof fetch | undefined;
-  const checked: typeof fetch = async (address, init) => throwIfError(await (own ?? fetch)(address, init));
+  const checked: typeof fetch = async (address, init) =>
+    withStatusOfError(await (own ?? fetch)(address, init));
   return Object.create(Reflect.getPrototypeOf(model), {
     ...Object.getOwnPropertyDescriptors(model),
     config: { value: { ...config, fetch: checked }, enumerable: true },

@@ -2,7 +2,7 @@
  * `fetch` for model providers. It does not follow redirects and has no timeout except that of the step's
  * attempt.
  */
-import { throwIfError } from './error-body';
+import { withStatusOfError } from './error-body';
 
 /** Symbol under which Node's `fetch` stores its dispatcher. Programs replace it to use a proxy. */
 const DISPATCHER = Symbol.for('undici.globalDispatcher.1');
@@ -17,7 +17,7 @@ interface Dispatcher {
 export const providerFetch: typeof fetch = async (address, init) => {
   // With `redirect: 'error'`, Node 20 ignores an abort of the response after a garbage collection.
   const response = await fetch(address, { ...init, redirect: 'manual', ...withoutTimeouts() });
-  if (!REDIRECTS.includes(response.status)) return throwIfError(response);
+  if (!REDIRECTS.includes(response.status)) return withStatusOfError(response);
   await response.body?.cancel();
   throw new TypeError('fetch failed', { cause: new Error('unexpected redirect') });
 };
