@@ -124,7 +124,6 @@ export class CadreWorker {
       );
     checkSdk();
     checkNodeMembers();
-    containStrayRejections();
     // The main pool runs the tasks of a batch's rows.
     const servesMain = roles.includes('agents') && (options.serve?.includes(MAIN) ?? true);
     if (roles.includes('workflows') || servesMain) checkRuntime(options.tasks ?? []);
@@ -287,6 +286,7 @@ export class CadreWorker {
    * if a worker on another machine has started at the same time.
    */
   async run(): Promise<void> {
+    const stopContaining = containStrayRejections();
     const running = this.members.map((member) => member.run());
     try {
       await Promise.all(running);
@@ -294,6 +294,7 @@ export class CadreWorker {
       // If one part fails, the others must not continue without it.
       this.shutdown();
       await Promise.allSettled(running);
+      stopContaining();
       this.deaths.close();
       const closing = Promise.all([
         this.breakers.settled(),

@@ -28,7 +28,7 @@ export class OutageLog {
   /** `log`: undefined while the process has no worker. */
   constructor(public log?: WarningLog) {}
 
-  /** `subject` identifies the dependency and starts the message, such as `The model openai/gpt-5`. */
+  /** `subject` identifies the dependency and starts the message, such as `The model openai/gpt-6-luna`. */
   noteFailure(subject: string, cause: string, attributes: Record<string, unknown> = {}): void {
     if (this.log === undefined) return;
     const known = this.outages.get(subject);

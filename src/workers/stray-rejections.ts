@@ -1,9 +1,10 @@
 /**
  * Keeps the process alive if code in an activity leaves a rejection unhandled. Otherwise one forgotten `await` would end
- * the steps of all tasks, on every worker that gets the retry. Node calls the listeners in the context of the promise.
+ * the steps of all tasks, on every worker that gets the retry.
  */
-import { log } from '@temporalio/activity';
-import { findActivityInfo } from '../util/sdk-internals/sdk-activity';
+import { promiseHooks } from 'node:v8';
+import type { Context } from '@temporalio/activity';
+import { findActivity } from '../util/sdk-internals/sdk-activity';
 
 type Listener = NodeJS.UnhandledRejectionListener;
 
@@ -12,23 +13,50 @@ const OWN = Symbol.for('cadre.strayRejections');
 /** With these flags, Node does not end the process for a rejection. */
 const LENIENT = /--unhandled-rejections[= ](?:warn|none)/;
 
+/** Before that version, Node calls the listeners in the context in which the promise was made. */
+const LOSES_CONTEXT = Number.parseInt(process.versions.node, 10) >= 24;
+
+/** The activity in which each promise was made. A shared connection may reject it from outside of any activity. */
+const origins = new WeakMap<Promise<unknown>, Context>();
+let workers = 0;
+let stopNoting: (() => void) | undefined;
+
+function noteOrigin(promise: Promise<unknown>): void {
+  const activity = findActivity();
+  if (activity !== undefined) origins.set(promise, activity);
+}
+
+function findOrigin(promise: Promise<unknown>): Context | undefined {
+  return origins.get(promise) ?? findActivity();
+}
+
 const onRejection: Listener = Object.assign(
-  (error: unknown): void => {
-    const info = findActivityInfo();
-    if (info === undefined) return passOn(error);
+  (error: unknown, promise: Promise<unknown>): void => {
+    const activity = findOrigin(promise);
+    if (activity === undefined) return passOn(error);
     // The log's own attributes name only the batch of a row.
-    const task = info.workflowExecution?.workflowId;
-    log.warn('A promise was rejected while nothing awaited it. The step continues', { task, error });
+    const task = activity.info.workflowExecution?.workflowId;
+    const message = 'A promise was rejected while nothing awaited it. The step continues';
+    activity.log.warn(message, { task, error });
   },
   { [OWN]: true },
 );
 
-/** Listens for rejections, once per process. */
-export function containStrayRejections(): void {
-  if (process.listeners('unhandledRejection').includes(onRejection)) return;
-  process.on('unhandledRejection', onRejection);
-  // A step may await the promise later. Without a listener, Node warns of that.
-  process.on('rejectionHandled', () => undefined);
+/** Must run when a worker starts. Returns the function for its end. The listener stays, because a promise may outlast it. */
+export function containStrayRejections(): () => void {
+  if (!process.listeners('unhandledRejection').includes(onRejection)) {
+    process.on('unhandledRejection', onRejection);
+    // A step may await the promise later. Without a listener, Node warns of that.
+    process.on('rejectionHandled', () => undefined);
+  }
+  workers += 1;
+  if (LOSES_CONTEXT) stopNoting ??= promiseHooks.onInit(noteOrigin) as () => void;
+  return () => {
+    workers -= 1;
+    if (workers > 0) return;
+    stopNoting?.();
+    stopNoting = undefined;
+  };
 }
 
 /** Does what Node does with a rejection if Cadre does not listen. */
@@ -47,7 +75,7 @@ export function shieldListeners(): void {
   for (const listener of process.listeners('unhandledRejection')) {
     if (OWN in listener || shielded.has(listener)) continue;
     const outsideActivities: Listener = (error, promise) => {
-      if (findActivityInfo() === undefined) listener.call(process, error, promise);
+      if (findOrigin(promise) === undefined) listener.call(process, error, promise);
     };
     shielded.add(outsideActivities);
     process.off('unhandledRejection', listener);

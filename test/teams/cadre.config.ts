@@ -78,7 +78,10 @@ function fail(message: string): never {
   throw ApplicationFailure.nonRetryable(message, 'Scripted');
 }
 
-async function cancel({ action }: { readonly action: string }, { task, signal }: AgentContext): Promise<void> {
+async function cancel(
+  { action }: { readonly action: string },
+  { task, signal }: AgentContext,
+): Promise<void> {
   const isCancelled = await report<boolean>(task, { type: 'cancel', key: action }, signal);
   if (!isCancelled) fail('The undo was rejected');
 }

@@ -96,14 +96,17 @@ function deferIfNotAtFault(attempt: FailedAttempt, error: unknown): Error | unde
 
 /** Returns the failure with which the step pauses, if an extra attempt follows. */
 function deferToExtraAttempt(
-  { scope, limits, number, handBack }: FailedAttempt,
+  { scope, envelope, limits, number, handBack }: FailedAttempt,
   error: unknown,
 ): Error | undefined {
   if (!limits.getsExtraAttempts?.()) return undefined;
   const pause = deferForOutage(error, number, handBack.keptWithResults());
+  if (pause === undefined) return undefined;
+  // The provider's message may quote a row.
+  const cause = scope.rowCalls === undefined ? { error: pause } : { type: failureInfo(error).type };
   // The SDK does not log a refusal.
-  if (pause !== undefined)
-    scope.log.warn('An attempt has failed in an outage, so the step pauses', { error: pause });
+  const attributes = { task: scope.task, step: envelope.step, attempt: number, ...cause };
+  scope.log.warn('An attempt has failed in an outage, so the step pauses', attributes);
   return pause;
 }
 

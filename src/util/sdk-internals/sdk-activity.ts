@@ -14,6 +14,11 @@ export function findActivityInfo(): Info | undefined {
   return asyncLocalStorage.getStore()?.info;
 }
 
+/** Returns undefined outside of an activity. The SDK's `Context.current` throws there. */
+export function findActivity(): Context | undefined {
+  return asyncLocalStorage.getStore();
+}
+
 /** Returns a context for work that runs inside the activity `host`. */
 export function makeNestedContext(host: Context, nested: NestedContext): Context {
   const { info, signal, onHeartbeat, cancellation } = nested;

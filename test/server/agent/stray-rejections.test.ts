@@ -21,6 +21,17 @@ const clerk = modelAgent({
   name: 'clerk', description: 'files', model: 'compatible/scripted', instructions: 'File it.',
   tools: { file: { description: 'files', input: z.object({}), trusted: true, run: forget } },
 });
+// Like a connection that was opened at the start, this timer belongs to no activity.
+const requests = [];
+setInterval(() => requests.splice(0).forEach((reject) => reject(new Error('The chat service is down'))), 20).unref();
+const pooled = defineAgent({
+  ...typed, name: 'pooled',
+  async act() {
+    void new Promise((_resolve, reject) => requests.push(reject));
+    while (requests.length > 0) await delay(20);
+    return 0;
+  },
+});
 const failing = defineAgent({
   ...typed, name: 'failing', policy: { retry: { maximumAttempts: 1 } },
   act: () => { throw new Error('No stock'); },
@@ -40,9 +51,10 @@ const single = task('agent', (_input, { call }) => call(forgetful, 1));
 process.on('SIGUSR2', () => void Promise.reject(new Error('Outside of an activity')));
 module.exports = defineTeam({
   cadre: process.env.TEAM,
-  agents: [forgetful, clerk, failing, plain, lead],
+  agents: [forgetful, pooled, clerk, failing, plain, lead],
   tasks: [
     single,
+    task('pool', (_input, { call }) => call(pooled, 1)),
     task('tool', async (_input, { call }) => Number(await call(clerk, 'File it'))),
     task('parallel', (_input, { call }) => call(lead, 1)),
     task('row', async (_input, { map }) => (await map(single, [{}])).completed),
@@ -75,7 +87,7 @@ const run = (task: string) => cli.json(['run', task, '--id', `${task}-1`, '--no-
 
 test('a worker survives the rejections of its activities, and ends at any other', async () => {
   const worker = await cli.worker();
-  for (const [task, outputs] of Object.entries({ agent: 1, tool: 2, row: 1 })) {
+  for (const [task, outputs] of Object.entries({ agent: 1, tool: 2, pool: 0, row: 1 })) {
     expect(await run(task)).toMatchObject({ outputs });
     const id = task === 'row' ? '[^"]+row-1' : `${task}-1`;
     await worker.says(new RegExp(`A promise was rejected.*"task":"${id}".*The chat service is down`));
