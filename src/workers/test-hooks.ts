@@ -7,5 +7,5 @@ export interface TestHooks {
   readonly skipsTime: boolean;
 }
 
-/** By the options of the worker. */
+/** Indexed by the options of the worker. */
 export const testHooks: WeakMap<object, TestHooks> = new WeakMap();

@@ -39,7 +39,7 @@ const PASSING_STATUSES = [
 ];
 
 export class TemporalBoards {
-  /** By run id. Only attempts hold a board, so the worker keeps no notes of tasks that have ended. */
+  /** Indexed by run id. Only attempts hold a board, so the worker keeps no notes of tasks that have ended. */
   private readonly opened = new Map<string, WeakRef<WorkflowBoard>>();
   private readonly cleanup = new FinalizationRegistry<string>((runId) => {
     if (this.opened.get(runId)?.deref() === undefined) this.opened.delete(runId);

@@ -101,7 +101,7 @@ export class NoteDelivery {
     return (note, position) => {
       prompt ??= JSON.stringify([transcript.earlier, transcript.messages]);
       const mention = prompt.lastIndexOf(JSON.stringify(formatNote(note)).slice(1, -1));
-      // A summary may state the note in other words, so the model must hear of its withdrawal.
+      // A summary may state the note in other words, so the model must receive its withdrawal.
       if (mention < 0) return hasSummary && withdrawn.includes(position);
       return prompt.lastIndexOf(NEW_NOTES, mention) > prompt.lastIndexOf(WITHDRAWN_NOTES, mention);
     };

@@ -4,7 +4,7 @@ import { isRecord, parseJson, valueAt } from '../../core/values/json';
 /** The fields in which the providers' APIs return an answer, or what it has cost. */
 const ANSWER_FIELDS: readonly string[] = ['choices', 'output', 'content', 'candidates', 'data', 'usage'];
 
-/** Codes and types that stand for a status. */
+/** The status of each known code and type. */
 const NAMED_STATUSES: ReadonlyMap<unknown, number> = new Map([
   ['invalid_api_key', 401],
   ['authentication_error', 401],

@@ -10,7 +10,7 @@ import { type Attributes, parseQuery } from './parse-query';
 type Info = temporal.api.workflow.v1.IWorkflowExecutionInfo;
 type Request = temporal.api.workflowservice.v1.IListWorkflowExecutionsRequest;
 
-/** By `WorkflowExecutionStatus`. */
+/** Indexed by `WorkflowExecutionStatus`. */
 const STATUSES = [
   '',
   'Running',

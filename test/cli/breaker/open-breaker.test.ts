@@ -1,4 +1,4 @@
-// How an open breaker appears in its history, which Temporal's Web UI draws, and in `cadre show`.
+// Checks how an open breaker appears in its history, which Temporal's Web UI draws, and in `cadre show`.
 import { join } from 'node:path';
 import type { CadreClient } from '../../../src/assembly/cadre-client';
 import { breakerId } from '../../../src/core/naming/names';

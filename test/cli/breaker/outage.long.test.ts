@@ -1,4 +1,4 @@
-// How the commands show the pause before an extra attempt. The first five attempts take 15 s.
+// Checks how the commands show the pause before an extra attempt. The first five attempts take 15 s.
 import { join } from 'node:path';
 import { ScriptedModel } from '../../../src/testing/scripted-model';
 import { ROOT } from '../../support/cli';

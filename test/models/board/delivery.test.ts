@@ -1,4 +1,4 @@
-// How a model with `board: true` gets the notes of others. Its tool `pause` lets the test act between two model calls.
+// A model with `board: true` gets the notes of others. Its tool `pause` lets the test act between two model calls.
 import { ApplicationFailure } from '@temporalio/common';
 import { ToolLoopAgent, pruneMessages, stepCountIs } from 'ai';
 import { z } from 'zod';
@@ -214,7 +214,7 @@ test('the option `calls` can require a note', async () => {
   expect(requests).toHaveLength(3);
 });
 
-test('a delegate that remembers hears of a withdrawal once', async () => {
+test('a delegate that remembers receives a withdrawal once', async () => {
   const reader = makeReader();
   const turns = [use('pause'), use('reader', { task: 'Go' }), use('pause'), use('reader', { task: 'Go' })];
   turns.push(use('reader', { task: 'Go' }));
@@ -259,7 +259,7 @@ test('a full board is an error of the tool, and the model continues', async () =
   expect(textsOf(requests.at(-1)).at(-1)).toContain('The note does not fit on the board');
 });
 
-test('the agent after a handoff gets no note twice, and hears of its withdrawal', async () => {
+test('the agent after a handoff gets no note twice, and receives its withdrawal', async () => {
   const next = makeReader({ name: 'next' });
   replies = [PAUSE, use('transfer_to_next'), PAUSE];
   pauses = [() => peer.post('NOTE'), () => peer.fail()];
