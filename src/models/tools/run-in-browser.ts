@@ -26,7 +26,7 @@ export async function runInBrowser(
   question.add(position, { ...request, ...omitUndefined({ outputSchema }), key });
   if (shared) {
     stopWorking();
-    await tools.waitForOthers();
+    await tools.waitForOthers(position);
   }
   tools.throwIfOutOfReach();
   const result = await question.readResult(key);

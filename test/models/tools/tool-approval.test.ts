@@ -1,4 +1,5 @@
 // Each call of `attempt` is a new attempt of one step. Only the stores and the answers remain, as after a restart.
+import { setTimeout as delay } from 'node:timers/promises';
 import { ToolLoopAgent, tool } from 'ai';
 import { MockLanguageModelV3 } from 'ai/test';
 import { z } from 'zod';
@@ -93,6 +94,15 @@ test('the question names the tool, the call and the input that the tool gets', a
     },
   ]);
   expect(paid).toEqual([40]);
+});
+
+test('parallel calls ask in the order of the answer, even if the first is ready last', async () => {
+  const approval = async ({ usd }: Payment) => {
+    if (usd === 1) await delay(100);
+    return true;
+  };
+  await complete(payer({ approval }), [[pay(1), pay(2)]], ['yes', 'yes']);
+  expect(questions).toMatchObject([1, 2].map((usd) => ({ about: { value: { input: { usd } } } })));
 });
 
 test('the model gets a refusal with its note, which is not untrusted text', async () => {
