@@ -98,6 +98,7 @@ test('there is a recording for every kind of workflow', () => {
       'map-undone-child',
       'named-task',
       'next-turn',
+      'notes',
       'opaque-ids',
       'own-saga',
       'own-saga-copied',

@@ -353,11 +353,21 @@ describe('with a budget', () => {
   test('a call with an unknown outcome stays reserved, and the next try has its own id', async () => {
     const accounts = new Accounts();
     const model = new Model();
-    await expect(
-      attempt({ charge: accounts }).run(model.ask('one', { run: dies, ...neverPaid })),
-    ).rejects.toThrow('killed');
+    // The call of a killed worker never ends.
+    await new Promise((sent) => {
+      const run = (): Promise<never> => new Promise(sent);
+      void attempt({ charge: accounts }).run(model.ask('one', { run, ...neverPaid }));
+    });
     await attempt({ charge: accounts }).run(model.ask('one'));
     expect(what(accounts)).toEqual(['reserve 1', 'reserve 2', 'settle 2']);
+  });
+
+  test('a failed call that may be paid and has no estimate is settled with its reservation', async () => {
+    const accounts = new Accounts();
+    const failing = new Model().ask('one', { run: dies, ...neverPaid });
+    await expect(attempt({ charge: accounts }).run(failing)).rejects.toThrow('killed');
+    expect(what(accounts)).toEqual(['reserve 1', 'settle 1']);
+    expect(accounts.log[1]?.[2]).toEqual(accounts.log[0]?.[2]);
   });
 
   test('a call that cost nothing releases its whole reservation', async () => {
