@@ -2,6 +2,7 @@
 import { isRecord, parseJson, valueAt } from '../../../core/values/json';
 import { BROKEN_RULE, findRoleRules } from '../../../core/prompts/role-texts';
 import { withoutMarks } from '../../../util/untrusted';
+import { ignoreAuthors } from './earlier-authors';
 import { removeParagraph, removeUntrustedRule } from './earlier-instructions';
 import { mapTexts } from './earlier-texts';
 
@@ -15,8 +16,10 @@ export function listBodiesWithoutRole(body: unknown): unknown[] {
   if (rules === undefined) return [];
   const withoutRules = removeParagraph(body, rules);
   const withoutInput = mapTexts(withoutRules, removeArbitersInput);
+  // With marks around its ballots, an arbiter's input is no JSON.
+  const withPlainBallots = mapTexts(ignoreAuthors(withoutRules), removeArbitersInput);
   // The input may have been the only untrusted text.
-  return [withoutRules, withoutInput, removeUntrustedRule(withoutInput)];
+  return [withoutRules, withoutInput, removeUntrustedRule(withoutInput), withPlainBallots];
 }
 
 /** Returns the request whose answer `body` sends back for a broken rule. Undefined if it is no such repair. */
