@@ -13,7 +13,7 @@ const OWN = Symbol.for('cadre.strayRejections');
 /** With these flags, Node does not end the process for a rejection. */
 const LENIENT = /--unhandled-rejections[= ](?:warn|none)/;
 
-/** Before that version, Node calls the listeners in the context in which the promise was made. */
+/** Node 24 calls the listeners in the context of the code that rejects a promise, not of the code that has made it. */
 const LOSES_CONTEXT = Number.parseInt(process.versions.node, 10) >= 24;
 
 /** The activity in which each promise was made. A shared connection may reject it from outside of any activity. */

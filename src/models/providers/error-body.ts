@@ -36,7 +36,7 @@ export function readStatus(body: unknown, sent: number): number {
   const stated = fields
     .map(Number)
     .find((status) => Number.isInteger(status) && status >= 400 && status < 600);
-  // A rate limit is waited out, and a gateway's 504 may be paid, whatever the body says.
+  // A sent 429 is always waited out. A gateway's 504 may be paid, so a 500 in its body must not make the call free.
   const isSentSafer = sent === 429 || (sent >= 500 && Number(stated) >= 500);
   if (stated !== undefined && !isSentSafer) return stated;
   // A name is less exact than a status. Groq calls a request that is too large `rate_limit_exceeded`.

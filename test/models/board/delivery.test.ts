@@ -142,7 +142,7 @@ describe.each([
     expectGrowingPrompts();
   });
 
-  test('is told of a withdrawal only if it has seen the note', async () => {
+  test('receives a withdrawal only if it has seen the note', async () => {
     replies = [PAUSE, PAUSE, PAUSE];
     pauses = [() => peer.post('seen'), () => peer.post('unseen').then(() => peer.fail())];
     await run(make());

@@ -83,7 +83,7 @@ const piped = (agent: AnyAgent, script: Script) =>
 const planned = (first: unknown, script: Script = {}) =>
   inPlan({ ...script, payer: [PROBE] }, [first, step('pay', 'payer', { input: { $output: 'first' } })]);
 
-/** An agent in code passes the output of `agent`, or else its own input, to the probe. */
+/** An agent in code passes the output of `agent` to the probe. Without `agent`, it passes its input. */
 const pipedInAct = (agent: AnyAgent, passes: 'output' | 'input') =>
   given(
     {
