@@ -313,6 +313,27 @@ const MONEY = [
     },
   },
   {
+    title: "error body: a gateway's 504 does not become free",
+    file: 'src/models/providers/error-body.ts',
+    text: 'if (stated !== undefined && !isSentSafer) return stated;',
+    replacement: 'if (stated !== undefined && (isSentSafer || true)) return stated;',
+    test: { file: 'test/models/error-bodies.test.ts', title: 'classifies %s' },
+  },
+  {
+    title: 'error body: a call with a usage does not become free',
+    file: 'src/models/providers/error-body.ts',
+    text: "'data', 'usage']",
+    replacement: "'data']",
+    test: { file: 'test/models/error-bodies.test.ts', title: 'an error next to a usage may be paid' },
+  },
+  {
+    title: 'error body: a key in plain text stays out of the failure',
+    file: 'src/models/model-failure.ts',
+    text: "replaceAll(LONG_TOKEN, '[removed]')",
+    replacement: "replaceAll(LONG_TOKEN, '$&')",
+    test: { file: 'test/models/error-bodies.test.ts', title: 'a key in plain text is not quoted' },
+  },
+  {
     title: 'an aborted call is charged for output that Cadre has not seen',
     file: 'src/models/call/aborted-call.ts',
     text: 'Math.min(seen + hidden, ',
