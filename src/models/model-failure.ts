@@ -60,7 +60,9 @@ export function modelFailure(error: unknown, model: string): unknown {
     return new CadreError('ModelOutputInvalid', `${model} ${UNPARSED}${said}`, { details: { model } });
   const unanswered = isUnpaid(cause) ? 'was not asked' : 'gave no answer';
   const answered = cause.status === undefined ? unanswered : `answered ${cause.status}`;
-  const final = isMisuse(error) || outcomeOf(cause, Date.now()) === 'final';
+  // The type marks the error as that of a model call, for which a 409 is not final.
+  const outcome = outcomeOf({ type: 'ModelUnavailable', cause }, Date.now());
+  const final = isMisuse(error) || outcome === 'final';
   const why =
     final && isOutOfCredit(cause) ? ' (the account is out of credit, or at its spending limit)' : '';
   return new CadreError(final ? 'ModelRefused' : 'ModelUnavailable', `${model} ${answered}${said}${why}`, {

@@ -79,6 +79,7 @@ test.each<[string, unknown, KnownOutcome]>([
   ['OpenAI 400 content policy', openai(400, 'content_policy_violation'), 'final'],
   ['OpenAI 401', openai(401, 'invalid_api_key'), 'final'],
   ['OpenAI 404', openai(404, 'model_not_found'), 'final'],
+  ['OpenAI 409', openai(409, null), 'final'],
   ['OpenAI 408', openai(408, null), 'failure'],
   [
     'OpenAI connection error',

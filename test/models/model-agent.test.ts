@@ -519,7 +519,7 @@ describe('an error of a provider', () => {
     expect(model.calls).toHaveLength(1);
   });
 
-  test.each([408, 429, 500, 502, 503, 529])(
+  test.each([408, 409, 429, 500, 502, 503, 529])(
     'with status %i is retried in the next attempt',
     async (status) => {
       const failing = callScripted(model, agent, {}, () => ({ kind: 'error', status }));

@@ -10,6 +10,7 @@ import { callTask } from '../../src/testing/call-task';
 import { TestCadre } from '../../src/testing/test-cadre';
 import { testHooks } from '../../src/workers/test-hooks';
 import { modelOfFile } from '../models/scripted';
+import { agent } from '../support/agents';
 
 const model = modelOfFile();
 const requests = new Map<string, number>();
@@ -20,6 +21,8 @@ const OUTAGES: Record<string, number> = {
   helper: 5,
   tested: Infinity,
   local: Infinity,
+  busy: 1,
+  conflicted: Infinity,
 };
 
 const writer = (name: string, more: object = {}) =>
@@ -27,7 +30,15 @@ const writer = (name: string, more: object = {}) =>
 const helper = writer('helper');
 const mcp = { docs: { command: 'no-such-program', tools: 'all' } };
 const agents = [
-  ...['late', 'down', 'tested', 'local'].map((name) => writer(name)),
+  ...['late', 'down', 'tested', 'local', 'busy', 'conflicted'].map((name) => writer(name)),
+  agent(
+    'booker',
+    () => {
+      requests.set('booker', (requests.get('booker') ?? 0) + 1);
+      throw Object.assign(new Error('The seat is taken'), { status: 409 });
+    },
+    { policy: { breaker: {} } },
+  ),
   writer('lead', { agents: [helper] }),
   writer('reader', { mcp }),
 ];
@@ -44,7 +55,8 @@ beforeAll(async () => {
   model.becomes(({ model: name, turn }) => {
     const count = (requests.get(name) ?? 0) + 1;
     requests.set(name, count);
-    if (count <= (OUTAGES[name] ?? 0)) return { kind: 'error', status: 503, message: 'Overloaded' };
+    const status = ['busy', 'conflicted'].includes(name) ? 409 : 503;
+    if (count <= (OUTAGES[name] ?? 0)) return { kind: 'error', status, message: 'Overloaded' };
     if (name !== 'lead' || turn > 1) return 'Done.';
     return { kind: 'answer', toolCalls: [{ name: 'helper', input: { input: 'Help' } }] };
   });
@@ -91,6 +103,14 @@ test('an MCP server that cannot list its tools causes the same pauses', async ()
   expect(await readPauses(task)).toEqual(
     Array(3).fill(expect.stringContaining('unavailable MCP server docs')),
   );
+});
+
+test("a model's 409 is retried within five attempts, and a code agent's 409 is final", async () => {
+  const run = async (name: string) => (await cadre.client.start('ask', { name })).result();
+  expect(await run('busy')).toBe('Done.');
+  await expect(run('conflicted')).rejects.toThrow('answered 409');
+  await expect(run('booker')).rejects.toThrow('The seat is taken');
+  expect(['busy', 'conflicted', 'booker'].map((name) => requests.get(name))).toEqual([2, 5, 1]);
 });
 
 test('TestCadre and callTask keep five attempts', async () => {

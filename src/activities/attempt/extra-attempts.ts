@@ -86,7 +86,7 @@ function findUnavailableService(error: CadreError): string | undefined {
   const server = valueAt(error.details, ['server']);
   if (error.type === 'ToolsUnavailable' && typeof server === 'string') return `MCP server ${server}`;
   if (error.type !== 'ModelUnavailable') return undefined;
-  // A rate limit has had its own wait.
+  // A rate limit has had its own wait, and a conflict is no outage.
   if (outcomeOf(error, Date.now()) !== 'failure') return undefined;
   return typeof model === 'string' ? `model ${model}` : 'model';
 }

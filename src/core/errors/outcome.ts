@@ -66,6 +66,11 @@ const TABLE: readonly Row[] = [
   },
   { what: '429 without Retry-After', matches: ({ status }) => status === 429, outcome: 'limited' },
   { what: '408', matches: ({ status }) => status === 408, outcome: 'failure' },
+  {
+    what: '409 of a model call, which is a conflict inside the provider',
+    matches: ({ status, codes }) => status === 409 && codes.includes('modelunavailable'),
+    outcome: 'ignored',
+  },
   { what: 'any other 4xx', matches: ({ status = 0 }) => status >= 400 && status < 500, outcome: 'final' },
   { what: '5xx', matches: ({ status = 0 }) => status >= 500 && status < 600, outcome: 'failure' },
   {
