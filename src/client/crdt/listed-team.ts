@@ -9,6 +9,8 @@ const FAILURE_KEPT_FOR = 10_000;
 const TIME_LIMIT = 2000;
 
 export class ListedTeam {
+  /** True while the last listing has failed or has not ended. The team may then have other replicas. */
+  isIncomplete = false;
   private listed: readonly Member[] = [];
   private listing: Promise<unknown> | undefined;
   private keptUntil = -Infinity;
@@ -28,8 +30,10 @@ export class ListedTeam {
 
   private async refresh(): Promise<void> {
     this.keptUntil = performance.now() + KEPT_FOR;
+    this.isIncomplete = true;
     try {
       this.listed = await this.list();
+      this.isIncomplete = false;
     } catch {
       this.keptUntil = performance.now() + FAILURE_KEPT_FOR;
     }

@@ -217,9 +217,10 @@ export class TemporalReplicas implements Replicas {
     const isReady = found !== undefined && !found.state.left && !found.run.searching;
     const { state } = isReady ? found : await this.start(member);
     const team = await this.listedTeam.read();
+    const isUnlisted = this.listedTeam.isIncomplete;
     await this.membership.connect(state, team);
     const part = copyJson(knowledgePart(await this.withOthers(state, team)));
-    return { ...part, ...(isBehind && { isBehind }) };
+    return { ...part, ...(isBehind && { isBehind }), ...(isUnlisted && { isUnlisted }) };
   }
 
   /**

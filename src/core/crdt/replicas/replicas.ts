@@ -17,8 +17,21 @@ export interface ReadWait {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** The knowledge for a step. `isBehind`: the replica has not processed its earlier messages in time. */
-export type TeamKnowledge = KnowledgePart & { readonly isBehind?: true };
+/** The knowledge for a step. */
+export type TeamKnowledge = KnowledgePart & {
+  /** The replica has not processed its earlier messages in time. */
+  readonly isBehind?: true;
+  /** The server has not listed the replicas in time, so the knowledge of removed agents may be missing. */
+  readonly isUnlisted?: true;
+};
+
+/** The reasons why a step's read may lack some of the team's knowledge. Records of first reads have these fields. */
+export interface ReadGaps {
+  /** The name of a replica that had not processed its messages in time. */
+  readonly behind?: string;
+  /** See {@link TeamKnowledge}. */
+  readonly isUnlisted?: true;
+}
 
 /**
  * Access to the replicas of a cadre's agents, for programs that run agents. Each method rejects with
