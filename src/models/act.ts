@@ -20,6 +20,7 @@ import type { Answer, LoopSettings, Reading } from './loop/conversation-options'
 import type { LoopFactory } from './loop/loop-factory';
 import { type Conversing, StepTranscript } from './loop/transcript';
 import { mayHaveUnrecordedEffects } from './loop/unrecorded-effects';
+import { listServerTools } from './mcp/active-servers';
 import { MEMORY_TOOLS, describeMemory, makeMemoryTools, openChatMemory } from './memory/user-memory';
 import type { ModelAgentDefinition, WrappedAgentDefinition } from './model-definition';
 import { structured } from './output/structured';
@@ -110,7 +111,7 @@ export async function openAgent<Input, Output>(
   const { activeTools } = prepared;
   const asked = output === undefined ? undefined : structured(context, `"${name}"`, output);
   const facts = per === undefined ? undefined : await describeMemory(name, per, context);
-  const opened = await factory.open(context, prepared);
+  const { inactiveServers = {}, ...opened } = await factory.open(context, prepared, [...delegates.keys()]);
   const turn = await Turn.of(definition, input, context);
 
   const attempt = readAttemptState(context);
@@ -132,8 +133,14 @@ export async function openAgent<Input, Output>(
   const { settings: declared, ...loop } =
     per === undefined ? own : addTools(own, makeMemoryTools(per, tools, chatMemory), 'the memory');
   tools.trustsTool = (tool) => loop.rights(tool).trusted === true;
-  if (activeTools)
-    checkActiveTools(name, activeTools, [...Object.keys(declared.tools ?? {}), ...delegates.keys()]);
+  if (activeTools) {
+    const known = [
+      ...Object.keys(declared.tools ?? {}),
+      ...listServerTools(inactiveServers, []),
+      ...delegates.keys(),
+    ];
+    checkActiveTools(name, activeTools, known);
+  }
   // The list of `prepare` replaces that of a ToolLoopAgent.
   const { activeTools: _replaced, ...withoutList } = declared;
   const settings: LoopSettings = activeTools ? keepActiveTools(withoutList, activeTools) : declared;
@@ -150,14 +157,17 @@ export async function openAgent<Input, Output>(
   );
   // A hook may add the tools that only `rights` names.
   const rights = 'agent' in definition ? definition.rights : undefined;
-  const names = [...Object.keys({ ...declared.tools, ...rights }), ...listDelegateTools(delegates)];
-  checkRuleNames(name, ownRules.keys(), names);
   const replaced = listReplaced(name, attempt);
-  const allRules = inheritRules(
-    ownRules,
-    replaced.flatMap((one) => one.rules ?? []),
-    names,
-  );
+  const inheritedRules = replaced.flatMap((one) => one.rules ?? []);
+  // A required tool of an inactive server stays required.
+  const ruledTools = [ownRules, ...inheritedRules].flatMap((one) => [...one.keys()]);
+  const names = [
+    ...Object.keys({ ...declared.tools, ...rights }),
+    ...listServerTools(inactiveServers, ruledTools),
+    ...listDelegateTools(delegates),
+  ];
+  checkRuleNames(name, ownRules.keys(), names);
+  const allRules = inheritRules(ownRules, inheritedRules, names);
   const rules = withoutMinimum(allRules, ofJobs?.paused ?? []);
   const check = definition.check ?? replaced.find((one) => one.definition.check)?.definition.check;
   if (rules.size > 0 || check !== undefined) {

@@ -5,8 +5,9 @@ import type { AnyAgent } from '../../activities/define-agent';
 import { CadreError } from '../../core/errors/failures';
 import { isRecord } from '../../core/values/json';
 import { omitUndefined } from '../../core/values/omit-undefined';
-import { checkServers } from '../mcp/mcp-server';
-import { openMcpTools } from '../mcp/mcp-tools';
+import { splitServers } from '../mcp/active-servers';
+import { type McpServers, checkServers } from '../mcp/mcp-server';
+import { listNamedRights, openMcpTools } from '../mcp/mcp-tools';
 import {
   type AcceptedModel,
   MODEL_OBJECTS,
@@ -45,10 +46,18 @@ export interface LoopFactory {
   /** True if the `prompt` function may return system messages. */
   readonly allowsSystem?: boolean;
   readonly toolSteps: ReadonlyMap<string, AnyAgent>;
+  /** `delegates`: the names of their tools. */
   readonly open: (
     context: AgentContext,
     prepared: PreparedSettings,
-  ) => Promise<Pick<Conversation<unknown>, 'settings' | 'loop' | 'rights' | 'fallbacks' | 'hasOwnLoop'>>;
+    delegates: readonly string[],
+  ) => Promise<OpenedLoop>;
+}
+
+interface OpenedLoop
+  extends Pick<Conversation<unknown>, 'settings' | 'loop' | 'rights' | 'fallbacks' | 'hasOwnLoop'> {
+  /** The MCP servers without an active tool. They were not contacted, so `settings` lacks their tools. */
+  readonly inactiveServers?: McpServers;
 }
 
 export function makeModelLoop<Input, Output>(
@@ -87,10 +96,15 @@ export function makeModelLoop<Input, Output>(
     option: model,
     model: first === undefined ? (definition.prepare ? undefined : chosenModel()) : modelName(first),
     toolSteps: makeToolSteps(definition, tools, (tool) => toAiTool(tools[tool] as AnyTools[string])),
-    open: async (context, prepared) => {
+    open: async (context, prepared, delegates) => {
       if (prepared.options !== undefined) throw refuseOptions(name);
       const [chosen = requireDefaultModel(definition), ...fallbacks] = listChosenModels(prepared) ?? models;
-      const servers = await openMcpTools(name, mcp, Object.keys(tools), context);
+      const { active, inactive } = splitServers(mcp, prepared.activeTools, [
+        ...Object.keys(tools),
+        ...delegates,
+      ]);
+      const servers = await openMcpTools(name, active, Object.keys(tools), context);
+      const rights = { ...listNamedRights(inactive), ...servers.rights };
       const own = Object.entries(tools).map(([tool, one]) => [tool, toAiTool(one)] as const);
       const all = { ...Object.fromEntries(own), ...servers.tools };
       const { model: asked, providerOptions } = toCandidate(chosen, prepared);
@@ -105,7 +119,8 @@ export function makeModelLoop<Input, Output>(
         fallbacks: fallbacks.map((one) => toCandidate(one, prepared)),
         hasOwnLoop: true,
         loop: createOwnLoop,
-        rights: (tool) => tools[tool] ?? servers.rights[tool] ?? {},
+        rights: (tool) => tools[tool] ?? rights[tool] ?? {},
+        inactiveServers: inactive,
       };
     },
   };

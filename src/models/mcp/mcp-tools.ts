@@ -12,6 +12,7 @@ import { canonicalJson, isRecord, jsonBytes } from '../../core/values/json';
 import { oneLine } from '../../core/text/one-line';
 import { aiSdk } from '../ai-sdk';
 import { truncateBytes } from '../cut-bytes';
+import { modelToolName } from './active-servers';
 import { CONNECTIONS, type McpCaller } from './mcp-connections';
 import { type McpServer, type McpServers, resultBytesOf, timeoutOf } from './mcp-server';
 import { formatResult } from './result-text';
@@ -74,12 +75,26 @@ export async function openMcpTools(
         execute: (input: unknown, { cadre }: ToolOptions) =>
           call(name, server, context, tool.name, input, cadre.signal),
       } as unknown as AiTool;
-      const said = server.tools === 'all' ? {} : (server.tools[tool.name] ?? {});
-      // `call` has already truncated the result by the server's `maxResultBytes`.
-      rights[known] = { ...said, maxResultBytes: Infinity };
+      rights[known] = rightsOf(server, tool.name);
     }
   }
   return { tools, rights };
+}
+
+/** Returns the rights of the tools that `servers` name. Earlier calls of an inactive tool keep them. */
+export function listNamedRights(servers: McpServers): Record<string, ToolRights> {
+  const rights: Record<string, ToolRights> = {};
+  for (const [name, server] of Object.entries(servers)) {
+    if (server.tools === 'all') continue;
+    for (const tool of Object.keys(server.tools)) rights[modelToolName(name, tool)] = rightsOf(server, tool);
+  }
+  return rights;
+}
+
+function rightsOf({ tools }: McpServer, tool: string): ToolRights {
+  const configured = tools === 'all' ? {} : (tools[tool] ?? {});
+  // `call` has already truncated the result by the server's `maxResultBytes`.
+  return { ...configured, maxResultBytes: Infinity };
 }
 
 function recordedList(
@@ -154,10 +169,6 @@ function toolsInvalid(agent: string, server: string, got: string): CadreError {
     'ConfigInvalid',
     `Expected \`mcp.${server}.tools\` of agent "${agent}" to be tools of the server that can be offered to a model, got ${got}`,
   );
-}
-
-export function modelToolName(server: string, tool: string): string {
-  return `${server}_${tool}`.replace(/[^A-Za-z0-9_-]/g, '_');
 }
 
 /** Returns the value for `pinned`: a hash of each tool's description and input schema. */

@@ -3,7 +3,7 @@ import type { ToolSet } from 'ai';
 import type { CheckedAgent } from '../act';
 import { POST_NOTE } from '../board/post-note';
 import { listDelegateTools } from '../delegation/delegates';
-import { modelToolName } from '../mcp/mcp-tools';
+import { listServerTools } from '../mcp/active-servers';
 import { MEMORY_TOOLS } from '../memory/user-memory';
 import { WORKSPACE_TOOLS } from '../workspace/options';
 import { checkRuleNames } from './call-rules';
@@ -26,11 +26,8 @@ export function checkDeclaredRules<Input, Output>({
     ...(space === undefined ? [] : WORKSPACE_TOOLS),
     ...(definition.board === true ? [POST_NOTE] : []),
   ];
-  let names = [...rules.keys()];
-  for (const [server, { tools: chosen }] of Object.entries(isWrapped ? {} : (definition.mcp ?? {}))) {
-    if (chosen === 'all') names = names.filter((name) => !name.startsWith(modelToolName(server, '')));
-    else known.push(...Object.keys(chosen).map((tool) => modelToolName(server, tool)));
-  }
-  checkRuleNames(definition.name, names, known);
+  const names = [...rules.keys()];
+  const servers = isWrapped ? {} : (definition.mcp ?? {});
+  checkRuleNames(definition.name, names, [...known, ...listServerTools(servers, names)]);
   checkProviderRules(definition.name, rules, tools);
 }

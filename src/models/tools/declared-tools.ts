@@ -3,7 +3,7 @@ import type { ToolSet } from 'ai';
 import { type CheckedAgent, readChecked } from '../act';
 import { listJobTools } from '../delegation/job-tools';
 import type { McpServers } from '../mcp/mcp-server';
-import { modelToolName } from '../mcp/mcp-tools';
+import { modelToolName } from '../mcp/active-servers';
 import { MEMORY_RIGHTS } from '../memory/user-memory';
 import { FILE_TOOLS } from '../workspace/file-tools';
 import { SHELL_TOOL } from '../workspace/options';
