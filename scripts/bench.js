@@ -20,6 +20,7 @@ const BENCHMARKS = {
   scale: ['ten minutes', 'six minutes'],
   streams: ['five minutes', 'two minutes'],
   election: ['15 minutes', 'two minutes'],
+  wake: ['five minutes', 'a minute'],
   'start-up': ['two minutes', 'half a minute'],
   'dev-loop': ['one minute', 'half a minute'],
   lambda: ['eight minutes', 'two minutes'],

@@ -560,6 +560,10 @@ async function main() {
       await recordCodeTask(ownClient, temporal);
       await recordNamedCodeTask(ownClient, temporal);
     });
+    if (!isRecorded('election-asleep')) {
+      const sleepy = await CadreWorker.create({ connection, cadre: 'sleepy', agents, artifacts });
+      await sleepy.runUntil(() => recordSleep(temporal, 'sleepy'));
+    }
     const pooled = [
       defineAgent({
         name: 'far',
@@ -1196,6 +1200,16 @@ async function recordElection(client, temporal) {
   await resumed.cancel();
   await resumed.result().catch(() => undefined);
   write('election-resumed', await resumed.fetchHistory());
+}
+
+/** Records an election whose leader is idle. It takes 30 s. */
+async function recordSleep(temporal, cadre) {
+  const { ensureElection } = require('../dist/client/election/ensure-election');
+  const { electionId } = require('../dist/core/naming/names');
+  await ensureElection(temporal, cadre);
+  const election = temporal.workflow.getHandle(electionId(cadre));
+  await election.result();
+  write('election-asleep', await election.fetchHistory());
 }
 
 /** Records turns that begin and end themselves, and the workflow that starts the queued one. */

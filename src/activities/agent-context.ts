@@ -59,7 +59,8 @@ export interface AgentContext extends ScopeFields {
   /**
    * The term of the leader that decided on this step. It is a fencing token only if the workers hold an election: in a
    * team with a leader agent, a `lease` or `leadership: 'elected'`. With worker versions, only the last one counts.
-   * Functions hold none. Without an election, the term does not rise.
+   * Functions hold none. Without an election, the term does not rise. Set `leadership: 'elected'` if tasks share
+   * the fenced rows, because otherwise each sleep of the election raises the term.
    */
   readonly term: number;
   /** Number of the attempt, starting at 1. */

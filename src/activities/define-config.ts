@@ -33,6 +33,7 @@ export interface CadreConfig extends TemporalExtensions {
    *   `context.term` is not a fencing token.
    *
    * Default: `server`, unless the team has a leader agent or a `lease`. With `defineConfig`, the default is `elected`.
+   * An election by default sleeps after 30 s without a decision. An explicit `elected` keeps it awake.
    */
   leadership?: Leadership;
   /**

@@ -40,7 +40,12 @@ import { addDefaultLeadership } from '../activities/team/default-leadership';
 import { withAgentDefaults, withTaskDefaults } from '../activities/team/define-team';
 import { hasTeamDefaults } from '../activities/team/team-mark';
 import { WorkerTelemetry } from '../workers/telemetry/worker-telemetry';
-import { type CadreWorkerOptions, warnOfElectionPrice, warnOfOptions } from '../workers/worker-options';
+import {
+  type CadreWorkerOptions,
+  maySleep,
+  warnOfElectionPrice,
+  warnOfOptions,
+} from '../workers/worker-options';
 import { type WorkerPart, watching, stopAfter, stoppable, leaderMembers } from '../workers/worker-parts';
 import { type Server, bundles, servedPools, serverOptions } from '../workers/queue-workers';
 import { StoreGate } from '../workers/store-gate';
@@ -175,6 +180,7 @@ export class CadreWorker {
       ...unversioned,
       ...omitUndefined({ deployment }),
       leadership: options.leadership ?? (deployment === undefined ? 'elected' : 'server'),
+      letsElectionSleep: maySleep({ ...unversioned, ...omitUndefined({ deployment }) }),
       cadre,
       roles,
       identity,

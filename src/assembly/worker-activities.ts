@@ -39,6 +39,7 @@ import { turnHookActivities } from '../features/thread/worker/turn-hook-activity
 import { hookActivities } from '../activities/hook-activities';
 import { type Settled, resolveStopTimes } from '../workers/worker-options';
 import type { Bundled, WorkerActivities } from '../workers/queue-workers';
+import { WAKE_ACTIVITY } from '../core/election/election';
 import type { PassRequest } from '../core/delegation/pass';
 import { retryOnlyOutages } from '../activities/retry-only-outages';
 import { RecordCache } from '../storage/record-cache';
@@ -101,6 +102,7 @@ export function assembleActivities(
   const builtIn = {
     ...activities,
     [PROBE_ACTIVITY]: () => Promise.resolve(names),
+    ...(options.letsElectionSleep && { [WAKE_ACTIVITY]: () => Promise.resolve() }),
     ...accountActivities(new ClosedAccounts(artifacts, options.namespace, cadre)),
     ...hookActivities(options, artifacts, { namespace: options.namespace, cadre }),
     ...failWhileClosed(turnActivities(turns), options.storeGate),

@@ -23,6 +23,8 @@ import { omitUndefined } from '../core/values/omit-undefined';
 import { installTelemetry } from '../workers/telemetry/install-telemetry';
 import { listOwnAgents } from './own-agents';
 import type { WorkflowThreads } from '../workers/workflow-worker-threads';
+import { NEXT_DECISION_ELECTS } from '../core/election/details';
+import type { TermChange } from '../workers/election/candidate';
 
 export interface OpenWorkerFlags extends CommonFlags {
   readonly role?: readonly Role[];
@@ -82,8 +84,7 @@ export async function openWorker<Result>(
         shutdownGrace: flags.grace * 1000,
         roles,
         ...(roles.includes('agents') ? { serve: serving } : {}),
-        onTerm: (term, leads) =>
-          output.line(leads ? `Leads in term ${term}.` : `No longer leads (term ${term}).`),
+        logTerm: (term, change) => output.line(formatTermChange(term, change)),
       },
       flags.threads,
     );
@@ -122,6 +123,12 @@ export function reportReady(
       ...omitUndefined({ metricsPort, url }),
     });
   });
+}
+
+function formatTermChange(term: number, change: TermChange): string {
+  if (change === 'began') return `Leads in term ${term}.`;
+  if (change === 'ended') return `No longer leads (term ${term}).`;
+  return `Idle after term ${term}: ${NEXT_DECISION_ELECTS}.`;
 }
 
 /** Describes the worker's roles and task queues. */

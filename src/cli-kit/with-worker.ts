@@ -13,6 +13,7 @@ import type { Output } from './output';
 import type { Repair } from './repair/repair';
 import type { Session } from './session';
 import { isSameTeam } from '../core/team/same-team';
+import { readLeader } from '../client/election/leader';
 
 const LOOK_INTERVAL = 2000;
 
@@ -107,7 +108,7 @@ export async function hasWorker(
  * Warns if there is no candidate for leader. Workers that only run agents and workflows would wait for ever.
  */
 async function warnOfNoCandidate(client: CadreClient, output: Output): Promise<void> {
-  const { candidates, deciders = [], cadre } = await client.leader.read();
+  const { candidates, deciders = [], cadre } = await readLeader(client.temporal, client.cadre);
   if (candidates.length + deciders.length > 0) return;
   output.warn(
     `${cadre} has no candidate for leader: the task waits until one starts (\`cadre worker --role leader\`).`,

@@ -3,7 +3,8 @@ import type { CadreStatus, OpenBreakerStatus } from '../client/status/cadre-stat
 import type { Attention, OpenStatus, OpenTask } from '../client/status/open-tasks';
 import type { Part } from '../client/status/part';
 import type { QueueUse, WorkerStatus, WorkersStatus } from '../client/status/worker-status';
-import type { LeaderReport } from '../client/election/leader';
+import { type LeaderReport, sleepsWell } from '../client/election/leader';
+import { NEXT_DECISION_ELECTS } from '../core/election/details';
 import { isGone } from '../client/deployment/queue';
 import { BREAKER_WORDS, nextProbeAt, formatWhy } from '../core/breaker/details';
 import { oneLine } from '../core/text/one-line';
@@ -73,15 +74,14 @@ export function decidersText(deciders: number): string {
   return `no election: Temporal gives each decision to ${whom}`;
 }
 
-function leaderSection(
-  { leader, term, candidates, deciders }: LeaderReport,
-  now: number,
-): Omit<Section, 'label'> {
+function leaderSection(report: LeaderReport, now: number): Omit<Section, 'label'> {
+  const { leader, term, candidates, deciders } = report;
   if (leader !== undefined) {
     const age = `for ${duration(Math.max(0, now - leader.since))}`;
     return { kind: 'ok', text: `${leader.identity} leads in term ${term}`, age, rows: [] };
   }
   if (deciders !== undefined) return { kind: 'ok', text: decidersText(deciders.length), rows: [] };
+  if (sleepsWell(report)) return { kind: 'ok', text: `idle: ${NEXT_DECISION_ELECTS}`, rows: [] };
   const live = candidates.filter(({ identity }) => !isGone(identity));
   const text =
     live.length === 0

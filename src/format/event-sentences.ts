@@ -128,6 +128,7 @@ function statementOf(event: LoggedTaskEvent, replacements: Replacements): string
     case 'questionWithdrawn':
       return 'The step no longer needs the answer';
     case 'leaderWorkReturned':
+      if (event.isMisrouted) return `The request to ${event.work} waits for the next leader`;
       return `The request to ${event.work} is repeated${event.retryAfter === undefined ? '' : ` in ${duration(event.retryAfter)}`}, because ${RETURNED[event.why]}`;
     case 'assignRequested':
       return 'The task asked the leader for another agent';

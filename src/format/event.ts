@@ -99,6 +99,7 @@ export class EventFormatter {
       case 'aggregateFailed':
         return this.paint('red', `failed: ${this.failureWords(event.failure)}`);
       case 'leaderWorkReturned':
+        if (event.isMisrouted) return this.every ? `waits for the next leader (${event.work})` : undefined;
         return event.retryAfter === undefined
           ? `${RETURNED[event.why]}; passed to the next leader (${event.work})`
           : `${RETURNED[event.why]}; tried again in ${duration(event.retryAfter)} (${event.work})`;

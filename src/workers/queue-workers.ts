@@ -12,6 +12,7 @@ import { changesBundle } from './extensions/bundle-extensions';
 import { ownWorkflowBundle } from './own-bundle';
 import { workflowBundle } from './workflow-bundle';
 import { versioned } from './deployment';
+import { makeWakeSink } from './election/wake-sink';
 import { slotOptions } from './slots/slot-options';
 import { type CadreWorkerOptions, type Settled, resolveStopTimes } from './worker-options';
 
@@ -67,6 +68,7 @@ export function serverOptions(
       activities: all,
       enableNonLocalActivities: serve.includes(MAIN),
       ...(workflows ? workflowOptions(code, options) : {}),
+      ...(workflows && options.letsElectionSleep && { sinks: makeWakeSink(options) }),
     });
   }
   // Any agent can get a breaker by calling `context.model`.

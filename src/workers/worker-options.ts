@@ -18,6 +18,7 @@ import type { Deployment } from './deployment';
 import type { PresentTerm } from './election/leader-worker';
 import type { StoreGate } from './store-gate';
 import type { QueueStatus } from '../activities/election/roster';
+import type { TermChange } from './election/candidate';
 import { electionPrice } from '../client/connection/cloud';
 import { warnOfIgnored, warnOfUnknown } from '../util/warn-of-options';
 import type { TenantBudget } from '../activities/budget/tenant-budget';
@@ -85,8 +86,13 @@ export interface CadreWorkerOptions extends Hooks, TemporalExtensions {
    * a time-skipping test server. Use it for at most one worker of a cadre. Default: none.
    */
   readonly term?: number;
-  /** Called when this worker starts or stops being the leader of a term. */
+  /**
+   * Called when this worker starts or stops being the leader of a term. It keeps the election awake while the
+   * team is idle.
+   */
   readonly onTerm?: (term: number, leads: boolean) => void;
+  /** @internal Like `onTerm`, but the election may sleep. */
+  readonly logTerm?: (term: number, change: TermChange) => void;
   /**
    * Identity that Temporal shows for the worker. Default: `pid@host/build/team`, where `team` is a hash of
    * the agents.
@@ -152,6 +158,8 @@ export type Settled = CadreWorkerOptions & {
   /** False for the worker of `TestCadre`. */
   readonly grantsExtraAttempts: boolean;
   readonly storeGate: StoreGate;
+  /** See {@link maySleep}. */
+  readonly letsElectionSleep: boolean;
 };
 
 export const CONCURRENCY = 100;
@@ -166,8 +174,17 @@ export function resolveStopTimes({ lifetime, shutdownGrace: grace = DEFAULT_GRAC
   return { grace, lifetime: lifetime === undefined ? undefined : lifetime + grace };
 }
 
-export function warnOfElectionPrice({ roles, leadership, term, lease }: Settled): void {
+/**
+ * Returns true if the worker holds an election that may sleep. A program that asks for an election may fence rows
+ * with its terms, and one with `onTerm` may have its own duties for the leader.
+ */
+export function maySleep({ leadership, onTerm, term, deployment }: CadreWorkerOptions): boolean {
+  return [leadership, onTerm, term, deployment].every((option) => option === undefined);
+}
+
+export function warnOfElectionPrice({ roles, leadership, term, lease, letsElectionSleep }: Settled): void {
   if (!roles?.includes('leader') || leadership === 'server' || term !== undefined) return;
+  if (letsElectionSleep) return;
   const { message, fix } = electionPrice(lease);
   process.emitWarning(`${message}. ${fix}`, { code: 'CADRE_ELECTION_PRICE' });
 }
@@ -196,6 +213,7 @@ export function warnOfOptions(
     serve: true,
     term: true,
     onTerm: true,
+    logTerm: true,
     onQuestion: true,
     onEnd: true,
     onTurnEnd: true,

@@ -7,6 +7,7 @@ import { LeaderWorker } from './election/leader-worker';
 import { isBusy, stopWorker } from './stop-worker';
 import { type Settled, CONCURRENCY, resolveStopTimes } from './worker-options';
 import { omitUndefined } from '../core/values/omit-undefined';
+import { IDLE_TIME } from '../core/election/election';
 import { pollUntil } from '../util/waiting';
 
 /** Interval in ms in which a stopping worker checks whether its work has ended. */
@@ -62,7 +63,7 @@ export async function leaderMembers(options: Settled): Promise<WorkerPart[]> {
     worker.lead({ ...fixed, held: () => true, over: new AbortController().signal });
     return [worker];
   }
-  const { lease, onTerm } = options;
+  const { lease, onTerm, logTerm } = options;
   const candidate = new Candidate({
     connection,
     client,
@@ -71,7 +72,8 @@ export async function leaderMembers(options: Settled): Promise<WorkerPart[]> {
     identity,
     poller: worker,
     lease,
-    onTerm,
+    onTerm: onTerm === undefined ? logTerm : (changed, change) => onTerm(changed, change === 'began'),
+    idleTime: options.letsElectionSleep ? IDLE_TIME : undefined,
   });
   // A stopping leader keeps its term, because the next one would repeat its open calls.
   return [stopAfter(candidate, [worker]), worker];

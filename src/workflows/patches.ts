@@ -89,6 +89,8 @@ const PATCHES = {
 
   /** No timer shows that a breaker is open. Only runs in which it is not closed record this patch. */
   'shows-open-breaker': 'unreleased',
+  /** An election offers the next term after an idle leader. Only runs with such a leader record this patch. */
+  'election-sleeps': 'unreleased',
 } as const satisfies Record<string, Release>;
 
 /** Calls Temporal's `patched`. It records a marker and returns true, except in the replay of a history without one. */

@@ -13,6 +13,26 @@
 /** @type {Guard[]} */
 const MONEY = [
   {
+    title: 'election: candidates let an idle election sleep',
+    file: 'src/workers/election/candidate.ts',
+    text: '(await countWaitingDecisions(client, cadre)) === 0',
+    replacement: '(await countWaitingDecisions(client, cadre)) === -1',
+    test: {
+      file: 'test/server/election/sleep.test.ts',
+      title: "an idle election ends, and neither its candidates nor Cadre's own readers start it",
+    },
+  },
+  {
+    title: 'election: a long decision is not paid for again after the idle time',
+    file: 'src/workers/election/idle-watch.ts',
+    text: 'poller.busy?.() === true',
+    replacement: 'poller.busy === undefined',
+    test: {
+      file: 'test/server/election/sleep.test.ts',
+      title: 'a decision that takes longer than the idle time keeps its term',
+    },
+  },
+  {
     title: 'schemas: a converted output keeps the key of its call',
     file: 'src/models/call/price-call.ts',
     text: 'omitConvertedOutput(params)',

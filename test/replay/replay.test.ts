@@ -74,6 +74,7 @@ test('there is a recording for every kind of workflow', () => {
       'continued-as-new',
       'delegate-failed',
       'election',
+      'election-asleep',
       'election-resumed',
       'failed',
       'fell-back',
@@ -179,6 +180,7 @@ test.each([
   ['announce-undo', 'turn-undone.json'],
   ['stopped-turn-leaves', 'turn-left.json'],
   ['shows-open-breaker', 'breaker-labelled.json'],
+  ['election-sleeps', 'election-asleep.json'],
 ])('the patch %s is in %s', (id, file) => {
   const marker = Buffer.from(JSON.stringify({ id, deprecated: false })).toString('base64');
   expect(readFileSync(join(FOLDER, file), 'utf8').includes(marker)).toBe(true);

@@ -5,7 +5,7 @@ import { connect } from '../../src/client/connection/connection';
 import { candidatesQueue, taskQueue } from '../../src/core/naming/names';
 import { PREBUILT_BUNDLE } from '../../src/workers/build-id';
 import { Candidate, type CandidateOptions } from '../../src/workers/election/candidate';
-import { ensureElection } from '../../src/workers/election/ensure-election';
+import { ensureElection } from '../../src/client/election/ensure-election';
 import { installRuntime } from '../../src/workers/runtime';
 import { type DevServer, startDevServer } from './dev-server';
 import { LOOK_INTERVAL, electionState } from './election-log';

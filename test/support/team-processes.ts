@@ -4,7 +4,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { CadreClient } from '../../src/assembly/cadre-client';
 import type { TaskHandle } from '../../src/assembly/task-handle';
 import type { CadreWorkerOptions } from '../../src/workers/worker-options';
-import type { ElectionState } from '../../src/core/election/election';
+import { readLeader } from '../../src/client/election/leader';
+import { type ElectionState, IDLE_TIME, type PastTerm, isAsleep } from '../../src/core/election/election';
 import type { LoggedTaskEvent } from '../../src/core/event-log/projection';
 import { type CliProcess, jsonLines, until } from './cli';
 import { CliStage } from './cli-stage';
@@ -32,15 +33,19 @@ export class TeamProcesses {
   private readonly ledger: string;
   private readonly workers = new Map<number, CliProcess>();
 
-  private constructor(private readonly cli: CliStage) {
+  private constructor(
+    readonly cli: CliStage,
+    idleTime: number | undefined,
+  ) {
     const { folder } = cli;
     this.ledger = join(folder.path, 'ledger.jsonl');
     appendFileSync(this.ledger, '');
-    this.config = folder.write('cadre.config.js', teamSource(folder.path, this.ledger));
+    this.config = folder.write('cadre.config.js', teamSource(folder.path, this.ledger, idleTime));
   }
 
-  static async start(): Promise<TeamProcesses> {
-    return new TeamProcesses(await CliStage.start({ onDisk: true }));
+  /** `idleTime`: time in ms after which an election sleeps. Default: that of the product. */
+  static async start({ idleTime }: { idleTime?: number } = {}): Promise<TeamProcesses> {
+    return new TeamProcesses(await CliStage.start({ onDisk: true }), idleTime);
   }
 
   close(): Promise<void> {
@@ -73,7 +78,9 @@ export class TeamProcesses {
    * Starts a worker process with options for which `cadre worker` has no flag, and waits until it is ready.
    */
   async workerOf(
-    options: Pick<CadreWorkerOptions, 'cadre' | 'identity' | 'roles'>,
+    options: Pick<CadreWorkerOptions, 'cadre' | 'identity' | 'roles' | 'leadership' | 'lease'> & {
+      onTerm?: true;
+    },
     address = this.server.address,
   ): Promise<CliProcess> {
     const program = this.cli.folder.write('worker.js', workerSource(this.config, this.cli.artifacts));
@@ -128,6 +135,22 @@ export class TeamProcesses {
     });
     if (found === undefined) throw new Error('Nobody leads');
     return found;
+  }
+
+  /** Waits until the election sleeps after a term higher than `after`. Returns that term. */
+  async sleeps(cadre: string, after = 0): Promise<PastTerm> {
+    const { temporal } = await this.client(cadre);
+    let last: PastTerm | undefined;
+    await until(
+      async () => {
+        const report = await readLeader(temporal, cadre);
+        if (report.status === 'none' && isAsleep(report) && report.term > after) [last] = report.past;
+        return last !== undefined || delay(LOOK_INTERVAL, false);
+      },
+      2 * IDLE_TIME + 30_000,
+    );
+    if (last === undefined) throw new Error('The election does not sleep');
+    return last;
   }
 
   /** Waits until the process has asked for a term after `since` (ms since 1970). Default: at any time. */

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { IDLE_TIME } from '../../src/core/election/election';
 import { ROOT } from './cli';
 
 /**
@@ -11,13 +12,16 @@ import { ROOT } from './cli';
  * - `aggregator` returns the outputs unchanged.
  * - `echo` returns its input.
  * - `gate` is the agent that tests make wait.
+ *
+ * `idleTime` replaces the time in ms after which an election sleeps.
  */
-export function teamSource(folder: string, ledger: string): string {
+export function teamSource(folder: string, ledger: string, idleTime = IDLE_TIME): string {
   return `
 const { appendFileSync, existsSync } = require('node:fs');
 const { join } = require('node:path');
 const { setTimeout: pause } = require('node:timers/promises');
 const { defineAgent, defineConfig } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+require(${JSON.stringify(join(ROOT, 'dist', 'core', 'election', 'election.js'))}).IDLE_TIME = ${idleTime};
 const anything = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } };
 const write = (what, agent, { task, step, idempotencyKey, attempt, term }) =>
   appendFileSync(${JSON.stringify(ledger)}, JSON.stringify(
@@ -86,7 +90,7 @@ module.exports = defineConfig({
 
 /**
  * Returns a program that runs a `CadreWorker`, for options for which `cadre worker` has no flag. Its first
- * argument has the options as JSON. It stops on SIGTERM.
+ * argument has the options as JSON. With `onTerm: true`, it prints each call of that hook. It stops on SIGTERM.
  */
 export function workerSource(config: string, artifacts: string): string {
   return `
@@ -99,7 +103,9 @@ void (async () => {
   installRuntime('ERROR');
   const connection = await NativeConnection.connect({ address: process.env.TEMPORAL_ADDRESS });
   const artifacts = new FileArtifactStore(${JSON.stringify(artifacts)});
-  const worker = await CadreWorker.create({ connection, artifacts, agents, ...JSON.parse(process.argv[2]) });
+  const options = JSON.parse(process.argv[2]);
+  if (options.onTerm) options.onTerm = (term, leads) => console.log('onTerm', term, leads);
+  const worker = await CadreWorker.create({ connection, artifacts, agents, ...options });
   process.once('SIGTERM', () => worker.shutdown());
   console.log('worker ready');
   await worker.run();

@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 import type { CadreClient } from '../../assembly/cadre-client';
-import type { Candidacy, LeaderReport } from '../../client/election/leader';
-import type { PastTerm } from '../../core/election/election';
-import { formatTermEnd } from '../../core/election/details';
+import { type Candidacy, type LeaderReport, sleepsWell } from '../../client/election/leader';
+import { type PastTerm, isAsleep } from '../../core/election/election';
+import { NEXT_DECISION_ELECTS, formatTermEnd } from '../../core/election/details';
 import { type CommonFlags, withCommonOptions } from '../../cli-kit/options/connection-options';
 import type { Execute } from '../../cli-kit/execute';
 import { EXIT } from '../../cli-kit/exit';
@@ -59,10 +59,8 @@ function write(report: LeaderReport, link: string | undefined, output: Output): 
   }
 }
 
-function headline(
-  { cadre, term, leader, candidates, status, past, deciders }: LeaderReport,
-  output: Output,
-): string {
+function headline(report: LeaderReport, output: Output): string {
+  const { cadre, term, leader, candidates, status, past, deciders } = report;
   if (leader !== undefined) {
     const led = duration(Math.max(0, Date.now() - leader.since));
     return `${output.paint('green', '✓')} ${leader.identity} leads ${cadre} in term ${term}, for ${led}`;
@@ -70,8 +68,10 @@ function headline(
   if (deciders !== undefined) {
     return `${output.paint('green', '✓')} ${cadre} has ${decidersText(deciders.length)}`;
   }
+  if (sleepsWell(report)) return `${output.paint('green', '✓')} ${cadre} is idle: ${NEXT_DECISION_ELECTS}`;
   const mark = output.paint('yellow', '!');
-  if (candidates.length === 0) {
+  // The candidates of an election that sleeps have all ended.
+  if (candidates.length === 0 || isAsleep(report)) {
     return `${mark} ${cadre} has no leader and no candidates: start one with \`cadre worker\`.`;
   }
   if (status === 'running') {
@@ -137,9 +137,11 @@ function endLine(past: PastTerm): string {
   return `term ${past.term} ended: ${past.leader === undefined ? '' : `${past.leader} `}${formatTermEnd(past)}`;
 }
 
-function watchLine({ cadre, term, leader, past, status, deciders }: LeaderReport): string {
+function watchLine(report: LeaderReport): string {
+  const { cadre, term, leader, past, status, deciders } = report;
   if (leader !== undefined) return `${leader.identity} leads ${cadre} in term ${term}`;
   if (deciders !== undefined) return `${cadre} has ${decidersText(deciders.length)}`;
+  if (sleepsWell(report)) return `${cadre} is idle: ${NEXT_DECISION_ELECTS}`;
   if (status === 'none') return `${cadre} has no leader: there is no election`;
   return `${cadre} has no leader: term ${term} ${past[0]?.term === term ? 'has ended' : 'is vacant'}`;
 }

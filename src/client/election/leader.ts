@@ -9,8 +9,14 @@ import {
 } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
 import { temporal } from '@temporalio/proto';
-import type { Announcement, ElectionState, PastTerm, Resignation } from '../../core/election/election';
-import { ElectionProjection } from '../../core/election/projection';
+import {
+  type Announcement,
+  type PastTerm,
+  type Resignation,
+  IDLE,
+  hasEndedIdle,
+  isAsleep,
+} from '../../core/election/election';
 import { CadreError, isCadreError } from '../../core/errors/failures';
 import {
   LEAD_ACTIVITY,
@@ -22,16 +28,21 @@ import {
 import { tsToMs } from '../../core/time/sdk-time';
 import { isServerless } from '../deployment/awake';
 import { GRPC_STATUS, answers } from '../connection/grpc-status';
-import { readFacts } from '../event-log/history-reader';
 import { DECIDER, type Poller, describeQueue, isGone, workerOf } from '../deployment/queue';
 import { type WatchOptions, watchChanges } from '../watch';
+import { wakeElection } from './ensure-election';
+import { describeElection, readElection } from './read-election';
+import { pause } from '../../util/waiting';
 
 /** The leader of a cadre, the candidates, and the past terms. */
 export interface LeaderReport {
   readonly cadre: string;
   /** Workflow id of the election. */
   readonly election: string;
-  /** `none`: there is no election, or it was ended. The next worker that is a candidate starts it again. */
+  /**
+   * `none`: there is no election, or it has ended. If its last term has the `reason` `idle`, it sleeps until the
+   * next decision. Otherwise the next worker that is a candidate starts it again.
+   */
   readonly status: 'running' | 'none';
   /** Number of the current term, or of the last one. 0 before the first term. */
   readonly term: number;
@@ -64,6 +75,9 @@ export interface Candidacy {
 
 /** Time limit in ms for a request to resign if no worker runs workflows. */
 const RESIGN_TIME_LIMIT = 5000;
+/** Time in ms for which a read waits for the leader of an election that wakes, and the interval of its checks. */
+const WAKE_TIME_LIMIT = 3000;
+const WAKE_INTERVAL = 50;
 /** Maximum difference between this clock and the server's, in ms. */
 const CLOCK_TOLERANCE = 10_000;
 
@@ -76,7 +90,7 @@ export interface LeaderSource {
 /** The leaders of test teams, by their clients. */
 export const fixedLeaders: WeakMap<Client, LeaderSource> = new WeakMap();
 
-/** Returns the leader of `cadre`. Needs no worker. */
+/** Returns the leader of `cadre`. Needs no worker, and never wakes the election. */
 export async function readLeader(client: Client, cadre: string): Promise<LeaderReport> {
   const fixed = fixedLeaders.get(client);
   if (fixed !== undefined) return fixed.read();
@@ -109,6 +123,37 @@ export async function readLeader(client: Client, cadre: string): Promise<LeaderR
   };
 }
 
+/** Returns true if the election sleeps, and a worker can take its next term. */
+export function sleepsWell(report: LeaderReport): boolean {
+  return isAsleep(report) && hasLiveCandidate(report);
+}
+
+function hasLiveCandidate({ candidates }: LeaderReport): boolean {
+  return candidates.some(({ identity }) => !isGone(identity));
+}
+
+/** Wakes an idle election, and waits briefly for its leader. If that fails, returns what it finds. */
+async function readAwake(client: Client, cadre: string, signal?: AbortSignal): Promise<LeaderReport> {
+  const report = await readLeader(client, cadre);
+  const sleepsOrWakes = report.leader === undefined && hasEndedIdle(report);
+  if (!sleepsOrWakes || !hasLiveCandidate(report)) return report;
+  const until = performance.now() + WAKE_TIME_LIMIT;
+  while (performance.now() < until) {
+    if (signal?.aborted) return report;
+    try {
+      await wakeElection(client, cadre);
+    } catch {
+      // The key may only read.
+      return report;
+    }
+    await pause(WAKE_INTERVAL, signal);
+    // Temporal Cloud limits the rate of the other requests in a report.
+    const description = await describeElection(client, report.election);
+    if (description && holderOf(description)) break;
+  }
+  return readLeader(client, cadre);
+}
+
 /** The leader of one cadre. */
 export class Leader {
   constructor(
@@ -116,18 +161,21 @@ export class Leader {
     private readonly cadre: string,
   ) {}
 
-  /** Reads the current leader, the candidates and past terms. Needs no worker. */
+  /**
+   * Reads the current leader, the candidates and past terms. Needs no worker. Wakes an election that sleeps, and
+   * waits up to 3 s for its leader.
+   */
   read(): Promise<LeaderReport> {
-    return readLeader(this.client, this.cadre);
+    return readAwake(this.client, this.cadre);
   }
 
   /**
    * Yields {@link read} now and whenever the leader or the term changes, until `signal` aborts. Polls every
-   * `interval` ms (default 500).
+   * `interval` ms (default 500), and so wakes the election after each sleep.
    */
   watch(options: WatchOptions = {}): AsyncGenerator<LeaderReport> {
     return watchChanges(
-      () => this.read(),
+      () => readAwake(this.client, this.cadre, options.signal),
       ({ term, leader, status, deciders }) => [term, leader?.identity, status, deciders],
       options,
     );
@@ -141,23 +189,44 @@ export class Leader {
   async resign(): Promise<Announcement> {
     const fixed = fixedLeaders.get(this.client);
     if (fixed !== undefined) return fixed.resign();
-    const by = Date.now() + RESIGN_TIME_LIMIT;
     try {
-      const { term, leader, status, election } = await this.client.withDeadline(by, () => this.read());
-      if (leader === undefined) {
-        const why = status === 'none' ? 'there is no election' : `term ${term} is vacant`;
-        throw new CadreError('NoLeader', `"${this.cadre}" has no leader: ${why}`);
-      }
-      const args: [Resignation] = [{ term, until: by + CLOCK_TOLERANCE }];
-      return await this.client.withDeadline(by, () =>
-        this.client.workflow
-          .getHandle(election)
-          .executeUpdate<Announcement, [Resignation]>(RESIGN_UPDATE, { args }),
-      );
+      return await this.askToResign();
     } catch (error) {
       throw await refusal(error, this.client, this.cadre);
     }
   }
+
+  private async askToResign(): Promise<Announcement> {
+    const { client } = this;
+    const read = (): Promise<LeaderReport> =>
+      client.withDeadline(Date.now() + RESIGN_TIME_LIMIT, () => this.read());
+    const report = await read();
+    try {
+      return await sendResignation(client, report);
+    } catch (error) {
+      const isRefused = error instanceof WorkflowNotFoundError || error instanceof WorkflowUpdateFailedError;
+      if (!isRefused) throw error;
+      const later = await read();
+      const hasSteppedDownMeanwhile = later.past.some(
+        (past) => past.term === report.term && past.reason === IDLE,
+      );
+      if (!hasSteppedDownMeanwhile) throw error;
+      return sendResignation(client, later);
+    }
+  }
+}
+
+async function sendResignation(client: Client, report: LeaderReport): Promise<Announcement> {
+  const { cadre, term, leader, status, election } = report;
+  if (leader === undefined) {
+    const why = status === 'none' ? 'there is no election' : `term ${term} is vacant`;
+    throw new CadreError('NoLeader', `"${cadre}" has no leader: ${why}`);
+  }
+  const by = Date.now() + RESIGN_TIME_LIMIT;
+  const args: [Resignation] = [{ term, until: by + CLOCK_TOLERANCE }];
+  return client.withDeadline(by, () =>
+    client.workflow.getHandle(election).executeUpdate<Announcement, [Resignation]>(RESIGN_UPDATE, { args }),
+  );
 }
 
 async function refusal(error: unknown, client: Client, cadre: string): Promise<unknown> {
@@ -178,35 +247,6 @@ async function refusal(error: unknown, client: Client, cadre: string): Promise<u
     `No worker that runs workflows of "${cadre}" forwarded the request: start one with \`cadre worker\``,
     { cause: error },
   );
-}
-
-/** Returns the server's description of an election, or undefined if there is none. */
-export async function describeElection(
-  client: Client,
-  election: string,
-): Promise<WorkflowExecutionDescription | undefined> {
-  try {
-    return await client.workflow.getHandle(election).describe();
-  } catch (error) {
-    if (error instanceof WorkflowNotFoundError) return undefined;
-    throw error;
-  }
-}
-
-/**
- * Returns the state of the election at the time of its description. Later events might not match the holder
- * in the description.
- */
-export async function readElection(
-  client: Client,
-  { workflowId, runId, historyLength }: WorkflowExecutionDescription,
-): Promise<ElectionState> {
-  const projection = new ElectionProjection();
-  for await (const fact of readFacts(client, workflowId, { firstRunId: runId })) {
-    if (fact.runId !== runId || fact.eventId > historyLength) break;
-    projection.next(fact);
-  }
-  return projection.state;
 }
 
 /**
@@ -242,10 +282,12 @@ function isHeld({ activityType, state }: temporal.api.workflow.v1.IPendingActivi
 
 /**
  * Returns true for a worker that has led since it last asked for a term. It has resigned, and is no longer a
- * candidate.
+ * candidate. An idle leader stays one.
  */
 function hasLeft({ identity, age }: Candidacy, past: readonly PastTerm[]): boolean {
-  return past.some(({ leader, to }) => leader === identity && to > Date.now() - age);
+  return past.some(
+    ({ leader, to, reason }) => leader === identity && reason !== IDLE && to > Date.now() - age,
+  );
 }
 
 async function readCandidates(client: Client, cadre: string): Promise<Candidacy[]> {

@@ -1,15 +1,15 @@
 import { WEB_UI_END, escaped, utc } from '../text/details-text';
-import type { ElectionState, PastTerm, TermEnd } from './election';
+import { type ElectionState, type PastTerm, type TermEnd, isAsleep } from './election';
 
 const ROWS_MAXIMUM = 10;
 
+/** Describes an election that sleeps. */
+export const NEXT_DECISION_ELECTS = 'the next decision elects a leader';
+
 /** Returns the current and past leaders as short Markdown for the Web UI's current details. */
-export function electionDetails({ term, leader, past }: ElectionState): string {
-  const present =
-    leader === undefined
-      ? `**No leader**: term ${term} waits for a candidate`
-      : `**${escaped(leader.identity)}** leads in term ${term}, since ${utc(leader.since)}`;
-  const lines = [present];
+export function electionDetails(state: ElectionState): string {
+  const { past } = state;
+  const lines = [formatPresent(state)];
   if (past.length > 0) lines.push('', '| term | leader | until | ended |', '|---|---|---|---|');
   for (const ended of past.slice(0, ROWS_MAXIMUM)) {
     lines.push(
@@ -17,6 +17,14 @@ export function electionDetails({ term, leader, past }: ElectionState): string {
     );
   }
   return [...lines, WEB_UI_END].join('\n');
+}
+
+function formatPresent(state: ElectionState): string {
+  const { term, leader } = state;
+  if (leader !== undefined)
+    return `**${escaped(leader.identity)}** leads in term ${term}, since ${utc(leader.since)}`;
+  if (isAsleep(state)) return `**Idle**: ${NEXT_DECISION_ELECTS}`;
+  return `**No leader**: term ${term} waits for a candidate`;
 }
 
 /** Returns how a term ended, as a short text for a table. */

@@ -7,6 +7,7 @@
  *    restored.
  * 2. A term has at most one leader: the worker that runs its `lead` activity. Its announcement reports who it is.
  * 3. The state has a limited size. It contains the last {@link PAST_TERMS} terms.
+ * 4. The workflow completes only if its leader was idle. The election then *sleeps* until a new run wakes it.
  *
  * `leader-requests.ts` discards results of older terms, and `workflows/election/on-leader.ts` schedules that work again.
  */
@@ -29,12 +30,32 @@ export function renewalInterval(lease: number): number {
 }
 
 /**
- * Returns the number of heartbeats that an idle leader sends in 30 days. They are the renewals and the SDK's
+ * Returns the number of heartbeats that a leader sends in 30 days. They are the renewals and the SDK's
  * own heartbeats, which the SDK sends after 0.8 of the timeout.
  */
 export function heartbeatsPerMonth(lease = LEASE_DURATION): number {
   return Math.round(30 * 24 * 60 * 60 * 1000 * (1 / renewalInterval(lease) + 1 / (0.8 * lease)));
 }
+
+/** Time in ms without a decision after which a leader lets the election sleep. */
+export const IDLE_TIME = 30_000;
+/** The result of the activity `lead`, and the `reason` of its term's end, if the leader had no decision to make. */
+export const IDLE = 'idle';
+
+/** Returns true if the latest term has ended because its leader was idle. */
+export function hasEndedIdle({ past }: Pick<ElectionState, 'past'>): boolean {
+  return past[0]?.how === 'steppedDown' && past[0].reason === IDLE;
+}
+
+/** Returns true if the election sleeps: no term has been offered after that of an idle leader. */
+export function isAsleep(state: Pick<ElectionState, 'term' | 'past'>): boolean {
+  return hasEndedIdle(state) && state.past[0]?.term === state.term;
+}
+
+/** A worker registers this activity to show workflows that it has the {@link ElectionSinks}. It never runs. */
+export const WAKE_ACTIVITY = 'cadreWakeElection';
+
+export type ElectionSinks = { cadreElection: { wake(): void } };
 
 /** Number of past terms that the election remembers. */
 export const PAST_TERMS = 20;
@@ -43,7 +64,7 @@ export const PAST_TERMS = 20;
  * How a term ended.
  *
  * - `resigned`: a person asked the leader to hand over.
- * - `steppedDown`: the leader's worker was stopped.
+ * - `steppedDown`: the leader's worker was stopped, or the leader had no work (with the `reason` `idle`).
  * - `lostHeartbeat`: the leader's worker was killed, paused or disconnected.
  * - `cancelled`: the election was cancelled.
  * - `failed`: the leader could not lead.

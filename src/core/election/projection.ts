@@ -2,6 +2,7 @@ import {
   type ElectionEvent,
   type ElectionState,
   type TermEnd,
+  IDLE,
   electionStart,
   evolveElection,
   readAnnouncement,
@@ -16,7 +17,7 @@ import { firstCharacters } from '../text/one-line';
 
 /**
  * Returns how a term ended. `failure`: the failure of its activity, if there is one. `details`: the details
- * of that failure.
+ * of that failure, or the activity's result.
  */
 export function termEnd(
   failure: FailureInfo | undefined,
@@ -33,7 +34,8 @@ export function termEnd(
     };
   }
   if (asked === 'resign') return { how: 'resigned' };
-  return { how: asked === 'cancel' || failure !== undefined ? 'cancelled' : 'steppedDown' };
+  if (asked === 'cancel' || failure !== undefined) return { how: 'cancelled' };
+  return details === IDLE ? { how: 'steppedDown', reason: IDLE } : { how: 'steppedDown' };
 }
 
 const REASON_MAXIMUM_LENGTH = 200;
@@ -82,7 +84,7 @@ export class ElectionProjection {
         this.asked = 'cancel';
         return undefined;
       case 'activityCompleted':
-        return end();
+        return end(undefined, fact.result);
       case 'activityFailed':
         return end(fact.failure, fact.details);
       case 'activityCancelled':

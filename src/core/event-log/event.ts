@@ -157,6 +157,8 @@ export type TaskEvent =
       readonly work: LeaderWork;
       readonly why: ReturnReason;
       readonly retryAfter?: number;
+      /** @internal Present if the last poll of a former leader got the request. No leader was lost. */
+      readonly isMisrouted?: true;
     }
   /** A step ran out of attempts. The leader has to name another agent for it. */
   | { readonly type: 'assignRequested'; readonly step: string; readonly term: number }

@@ -9,15 +9,18 @@
  *    one that a task has seen. The election then continues with a higher term.
  * 4. After a term, the worker pauses its candidacy, so that it does not win the election after its own
  *    resignation.
+ * 5. A leader without decisions gives its term back, and the election sleeps. That worker stays a candidate.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { Context, type Info, heartbeat } from '@temporalio/activity';
 import { type Client, isGrpcServiceError } from '@temporalio/client';
 import { type NativeConnection, Worker } from '@temporalio/worker';
 import { GRPC_STATUS } from '../../client/connection/grpc-status';
+import { ensureElection } from '../../client/election/ensure-election';
 import {
   type Announcement,
   type HigherTerm,
+  IDLE,
   LEASE_DURATION,
   LEASE_RENEWAL_INTERVAL,
   renewalInterval,
@@ -26,10 +29,10 @@ import type { Envelope } from '../../core/attempt/envelope';
 import { toApplicationFailure } from '../../core/errors/failure-info';
 import { CadreError } from '../../core/errors/failures';
 import { ANNOUNCE_SIGNAL, LEAD_ACTIVITY, candidatesQueue, electionId } from '../../core/naming/names';
-import { ensureElection } from './ensure-election';
+import { IdleWatch, countWaitingDecisions } from './idle-watch';
 import type { LeaderQueuePoller } from './leader-worker';
 import { stopWorker } from '../stop-worker';
-import { Lease, type Renewal } from './lease';
+import { Lease, type LeaseEnd, type Renewal } from './lease';
 import { termBeforeReset } from './term-before-reset';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { pause } from '../../util/waiting';
@@ -45,8 +48,16 @@ export interface CandidateOptions {
   /** Requested lease for the next terms, in ms. Default: {@link LEASE_DURATION}. */
   readonly lease?: number | undefined;
   /** Called when this worker starts or stops being the leader of a term. */
-  readonly onTerm?: ((term: number, leads: boolean) => void) | undefined;
+  readonly onTerm?: ((term: number, change: TermChange) => void) | undefined;
+  /** Time in ms without a decision after which the leader lets the election sleep. Default: it never sleeps. */
+  readonly idleTime?: number | undefined;
 }
+
+/** `idle`: the term has ended because no decision was wanted. */
+export type TermChange = 'began' | 'ended' | typeof IDLE;
+
+/** The reason why a leader gives its term back. `stopped`: its worker stops. */
+type LeadEnd = LeaseEnd | 'stopped' | typeof IDLE;
 
 /** Pause of a former leader before it is a candidate again, in ms. */
 const CANDIDACY_PAUSE = 1000;
@@ -57,6 +68,8 @@ export class Candidate {
   private readonly stopping = new AbortController();
   private worker: Worker | undefined;
   private leading = false;
+  /** False until the first check has succeeded. A worker that starts wakes the election, to show that it can lead. */
+  private hasCheckedElection = false;
 
   constructor(private readonly options: CandidateOptions) {}
 
@@ -109,10 +122,10 @@ export class Candidate {
   }
 
   /**
-   * Is the leader for one term. Resolves when the term is handed over. Rejects if the lease is lost or the
+   * Is the leader for one term. Resolves when the term is handed over, or given back as idle. Rejects if the lease is lost or the
    * term cannot be used.
    */
-  private async lead(term: number): Promise<void> {
+  private async lead(term: number): Promise<typeof IDLE | undefined> {
     const { info, log } = Context.current();
     const duration = info.heartbeatTimeoutMs ?? LEASE_DURATION;
     const lease = new Lease({
@@ -120,38 +133,51 @@ export class Candidate {
       duration,
       interval: renewalInterval(duration),
     });
+    let end: LeadEnd | undefined;
     this.leading = true;
     try {
       const [earlier = 0] = await Promise.all([this.termBeforeReset(info), lease.begin()]);
       if (earlier >= term) {
         throw termTooLow(`Term ${earlier} was used before the election was reset`, earlier);
       }
-      const end = await (lease.held() ? this.leadWhile(lease, term) : lease.end('lost'));
+      end = await (lease.held() ? this.leadWhile(lease, term) : lease.end('lost'));
       if (end === 'lost') throw new Error(`The lease of term ${term} was lost`);
       log.debug('Handed over', { term, end });
+      return end === IDLE ? IDLE : undefined;
     } finally {
       lease.release();
       this.leading = false;
-      this.stopPolling();
+      // An idle leader needs no pause, and the next decision must not wait for one.
+      if (end !== IDLE || this.stopping.signal.aborted) this.stopPolling();
     }
   }
 
-  private async leadWhile(lease: Lease, term: number): Promise<'handOver' | 'lost' | 'stopped'> {
-    const { poller } = this.options;
+  private async leadWhile(lease: Lease, term: number): Promise<LeadEnd> {
+    const { poller, onTerm, idleTime } = this.options;
     const over = new AbortController();
     let giveBack: (higher: number) => void = () => undefined;
     const surpassed = new Promise<never>((_resolve, reject) => {
       giveBack = (higher) => reject(termTooLow(`A task has seen the higher term ${higher}`, higher));
     });
+    const idleWatch = new IdleWatch(this.options);
+    // Each decision checks the lease at its start and at its end, also a local one.
+    const held = (): boolean => {
+      idleWatch.noteDecision();
+      return lease.held();
+    };
+    let end: LeadEnd | undefined;
     try {
-      poller.lead({ term, held: () => lease.held(), over: over.signal, surpassed: giveBack });
-      this.options.onTerm?.(term, true);
+      poller.lead({ term, held, over: over.signal, surpassed: giveBack });
+      onTerm?.(term, 'began');
       void this.announce(lease, term);
-      return await Promise.race([lease.ended, this.stopped(over.signal), surpassed]);
+      const ends: Promise<LeadEnd>[] = [lease.ended, this.stopped(over.signal), surpassed];
+      if (idleTime !== undefined) ends.push(idleWatch.waitUntilIdle(idleTime, over.signal));
+      end = await Promise.race(ends);
+      return end;
     } finally {
       poller.leave();
       over.abort();
-      this.options.onTerm?.(term, false);
+      onTerm?.(term, end === IDLE ? IDLE : 'ended');
     }
   }
 
@@ -214,10 +240,22 @@ export class Candidate {
     }
   }
 
-  /** Starts the election if it is not running. Never rejects: the next check retries. */
+  /** Starts the election if it is not running and may not sleep. Never rejects: the next check retries. */
   private async ensureElection(): Promise<void> {
     const { client, cadre, lease } = this.options;
-    await ensureElection(client, cadre, lease).catch(() => false);
+    try {
+      await ensureElection(client, cadre, lease, () => this.letsElectionSleep());
+      this.hasCheckedElection = true;
+    } catch {
+      // The server cannot be reached, or limits the rate of requests.
+    }
+  }
+
+  /** A decision may wait although nothing has woken the election: its task's worker has died, or is of 0.6.0. */
+  private async letsElectionSleep(): Promise<boolean> {
+    const { client, cadre, idleTime } = this.options;
+    if (idleTime === undefined || !this.hasCheckedElection) return false;
+    return (await countWaitingDecisions(client, cadre)) === 0;
   }
 }
 

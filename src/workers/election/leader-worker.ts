@@ -35,6 +35,8 @@ export interface LeaderWorkerOptions extends Omit<LeaderActivitiesOptions, 'term
 export interface LeaderQueuePoller {
   lead(term: LeaderTerm): void;
   leave(): void;
+  /** True while a decision runs. */
+  busy?(): boolean;
 }
 
 /**

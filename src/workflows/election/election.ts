@@ -19,6 +19,7 @@ import {
   LEASE_DURATION,
   electionStart,
   evolveElection,
+  isAsleep,
   nextTerm,
   pauseBeforeTerm,
   readAnnouncement,
@@ -28,7 +29,7 @@ import { electionDetails } from '../../core/election/details';
 import { termEnd } from '../../core/election/projection';
 import type { Envelope } from '../../core/attempt/envelope';
 import { toApplicationFailure, failureDetails, failureInfo } from '../../core/errors/failure-info';
-import { CadreError } from '../../core/errors/failures';
+import { CadreError, type FailureInfo } from '../../core/errors/failures';
 import { LEAD_ACTIVITY, candidatesQueue } from '../../core/naming/names';
 import type { Resume } from '../../core/task/resume-input';
 import { taskRoot } from '../../core/event-log/start-events';
@@ -36,8 +37,8 @@ import { patched } from '../patches';
 import { isHistoryLong } from '../history-bound';
 
 /**
- * Grants the leadership of a cadre, one term after the other, forever. A term is an activity on the
- * candidates' queue: the worker that runs the activity is the leader until it ends. Start one election per
+ * Grants the leadership of a cadre, one term after the other, until a leader is idle. A term is an activity
+ * on the candidates' queue: the worker that runs the activity is the leader until it ends. Start one election per
  * cadre, with the workflow id `<cadre>.election`.
  */
 export async function election(start?: ElectionStart): Promise<never> {
@@ -50,10 +51,11 @@ export async function election(start?: ElectionStart): Promise<never> {
   setHandler(leaderQuery, () => run.state, {
     description: 'The leader, its term, and how earlier terms ended',
   });
-  return run.execute();
+  // The released type has no result, and neither has an election that sleeps.
+  return run.execute() as Promise<never>;
 }
 
-type LeadActivities = { lead(envelope: Envelope): Promise<void> };
+type LeadActivities = { lead(envelope: Envelope): Promise<unknown> };
 
 /**
  * One run of an election. Offers a term, waits until it has ended, then offers the next.
@@ -77,11 +79,15 @@ class ElectionRun {
     return this.current;
   }
 
-  /** Offers terms until the election is cancelled. Continues as new before the history grows long. */
-  async execute(): Promise<never> {
+  /**
+   * Offers terms until a leader is idle, or the election is cancelled. Continues as new before the history
+   * grows long.
+   */
+  async execute(): Promise<void> {
     CancellationScope.current().cancelRequested.catch(() => (this.asked = 'cancel'));
     for (;;) {
       await this.holdTerm();
+      if (isAsleep(this.current) && patched('election-sleeps')) return;
       if (this.asked === 'cancel') await CancellationScope.current().cancelRequested;
       this.asked = undefined;
       const pause = pauseBeforeTerm(this.current);
@@ -135,10 +141,12 @@ class ElectionRun {
     const root = taskRoot(workflowId, firstExecutionRunId);
     const scope = (this.term = new CancellationScope());
     try {
-      await scope.run(() => lead({ root, step: LEAD_ACTIVITY, kind: 'lead', term, version: 1 }));
-      this.end(term);
+      const result = await scope.run(() =>
+        lead({ root, step: LEAD_ACTIVITY, kind: 'lead', term, version: 1 }),
+      );
+      this.end(term, undefined, result);
     } catch (error) {
-      this.end(term, error);
+      this.end(term, failureInfo(error), failureDetails(error));
     }
   }
 
@@ -153,9 +161,8 @@ class ElectionRun {
     return next > successor && patched('terms-follow-clock') ? next : successor;
   }
 
-  private end(term: number, error?: unknown): void {
-    const failure = error === undefined ? undefined : failureInfo(error);
-    const end = termEnd(failure, this.asked, failureDetails(error));
+  private end(term: number, failure: FailureInfo | undefined, details: unknown): void {
+    const end = termEnd(failure, this.asked, details);
     this.record({ type: 'termEnded', term, time: Date.now(), ...end });
   }
 

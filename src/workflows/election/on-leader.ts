@@ -9,13 +9,14 @@ import {
   isCancellation,
   proxyActivities,
   proxyLocalActivities,
+  proxySinks,
   sleep,
   workflowInfo,
 } from '@temporalio/workflow';
 import { ActivityFailure, ApplicationFailure } from '@temporalio/common';
 import { backoff } from '../../core/time/backoff';
 import { readRefusal } from '../../core/breaker/refusal';
-import { LEASE_DURATION } from '../../core/election/election';
+import { type ElectionSinks, LEASE_DURATION, WAKE_ACTIVITY } from '../../core/election/election';
 import type { Envelope } from '../../core/attempt/envelope';
 import { failureDetails, failureInfo } from '../../core/errors/failure-info';
 import type { FailureInfo } from '../../core/errors/failures';
@@ -37,6 +38,7 @@ import { omitUndefined } from '../../core/values/omit-undefined';
 import { storedActivityId } from '../opaque-ids';
 import { inOrder } from '../local-order';
 import { patched } from '../patches';
+import { workerHasActivity } from '../sdk-activator';
 
 export interface LeaderCall<Request, Outcome> {
   readonly work: LeaderWork;
@@ -54,6 +56,8 @@ export interface LeaderCall<Request, Outcome> {
   /** Recorded if the call is cancelled after its activity has been scheduled. */
   readonly cancelled?: TaskEvent;
 }
+
+const { cadreElection } = proxySinks<ElectionSinks>();
 
 const FAILURE_PAUSE = 1000;
 const FAILURE_PAUSE_MAXIMUM = 30_000;
@@ -163,6 +167,8 @@ function schedule<Request, Outcome>(
     cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
     summary: oneLine(summary, SUMMARY_MAXIMUM_LENGTH),
   });
+  // Unlike a signal, a sink leaves no event in the history, and is not billed.
+  if (workerHasActivity(WAKE_ACTIVITY)) cadreElection.wake();
   const { generatedGoal } = task.state;
   return leader[work](task.envelope(step, work), {
     ...request,

@@ -24,7 +24,7 @@ import {
   taskQueue,
 } from '../../../src/core/naming/names';
 import { PREBUILT_BUNDLE } from '../../../src/workers/build-id';
-import { ensureElection } from '../../../src/workers/election/ensure-election';
+import { ensureElection } from '../../../src/client/election/ensure-election';
 import { installRuntime } from '../../../src/workers/runtime';
 import { until } from '../../support/cli';
 import { type DevServer, startDevServer } from '../../support/dev-server';

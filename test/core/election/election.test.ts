@@ -6,6 +6,7 @@ import {
   PAST_TERMS,
   electionStart,
   evolveElection,
+  isAsleep,
   nextTerm,
   pauseBeforeTerm,
   readAnnouncement,
@@ -40,6 +41,13 @@ const event: fc.Arbitrary<ElectionEvent> = fc.oneof(
     how: fc.constant('failed' as const),
     above: term,
   }),
+  fc.record({
+    type: fc.constant('termEnded' as const),
+    term,
+    time: fc.nat(),
+    how: fc.constant('steppedDown' as const),
+    reason: fc.constant('idle'),
+  }),
 );
 
 test('with any events, terms never decrease, each ends at most once, and an ended term has no leader', () => {
@@ -48,7 +56,13 @@ test('with any events, terms never decrease, each ends at most once, and an ende
       let state = begun;
       const leaders = new Map<number, string>();
       for (const one of events) {
-        const next = evolveElection(state, one);
+        const evolved = evolveElection(state, one);
+        // A wake starts a new run, here with a clock that is far behind.
+        const wakes = isAsleep(state) && one.type === 'termOffered';
+        const next = wakes
+          ? evolveElection(electionStart({ after: state.term, past: state.past }, 0), one)
+          : evolved;
+        if (isAsleep(next)) expect(next.leader).toBeUndefined();
         expect(next.term).toBeGreaterThanOrEqual(state.term);
         const { leader } = next;
         if (leader !== undefined) {
@@ -181,4 +195,12 @@ test.each([
   [undefined, undefined, { how: 'steppedDown' }],
 ] as const)('a term that ends with %j after %j ended as %j', (failure, asked, end) => {
   expect(termEnd(failure, asked)).toEqual(end);
+});
+
+test.each([
+  [undefined, { how: 'steppedDown', reason: 'idle' }],
+  ['resign', { how: 'resigned' }],
+  ['cancel', { how: 'cancelled' }],
+] as const)('the term of an idle leader ends after %j as %j', (asked, end) => {
+  expect(termEnd(undefined, asked, 'idle')).toEqual(end);
 });

@@ -174,7 +174,17 @@ test('too many recent calls leave the lines of the configuration', () => {
 });
 
 test('only a team that holds an election can lack a leader', () => {
-  expect(formatLeader({ status: 'none', term: 0, deciders: ['1@host'] }, 0)).toContain('needs no election');
-  expect(formatLeader({ status: 'none', term: 0 }, 0)).toBe('No election is running.');
-  expect(formatLeader({ status: 'running', term: 2 }, 0)).toContain('There is no leader.');
+  const empty = { candidates: [], past: [] };
+  expect(formatLeader({ ...empty, status: 'none', term: 0, deciders: ['1@host'] }, 0)).toContain(
+    'needs no election',
+  );
+  expect(formatLeader({ ...empty, status: 'none', term: 0 }, 0)).toBe('No election is running.');
+  expect(formatLeader({ ...empty, status: 'running', term: 2 }, 0)).toContain('There is no leader.');
+});
+
+test('an election that sleeps is idle while it has a candidate', () => {
+  const past = [{ term: 2, to: 0, how: 'steppedDown', reason: 'idle' }] as const;
+  const candidates = [{ identity: '1@host', leads: false, age: 0 }];
+  expect(formatLeader({ status: 'none', term: 2, past, candidates }, 0)).toContain('The team is idle');
+  expect(formatLeader({ status: 'none', term: 2, past, candidates: [] }, 0)).toBe('No election is running.');
 });

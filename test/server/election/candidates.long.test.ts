@@ -12,7 +12,7 @@ import { LEASE_DURATION, PAST_TERMS } from '../../../src/core/election/election'
 import { electionId, leaderQueue } from '../../../src/core/naming/names';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { CadreWorker } from '../../../src/assembly/cadre-worker';
-import { ensureElection } from '../../../src/workers/election/ensure-election';
+import { ensureElection } from '../../../src/client/election/ensure-election';
 import { resignUpdate } from '../../../src/workflows/messages';
 import { agent, step } from '../../support/agents';
 import { Candidates } from '../../support/candidates';

@@ -2,6 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { readFacts } from '../../../src/client/event-log/history-reader';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
+import { IDLE_TIME } from '../../../src/core/election/election';
 import { isRecord } from '../../../src/core/values/json';
 import { LEADER_WORK } from '../../../src/core/naming/names';
 import type { LoggedTaskEvent } from '../../../src/core/event-log/projection';
@@ -20,12 +21,8 @@ const random = new Random(seed);
 const victims: Victim[] = [];
 let team: TeamProcesses;
 
-beforeAll(async () => {
-  team = await TeamProcesses.start();
-});
-
-afterAll(async () => {
-  for (const victim of victims) await victim.close();
+afterEach(async () => {
+  for (const victim of victims.splice(0)) await victim.close();
   await team.close();
 });
 
@@ -76,11 +73,12 @@ async function harm(until: number): Promise<void> {
   );
 }
 
-async function startTasks(until: number): Promise<TaskHandle[]> {
+/** `longestPause`: in ms, between two tasks. */
+async function startTasks(until: number, longestPause: number): Promise<TaskHandle[]> {
   const tasks: TaskHandle[] = [];
   while (Date.now() < until) {
     tasks.push(await team.task(CADRE, `task-${tasks.length}`, `take ${tasks.length % 4 || 1} steps`));
-    await delay(random.between(0, 400));
+    await delay(random.between(0, longestPause));
   }
   return tasks;
 }
@@ -132,18 +130,32 @@ function expectOneEffect(): void {
   expect([...keys].filter(([, of]) => of.size > 1)).toEqual([]);
 }
 
-test(`with any faults of the workers, every task completes, with increasing terms (CADRE_TEST_SEED=${seed})`, async () => {
-  victims.push(...(await Promise.all(Array.from({ length: WORKERS }, () => Victim.start()))));
-  await team.leader(CADRE);
-  const until = Date.now() + DURATION;
-  const [tasks] = await Promise.all([startTasks(until), harm(until)]);
-  await Promise.all(tasks.map((task) => task.result()));
-  const terms = await team.terms(CADRE);
-  expect(team.acts('planner', tasks[0]?.id ?? '')).not.toEqual([]);
-  expectOneHolderATerm(terms);
-  for (const task of tasks) {
-    expectForward(await logOf(task));
-    await expectBegunInItsTerm(task, terms);
-  }
-  expectOneEffect();
-});
+const SHORT_IDLE_TIME = 200;
+
+test.each([
+  { election: 'stays awake', idleTime: IDLE_TIME, duration: DURATION, longestPause: 400 },
+  {
+    election: 'often sleeps',
+    idleTime: SHORT_IDLE_TIME,
+    duration: 4 * DURATION,
+    longestPause: 4 * SHORT_IDLE_TIME,
+  },
+])(
+  `with any faults of the workers and an election that $election, every task completes, with increasing terms (CADRE_TEST_SEED=${seed})`,
+  async ({ idleTime, duration, longestPause }) => {
+    team = await TeamProcesses.start({ idleTime });
+    victims.push(...(await Promise.all(Array.from({ length: WORKERS }, () => Victim.start()))));
+    await (idleTime === IDLE_TIME ? team.leader(CADRE) : team.sleeps(CADRE));
+    const until = Date.now() + duration;
+    const [tasks] = await Promise.all([startTasks(until, longestPause), harm(until)]);
+    await Promise.all(tasks.map((task) => task.result()));
+    const terms = await team.terms(CADRE);
+    expect(team.acts('planner', tasks[0]?.id ?? '')).not.toEqual([]);
+    expectOneHolderATerm(terms);
+    for (const task of tasks) {
+      expectForward(await logOf(task));
+      await expectBegunInItsTerm(task, terms);
+    }
+    expectOneEffect();
+  },
+);

@@ -11,8 +11,9 @@ import { hasAttentionAttribute } from '../../../client/task/attention-attribute'
 import { type ResolvedConnection, connect } from '../../../client/connection/connection';
 import { GRPC_STATUS, hasStatus } from '../../../client/connection/grpc-status';
 import { CadreError } from '../../../core/errors/failures';
-import { type LeaderReport, readLeader } from '../../../client/election/leader';
-import { heartbeatsPerMonth } from '../../../core/election/election';
+import { type LeaderReport, readLeader, sleepsWell } from '../../../client/election/leader';
+import { NEXT_DECISION_ELECTS } from '../../../core/election/details';
+import { IDLE_TIME, heartbeatsPerMonth, isAsleep } from '../../../core/election/election';
 import { NEEDS_ATTENTION_ATTRIBUTE, agentQueue, taskQueue } from '../../../core/naming/names';
 import { openLedger } from '../../../storage/open-ledger';
 import { buildId } from '../../../workers/build-id';
@@ -49,7 +50,7 @@ export async function checkCadre(
   await attempt('leader', add, async () => {
     const report = await readLeader(client, config.cadre);
     add(leaderFinding(report));
-    if (report.leader !== undefined) add(idleFinding(isCloud(address), config.lease));
+    if (report.leader !== undefined) add(idleFinding(isCloud(address), config));
   });
 }
 
@@ -126,11 +127,13 @@ async function checkWorkers(
   }
 }
 
-function leaderFinding({ leader, term, candidates, deciders }: LeaderReport): Finding {
+function leaderFinding(report: LeaderReport): Finding {
+  const { leader, term, candidates, deciders } = report;
   if (deciders !== undefined) return ok('leader', decidersText(deciders.length));
   if (leader !== undefined) return ok('leader', `${leader.identity} leads in term ${term}`);
+  if (sleepsWell(report)) return ok('leader', `idle: ${NEXT_DECISION_ELECTS}`);
   const message =
-    candidates.length === 0
+    candidates.length === 0 || isAsleep(report)
       ? 'no leader and no candidates: tasks wait for a plan'
       : 'no leader yet, but there are candidates';
   return {
@@ -159,9 +162,16 @@ function versionFinding(version: VersionReport, someIsCurrent: boolean): Finding
   return { check, kind: 'failed', message, fix };
 }
 
-/** Returns the number of heartbeats that an elected leader sends while it is idle. `lease` is in ms. */
-function idleFinding(billed: boolean, lease?: number): Finding {
+/** Returns what an elected leader costs while the team is idle. */
+function idleFinding(
+  billed: boolean,
+  { leadership, lease }: Pick<LoadedConfig, 'leadership' | 'lease'>,
+): Finding {
   const heartbeats = `${(heartbeatsPerMonth(lease) / 1_000_000).toFixed(1)} million heartbeats per month`;
+  if (leadership !== 'elected') {
+    const sleeps = `the election sleeps after ${IDLE_TIME / 1000} s without a decision`;
+    return ok('idle', `${sleeps}; if it never sleeps, its leader sends Temporal ${heartbeats}`);
+  }
   const message = `an elected leader sends Temporal ${heartbeats}, even while it is idle`;
   return billed ? { check: 'idle', kind: 'warning', ...electionPrice(lease) } : ok('idle', message);
 }

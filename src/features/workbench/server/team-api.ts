@@ -12,6 +12,7 @@ import { TemporalBreakers } from '../../../client/breaker/breakers';
 import { TemporalBudgets } from '../../../client/budget/budgets';
 import type { CadreClient } from '../../../assembly/cadre-client';
 import { readEvaluation } from '../../evaluation/client/read-evaluation';
+import { readLeader } from '../../../client/election/leader';
 import { previewFork } from '../../../client/task/fork';
 import { isGone } from '../../../client/deployment/queue';
 import { findTeamsWithWorkers } from '../../../client/deployment/teams-with-workers';
@@ -123,7 +124,7 @@ export class TeamApi implements PageApi {
   inbox: PageApi['inbox'] = ({ limit }) => readInboxPage(this.client, limit);
   teamsWithWorkers: PageApi['teamsWithWorkers'] = () =>
     findTeamsWithWorkers(this.client.temporal, this.client.cadre);
-  leader: PageApi['leader'] = () => this.client.leader.read();
+  leader: PageApi['leader'] = () => readLeader(this.client.temporal, this.client.cadre);
   breakers: PageApi['breakers'] = () =>
     new TemporalBreakers(this.client.temporal, this.client.cadre).listRecorded();
   budgets: PageApi['budgets'] = async ({ tasks }) => {
