@@ -3,8 +3,9 @@
  * their requests were, and the next new call writes them into the transcript. Its stored prompts cannot be used,
  * because they lack files and signatures.
  */
-import type { LanguageModelV3ToolCall } from '@ai-sdk/provider';
+import type { LanguageModelV3GenerateResult, LanguageModelV3ToolCall } from '@ai-sdk/provider';
 import type { ModelMessage } from 'ai';
+import type { Call } from '../../activities/calls/call';
 import type { OpenedCalls } from '../../activities/calls/placed-call';
 import { canonicalJson } from '../../core/values/json';
 import type { PromptMessage } from '../../core/prompts/prompt-message';
@@ -13,23 +14,23 @@ import { readPrompts } from '../../core/prompts/sent-prompts';
 import { type CallEntry, callIndex } from '../../storage/call-journal';
 import { promptMessage } from '../../storage/transcript/prompt-messages';
 import { THREAD_INSTRUCTIONS } from '../loop/summary';
-import type { EarlierTurns } from '../../storage/transcript/entries';
+import { usesEarlierLayout } from '../../storage/compat/earlier-layout';
+import type { EarlierTurns, TranscriptMessage } from '../../storage/transcript/entries';
+import { BY_PLACE, type CallFinder, type Opening } from '../loop/call-finder';
 import type { TurnHooks } from '../loop/conversation-options';
 import { CALLS_TO_FINISH } from '../loop/last-call';
 import type { ImportedCall } from '../loop/open-step';
 
-/** All that a transcript needs from an import. The rest of the loop sees only `OpenStep.isImported`. */
-export interface ConversationImport {
-  /** Returns the key of the next recorded answer. If a changed prompt has led to several, the latest one counts. */
-  findNextAnswer(): Promise<string | undefined>;
-  /** Returns the records of the tools of an imported answer, as far as their order tells. */
-  findTools(answer: string, calls: readonly LanguageModelV3ToolCall[]): ImportedCall[] | undefined;
-  /** Returns the number of model calls that are left for a recorded step. A lower `maxSteps` does not end an import halfway. */
-  extendSteps(answer: string | undefined, left: number): number;
-  /** Returns true if `answer` is the last imported one, and the model was called again after it. */
-  hasNextAnswer(answer: string | undefined): boolean;
-  /** Returns the earlier turns as the model has read them. */
-  readEarlierTurns(turn: TurnHooks): Promise<EarlierTurns | undefined>;
+/** Workers of earlier releases find a call by its request, which has the earlier prompt. */
+const BY_REQUEST: CallFinder = {
+  ...BY_PLACE,
+  adaptOpening: (opening, messages) => Promise.resolve({ ...opening, messages }),
+  makeKey: (keys, call) => keys.next(call),
+};
+
+/** Returns the finder of a conversation that has nothing to import. */
+export function chooseCallFinder(): CallFinder {
+  return usesEarlierLayout() ? BY_REQUEST : BY_PLACE;
 }
 
 /** Notes the model calls before the entry at `end` as made. The transcript has imported them. */
@@ -48,7 +49,7 @@ export function findImport(
   task: string,
   opening: readonly ModelMessage[],
   end: number,
-): ConversationImport | undefined {
+): CallFinder | undefined {
   const entries = calls.journal.begun;
   if (entries.findLastIndex(isEarlierAnswer) <= end) return undefined;
   const prompts = readPrompts(entries);
@@ -69,7 +70,8 @@ export function findImport(
   return new EarlierRelease(calls, answers, end);
 }
 
-class EarlierRelease implements ConversationImport {
+/** The rest of the loop sees only `OpenStep.isImported`. */
+class EarlierRelease implements CallFinder {
   /**
    * `answers`: indexes of the entries that may be imported. Other calls are only found by their requests. `last`: index
    * of the entry of the last answer that the conversation has.
@@ -80,6 +82,20 @@ class EarlierRelease implements ConversationImport {
     private last: number,
   ) {}
 
+  /** The recorded summaries are found by their requests, which had the earlier turns as they were, and no sender. */
+  async adaptOpening(
+    { earlier }: Opening,
+    messages: TranscriptMessage[],
+    turn: TurnHooks | undefined,
+  ): Promise<Opening> {
+    return { messages, sender: undefined, earlier: turn ? await readEarlierTurns(turn) : earlier };
+  }
+
+  makeKey(keys: OpenedCalls['keys'], call: Call<LanguageModelV3GenerateResult>): string {
+    return keys.next(call);
+  }
+
+  /** If a changed prompt has led to several answers, the latest one counts. */
   async findNextAnswer(): Promise<string | undefined> {
     const { journal, keys } = this.calls;
     const keyAt = (at: number): string => (journal.begun[at] as CallEntry).call;
@@ -97,9 +113,10 @@ class EarlierRelease implements ConversationImport {
     return undefined;
   }
 
-  findTools(answer: string, calls: readonly LanguageModelV3ToolCall[]): ImportedCall[] | undefined {
+  /** Finds the records as far as their order tells. */
+  findTools(answer: string, calls: readonly LanguageModelV3ToolCall[]): ImportedCall[] {
     const after = this.readAfter(answer);
-    if (after === undefined) return undefined;
+    if (after === undefined) return [];
     const tools = after.entries.filter(({ kind, format }) => kind === 'tool' && !format);
     return calls.map((call) => {
       const alike = calls.filter(({ toolName }) => toolName === call.toolName);
@@ -114,17 +131,13 @@ class EarlierRelease implements ConversationImport {
     });
   }
 
+  /** A lower `maxSteps` does not end an import halfway. */
   extendSteps(answer: string | undefined, left: number): number {
     return this.hasNextAnswer(answer) ? Math.max(left, CALLS_TO_FINISH) : left;
   }
 
   hasNextAnswer(answer: string | undefined): boolean {
     return this.readAfter(answer)?.hasNextAnswer === true;
-  }
-
-  async readEarlierTurns({ earlier, readSummarised }: TurnHooks): Promise<EarlierTurns | undefined> {
-    const history = earlier?.history.blocks.length ? await readSummarised() : undefined;
-    return earlier && history ? { ...earlier, history, isSummarised: true } : earlier;
   }
 
   /** Returns the entries between an imported answer and the next one. Undefined if `answer` is not the last imported one. */
@@ -139,6 +152,12 @@ class EarlierRelease implements ConversationImport {
     );
     return { entries: end < 0 ? later : later.slice(0, end), hasNextAnswer: end >= 0 };
   }
+}
+
+/** Returns the earlier turns as the model has read them. */
+async function readEarlierTurns({ earlier, readSummarised }: TurnHooks): Promise<EarlierTurns | undefined> {
+  const history = earlier?.history.blocks.length ? await readSummarised() : undefined;
+  return earlier && history ? { ...earlier, history, isSummarised: true } : earlier;
 }
 
 function isEarlierAnswer({ kind, unordered, format }: CallEntry): boolean {
