@@ -3,7 +3,6 @@ import { callerSpan } from '../../../client/caller-span';
 import { omitUndefined } from '../../../core/values/omit-undefined';
 import type { SentText, ThreadState } from '../../../core/thread/records';
 import { type QueuedTurn, QUEUE_MAXIMUM, threadIsFull } from '../../../core/thread/turn';
-import { usesEarlierLayout } from '../../../storage/compat/earlier-layout';
 import { AnswerIds } from '../../../storage/thread/answer-ids';
 import type { Claim, Claims } from '../../../storage/thread/claims';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
@@ -13,7 +12,7 @@ import { type Dispatch, dispatchTurn, isOutage } from './dispatch-turn';
 import { hasSameContent } from './replacement';
 import type { ThreadClient } from './thread-client';
 import type { QueueState, ThreadQueue } from './thread-queue';
-import type { Registration } from './thread-writer';
+import type { Registration, ThreadWriter } from './thread-writer';
 
 export interface SentTurn extends Omit<Registration, 'turn'> {
   readonly request: QueuedTurn;
@@ -29,32 +28,27 @@ export interface SentTurn extends Omit<Registration, 'turn'> {
 }
 
 /** `again`: another sender or a deletion came in between. `imported`: an import has the id. `ended`: see `isOpen`. */
-type NotQueued = 'again' | 'imported' | 'ended';
+export type NotQueued = 'again' | 'imported' | 'ended';
 
 /** Throws MessageRefused. */
 export async function queueTurn(
   client: ThreadClient,
   queue: ThreadQueue,
-  { request, message, queued, isOpen, isRevision, isExclusive, ...registration }: SentTurn,
+  sentTurn: SentTurn,
 ): Promise<Dispatch | NotQueued> {
+  const { request, queued } = sentTurn;
   const { turn } = request;
   let claim: Claim | undefined;
   let state: Promise<ThreadState> | undefined;
   const sent = await queue
-    .write<SentText | NotQueued>(queued, async ({ store, claims, register }) => {
-      await register({ ...registration, tenant: request.tenant, turn });
-      if (!(await isOpen)) return 'ended';
-      const { answerId } = message;
-      if (answerId !== undefined) await new AnswerIds(store, queue.key).reserve(answerId, turn);
-      const stored = await new TurnRecords(store, turn).message.write(message);
-      if (answerId !== undefined && stored.answerId !== answerId) await queue.answerIds.release(answerId);
-      queue.answerIds.remember(turn, stored.answerId);
-      if (stored.imported) return 'imported';
-      // Another edit has taken this revision.
-      if (isRevision && !hasSameContent(stored, message)) return 'again';
-      if (usesEarlierLayout() || queued.turns.includes(turn)) return stored;
+    .write<SentText | NotQueued>(queued, async (writer) => {
+      const stored = await storeMessage(writer, queue, sentTurn);
+      if (typeof stored === 'string' || queued.turns.includes(turn)) return stored;
       if (queued.turns.length >= QUEUE_MAXIMUM) throw threadIsFull();
-      claim = await claimTurn(claims, queued, { ...request, ...omitUndefined({ caller: callerSpan() }) });
+      claim = await claimTurn(writer.claims, queued, {
+        ...request,
+        ...omitUndefined({ caller: callerSpan() }),
+      });
       if (claim?.items.length === 1)
         state = readAhead(new Transcript(client.artifacts, queue.key).state(claim.ended));
       return claim ? stored : 'again';
@@ -65,12 +59,35 @@ export async function queueTurn(
     });
   if (sent === DELETED) return 'again';
   if (typeof sent === 'string' || 'outage' in sent) return sent;
-  if (!usesEarlierLayout()) return dispatchTurn(client, queue, { turn, sent, claim, state });
-  await queue.earlier.add(
-    { ...request, ...(isExclusive && { onlyAfter: queued.earlierTurns }) },
-    queued.ended,
-  );
-  return {};
+  return dispatchTurn(client, queue, { turn, sent, claim, state });
+}
+
+/** Registers the turn, and stores its message. Returns the message that counts, or the reason why none is queued. */
+export async function storeMessage(
+  { store, register }: ThreadWriter,
+  queue: ThreadQueue,
+  {
+    request,
+    message,
+    queued: _queued,
+    isOpen,
+    isRevision,
+    isExclusive: _isExclusive,
+    ...registration
+  }: SentTurn,
+): Promise<SentText | NotQueued> {
+  const { turn } = request;
+  await register({ ...registration, tenant: request.tenant, turn });
+  if (!(await isOpen)) return 'ended';
+  const { answerId } = message;
+  if (answerId !== undefined) await new AnswerIds(store, queue.key).reserve(answerId, turn);
+  const stored = await new TurnRecords(store, turn).message.write(message);
+  if (answerId !== undefined && stored.answerId !== answerId) await queue.answerIds.release(answerId);
+  queue.answerIds.remember(turn, stored.answerId);
+  if (stored.imported) return 'imported';
+  // Another edit has taken this revision.
+  if (isRevision && !hasSameContent(stored, message)) return 'again';
+  return stored;
 }
 
 /** Claims the next number for a message or a notice. Returns undefined if another turn has won it. */
