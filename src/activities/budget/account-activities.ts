@@ -1,12 +1,10 @@
 import { activityInfo } from '@temporalio/activity';
 import {
   type AccountActivities,
-  KEEPS_ACCOUNTS_OPEN,
   LOAD_ACCOUNT_ACTIVITY,
   STORE_ACCOUNT_ACTIVITY,
 } from '../../core/budget/closed-account';
 import type { ClosedAccounts } from '../../storage/closed-accounts';
-import { usesEarlierLayout } from '../../storage/compat/earlier-layout';
 import { SlowRequests } from './slow-requests';
 
 /** Makes the local activities with which the account of a task opens and closes. */
@@ -16,10 +14,8 @@ export function accountActivities(accounts: ClosedAccounts): AccountActivities {
   return {
     [LOAD_ACCOUNT_ACTIVITY]: async (account) =>
       (await loads.run(identifyActivity(), () => accounts.read(account))) ?? null,
-    // A worker of an earlier version would reopen the account without its usage.
     [STORE_ACCOUNT_ACTIVITY]: async (closed) =>
-      !usesEarlierLayout() && writes.run(`${identifyActivity()}/${closed.at}`, () => accounts.write(closed)),
-    ...(usesEarlierLayout() && { [KEEPS_ACCOUNTS_OPEN]: () => Promise.resolve() }),
+      writes.run(`${identifyActivity()}/${closed.at}`, () => accounts.write(closed)),
   };
 }
 

@@ -13,7 +13,6 @@ import type {
 } from '../../core/task/step-changes';
 import { referenceOf } from '../../storage/artifact-path';
 import type { ArtifactStore } from '../../storage/artifact-store';
-import { usesEarlierLayout } from '../../storage/compat/earlier-layout';
 import { ownerOfRoot } from '../../storage/owner-folder';
 import { load, store } from '../../storage/stored-values';
 import { mapConcurrently } from '../../util/map-concurrently';
@@ -83,8 +82,7 @@ export class LearnedSteps {
   }
 
   /** Returns the fields with which the changes of a step lead to the steps that it saw. */
-  async link(latest: readonly LearnedStep[]): Promise<Pick<StepChanges, 'earlier' | 'recent'>> {
-    if (usesEarlierLayout()) return { earlier: await this.list(latest, 0) };
+  async link(latest: readonly LearnedStep[]): Promise<Pick<StepChanges, 'recent'>> {
     const from = Math.floor(startOf(latest) / BLOCK) * BLOCK;
     return {
       recent: { from, steps: await store(this.artifacts, await this.list(latest, from), LIST_INLINE_BYTES) },
@@ -113,7 +111,7 @@ export class LearnedSteps {
   }
 
   /** Returns the steps from the position `until` on. */
-  private async list(latest: readonly LearnedStep[], until: number): Promise<LearnedStep[]> {
+  async list(latest: readonly LearnedStep[], until: number): Promise<LearnedStep[]> {
     const steps = new Map(latest.map((step) => [step.at, step]));
     let listed = latest;
     for (let known = startOf(latest); known > until; ) {
