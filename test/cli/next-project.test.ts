@@ -78,6 +78,12 @@ describe('the .env files', () => {
     expect(load()).toBe('base,base,${A}/\\$B');
   });
 
+  test.each(['Next.js', '.cadrerc'])('have whole JSON values with %s', (kind) => {
+    if (kind === '.cadrerc') folder.write('.cadrerc', '{ "envFile": ".env.local" }');
+    folder.write('.env.local', 'A="{"a":"b"}"\r\nB="["c"]"\r\nC="d"\r\n');
+    expect(load()).toBe('{"a":"b"},["c"],d');
+  });
+
   test('are not loaded without Next.js', () => {
     folder.write('package.json', '{}');
     expect(load()).toBe(',,');
