@@ -83,14 +83,18 @@ export async function bundleFunction(
   let { metafile } = await build(options).catch(rethrow);
   const files = Object.keys(metafile.inputs).map((file) => resolve(project, file));
   if (external.addFileReaders(files)) ({ metafile } = await build(options).catch(rethrow));
-  while (external.addSharedPeers(metafile, project)) ({ metafile } = await build(options).catch(rethrow));
+  while (
+    external.addSharedPeers(metafile, project) ||
+    (await external.addUndeclaredImports(metafile, project))
+  )
+    ({ metafile } = await build(options).catch(rethrow));
   // This script has only the SDK's code. The workflows have their own source map.
   await rm(join(folder, `${WORKFLOW_THREAD_FILE}.map`));
   if (source.hasShell) await bundleShell(options, project);
   await writeFile(join(folder, 'package.json'), '{ "type": "module" }\n');
   // SDK 1.28 resolves this path when it is loaded. The module's code is in the workflow bundle.
   await writeFile(join(folder, 'workflow-log-interceptor.js'), '');
-  return { packages: external.copied, reordered: findReorderedPackages(metafile, project) };
+  return { packages: external.listPackages(), reordered: findReorderedPackages(metafile, project) };
 }
 
 /** Writes the script of the default sandbox. With the plugins of the handler, all of just-bash would be copied. */

@@ -2,9 +2,10 @@
 import { constants, existsSync } from 'node:fs';
 import { copyFile, mkdir, readFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
-import { dirname, join, relative } from 'node:path';
+import { basename, dirname, join, relative } from 'node:path';
 import { CadreError } from '../../../core/errors/failures';
 import { addonsOf, dependenciesOf, filesOf, manifestOf } from './installed-package';
+import type { PackageUse } from './trace-packages';
 
 export interface Platform {
   readonly os: string;
@@ -14,7 +15,15 @@ export interface Platform {
 export const THIS_PLATFORM: Platform = { os: process.platform, cpu: process.arch };
 
 /** Folders of installed packages, by their name in the function's `node_modules`. */
-export type Packages = ReadonlyMap<string, string>;
+type Folders = ReadonlyMap<string, string>;
+
+export interface Packages {
+  /** The packages that the bundle imports. */
+  readonly imported: Folders;
+  /** Folders of the packages that get all their files and dependencies. The others get only what is in `uses`. */
+  readonly whole: ReadonlySet<string>;
+  readonly uses: ReadonlyMap<string, PackageUse>;
+}
 
 /** Piscina's optional addon for thread priorities, which Cadre does not set. */
 const PRIORITY_ADDON = '@napi-rs/nice';
@@ -26,12 +35,13 @@ const DEVELOPMENT_FILE = /\.(?:d\.[cm]?ts|[cm]?[jt]s\.map)$/;
  */
 export async function copyPackages(packages: Packages, folder: string, platform: Platform): Promise<void> {
   await copySdkAddon(folder, platform);
-  const hoisted = new Map(packages);
-  const place = async (source: string, target: string, inherited: Packages): Promise<void> => {
-    await copyPackage(source, target, platform);
+  const hoisted = new Map(packages.imported);
+  const place = async (source: string, target: string, inherited: Folders): Promise<void> => {
+    if (packages.whole.has(source)) await copyPackage(source, target, platform);
+    else await copyUsedFiles(source, target, packages.uses.get(source));
     const nested = new Map(inherited);
-    const missing: [source: string, target: string, nested: Packages][] = [];
-    for (const { name, folder: path } of dependenciesOf(source)) {
+    const missing: [source: string, target: string, nested: Folders][] = [];
+    for (const [name, path] of listDependencies(source, packages)) {
       const visible = nested.get(name) ?? hoisted.get(name);
       if (visible === path || name === PRIORITY_ADDON || !supports(path, platform)) continue;
       // As in npm, a second version of a package is nested under the package that needs it.
@@ -45,7 +55,24 @@ export async function copyPackages(packages: Packages, folder: string, platform:
     }
     for (const dependency of missing) await place(...dependency);
   };
-  for (const [name, source] of packages) await place(source, join(folder, 'node_modules', name), new Map());
+  for (const [name, source] of packages.imported)
+    await place(source, join(folder, 'node_modules', name), new Map());
+}
+
+function listDependencies(source: string, { whole, uses }: Packages): Folders {
+  const declared = whole.has(source) ? dependenciesOf(source) : [];
+  return new Map([
+    ...(uses.get(source)?.imports ?? []),
+    ...declared.map(({ name, folder }) => [name, folder] as const),
+  ]);
+}
+
+/** All of `@prisma/client` and its peers would take most of a function's size limit. */
+async function copyUsedFiles(source: string, target: string, use: PackageUse | undefined): Promise<void> {
+  for (const file of filesOf(source)) {
+    const isNeeded = basename(file) === 'package.json' || use?.files.has(file);
+    if (isNeeded) await copy(file, join(target, relative(source, file)));
+  }
 }
 
 async function copyPackage(source: string, target: string, platform: Platform): Promise<void> {

@@ -7,10 +7,15 @@ import {
   type InstalledPackage,
   addonsOf,
   dependenciesOf,
+  findImportedPackage,
   findPackage,
+  isPath,
+  isScript,
   manifestOf,
   packageOf,
 } from './installed-package';
+import type { Packages } from './copy-packages';
+import { type PackageUse, tracePackages } from './trace-packages';
 import { DIST } from '../../../util/package-folders';
 
 /** Packages that must exist once per process. The build provides the files that they read. */
@@ -32,6 +37,11 @@ export class ExternalPackages {
   /** Folders of the packages to copy, by their name in the function's `node_modules`. */
   readonly copied = new Map<string, string>();
   private readonly decisions = new Map<string, boolean>();
+  /** Files of copied packages that the bundle imports. */
+  private readonly entries = new Set<string>();
+  /** Folders of the packages that are copied only because of {@link addUndeclaredImports}. */
+  private readonly shared = new Set<string>();
+  private uses: ReadonlyMap<string, PackageUse> = new Map();
 
   /**
    * `unused`: packages that Cadre imports on demand, and that this function does not need.
@@ -62,7 +72,8 @@ export class ExternalPackages {
       build.onResolve({ filter: /\.node$/ }, ({ importer }) =>
         packageOf(importer)?.name === '@temporalio/core-bridge' ? { external: true } : undefined,
       );
-      build.onResolve({ filter: /^[^.#]/ }, (request) => this.resolve(request, build));
+      // A path that starts with `./` stays in its package, unless it names `node_modules`.
+      build.onResolve({ filter: /^[^.]|^\.[^/]|node_modules/ }, (request) => this.resolve(request, build));
     },
   };
 
@@ -73,8 +84,7 @@ export class ExternalPackages {
   addFileReaders(files: readonly string[]): boolean {
     const readers = files.flatMap((file) => {
       const found = packageOf(file);
-      const isScript = found !== undefined && /\.[cm]?js$/.test(file);
-      return isScript && OWN_PATH.test(readFileSync(file, 'latin1')) && canCopy(found) ? [found] : [];
+      return found !== undefined && usesOwnPath(file) && canCopy(found) ? [found] : [];
     });
     for (const { folder } of readers) this.decisions.set(folder, true);
     return readers.length > 0;
@@ -97,6 +107,44 @@ export class ExternalPackages {
     return peers.length > 0;
   }
 
+  /**
+   * Finds the packages that copied ones import without declaring them. Like peers, they leave the bundle if the
+   * project imports them too. Returns true if there are such packages. The bundle must then be built again.
+   */
+  async addUndeclaredImports(metafile: Metafile, project: string): Promise<boolean> {
+    this.uses = await tracePackages([...this.entries], canCopy);
+    const imported = findProjectPackages(metafile, project);
+    const whole = this.findWholePackages();
+    const shared = [...this.uses.keys()].filter(
+      (folder) => imported.has(folder) && !whole.has(folder) && !this.decisions.get(folder),
+    );
+    for (const folder of shared) {
+      this.decisions.set(folder, true);
+      this.shared.add(folder);
+    }
+    return shared.length > 0;
+  }
+
+  /** Returns what to copy, after the last call of {@link addUndeclaredImports}. */
+  listPackages(): Packages {
+    return { imported: this.copied, whole: this.findWholePackages(), uses: this.uses };
+  }
+
+  /** Returns the folders of the packages that need all their files, and of their declared dependencies. */
+  private findWholePackages(): Set<string> {
+    const whole = new Set([...this.copied.values()].filter((folder) => !this.shared.has(folder)));
+    const addDependencies = (folder: string): void => {
+      whole.add(folder);
+      for (const found of dependenciesOf(folder)) if (!whole.has(found.folder)) addDependencies(found.folder);
+    };
+    for (const folder of whole) addDependencies(folder);
+    for (const [folder, { files }] of this.uses) {
+      if (whole.has(folder)) continue;
+      if ([...files].some(usesOwnPath) || addonsOf(folder).length > 0) addDependencies(folder);
+    }
+    return whole;
+  }
+
   private async resolve(request: OnResolveArgs, build: PluginBuild): Promise<OnResolveResult | undefined> {
     const { path, importer, kind, resolveDir } = request;
     if (request.pluginData === this || isBuiltin(path)) return undefined;
@@ -110,13 +158,15 @@ export class ExternalPackages {
       pluginData: this,
     });
     // A package may have optional dependencies. A missing import in the project's own code is an error.
-    if (errors.length > 0)
-      return isCadre || packageOf(importer) !== undefined ? { external: true } : undefined;
+    const isOptional =
+      (isCadre || packageOf(importer) !== undefined) && !isPath(path) && !path.startsWith('#');
+    if (errors.length > 0) return isOptional ? { external: true } : undefined;
     const found = packageOf(file);
     if (found === undefined || !this.mustCopy(found)) return undefined;
     const isTaken = (this.copied.get(found.name) ?? found.folder) !== found.folder;
     const name = isTaken ? `${found.name}@${manifestOf(found.folder).version}` : found.name;
     this.copied.set(name, found.folder);
+    this.entries.add(file);
     const copy = [COPIES, name, ...relative(found.folder, file).split(sep)].join('/');
     if (isEsModule(file)) return { path: copy, external: true };
     // With `import`, Node finds only some of the exports of a CommonJS module.
@@ -125,9 +175,9 @@ export class ExternalPackages {
 
   /** Decides most imports without `build.resolve`, which reads all parent folders again in each call. */
   private isBundled({ path, resolveDir }: OnResolveArgs): boolean {
-    const name = /^(?:@[^/]+\/)?[^/]+/.exec(path)?.[0];
-    const installed = name === undefined ? undefined : findPackage(name, resolveDir);
-    const found = installed === undefined ? undefined : packageOf(installed.folder);
+    const named = findImportedPackage(path, resolveDir);
+    if (named === undefined) return isPath(path);
+    const found = packageOf(named.folder);
     return found !== undefined && !this.mustCopy(found);
   }
 
@@ -182,6 +232,10 @@ function findProjectPackages({ inputs }: Metafile, project: string): Set<string>
     }
   }
   return new Set([...imported].filter((folder) => !kept.has(folder)));
+}
+
+function usesOwnPath(file: string): boolean {
+  return isScript(file) && OWN_PATH.test(readFileSync(file, 'latin1'));
 }
 
 function canCopy(found: InstalledPackage): boolean {

@@ -1,6 +1,6 @@
 /** Inspects installed packages, to decide if a function can bundle them. */
 import { existsSync, readFileSync, readdirSync, realpathSync } from 'node:fs';
-import { dirname, join, sep } from 'node:path';
+import { dirname, isAbsolute, join, resolve, sep } from 'node:path';
 
 type Versions = Readonly<Record<string, string>>;
 
@@ -19,6 +19,8 @@ export interface InstalledPackage {
   readonly folder: string;
 }
 
+/** Its peers, Prisma's CLI and TypeScript, only generate code. With them, a function exceeds AWS's size limit. */
+const PRISMA_CLIENT = '@prisma/client';
 const PACKAGES = `${sep}node_modules${sep}`;
 
 /** Returns the package that contains `file`, or undefined for a file of the project. */
@@ -38,7 +40,8 @@ export function manifestOf(folder: string): Manifest {
 /** Returns the installed dependencies of the package in `folder`, including optional ones and peers. */
 export function dependenciesOf(folder: string): InstalledPackage[] {
   const { dependencies, optionalDependencies, peerDependencies } = manifestOf(folder);
-  const names = Object.keys({ ...dependencies, ...optionalDependencies, ...peerDependencies });
+  const peers = packageOf(folder)?.name === PRISMA_CLIENT ? {} : peerDependencies;
+  const names = Object.keys({ ...dependencies, ...optionalDependencies, ...peers });
   return names.flatMap((name) => findPackage(name, folder) ?? []);
 }
 
@@ -47,6 +50,25 @@ export function findPackage(name: string, folder: string): InstalledPackage | un
   const path = join(folder, 'node_modules', name);
   if (existsSync(path)) return { name, folder: realpathSync.native(path) };
   return folder === dirname(folder) ? undefined : findPackage(name, dirname(folder));
+}
+
+/** Returns true if `specifier` is a path. `.prisma/client` is a package. */
+export function isPath(specifier: string): boolean {
+  return /^\.\.?(?:\/|$)/.test(specifier) || isAbsolute(specifier);
+}
+
+/** Returns the installed package that `specifier` names in a module of `folder`. Ignores aliases and linked folders. */
+export function findImportedPackage(specifier: string, folder: string): InstalledPackage | undefined {
+  const found = isPath(specifier)
+    ? packageOf(resolve(folder, specifier))
+    : findPackage(/^(?:@[^/]+\/)?[^/]*/.exec(specifier)?.[0] ?? '', folder);
+  if (found === undefined || !existsSync(found.folder)) return undefined;
+  const real = realpathSync.native(found.folder);
+  return packageOf(real) === undefined ? undefined : { name: found.name, folder: real };
+}
+
+export function isScript(file: string): boolean {
+  return /\.[cm]?js$/.test(file);
 }
 
 /** Returns the files of the package in `folder`, without those of nested packages. */

@@ -1,0 +1,82 @@
+// Runs a built function without the project's packages. Needs no server.
+import { execFileSync } from 'node:child_process';
+import { existsSync, realpathSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { THIS_PLATFORM } from '../../../../src/features/lambda/worker/copy-packages';
+import { writeFunction } from '../../../../src/features/lambda/worker/write-function';
+import { TemporaryFolder } from '../../../support/temporary-folder';
+
+const project = TemporaryFolder.ofEachTest();
+const output = TemporaryFolder.ofEachTest();
+const READ = "require('fs').readFileSync(__dirname + '/data.txt', 'utf8')";
+
+/** Builds a function from `code`, and returns the result of its `handler`. */
+async function run(code: string, include: readonly string[] = []): Promise<string> {
+  const root = realpathSync(project.path);
+  project.write('main.js', code);
+  await writeFunction(
+    {
+      entry: "export * from './main.js';",
+      project: root,
+      local: false,
+      hasShell: false,
+      platform: THIS_PLATFORM,
+      team: '',
+      workflows: { code: '', converters: '' },
+      include: include.map((path) => join(root, path)),
+    },
+    output.path,
+  );
+  const program = "import('./index.js').then(({ handler }) => process.stdout.write(handler()))";
+  return execFileSync(process.execPath, ['-e', program], { cwd: output.path, encoding: 'utf8' });
+}
+
+/** Prisma 6 generates a client that has no declared dependencies, and that no package declares. */
+function writePrisma(modules: string, runtime = ''): void {
+  const files = {
+    '@prisma/client/package.json': '{ "peerDependencies": { "prisma": "*" } }',
+    '@prisma/client/index.js': "module.exports = require('.prisma/client/default');",
+    '@prisma/client/runtime.js': `exports.QueryError = class {}; ${runtime}`,
+    '@prisma/client/other-database.js': '',
+    '.prisma/client/default.js': `exports.query = () => ${READ};
+      exports.error = new (require('@prisma/client/runtime.js').QueryError)();`,
+    '.prisma/client/data.txt': 'orders',
+    'prisma/index.js': '',
+  };
+  for (const [name, text] of Object.entries(files)) project.write(`${modules}/${name}`, text);
+}
+
+const QUERY = `import { query, error } from '@prisma/client'; import { QueryError } from '@prisma/client/runtime.js';
+  export const handler = () => [query(), error instanceof QueryError].join();`;
+
+jest.setTimeout(60_000);
+
+test.each([[[]], [['node_modules/.prisma', 'node_modules/@prisma/client/runtime.js']]])(
+  'a generated client gets its files and shares the used part of its runtime, with --include %j',
+  async (include) => {
+    writePrisma('node_modules');
+    expect(await run(QUERY, include)).toBe('orders,true');
+    const unused = ['prisma', '@prisma/client/other-database.js'];
+    expect(unused.filter((name) => existsSync(join(output.path, 'node_modules', name)))).toEqual([]);
+  },
+);
+
+test('a copied package gets the generated client next to it in the store of pnpm, but not the CLI', async () => {
+  const store = 'node_modules/.pnpm/client/node_modules';
+  writePrisma(store, 'exports.folder = __dirname;');
+  project.write('node_modules/@prisma/.keep', '');
+  symlinkSync(join(project.path, store, '@prisma/client'), join(project.path, 'node_modules/@prisma/client'));
+  expect(await run(QUERY)).toBe('orders,true');
+  expect(existsSync(join(output.path, 'node_modules', 'prisma'))).toBe(false);
+});
+
+test('a package gets its files if it is imported by a path or by an entry of imports', async () => {
+  project.write('package.json', '{ "imports": { "#mapped": "mapped" } }');
+  for (const name of ['relative', 'mapped']) {
+    project.write(`node_modules/${name}/index.js`, `exports.read = () => ${READ};`);
+    project.write(`node_modules/${name}/data.txt`, name);
+  }
+  const code = `import { read as a } from './node_modules/relative/index.js'; import { read as b } from '#mapped';
+    export const handler = () => [a(), b()].join();`;
+  expect(await run(code)).toBe('relative,mapped');
+});
