@@ -4,7 +4,9 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { createJiti as CreateJiti } from 'jiti';
 import { cacheFolder } from '../storage/folders';
+import { createAliasModules } from './compile/alias-fallbacks';
 import { CIRCULAR_IMPORT_MODULES } from './compile/circular-imports';
+import { ProjectAliases } from './compile/project-aliases';
 import { transformModule } from './compile/transform-module';
 
 /** Errors of `import 'server-only'` in Node, without and with the package. {@link loader} replaces it. */
@@ -88,14 +90,15 @@ function loader(file: string, tsconfigPaths: boolean): ReturnType<typeof CreateJ
     sourceMaps: true,
     tsconfigPaths: false,
   });
+  const aliases = new ProjectAliases();
   return createJiti(file, {
     // A cache at this level would not notice a change of tsconfig.json.
     fsCache: false,
-    transform: (options) => ({ code: transformModule(compiler, options) }),
+    transform: (options) => ({ code: transformModule(compiler, options, aliases) }),
     extensions: [...(compiler.options.extensions ?? []), '.jsx'],
     sourceMaps: true,
     tsconfigPaths,
-    virtualModules: { 'server-only': {}, ...CIRCULAR_IMPORT_MODULES },
+    virtualModules: { 'server-only': {}, ...CIRCULAR_IMPORT_MODULES, ...createAliasModules(aliases) },
   });
 }
 

@@ -8,6 +8,7 @@ import { WORKFLOW_NAME_TAKEN } from '../core/team/combine-workflows';
 import { CadreError } from '../core/errors/failures';
 import { isRecord } from '../core/values/json';
 import type { TemporalExtensions } from '../storage/temporal-extensions';
+import { createWebpackFallback } from './compile/alias-fallbacks';
 import { extendBundle } from './extensions/bundle-extensions';
 import { bundleWorkflowCode, withWorkflowsLoaded } from '../util/sdk-internals/sdk-bundler';
 import { CODE } from '../util/package-folders';
@@ -48,6 +49,7 @@ export async function bundleOwnWorkflows(
       },
       plugins: [
         ...(config.plugins ?? []),
+        createWebpackFallback(),
         (compiler) =>
           compiler.hooks.done.tap('cadre', ({ compilation }) => {
             files = [...compilation.fileDependencies].filter(isFile).sort();

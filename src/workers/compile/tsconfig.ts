@@ -14,15 +14,23 @@ export interface CompilerOptions {
   readonly jsxFactory?: string;
   readonly jsxFragmentFactory?: string;
   readonly jsxImportSource?: string;
+  readonly customConditions?: readonly string[];
 }
 
 const SELECTORS = ['files', 'include', 'exclude'] as const;
 type Selection = Partial<Record<(typeof SELECTORS)[number], readonly string[]>>;
 
+const FOLDER_OPTIONS = ['baseUrl', 'rootDir', 'outDir'] as const;
+
+/** The options that contain paths. */
+type Locations = Partial<Record<(typeof FOLDER_OPTIONS)[number], string>> & {
+  readonly paths?: Readonly<Record<string, readonly string[]>>;
+};
+
 interface TsconfigJson extends Selection {
   readonly extends?: string | readonly string[];
   readonly references?: readonly { readonly path: string }[];
-  readonly compilerOptions?: CompilerOptions;
+  readonly compilerOptions?: CompilerOptions & Locations;
 }
 
 export interface Tsconfig {
@@ -31,8 +39,10 @@ export interface Tsconfig {
   readonly isComplete: boolean;
 }
 
-/** A tsconfig.json, merged with the files that it extends. All paths are absolute. */
-interface Project extends Tsconfig {
+/** A tsconfig.json, merged with the files that it extends. All paths are absolute, except those in `paths`. */
+export interface Project extends Tsconfig {
+  /** `pathsFolder`: the folder of the file that declares `paths`. */
+  readonly locations: Locations & { pathsFolder?: string };
   readonly folder: string;
   readonly configFiles: readonly string[];
   readonly selection: Selection;
@@ -54,7 +64,8 @@ export function listTsconfigFiles(files: readonly string[]): string[] {
   return readProjects(files).flatMap(({ configFiles }) => configFiles);
 }
 
-function readProjects(files: readonly string[]): Project[] {
+/** Returns the nearest project of each file, followed by the projects that they reference. */
+export function readProjects(files: readonly string[]): Project[] {
   const paths = new Set(files.flatMap((file) => findNearest(file) ?? []));
   const projects: Project[] = [];
   // The loop also visits the paths that it adds.
@@ -66,7 +77,8 @@ function readProjects(files: readonly string[]): Project[] {
   return projects;
 }
 
-function findNearest(path: string): string | undefined {
+/** Returns the path of the nearest tsconfig.json above `path`. */
+export function findNearest(path: string): string | undefined {
   const folder = dirname(path);
   if (folder === path || basename(folder) === 'node_modules') return undefined;
   const file = join(folder, 'tsconfig.json');
@@ -75,7 +87,14 @@ function findNearest(path: string): string | undefined {
 
 /** `extending`: the files that led to `path`, of which the first is in `folder`. */
 function readProject(path: string, folder: string, extending: readonly string[]): Project {
-  const unreadable = { ...UNKNOWN, folder, configFiles: [path], selection: {}, references: [] };
+  const unreadable = {
+    ...UNKNOWN,
+    folder,
+    configFiles: [path],
+    selection: {},
+    locations: {},
+    references: [],
+  };
   if (extending.includes(path)) return unreadable;
   const toAbsolute = (name: string): string =>
     resolve(
@@ -89,17 +108,24 @@ function readProject(path: string, folder: string, extending: readonly string[])
       .map((name) => readProject(resolveBase(name, path), folder, [...extending, path]));
     const options: CompilerOptions = {};
     const selection: Selection = {};
+    const locations: Project['locations'] = {};
     for (const base of bases) {
+      Object.assign(locations, base.locations);
       Object.assign(options, base.options);
       Object.assign(selection, base.selection);
     }
     for (const field of SELECTORS) if (json[field]) selection[field] = json[field].map(toAbsolute);
+    const { compilerOptions: own = {} } = json;
+    for (const field of FOLDER_OPTIONS)
+      if (typeof own[field] === 'string') locations[field] = toAbsolute(own[field]);
+    if (own.paths !== undefined) Object.assign(locations, { paths: own.paths, pathsFolder: dirname(path) });
     return {
       options: { ...options, ...json.compilerOptions },
       isComplete: bases.every(({ isComplete }) => isComplete),
       folder,
       configFiles: [path, ...bases.flatMap(({ configFiles }) => configFiles)],
       selection,
+      locations,
       references: (json.references ?? []).map(({ path: name }) =>
         toAbsolute(name.endsWith('.json') ? name : join(name, 'tsconfig.json')),
       ),
@@ -134,7 +160,7 @@ function parseJsonWithComments(text: string): TsconfigJson {
   return JSON.parse(json.trim() || '{}') as TsconfigJson;
 }
 
-function includesFile({ selection, folder }: Project, file: string): boolean {
+export function includesFile({ selection, folder }: Project, file: string): boolean {
   const { files, include = files === undefined ? [folder] : [], exclude = [] } = selection;
   const matches = (pattern: string): boolean => matchesGlob(file, pattern);
   return files?.includes(file) === true || (include.some(matches) && !exclude.some(matches));

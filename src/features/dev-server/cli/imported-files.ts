@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { dirname, resolve, sep } from 'node:path';
 import { type BuildFailure, type Message, type Plugin, build } from 'esbuild';
 import { DIST } from '../../../util/package-folders';
+import { createEsbuildFallback } from '../../../workers/compile/alias-fallbacks';
 import { listTsconfigFiles } from '../../../workers/compile/tsconfig';
 
 /** Returns false for the files of Cadre and of installed packages. Linked packages belong to the project. */
@@ -41,7 +42,7 @@ export async function importedFiles(entries: readonly string[]): Promise<Readonl
     // Node does not use the default condition `module`.
     conditions: [],
     logLevel: 'silent',
-    plugins: [recorder],
+    plugins: [recorder, createEsbuildFallback()],
   }).catch((error: Partial<BuildFailure>) => {
     if (error.errors === undefined) throw error as Error;
     return { errors: error.errors };

@@ -5,6 +5,7 @@ import { type BuildFailure, type BuildOptions, type Plugin, build } from 'esbuil
 import { CadreError } from '../../../core/errors/failures';
 import * as workerThreadTasks from '../../research/worker/worker-threads/entry';
 import { type BuiltFunction, SHELL_THREAD_FILE, WORKER_THREADS_FILE } from '../../../util/built-function';
+import { createEsbuildFallback } from '../../../workers/compile/alias-fallbacks';
 import type { Packages } from './copy-packages';
 import { ExternalPackages, findReorderedPackages } from './external-packages';
 import { projectModules } from './project-modules';
@@ -78,7 +79,12 @@ export async function bundleFunction(
     sourcesContent: false,
     metafile: true,
     logLevel: 'silent',
-    plugins: [entryModules(entries, project), external.plugin, projectModules(local)],
+    plugins: [
+      entryModules(entries, project),
+      external.plugin,
+      createEsbuildFallback(),
+      projectModules(local),
+    ],
   } satisfies BuildOptions;
   let { metafile } = await build(options).catch(rethrow);
   const files = Object.keys(metafile.inputs).map((file) => resolve(project, file));
