@@ -32,7 +32,7 @@ const RESULT_LIMITS: readonly ResultLimits[] = [
   { latest: 8192, older: 512 },
 ];
 
-const OVERFLOW =
+export const OVERFLOW =
   /context.{0,3}(length|window|size)|maximum context|too many (input )?tokens|(prompt|input|request) is too long|reduce the length|(exceeds?|more than) .{0,40}tokens/i;
 
 /** Shortens the prompts of one conversation when the model reports that they are too long. */

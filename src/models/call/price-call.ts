@@ -24,6 +24,7 @@ import { type ServiceTier, reportedTier, requestedTier } from '../cost/service-t
 import { withStatedCost } from '../cost/stated-cost';
 import { fileTokens } from '../file-tokens/file-tokens';
 import { type SplitPrompt, splitFiles } from '../file-tokens/split-files';
+import { deliverFiles } from '../pictures/deliver-files';
 import { type Tokens, dearestOutput, priceInTier, reserveFor, usageOf, wholeMicroUsd } from '../prices';
 import { cachesForAnHour } from '../providers/prompt-caching';
 import { omitConvertedOutput } from '../schemas/converted-output';
@@ -33,6 +34,8 @@ import { countOutputBytes, estimateAborted } from './aborted-call';
 export interface PricedModel extends ListedModel {
   /** True if middleware may set an output limit, which Cadre cannot read. */
   readonly hasMiddleware?: boolean;
+  /** Its provider decides how the files of tools are sent. */
+  readonly model?: { readonly provider: string };
 }
 
 export interface PricedCall {
@@ -48,13 +51,19 @@ export interface PricedCall {
 
 /** `outputTokens`: the limit for a request that sets none. */
 export function priceCall(
-  { name, listed, hasMiddleware }: PricedModel,
+  { name, listed, hasMiddleware, model }: PricedModel,
   options: LanguageModelV3CallOptions,
   outputTokens: number,
 ): PricedCall {
   const limit = options.maxOutputTokens ?? outputTokens;
   const params = { ...options, maxOutputTokens: limit };
-  const { text, files } = splitFiles(params.prompt);
+  // The model's form of the files is priced and sent. `params` still identifies the call.
+  const prompt = deliverFiles(
+    params.prompt,
+    { name, provider: model?.provider ?? '' },
+    listed?.contextWindow,
+  );
+  const { text, files } = splitFiles(prompt);
   const json = JSON.stringify(text);
   const most = estimateMaximumCost(params, name, limit, { json, files });
   const price = priceInTier(name, listed, most.tier);
@@ -87,7 +96,9 @@ export function priceCall(
   };
   // A limit in the request overrides the middleware's default, so only a budget adds one.
   const limitTo: PricedCall['limitTo'] = (reserved) =>
-    hasMiddleware && reserved === undefined ? options : withReservedLimit(params, most, reserved);
+    hasMiddleware && reserved === undefined
+      ? { ...options, prompt }
+      : withReservedLimit({ ...params, prompt }, most, reserved);
   return { call, json, limitTo, countPiece };
 }
 

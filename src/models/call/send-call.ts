@@ -14,7 +14,7 @@ import { billedUsage } from '../cost/billed-usage';
 import type { NamedRequest } from '../file-names/named-request';
 import { type HoldTest, showAnswer, showPieces } from '../live-answers';
 import { modelFailure } from '../model-failure';
-import { logDroppedReasoning } from '../providers/bound-reasoning';
+import { logDroppedPictures, logDroppedReasoning } from '../providers/bound-reasoning';
 import { convertRequestFiles } from '../providers/convert-files';
 import { withSupportedEffort } from '../providers/supported-effort';
 import { withTextFiles } from '../providers/text-files';
@@ -93,6 +93,7 @@ export function receiveAnswer(
 ): Answer {
   const answer = showAnswer(context, recorded);
   logDroppedReasoning(answer, context);
+  logDroppedPictures(answer, context);
   const timestamp = answer.response?.timestamp;
   if (timestamp === undefined && headers === undefined) return answer;
   const date = timestamp === undefined ? undefined : new Date(timestamp);

@@ -1,4 +1,5 @@
 import { Buffer } from 'node:buffer';
+import { modelFacts } from '../model-facts';
 import { type ImageSize, imageHeader } from './image-header';
 import { imageTokens } from './image-tokens';
 import { pdfSize } from './pdf-size';
@@ -10,7 +11,7 @@ const CONTEXT_WINDOW_TOKENS = 1_050_000;
 const PAGE: ImageSize = { width: 1654, height: 2339 };
 /** Minimum text tokens per page, since a provider may recognize text in a scanned page. */
 const PAGE_TEXT_TOKENS = 1500;
-/** Hosts that always get the files in a tool result as files. Chat Completions sends their base64 as text. */
+/** Hosts that always get the files in a tool result as files. Another model object may send their base64 as text. */
 const FILES_IN_TOOL_RESULTS = /^(?:anthropic|amazon-bedrock|bedrock|vertex)\//;
 
 /** Returns the maximum number of input tokens that `model` (`provider/model`) counts for `file`. */
@@ -18,7 +19,10 @@ export function fileTokens(model: string, { mediaType, data, inToolResult }: Pro
   const bytes = data === undefined ? undefined : bytesOf(data);
   const asText = Math.ceil((bytes?.length ?? 0) / 3) * 4;
   const least = inToolResult && !FILES_IN_TOOL_RESULTS.test(model) ? asText : 0;
-  if (mediaType.startsWith('image')) return Math.max(least, imageTokens(model, bytes && imageHeader(bytes)));
+  if (mediaType.startsWith('image')) {
+    const asPicture = imageTokens(model, bytes && imageHeader(bytes));
+    return modelFacts(model)?.inputs?.includes('image') ? asPicture : Math.max(least, asPicture);
+  }
   if (bytes === undefined) return CONTEXT_WINDOW_TOKENS;
   return mediaType === 'application/pdf' ? Math.max(least, pdfTokens(model, bytes)) : asText;
 }

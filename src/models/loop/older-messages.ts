@@ -4,6 +4,7 @@ import { valueAt } from '../../core/values/json';
 import { filesIn } from '../../core/values/stored-file';
 import { skipAuthors } from '../../storage/transcript/authors';
 import type { TranscriptMessage } from '../../storage/transcript/entries';
+import { readPictureData } from '../pictures/result-files';
 import type { StepTranscript } from './transcript';
 
 /** Share of the conversation that stays after a summary. */
@@ -56,8 +57,20 @@ function listCuts(messages: readonly TranscriptMessage[], start: number): number
 
 /** Authors do not count, because no model gets them. */
 export function sizeOf(value: unknown): number {
-  const text = Buffer.byteLength(JSON.stringify(value, skipAuthors) ?? '');
-  return filesIn(value).reduce((total, { bytes }) => total + bytes / FILE_RATIO, text);
+  const { text, pictures } = measureParts(value);
+  return text + sum([pictures, ...filesIn(value).map(({ bytes }) => bytes)]) / FILE_RATIO;
+}
+
+/** Returns the bytes of the JSON of `value` without the pictures of tools, and the length of those. */
+export function measureParts(value: unknown): { readonly text: number; readonly pictures: number } {
+  let pictures = 0;
+  const json = JSON.stringify(value, (key, given: unknown) => {
+    const data = readPictureData(given);
+    if (data === undefined) return skipAuthors(key, given);
+    pictures += data.length;
+    return null;
+  });
+  return { text: Buffer.byteLength(json ?? ''), pictures };
 }
 
 /** Like {@link sizeOf}, for messages whose files have their contents. */

@@ -15,8 +15,9 @@ import { truncateBytes } from '../cut-bytes';
 import { modelToolName } from './active-servers';
 import { CONNECTIONS, type McpCaller } from './mcp-connections';
 import { type McpServer, type McpServers, resultBytesOf, timeoutOf } from './mcp-server';
-import { formatResult } from './result-text';
+import { convertResult } from './result-pictures';
 import { digest } from '../../util/digest';
+import type { ShownResult } from '../tools/tool-output';
 import type { AiTool, ToolOptions, ToolRights } from '../tools/tool-types';
 
 /** Description of a tool by its server. */
@@ -228,8 +229,8 @@ function offeredDecision(server: string, list: readonly ToolDescription[]) {
 }
 
 /**
- * Calls a tool and returns its result as text. If the tool fails, throws an Error with the server's message
- * for the model.
+ * Calls a tool and returns its result as text, with its pictures for the model. If the tool fails, throws an Error
+ * with the server's message for the model.
  */
 async function call(
   name: string,
@@ -238,17 +239,16 @@ async function call(
   tool: string,
   input: unknown,
   signal: AbortSignal,
-): Promise<string> {
+): Promise<string | ShownResult> {
   if (!isRecord(input)) throw new Error('Expected the input to be an object');
   const timeout = timeoutOf(server);
-  const { failed, text } = await CONNECTIONS.use(name, server, scope, signal, async ({ client, secrets }) => {
+  const outcome = await CONNECTIONS.use(name, server, scope, signal, async ({ client, secrets }) => {
     const result = await client.callTool(
       { name: tool, arguments: input },
       { signal, timeout, maxTotalTimeout: timeout },
     );
-    return { failed: result.isError === true, text: secrets.hide(formatResult(result)) };
+    return convertResult(result, (text) => truncateBytes(secrets.hide(text), resultBytesOf(server)));
   });
-  const kept = truncateBytes(text, resultBytesOf(server));
-  if (failed) throw new Error(kept);
-  return kept;
+  if (outcome instanceof Error) throw outcome;
+  return outcome;
 }

@@ -1,6 +1,7 @@
 /** Converts the result of an MCP tool to the text that a model gets. It has each thing once, and no binary data. */
 import type { CallToolResult, ContentBlock } from '@modelcontextprotocol/client';
 import { assertNever, canonicalJson, isRecord, parseJson, valueAt } from '../../core/values/json';
+import { LEFT_OUT, SEE_BELOW } from '../pictures/picture-texts';
 
 /** Length from which a field that repeats the text is replaced. Shorter values may be equal by chance. */
 const REPEAT_MINIMUM = 100;
@@ -15,12 +16,20 @@ const BASE64 =
 /** Fields that MCP defines for text and binary blocks. */
 const BLOCK_FIELDS = ['type', 'text', 'data', 'mimeType', 'resource', 'annotations', '_meta'];
 
-export function formatResult({ content, structuredContent }: CallToolResult): string {
+/** `pictures`: the blocks that the model gets after the text. */
+export function formatResult(
+  { content, structuredContent }: CallToolResult,
+  pictures: readonly ContentBlock[] = [],
+): string {
   const texts = content.map(formatBlock);
   // Most servers repeat the structured content as a text block.
   const hasData = structuredContent !== undefined && !texts.some((text) => isJsonOf(text, structuredContent));
   const text = texts.join('\n');
-  return removeBase64(hasData ? appendData(text, structuredContent) : text);
+  const data = hasData ? appendData(text, structuredContent).slice(text.length) : '';
+  const shown = content.map((block) =>
+    pictures.includes(block) ? formatBlock(block).replace(LEFT_OUT, SEE_BELOW) : formatBlock(block),
+  );
+  return removeBase64(shown.join('\n') + data);
 }
 
 /** Appends the part of `data` that `text` does not repeat, as one line of JSON. */

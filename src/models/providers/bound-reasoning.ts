@@ -16,7 +16,14 @@ import type {
 import type { AgentContext } from '../../activities/agent-context';
 import { valueAt } from '../../core/values/json';
 import type { Ask } from '../output/answer-tool';
-import { DROP_REASONING, DROP_STORED_ITEMS, REPAIRS, type Repair, readErrorText } from './history-repairs';
+import {
+  DROP_PICTURES,
+  DROP_REASONING,
+  DROP_STORED_ITEMS,
+  REPAIRS,
+  type Repair,
+  readErrorText,
+} from './history-repairs';
 
 type Answer = LanguageModelV3GenerateResult;
 
@@ -45,6 +52,14 @@ export function logDroppedReasoning({ content }: Answer, context: Pick<AgentCont
   context.decide({ type: 'reasoningDropped', rationale });
 }
 
+/** Logs a decision if the model gave `answer` without the pictures of its tools. */
+export function logDroppedPictures({ content }: Answer, context: Pick<AgentContext, 'decide'>): void {
+  if (!content.some(({ providerMetadata }) => providerMetadata?.['cadre']?.[DROP_PICTURES.mark])) return;
+  const rationale =
+    'The provider refused the request, so the model continued without the pictures of its tools';
+  context.decide({ type: 'promptShortened', rationale });
+}
+
 /** Applies the repairs that this request has needed, and those of earlier answers. */
 function repairPrompt(prompt: LanguageModelV3Prompt, needed: readonly Repair[]): LanguageModelV3Prompt {
   const used = REPAIRS.filter(
@@ -59,7 +74,9 @@ function repairPrompt(prompt: LanguageModelV3Prompt, needed: readonly Repair[]):
 function findRepair(error: unknown, params: LanguageModelV3CallOptions): Repair | undefined {
   if (!params.prompt.some(({ role }) => role === 'assistant')) return undefined;
   const text = readErrorText(error);
-  const repair = REPAIRS.find(({ refusal }) => refusal.test(text));
+  const repair = REPAIRS.find(
+    ({ refusal, canHelp }) => refusal.test(text) && (canHelp?.(params.prompt, error) ?? true),
+  );
   return repair === DROP_REASONING && asksForError(params) ? undefined : repair;
 }
 

@@ -11,6 +11,8 @@ import type {
 import { isRecord } from '../../core/values/json';
 import { NO_SIGNATURE, withoutReasoning } from '../../storage/transcript/reasoning';
 import { digest } from '../../util/digest';
+import { OVERFLOW } from '../context-overflow';
+import { hasDeliveredFiles, omitRefusedFiles } from '../pictures/deliver-files';
 
 type Message = LanguageModelV3Message;
 
@@ -19,6 +21,8 @@ export interface Repair {
   readonly mark: string;
   /** Matches the provider's error. */
   readonly refusal: RegExp;
+  /** Returns false if the repair cannot help, although `refusal` matches. */
+  readonly canHelp?: (prompt: LanguageModelV3Prompt, error: unknown) => boolean;
   /** `since`: index of the first message that was made after the last refusal. */
   readonly apply: (prompt: LanguageModelV3Prompt, since: number) => LanguageModelV3Prompt;
 }
@@ -43,6 +47,14 @@ export const ADD_REASONING: Repair = {
   mark: 'reasoningAdded',
   refusal: /reasoning.content.*(must be passed back|is missing)|missing \W*reasoning_content/i,
   apply: (prompt) => prompt.map(withSomeReasoning),
+};
+
+/** A picture may be damaged after its header, and a proxy may accept no pictures or only small requests. */
+export const DROP_PICTURES: Repair = {
+  mark: 'picturesDropped',
+  refusal: new RegExp(`image|\\bpdf\\b|too.(?:large|big)|payload size|${OVERFLOW.source}`, 'i'),
+  canHelp: (prompt, error) => hasDeliveredFiles(prompt) && isRefusedContent(error),
+  apply: changeEarlier((message) => [omitRefusedFiles(message)]),
 };
 
 /** Repairs are applied in this order. The first one that matches an error is used. */
@@ -81,6 +93,7 @@ export const REPAIRS: readonly Repair[] = [
       /(tool_?use|call|calls\S*)\W?[._ ]?ids?\b.*(pattern|unique|too long|constraint)|duplicate.*(call|tool_?use).?id/i,
     apply: (prompt) => withIds(prompt, /^[\w-]{1,40}$/),
   },
+  DROP_PICTURES,
 ];
 
 /** Some servers quote the whole request in an error. */
@@ -93,6 +106,12 @@ export function readErrorText(error: unknown): string {
     0,
     ERROR_MAXIMUM_LENGTH,
   );
+}
+
+/** Returns false for an outage, for a rate limit, and for a cassette that lacks the request. */
+function isRefusedContent(error: unknown): boolean {
+  if (!isRecord(error) || String(error['responseBody']).includes('cassette_miss')) return false;
+  return [400, 404, 413, 415, 422].includes(Number(error['statusCode']));
 }
 
 function changeEarlier(change: (message: Message) => Message[]): Repair['apply'] {

@@ -199,7 +199,7 @@ function lacksResponses(error: unknown): boolean {
 }
 
 /** Returns the same model, with `change` applied to each request before it is sent. */
-function withRequests(
+export function withRequests(
   model: LanguageModelV3,
   change: (options: LanguageModelV3CallOptions) => LanguageModelV3CallOptions,
 ): LanguageModelV3 {

@@ -8,10 +8,11 @@ import type { LanguageModelV3 } from '@ai-sdk/provider';
 import { CadreError, isCadreError } from '../../core/errors/failures';
 import { anthropicSdk, compatibleSdk, openaiSdk } from '../ai-sdk';
 import { withReportedTier } from '../cost/service-tier';
+import { deliverFiles } from '../pictures/deliver-files';
 import { reasoningExtractor } from './reasoning-details';
 import { createChatFetch, findServerKind, withServerWindow } from './local-server';
 import { keylessFetch, providerFetch } from './provider-fetch';
-import { withChatFallback, withoutStorage, withStrictSchemas } from './openai-model';
+import { withChatFallback, withRequests, withoutStorage, withStrictSchemas } from './openai-model';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { withEnvFileHint } from '../../storage/env-file';
 
@@ -153,7 +154,13 @@ export function createModel(name: string, baseURL: string, apiKey: string | unde
     fetch: apiKey === undefined ? keylessFetch : providerFetch,
   });
   const responses = withoutStorage(withStrictSchemas(openai.responses(model)));
-  return baseURL === provider.url ? responses : withChatFallback(responses, chat, baseURL);
+  if (baseURL === provider.url) return responses;
+  // The request was made for the Responses API, which takes files in the results of tools.
+  const fallback = withRequests(chat, (request) => ({
+    ...request,
+    prompt: deliverFiles(request.prompt, { name, provider: chat.provider }),
+  }));
+  return withChatFallback(responses, fallback, baseURL);
 }
 
 /** Address and key of a provider, for recording its responses. */

@@ -4,6 +4,8 @@ import type { ChatMessage } from '../../core/thread/records';
 import { partsOf } from '../../storage/thread/earlier-turns';
 import { parseJson } from '../../core/values/json';
 import { withoutMarks } from '../../util/untrusted';
+import { LEFT_OUT, SEE_BELOW } from '../pictures/picture-texts';
+import { isFromMcp } from '../pictures/result-files';
 
 /**
  * Returns the parts before the final answer: tool calls with their results and text, and answers that one of the
@@ -50,6 +52,9 @@ function outcomeOf(output: ToolResultPart['output']): { output: unknown } | { er
   if (output.type === 'execution-denied') return { error: output.reason ?? 'The call was refused' };
   if (output.type === 'error-text') return { error: withoutMarks(output.value) };
   if (output.type === 'error-json') return { error: JSON.stringify(output.value) };
+  // Only the model gets the pictures of an MCP tool.
+  const [first] = output.type === 'content' && output.value.some(isFromMcp) ? output.value : [];
+  if (first?.type === 'text') return { output: withoutMarks(first.text).replaceAll(SEE_BELOW, LEFT_OUT) };
   return { output: output.type === 'text' ? parseResult(withoutMarks(output.value)) : output.value };
 }
 

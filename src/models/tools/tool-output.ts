@@ -10,6 +10,14 @@ import { copyData } from '../../util/copy-data';
 /** Marks a tool with `run`. Its result must be JSON, while the AI SDK converts that of its own tools. */
 export const RETURNS_JSON = Symbol.for('cadre.returnsJson');
 
+/** The result of a tool of which the model gets more than pages, hooks and traces do, such as pictures. */
+export class ShownResult {
+  constructor(
+    readonly output: string,
+    readonly modelOutput: ModelOutput,
+  ) {}
+}
+
 /**
  * Never throws for a result that is nested too deeply, or for an error of `toModelOutput`. The tool has run, so it
  * needs its record. If its step failed, even a task that completes would undo the call.
@@ -18,6 +26,8 @@ export async function recordOutput(
   tool: AiTool,
   call: { readonly toolCallId: string; readonly input: unknown; readonly output: unknown },
 ): Promise<RecordedOutput> {
+  if (call.output instanceof ShownResult)
+    return { output: call.output.output, modelOutput: call.output.modelOutput };
   if (isResultTooDeep(call.output)) return { error: RESULT_TOO_DEEP };
   if (RETURNS_JSON in tool) return { output: copyData(call.output) ?? null };
   const { output, isExact } = copyOutput(call.output);

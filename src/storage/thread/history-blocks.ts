@@ -133,6 +133,11 @@ export function addPackedBlock(history: History, block: HistoryBlock): History {
   return withNewestBlocks(history, [...kept, block]);
 }
 
+/** Returns true if `history` needs a summary soon, so that its oldest blocks are not dropped. */
+export function isNearlyFull({ blocks }: History): boolean {
+  return blocks.length > (BLOCKS_MINIMUM * 3) / 4 && measure(blocks) > HISTORY_BYTES / 2;
+}
+
 function withNewestBlocks(history: History, blocks: HistoryBlock[]): History {
   while (blocks.length > BLOCKS_MINIMUM && measure(blocks) > HISTORY_BYTES) blocks.shift();
   return { ...history, blocks };

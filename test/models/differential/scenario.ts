@@ -191,7 +191,8 @@ export function makeAgent(
   const model = (modelId: string): object => ({
     specificationVersion: version === 7 ? 'v4' : 'v3',
     // For an unknown provider, Cadre would ask for a structured output through a tool.
-    provider: 'openai.chat',
+    // For Chat Completions, Cadre would move a tool's picture out of its result.
+    provider: 'openai.own',
     modelId,
     supportedUrls: {},
     doGenerate: async (request: any) => {

@@ -26,9 +26,17 @@ function removeNames(value: unknown, unwrapsText: boolean): unknown {
   const { properties, role, content } = value;
   if (isRecord(properties) && isNameSchema(properties['name']))
     return { ...value, properties: { ...properties, name: { type: 'string' } }, required: REFERENCE_FIELDS };
-  // Chat Completions gets the parts of a result as JSON.
-  const parts = role === 'tool' && typeof content === 'string' ? parseJson(content) : undefined;
-  return hasLabels(parts) ? { ...value, content: JSON.stringify(removeNames(parts, false)) } : value;
+  return role === 'tool' && typeof content === 'string'
+    ? { ...value, content: removeFromResult(content) }
+    : value;
+}
+
+/** Chat Completions gets the parts of a result as lines, or as JSON if one of them is a link. */
+function removeFromResult(content: string): string {
+  const parts = parseJson(content);
+  if (hasLabels(parts)) return JSON.stringify(removeNames(parts, false));
+  const lines = content.split('\n');
+  return lines.filter((line) => !FILE_LABEL.test(line)).join('\n');
 }
 
 function isNameSchema(schema: unknown): boolean {

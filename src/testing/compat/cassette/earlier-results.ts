@@ -21,7 +21,7 @@ export function normalizeResults(body: unknown): unknown {
   });
 }
 
-function findResultField({ role, type }: Record<string, unknown>): string | undefined {
+export function findResultField({ role, type }: Record<string, unknown>): string | undefined {
   if (type === 'function_call_output') return 'output';
   return role === 'tool' || type === 'tool_result' ? 'content' : undefined;
 }
