@@ -33,6 +33,33 @@ const MONEY = [
     },
   },
   {
+    title: 'pictures: a call reserves the pictures that it sends',
+    file: 'src/models/file-tokens/file-tokens.ts',
+    text: '? asPicture :',
+    replacement: '? 0 :',
+    test: {
+      file: 'test/models/pictures/pictures.test.ts',
+      title: 'are reserved for %s as it gets them, and keep the key of their call',
+    },
+  },
+  {
+    title: 'pictures: a call that 0.6.0 has recorded keeps its key',
+    file: 'src/models/call/price-call.ts',
+    text: '(omitConvertedOutput(params))',
+    replacement: '(omitConvertedOutput({ ...params, prompt }))',
+    test: {
+      file: 'test/models/pictures/pictures.test.ts',
+      title: 'are reserved for %s as it gets them, and keep the key of their call',
+    },
+  },
+  {
+    title: 'pictures: a large screenshot causes no paid summary',
+    file: 'src/models/loop/older-messages.ts',
+    text: 'if (data === undefined) return skipAuthors',
+    replacement: 'if (data === undefined || data) return skipAuthors',
+    test: { file: 'test/models/pictures/pictures.test.ts', title: 'a large screenshot causes no summary' },
+  },
+  {
     title: 'schemas: a converted output keeps the key of its call',
     file: 'src/models/call/price-call.ts',
     text: 'omitConvertedOutput(params)',
