@@ -1,7 +1,7 @@
 import type { Client } from '@temporalio/client';
 import { Heartbeat } from '../../src/activities/attempt/heartbeat';
 import { isUndisturbed as askTemporal } from '../../src/activities/attempt/is-undisturbed';
-import { DEFAULT_HEARTBEAT_TIMEOUT } from '../../src/core/attempt/policy';
+import { DEFAULT_HEARTBEAT_TIMEOUT, MODEL_HEARTBEAT_TIMEOUT } from '../../src/core/attempt/policy';
 
 const HOUR = 3_600_000;
 const started: Heartbeat[] = [];
@@ -30,6 +30,7 @@ test.each([
   [1000, 400, 0],
   [5000, 2000, 0],
   [DEFAULT_HEARTBEAT_TIMEOUT, 4000, 1],
+  [MODEL_HEARTBEAT_TIMEOUT, 20_000, 9],
   [80_000, 32_000, 15],
 ])('a timeout of %i ms needs a heartbeat every %i ms, with %i checks between', async (timeout, ms, count) => {
   const { beats, checks } = start(timeout);

@@ -10,17 +10,13 @@ import { isDeepStrictEqual } from 'node:util';
 import { CadreError } from '../../core/errors/failures';
 import { isRecord, jsonBytes } from '../../core/values/json';
 import { omitUndefined } from '../../core/values/omit-undefined';
-import { DEFAULT_HEARTBEAT_TIMEOUT } from '../../core/attempt/policy';
+import { heartbeatIntervalOf } from '../../core/attempt/heartbeat-interval';
 import { type Recorded, recordedField } from '../../core/attempt/recorded';
 import type { ModelUsage } from '../../core/budget/usage';
 import type { AttemptScope } from './scope';
 import { shareConfirmation } from './share-confirmation';
 
 const CHECKPOINT_MAXIMUM_BYTES = 4 * 1024;
-/** Two heartbeats fit into the timeout, in case one is lost. */
-const HEARTBEATS_PER_TIMEOUT = 2.5;
-/** Interval in ms with the default timeout. With a longer one, that timeout would not outlast a stall of 10 s. */
-const DEFAULT_INTERVAL = 4000;
 /** Longest time in ms for which new records wait for a heartbeat. It is the interval of a timeout of 80 s. */
 const RECORDS_INTERVAL = 32_000;
 /** Interval of the checks in ms. It grows with the attempts of this process, to limit the server's load. */
@@ -210,8 +206,7 @@ export class Heartbeat {
 }
 
 function intervalOf(timeout: number, hasUnsentRecords: boolean): number {
-  if (timeout === DEFAULT_HEARTBEAT_TIMEOUT) return DEFAULT_INTERVAL;
-  const interval = timeout / HEARTBEATS_PER_TIMEOUT;
+  const interval = heartbeatIntervalOf(timeout);
   return hasUnsentRecords ? Math.min(interval, RECORDS_INTERVAL) : interval;
 }
 

@@ -8,7 +8,8 @@ export interface TimeLimits<Time = number> {
   startToClose: Time;
   /**
    * Time without a heartbeat after which Temporal retries the attempt on another worker. Cadre sends the
-   * heartbeats. Default 15 seconds; 500 ms to 1 hour.
+   * heartbeats. Default 15 seconds, or 31 seconds for a model agent that is not close to a time limit; 500 ms
+   * to 1 hour.
    */
   heartbeatTimeout: Time;
   /** Maximum duration of all attempts and waits together. Default: no limit; 1 ms to 10 years. */
@@ -62,12 +63,28 @@ export const POLICY_FIELDS = {
  */
 export const DEFAULT_HEARTBEAT_TIMEOUT = 15 * SECOND;
 
-/** Returns the heartbeat timeout that Temporal gets, in ms. */
-export function heartbeatTimeoutOf({
-  heartbeatTimeout,
-  defaults,
-}: Pick<ResolvedPolicy, 'heartbeatTimeout' | 'defaults'>): number {
-  return defaults?.includes('heartbeatTimeout') ? DEFAULT_HEARTBEAT_TIMEOUT : heartbeatTimeout;
+/** The default of a model agent in ms. Its steps mostly wait, and Temporal Cloud bills each heartbeat. */
+export const MODEL_HEARTBEAT_TIMEOUT = 31 * SECOND;
+
+/** Time in ms that a limit must leave for that timeout, and for a retry that takes about as long. */
+const RECOVERY_TIME = 60 * SECOND;
+
+/**
+ * Returns the heartbeat timeout that Temporal gets, in ms. `timeLeft`: the ms until the first limit outside the
+ * policy ends the step. Without it, the result is the longest timeout that a step with this policy can get.
+ */
+export function heartbeatTimeoutOf(
+  policy: ResolvedCompensation & Pick<ResolvedPolicy, 'perCall' | 'scheduleToClose'>,
+  timeLeft: number = Infinity,
+): number {
+  const { heartbeatTimeout, defaults, perCall, startToClose, scheduleToClose = Infinity, retry } = policy;
+  if (!defaults?.includes('heartbeatTimeout')) return heartbeatTimeout;
+  // Only the policy of a model agent has `perCall`. That of its compensation does not.
+  if (perCall === undefined) return DEFAULT_HEARTBEAT_TIMEOUT;
+  // Temporal shortens a heartbeat timeout to `startToClose`.
+  if (startToClose <= RECOVERY_TIME) return DEFAULT_HEARTBEAT_TIMEOUT;
+  const timeToRecover = Math.min(timeLeft, scheduleToClose) - retry.initialInterval;
+  return timeToRecover < RECOVERY_TIME ? DEFAULT_HEARTBEAT_TIMEOUT : MODEL_HEARTBEAT_TIMEOUT;
 }
 
 interface PolicyField {

@@ -7,7 +7,7 @@
  * 3. It is discarded when the step ends or is parked, so a person's retry has the whole limit.
  * 4. Events have no times, so a driver keeps the clocks. It passes them to the next run in `TaskState.timeUsed`.
  */
-import { callsOf, subtreeOf } from '../delegation/call-tree';
+import { callersOf, callsOf, subtreeOf } from '../delegation/call-tree';
 import type { TaskEvent } from '../event-log/event';
 import {
   type StepState,
@@ -54,6 +54,12 @@ export class StepClocks {
     const clock = this.clocks.get(id);
     if (clock === undefined || !hasManyActivities(state, id)) return {};
     return { scheduleToClose: Math.max(1, clock.limit - usedAt(clock, now)) };
+  }
+
+  /** Returns the ms until the first caller above the step `id` reaches its limit. Infinity if none has a limit. */
+  callersTimeLeft(state: TaskState, id: string, now: number): number {
+    const clocks = callersOf(state, id).flatMap((caller) => this.clocks.get(caller.id) ?? []);
+    return Math.min(...clocks.map((clock) => clock.limit - usedAt(clock, now)));
   }
 
   /** Returns when each caller that waits for working delegates reaches its limit, in ms since 1970. */

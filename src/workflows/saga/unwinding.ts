@@ -235,7 +235,7 @@ function undoByOwnAgent(task: TaskRecord, one: Prepared): Promise<unknown> | und
 /** Calls the other agent that undoes the step. */
 function undoByOtherAgent(task: TaskRecord, agent: string, one: Prepared): Promise<unknown> {
   const { planned: step, input, madeByCode, handedBack } = one;
-  return callAgent(task.state, step, {
+  return callAgent(task, step, {
     agent,
     envelope: one.envelope,
     activityId: chooseActivityId(task, one),

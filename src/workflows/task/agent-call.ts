@@ -19,8 +19,10 @@ import {
   splitPerCall,
 } from '../../core/attempt/policy';
 import { type ActOutcome, type ActRequest, stepSummary } from '../../core/task/activity-payloads';
-import { type TaskState, policyOf } from '../../core/event-log/state';
+import { policyOf } from '../../core/event-log/state';
 import { inOrder, ordersResults } from '../local-order';
+import type { TaskRecord } from '../event-log/task-record';
+import { limitOf } from './time-limit';
 import { handingBackMissed } from './missed-retries';
 import { retryPolicy } from './retry-policy';
 import { omitUndefined } from '../../core/values/omit-undefined';
@@ -37,13 +39,16 @@ export interface AgentCall {
   /** Text shown after the step's id in the activity's summary. */
   readonly instruction: string;
   readonly request: ActRequest;
+  /** End of the time limit of a ballot's vote, in ms since 1970. */
+  readonly voteEndsAt?: number;
 }
 
 /**
- * Calls an agent with its policy from `state`, as changed by `step`. Throws AgentUnknown if there is no
+ * Calls an agent with its policy from the task's state, as changed by `step`. Throws AgentUnknown if there is no
  * policy.
  */
-export function callAgent(state: TaskState, step: Step, call: AgentCall): Promise<ActOutcome> {
+export function callAgent(task: TaskRecord, step: Step, call: AgentCall): Promise<ActOutcome> {
+  const { state } = task;
   const { agent, envelope, activityId, instruction, request } = call;
   if (step.map !== undefined) return runMap(envelope, mapRequest(state, step, step.map));
   const pinned = policyOf(state, agent);
@@ -66,7 +71,7 @@ export function callAgent(state: TaskState, step: Step, call: AgentCall): Promis
   const agents = local
     ? proxyLocalActivities<AgentActivities>({ ...localOptions(policy, attemptsUsed), summary })
     : proxyActivities<AgentActivities>({
-        ...activityOptions(ofAttempts, attemptsUsed),
+        ...activityOptions(ofAttempts, attemptsUsed, measureTimeLeft(task, step, call)),
         activityId: storedActivityId(activityId),
         summary,
       });
@@ -77,11 +82,24 @@ export function callAgent(state: TaskState, step: Step, call: AgentCall): Promis
   return local && (state.calls !== undefined || ordersResults()) ? inOrder(outcome) : outcome;
 }
 
-function activityOptions(policy: ResolvedPolicy, attemptsUsed: number): ActivityOptions {
+/** Returns the ms until a time limit of the step's callers, of its vote or of its task ends it. */
+function measureTimeLeft(
+  { state, clocks }: TaskRecord,
+  step: Step,
+  { voteEndsAt = Infinity }: AgentCall,
+): number {
+  // A row does not know the limits of its batch, or of the task that has called `map`.
+  if (state.row !== undefined || state.mapped !== undefined) return 0;
+  const now = Date.now();
+  const taskEndsAt = limitOf(state.deadline) ?? Infinity;
+  return Math.min(clocks.callersTimeLeft(state, step.id, now), voteEndsAt - now, taskEndsAt - now);
+}
+
+function activityOptions(policy: ResolvedPolicy, attemptsUsed: number, timeLeft: number): ActivityOptions {
   return {
     ...(policy.pool === undefined ? {} : { taskQueue: agentQueue(workflowInfo().taskQueue, policy) }),
     ...localOptions(policy, attemptsUsed),
-    heartbeatTimeout: heartbeatTimeoutOf(policy),
+    heartbeatTimeout: heartbeatTimeoutOf(policy, timeLeft),
     ...omitUndefined({ scheduleToStartTimeout: policy.scheduleToStart }),
   };
 }

@@ -413,7 +413,7 @@ export class StepRun {
       limit.scheduleToClose === undefined
         ? this.step
         : { ...this.step, policy: { ...this.step.policy, ...limit } };
-    return callAgent(this.task.state, step, {
+    return callAgent(this.task, step, {
       agent,
       envelope: this.task.envelope(id, 'act'),
       activityId: id,

@@ -45,7 +45,7 @@ export function startTimeLimit(
  * Returns when to start the compensations, in ms since 1970: at the task's own limit or before Temporal's
  * timeout, whichever is first.
  */
-function limitOf(deadline: number | undefined): number | undefined {
+export function limitOf(deadline: number | undefined): number | undefined {
   const { executionExpirationTime, executionTimeoutMs, runTimeoutMs, runStartTime } = workflowInfo();
   const ends = [
     deadline,

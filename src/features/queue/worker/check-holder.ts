@@ -42,7 +42,7 @@ async function readReleaseDelay(
   );
   if (running.length === 0) return 0;
   if (running.some(({ map }) => map !== undefined)) return undefined;
-  // An attempt is aborted at its first heartbeat after the termination.
-  const heartbeat = Math.max(0, ...Object.values(state.policies).map(heartbeatTimeoutOf));
+  // An attempt is aborted at its next check, or at its heartbeat timeout if it cannot reach Temporal.
+  const heartbeat = Math.max(0, ...Object.values(state.policies).map((policy) => heartbeatTimeoutOf(policy)));
   return (closeTime?.getTime() ?? 0) + heartbeat - Date.now();
 }
