@@ -122,6 +122,8 @@ export function defineTreeTeam(journal: Journal): ReturnType<typeof defineTeam> 
     const [skill, handoff] = [SKILLS[role], HANDOFFS[role]];
     const delegates: Role[] = level < DEPTH ? ['task', 'code', 'booker', 'trainee', 'model', 'lead'] : [];
     return modelAgent({
+      // With the default timeout, a kill would take 16 s longer.
+      policy: { heartbeatTimeout: '15s' },
       ...describe(nameAgent(role, level)),
       ...(skill && { skills: [`${skill}${level}`] }),
       ...(handoff && { handoffs: [nameAgent(handoff, level)] }),

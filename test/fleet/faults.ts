@@ -192,7 +192,7 @@ function* cycle<Item>(items: readonly Item[]): Generator<Item> {
   while (items.length > 0) yield* items;
 }
 
-/** Two of three stalls last less than 10 s. The others exceed the default heartbeat timeout. */
+/** Two of three stalls last less than 10 s. The others exceed the heartbeat timeout of code agents. */
 function stallTime(random: Random, longest: number): number {
   return random.between(0, 3) < 2 ? random.between(2000, 9800) : random.between(16_000, longest);
 }

@@ -242,6 +242,9 @@ function makeTools(agent: string, { approvals = [], guardsMail }: Member) {
   };
 }
 
+/** The default of code agents. With that of model agents, a kill would take 16 s longer. */
+const HEARTBEAT_TIMEOUT = '15s';
+
 function defineModel(name: string, member: Member, common: object): AnyAgent {
   const { output, fallback, delegates = {}, handoffs = [], calls, checks, approvals = [] } = member;
   const schema: z.ZodType<Place | string> = member.chats ? z.string() : place;
@@ -282,9 +285,10 @@ for (const [name, member] of Object.entries(CAST)) {
   const { kind, skill, fallback } = member;
   const common = {
     ...(skill && { skills: [skill] }),
-    ...(fallback && {
-      policy: { breaker: { key: name, ...BREAKER }, onOpen: { fallback: findAgent(fallback) } },
-    }),
+    policy: {
+      heartbeatTimeout: HEARTBEAT_TIMEOUT,
+      ...(fallback && { breaker: { key: name, ...BREAKER }, onOpen: { fallback: findAgent(fallback) } }),
+    },
   };
   agents.set(name, (kind === 'code' ? defineCode : defineModel)(name, member, common));
 }
@@ -294,6 +298,7 @@ const voters = VOTERS.map((name) =>
     name,
     description: name,
     model: MODEL,
+    policy: { heartbeatTimeout: HEARTBEAT_TIMEOUT },
     input: place,
     output: z.object({ choice: z.string(), reason: z.string() }),
     instructions: (input, context) => JSON.stringify(describeActor(name, input, context)),

@@ -17,6 +17,7 @@ import type { Job, RowOutcome, StepInput } from './job';
 import { knowledgeAgents } from './knowledge-agents';
 import { send } from './send';
 import { workspaceAgents } from './workspace-agents';
+import { MODEL_POLICY } from './model-policy';
 
 const input = z.object({ cell: z.string(), id: z.string(), previous: z.unknown() });
 const retry = { maximumAttempts: 3, initialInterval: 10 };
@@ -61,8 +62,7 @@ function writer(
     instructions: 'Look it up, then answer.',
     input,
     maxOutputTokens: 10_000,
-    // All cells share the model's breaker, so it must stay closed.
-    policy: { retry, breaker: { minimumCalls: 1_000_000 } },
+    policy: { ...MODEL_POLICY, retry },
     tools: {
       lookup: {
         description: 'Looks it up',

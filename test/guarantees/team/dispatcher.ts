@@ -1,5 +1,6 @@
 import { modelAgent } from 'cadre';
 import { errand } from './tasks';
+import { MODEL_POLICY } from './model-policy';
 
 /** The agent of the threads with background jobs. It has the default retries. */
 export const dispatcher = modelAgent({
@@ -8,7 +9,6 @@ export const dispatcher = modelAgent({
   model: 'openai/scripted',
   instructions: 'Start a job if the message has steps.',
   maxOutputTokens: 100,
-  // All cells share the model's breaker, so it must stay closed.
-  policy: { breaker: { minimumCalls: 1_000_000 } },
+  policy: MODEL_POLICY,
   agents: [{ agent: errand, background: true }],
 });

@@ -4,6 +4,7 @@ import { type AnyAgent, defineAgent, modelAgent } from 'cadre';
 import { z } from 'zod';
 import type { StepInput } from './job';
 import { send } from './send';
+import { MODEL_POLICY } from './model-policy';
 
 const input = z.object({ cell: z.string(), id: z.string(), previous: z.unknown() });
 
@@ -19,8 +20,7 @@ function counter(name: string, per?: string): AnyAgent {
     // Each process has other instructions, so each restart is a deployment.
     instructions: `Count twice, then answer.${name.startsWith('released') ? ` Release ${randomUUID()}` : ''}`,
     input,
-    // All cells share the model's breaker, so it must stay closed.
-    policy: { breaker: { minimumCalls: 1_000_000 } },
+    policy: MODEL_POLICY,
     ...(per !== undefined && { memory: { per } }),
     tools: {
       count: {

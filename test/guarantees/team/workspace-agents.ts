@@ -12,6 +12,7 @@ import {
 } from 'cadre';
 import { z } from 'zod';
 import type { StepInput } from './job';
+import { MODEL_POLICY } from './model-policy';
 
 const input = z.object({ cell: z.string(), id: z.string(), previous: z.unknown() });
 
@@ -38,8 +39,7 @@ function coder(name: string, instructions: string): AnyAgent {
     model: 'openai/scripted',
     instructions,
     input,
-    // All cells share the model's breaker, so it must stay closed.
-    policy: { breaker: { minimumCalls: 1_000_000 } },
+    policy: MODEL_POLICY,
     workspace: ({ previous }) => previous as StoredFolder,
   });
 }

@@ -147,8 +147,12 @@ const expedition = defineTask({
   },
 });
 /** Reports the messages for which it remembers a call. */
+/** With the default timeout, a kill during a write would take 16 s longer. */
+const policy = { heartbeatTimeout: '15s' } as const;
+
 const archivist = modelAgent({
   name: 'archivist',
+  policy,
   description: 'For tests',
   input,
   trusted: true,
@@ -199,6 +203,7 @@ const large = ScriptedModel.imitate('openai/gpt-6-luna', script);
 const small = ScriptedModel.imitate(`openai/${SMALL_MODEL}`, script);
 const desk = modelAgent({
   name: 'desk',
+  policy,
   description: 'For tests',
   // The script reads its turn from the instructions.
   instructions: (_input, { task }) => `Help in ${task}`,
