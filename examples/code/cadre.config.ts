@@ -26,6 +26,7 @@ const coder = modelAgent({
   instructions: 'Fix the bug, describe the fix in the folder changes, and run its test.',
   input: z.object({ bug: z.string() }),
   workspace: shell, // a copy of the lead's workspace
+  policy: { heartbeatTimeout: '15s' }, // the demo kills the worker, and the default waits 31 s
 });
 
 const lead = modelAgent({

@@ -20,6 +20,7 @@ const researcher = modelAgent({
   input: z.string(),
   // The model gets the tool postNote, and the notes of the other researchers between its calls.
   board: true,
+  policy: { heartbeatTimeout: '15s' }, // the demo kills the worker, and the default waits 31 s
   tools: {
     read: {
       description: 'Returns a page of the library',
