@@ -6,6 +6,8 @@ import { isGone, livePollers } from '../../../client/deployment/queue';
 import { decodeArrayFromPayloads } from '../../../util/sdk-internals/sdk-client';
 import { contextOfPending } from '../../../client/task/pending-steps';
 import { describeTask } from '../../../client/task/task-description';
+import { heartbeatIntervalOf } from '../../../core/attempt/heartbeat-interval';
+import { DEFAULT_HEARTBEAT_TIMEOUT } from '../../../core/attempt/policy';
 import type { FailureType } from '../../../core/errors/failures';
 import { valueAt } from '../../../core/values/json';
 import { tsToMs } from '../../../core/time/sdk-time';
@@ -26,8 +28,8 @@ const { TIMEOUT_TYPE_HEARTBEAT } = temporal.api.enums.v1.TimeoutType;
 const UNPOLLED_LIMIT = 2000;
 /** The same if workers poll. They may be full, run another version, or have died on another machine. */
 const POLLED_LIMIT = 15_000;
-/** Time in ms in which a live worker sends a heartbeat by default. */
-const HEARTBEAT_LIMIT = 5000;
+/** Time in ms by which the heartbeat of a live worker may be late. */
+const HEARTBEAT_TOLERANCE = 1000;
 /** From this attempt on, a workflow task fails on the workers that it gets. */
 const STUCK_ATTEMPT = 3;
 
@@ -43,6 +45,8 @@ const RETRY_REASONS: Readonly<Record<string, WaitReason>> = {
 
 export class WaitReader {
   private known: { readonly position: string; readonly state: TaskState } | undefined;
+  /** Identities of the workers that an earlier read has found running. */
+  private readonly seenAlive = new Set<string>();
 
   constructor(
     private readonly client: Client,
@@ -104,17 +108,31 @@ export class WaitReader {
   }
 
   private async explainAttempt(task: Workflow, activity: Activity): Promise<WaitReason | null> {
-    const { lastHeartbeatTime, lastStartedTime, lastWorkerIdentity, heartbeatDetails } = activity;
-    const isSilent = measureAge(lastHeartbeatTime ?? lastStartedTime) > HEARTBEAT_LIMIT;
-    // The worker has died, and the server has not noticed it yet.
-    if (isSilent && isGone(lastWorkerIdentity ?? '')) return 'worker';
+    if (this.hasLostWorker(activity)) return 'worker';
     const [details] = await decodeArrayFromPayloads(
       this.client.options.loadedDataConverter,
-      heartbeatDetails?.payloads ?? [],
+      activity.heartbeatDetails?.payloads ?? [],
       contextOfPending(this.client, task.workflowId, activity),
     );
     return valueAt(details, ['waitsForBudget']) === true ? 'budget' : null;
   }
+
+  /** Returns true if the attempt's worker has died on this machine, and the server has not noticed it yet. */
+  private hasLostWorker(activity: Activity): boolean {
+    const worker = activity.lastWorkerIdentity ?? '';
+    if (!isGone(worker)) {
+      this.seenAlive.add(worker);
+      return false;
+    }
+    // A live worker also seems gone if it runs in another container with the same host name.
+    return this.seenAlive.has(worker) || isHeartbeatOverdue(activity);
+  }
+}
+
+function isHeartbeatOverdue({ activityOptions, lastHeartbeatTime, lastStartedTime }: Activity): boolean {
+  const given = activityOptions?.heartbeatTimeout;
+  const interval = heartbeatIntervalOf(given ? tsToMs(given) : DEFAULT_HEARTBEAT_TIMEOUT);
+  return measureAge(lastHeartbeatTime ?? lastStartedTime) > interval + HEARTBEAT_TOLERANCE;
 }
 
 function explainRetry(activity: Activity, state: TaskState): WaitReason | null {
