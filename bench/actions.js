@@ -11,6 +11,7 @@ const { defineAgent, defineTask, defineTeam, modelAgent } = require('../dist');
 const { CadreClient, connect, resolveConnection } = require('../dist/client');
 const { ScriptedModel } = require('../dist/testing');
 const { CadreWorker, openArtifacts } = require('../dist/workers');
+const { parseBilledActions } = require('./billed-actions');
 
 const budget = { tokens: 1e9 };
 const common = { description: 'Answers', input: z.object({}), output: z.object({ ok: z.boolean() }) };
@@ -20,13 +21,7 @@ const tools = { look: { description: 'Looks', input: z.object({}), effect: 'read
 async function actions() {
   // The server publishes its metrics once per second, and budgets are settled after a task's end.
   await delay(3000);
-  const text = await (await fetch(process.argv[2])).text();
-  const counts = {};
-  for (const [line, count] of text.matchAll(/^action\{.*namespace="default".*\} (\d+)$/gm)) {
-    const type = /action_type="([^"]*)"/.exec(line)?.[1];
-    counts[type] = (counts[type] ?? 0) + Number(count);
-  }
-  return counts;
+  return parseBilledActions(await (await fetch(process.argv[2])).text());
 }
 
 async function main() {

@@ -4,6 +4,7 @@ const { createRequire } = require('node:module');
 const { join, resolve } = require('node:path');
 const { setTimeout: delay } = require('node:timers/promises');
 const { ScriptedModel } = require('../dist/testing');
+const { parseBilledActions } = require('./billed-actions');
 const { updatePage } = require('./board/page');
 const { tablesOf } = require('./board/tables');
 const { printTable } = require('./measure');
@@ -147,10 +148,9 @@ async function readActions(metricsPort) {
   await delay(METRICS_LAG);
   const text = await (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text();
   const counts = { signals: 0, queries: 0, heartbeats: 0, other: 0 };
-  for (const [line, count] of text.matchAll(/^action\{.*namespace="default".*\} (\d+)$/gm)) {
-    const type = /action_type="([^"]*)"/.exec(line)?.[1];
+  for (const [type, count] of Object.entries(parseBilledActions(text))) {
     const name = Object.keys(ACTION_TYPES).find((one) => ACTION_TYPES[one].test(type));
-    counts[name ?? 'other'] += Number(count);
+    counts[name ?? 'other'] += count;
   }
   return counts;
 }

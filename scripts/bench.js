@@ -27,6 +27,8 @@ const BENCHMARKS = {
   page: ['a minute', 'half a minute'],
   'team-cost': ['six minutes', 'one minute'],
   board: ['eight minutes', 'three minutes'],
+  bill: ['two minutes', 'one minute'],
+  saves: ['three minutes', 'one minute'],
   documents: ['three minutes', 'half a minute'],
   model: ['ten minutes', 'one minute'],
   overhead: ['ten minutes', 'one minute'],

@@ -1,5 +1,7 @@
 /** Cadre's Temporal server, with its counters. It syncs each commit to disk. */
 const { connect } = require('../../dist/client');
+const { parseBilledActions } = require('../billed-actions');
+const { sum } = require('../figures');
 const { startDurableServer } = require('../peers/children');
 const { freePort } = require('../peers/programs');
 
@@ -9,15 +11,13 @@ const { freePort } = require('../peers/programs');
  */
 async function readCounters(metricsPort) {
   const metrics = await (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text();
-  const counts = { calls: 0, polls: 0, actions: 0, heartbeats: 0, describes: 0 };
-  for (const [, name, labels, value] of metrics.matchAll(/^(service_requests|action)\{(.*)\} (\S+)$/gm)) {
-    if (!labels.includes('namespace="default"')) continue;
-    if (name === 'action') counts.actions += Number(value);
-    else if (labels.includes('service_name="frontend"')) {
-      counts[labels.includes('operation="Poll') ? 'polls' : 'calls'] += Number(value);
-      if (labels.includes('operation="RecordActivityTaskHeartbeat')) counts.heartbeats += Number(value);
-      if (labels.includes('operation="DescribeWorkflowExecution"')) counts.describes += Number(value);
-    }
+  const actions = sum(Object.values(parseBilledActions(metrics)));
+  const counts = { calls: 0, polls: 0, actions, heartbeats: 0, describes: 0 };
+  for (const [, labels, value] of metrics.matchAll(/^service_requests\{(.*)\} (\S+)$/gm)) {
+    if (!labels.includes('namespace="default"') || !labels.includes('service_name="frontend"')) continue;
+    counts[labels.includes('operation="Poll') ? 'polls' : 'calls'] += Number(value);
+    if (labels.includes('operation="RecordActivityTaskHeartbeat')) counts.heartbeats += Number(value);
+    if (labels.includes('operation="DescribeWorkflowExecution"')) counts.describes += Number(value);
   }
   return counts;
 }

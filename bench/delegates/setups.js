@@ -15,9 +15,9 @@ const SETUPS = [
   { ...CADRE, name: 'cadre', title: 'Cadre', parts: [...LOADS, 'long', 'cancellations', 'recoveries'] },
   {
     ...CADRE,
-    name: 'cadre-80',
-    title: 'Cadre, 80 s timeout',
-    environment: { HEARTBEAT_TIMEOUT: '80 seconds' },
+    name: 'cadre-15',
+    title: 'Cadre, 15 s timeout',
+    environment: { HEARTBEAT_TIMEOUT: '15 seconds' },
     parts: ['long', 'cancellations'],
   },
   {

@@ -70,16 +70,11 @@ function compare(title, figure, [system, peer], goal) {
   return [title, (figure(system) / figure(peer)).toFixed(2), goal];
 }
 
-function makeCostGoals({ cadre, 'cadre-80': cadre80, hand, plugin, dbos }) {
+function makeCostGoals({ cadre, hand, plugin, dbos }) {
   return [
     ["Cadre's cost and recovery (lower is better)", 'measured', 'goal'],
-    ['billed actions with a 10 s model and default settings', longActions(cadre), 60],
-    compare(
-      'the same with a `heartbeatTimeout` of 80 s, relative to the plugin',
-      longActions,
-      [cadre80, plugin],
-      0.7,
-    ),
+    ['billed actions with a 10 s model and default settings', longActions(cadre), 22],
+    compare('the same relative to the plugin', longActions, [cadre, plugin], 0.7),
     compare('from a kill and a restart to the result, relative to DBOS', recovery, [cadre, dbos], 1),
     ['new PostgreSQL connections per task, 10 s model', counted('long', 'connections')(cadre), 0],
     compare('CPU per task, relative to Temporal by hand', allCpu('one'), [cadre, hand], 1.4),
@@ -115,13 +110,13 @@ function tablesOf({ sizes, systems }) {
     parts: makeTable('one task, instant model', PART_ROWS, select('one')),
     width: makeTable('per delegate, instant model', listWidthRows(sizes), select('wide')),
     long: makeTable('one task, 10 s model', LONG_ROWS, select('long'), formatCount),
-    ...(has('cadre', 'cadre-80', 'hand', 'plugin', 'dbos') && { cost: makeCostGoals(byName) }),
+    ...(has('cadre', 'hand', 'plugin', 'dbos') && { cost: makeCostGoals(byName) }),
   };
 }
 
 /** Returns the table of README.md. It needs a run of all systems. */
 function makeReadmeTable({ sizes, systems }) {
-  const { cadre, 'cadre-80': cadre80, plugin, dbos, 'ai-sdk': alone } = indexByName(systems);
+  const { cadre, 'cadre-15': cadre15, plugin, dbos, 'ai-sdk': alone } = indexByName(systems);
   const rows = [
     ['one task, instant model: ms', time('one')],
     ['its CPU time: ms', allCpu('one')],
@@ -129,8 +124,8 @@ function makeReadmeTable({ sizes, systems }) {
     ['from a kill and a restart to the result: ms', recovery],
     ['actions that Temporal Cloud bills, 10 s per model call', longActions],
     [
-      "the same with Cadre's `heartbeatTimeout` at 80 s",
-      (system) => longActions(system === cadre ? cadre80 : system),
+      "the same with Cadre's `heartbeatTimeout` at 15 s",
+      (system) => longActions(system === cadre ? cadre15 : system),
     ],
   ];
   return makeTable('lower is better', rows, [

@@ -1,0 +1,82 @@
+// Counts the actions of the whole namespace by workflow type, for a team with a leader, a daily budget and knowledge.
+const { strictEqual } = require('node:assert');
+const { join } = require('node:path');
+const { setTimeout: delay } = require('node:timers/promises');
+const { CadreClient, FileArtifactStore } = require('../dist/client');
+const { ELECTION_WORKFLOW } = require('../dist/core/naming/names');
+const { ScriptedModel } = require('../dist/testing');
+const { Meter } = require('./bill/meter');
+const { tablesOf, updatePage } = require('./bill/page');
+const { DELEGATE_NAMES, SUPERVISOR, TOOL_NAMES } = require('./delegates/team');
+const { printTable } = require('./measure');
+const { Workers } = require('./peers/children');
+const { withServer } = require('./stack');
+
+const WORKERS = 2;
+const LATENCY = 1000;
+/** Time in ms after a result in which the budget settles and the replicas gossip. */
+const AFTERMATH = 8000;
+
+async function run({ quick }) {
+  const model = await ScriptedModel.start(answer);
+  try {
+    const results = await withServer({}, (server) => measure(server, model, quick ? 1 : 5));
+    for (const table of Object.values(tablesOf(results))) {
+      console.log();
+      printTable(table);
+    }
+    return results;
+  } finally {
+    await model.close();
+  }
+}
+
+function answer({ system, turn }) {
+  const names = system.includes(SUPERVISOR) ? turn === 1 && DELEGATE_NAMES : TOOL_NAMES.slice(turn - 1, turn);
+  const toolCalls = (names || []).map((name) => ({ name, input: { topic: name } }));
+  return { kind: 'answer', latency: LATENCY, ...(toolCalls.length > 0 ? { toolCalls } : { text: 'Done.' }) };
+}
+
+async function measure({ address, folder, version }, model, rounds) {
+  const meter = await Meter.start(address);
+  const store = join(folder, 'artifacts');
+  const workers = new Workers(
+    require.resolve('./bill/worker'),
+    { address: meter.address, store },
+    { OPENAI_BASE_URL: model.url, OPENAI_API_KEY: 'any', CADRE_DATA: folder },
+    folder,
+  );
+  const client = await CadreClient.connect({
+    address: meter.address,
+    artifacts: new FileArtifactStore(store),
+  });
+  try {
+    for (let count = 0; count < WORKERS; count += 1) await workers.add();
+    // The first task also starts the budget's account and the replicas.
+    await countTask(client, meter);
+    const tasks = [];
+    while (tasks.length < rounds) tasks.push(await countTask(client, meter));
+    return { versions: [`Node ${process.versions.node}`, `Temporal server ${version}`], tasks };
+  } finally {
+    await Promise.all([workers.stop(), client.close()]);
+    meter.close();
+  }
+}
+
+/** Returns the `actions` of one task by workflow type, and its `requests`. The election counts until the result. */
+async function countTask(client, meter) {
+  meter.requests.length = 0;
+  strictEqual(await (await client.start('trip', 'Rome')).result(), 'Done.');
+  const untilResult = meter.requests.splice(0);
+  await delay(AFTERMATH);
+  const later = meter.requests.filter(({ id }) => meter.types.get(id) !== ELECTION_WORKFLOW);
+  const requests = [...untilResult, ...later];
+  const actions = {};
+  for (const { id, actions: count } of requests) {
+    const type = meter.types.get(id);
+    if (count > 0) actions[type] = (actions[type] ?? 0) + count;
+  }
+  return { actions, requests: requests.length };
+}
+
+module.exports = { run, publish: updatePage };

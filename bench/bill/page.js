@@ -1,0 +1,58 @@
+/**
+ * Fills this benchmark's tables in docs/performance.md from the saved result. A saved run does this. To do it alone,
+ * run `node bench/bill/page.js`.
+ */
+const { median, sum } = require('../figures');
+const { fillMarkers, rewritePage } = require('../performance-page');
+
+/** Temporal Cloud's default limits per second and namespace. */
+const LIMITS = { actions: 500, requests: 2000 };
+const PURPOSES = {
+  task: 'the steps and their heartbeats',
+  budget: 'the daily budget',
+  election: "the leader's lease",
+  agent: 'the replicas of knowledge',
+  breaker: "the model's circuit breaker",
+};
+
+function formatSpread(values) {
+  return [median(values), `${Math.min(...values)}–${Math.max(...values)}`];
+}
+
+/** Each of the `tasks` has its `actions` by workflow type, and the number of its `requests`. */
+function tablesOf({ tasks }) {
+  const types = new Set([...Object.keys(PURPOSES), ...tasks.flatMap(({ actions }) => Object.keys(actions))]);
+  const totals = tasks.map(({ actions }) => sum(Object.values(actions)));
+  const perTask = { actions: median(totals), requests: median(tasks.map(({ requests }) => requests)) };
+  return {
+    types: [
+      ['workflow type', 'actions per task, p50', 'range'],
+      ...[...types].map((type) => [
+        `\`${type}\`: ${PURPOSES[type] ?? 'other work'}`,
+        ...formatSpread(tasks.map(({ actions }) => actions[type] ?? 0)),
+      ]),
+      ['**all**', ...formatSpread(totals)],
+    ],
+    limits: [
+      ['this team', 'default limit per second', 'per task', 'tasks per second'],
+      ...Object.entries(LIMITS).map(([unit, limit]) => [
+        unit,
+        limit.toLocaleString('en-US'),
+        perTask[unit],
+        (limit / perTask[unit]).toFixed(1),
+      ]),
+    ],
+  };
+}
+
+function fillPage(page, saved) {
+  return fillMarkers(page, 'bill', saved, tablesOf(saved.results));
+}
+
+function updatePage() {
+  rewritePage('bill', fillPage);
+}
+
+module.exports = { fillPage, tablesOf, updatePage };
+
+if (require.main === module) updatePage();
