@@ -11,6 +11,7 @@ import { abandonedBlocks } from './abandoned-blocks';
 import { readForkedRows } from './forked-rows';
 import { RowJournal } from './row-journal';
 import { type RowDependencies, RowRun } from './row-run';
+import { openEarlierRow } from './compat/earlier-row-run';
 import { readFailedRowTask } from './compat/failed-row-task';
 
 export interface RangeRows {
@@ -78,9 +79,9 @@ export async function claimRows(
       log.record({ facts: { counted: log.usage } });
     }
     const earlier = start.kind === 'runs' ? start.earlier : undefined;
-    const unplanned = entries.length > 0 && !hasBegun ? entries.flatMap(({ events }) => events) : undefined;
+    const past = { earlier, revision, forked: forked.get(row) };
     runs.push(
-      new RowRun(log, input, { earlier, revision, unplanned, forked: forked.get(row) }, dependencies),
+      openEarlierRow(entries, log, input, past, dependencies) ?? new RowRun(log, input, past, dependencies),
     );
   }
   return { kept, removed, runs, archive, countEntries: () => durable };

@@ -20,13 +20,12 @@ import {
   returnedState,
   stateForTask,
 } from '../core/row-snapshots';
-import type { RowState } from '../core/row-state';
+import type { RowChange, RowState } from '../core/row-state';
 import type { RowTaskStatus, RowTasks } from '../core/row-tasks';
 import { budgetReached, spendingOf } from '../../../core/budget/budget';
 import { failureInfo } from '../../../core/errors/failure-info';
 import type { FailureType } from '../../../core/errors/failures';
 import { omitUndefined } from '../../../core/values/omit-undefined';
-import type { TaskEvent } from '../../../core/event-log/event';
 import { foldTask } from '../../../core/event-log/fold';
 import { type Plan, inlineMaximumBytes, planProblems, declaredPlan } from '../../../core/task/plan';
 import type { TaskState } from '../../../core/event-log/state';
@@ -76,8 +75,6 @@ export interface RowPast {
   readonly earlier?: RowState | undefined;
   /** The work that the row reuses, if its map belongs to a fork. */
   readonly forked?: ForkedRow | undefined;
-  /** Events that 0.1.0+2 recorded. It recorded neither the start of a row nor its hand-over. */
-  readonly unplanned?: readonly TaskEvent[] | undefined;
 }
 
 /** First and longest time in ms between two looks at a running task. */
@@ -87,14 +84,14 @@ const LOOK_INTERVALS = [25, 1000] as const;
 const START_TIME_LIMIT = 10_000;
 
 export class RowRun {
-  private readonly id: string;
+  protected readonly id: string;
   private readonly calls: RowCalls;
 
   constructor(
     readonly log: RowJournal,
     private readonly input: unknown,
-    private readonly past: RowPast,
-    private readonly dependencies: RowDependencies,
+    protected readonly past: RowPast,
+    protected readonly dependencies: RowDependencies,
   ) {
     this.id = rowTaskId(dependencies.batchId, log.row);
     const { artifacts, isOver, blocks, storeRetries } = dependencies;
@@ -145,7 +142,6 @@ export class RowRun {
   /** Undoes a half-done row, which then starts again if the batch continues. A row past its pivot completes. */
   async undo(): Promise<void> {
     const { log } = this;
-    if (log.state.plan === undefined && this.past.unplanned !== undefined) await this.begin();
     await this.recall();
     if (!log.hasOpenEffects || log.facts.handOver) return;
     log.record({ events: [{ type: 'cancelRequested' }] });
@@ -191,18 +187,17 @@ export class RowRun {
     return (await this.dependencies.rowTasks.status(this.id))?.kind !== 'waitsForPerson';
   }
 
-  private async begin(): Promise<void> {
-    const { log, past } = this;
-    const { planner, rowTasks, request } = this.dependencies;
-    const fault = planner.fault();
+  protected async begin(): Promise<void> {
+    const fault = this.dependencies.planner.fault();
     if (fault !== undefined) throw fault;
-    const mayHaveOldTask =
-      request.batch.version === 1 && (past.earlier === undefined || past.unplanned !== undefined);
-    const old = mayHaveOldTask ? await rowTasks.status(this.id) : undefined;
-    if (old !== undefined && old.handOver === undefined) return this.end({ kind: 'task', task: this.id });
+    await this.recordStart(inheritedCalls(this.past.earlier));
+  }
+
+  /** Records the plan of the row and the work that it reuses. Ends the row if it cannot be planned. */
+  protected async recordStart(calls: RowChange): Promise<void> {
+    const { log, past } = this;
+    const { planner, request } = this.dependencies;
     const { earlier, revision } = past;
-    // Workers of 0.1.0+2 made calls before they recorded anything about the row.
-    const calls = request.batch.version === 1 ? {} : inheritedCalls(earlier);
     try {
       const events = await planner.start(log.row, this.input);
       const local = request.hasLocalLimit && { facts: { ...calls.facts, hasLocalLimit: true as const } };
@@ -228,10 +223,6 @@ export class RowRun {
       const policies = { ...past.forked.policies, ...log.state.policies };
       log.record({ events: [resumedEvent({ ...log.snapshot(), ...past.forked, policies })] });
     }
-    // The journal has these events already. Readers put the start before them.
-    if (past.unplanned === undefined) return;
-    await log.durable();
-    log.apply({ events: past.unplanned });
   }
 
   private async runWhile(isOpen: () => boolean): Promise<void> {
@@ -355,7 +346,7 @@ export class RowRun {
     }
   }
 
-  private end(outcome: RowOutcome & { readonly task?: string }): void {
+  protected end(outcome: RowOutcome & { readonly task?: string }): void {
     const { log } = this;
     const usage = addUsage(...Object.values(log.usage));
     const end = {
