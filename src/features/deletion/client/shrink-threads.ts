@@ -41,8 +41,22 @@ interface Origin {
   readonly key: string;
   /** The turn itself, or the turn that has started the job. */
   readonly turn: string;
-  readonly isIndexed: boolean;
+  readonly findActions: FindActions;
 }
+
+/** Returns the actions that the index must have before the calls are removed. Undefined if `known` suffices. */
+type FindActions = (
+  store: DeletingStore,
+  id: string,
+  owner: StoredOwner,
+  known: readonly string[],
+) => Promise<string[] | undefined>;
+
+/** Any action leads a deletion to the root, and so to the task's budget account. */
+const findRootAction: FindActions = async (_store, id, { run }, known) => {
+  const root = `${id}/${run}`;
+  return known.some((action) => action.startsWith(`${root}/`)) ? undefined : [`${root}/${ANSWER_STEP}/act`];
+};
 
 export class ThreadShrinker {
   /** `before`: time in ms since 1970. Turns with later records stay as they are. */
@@ -110,7 +124,7 @@ export class ThreadShrinker {
     // A turn may end, or be undone, long after its last call.
     if ((await this.list(turnFolder(turn))).some(({ writtenAt }) => writtenAt >= this.before))
       return undefined;
-    return { key: start.key, turn, isIndexed: start.isIndexed === true };
+    return { key: start.key, turn, findActions: start.isIndexed ? findRootAction : findEarlierActions };
   }
 
   private async findTurnOfEndedJob(key: string, id: string): Promise<string | undefined> {
@@ -128,16 +142,12 @@ export class ThreadShrinker {
 
   /** Adds the actions that only the calls reveal. Returns false if a deletion came in between. */
   private async indexActions({ note, owner }: RecordedTask, origin: Origin): Promise<boolean> {
-    const root = `${note.id}/${owner.run}`;
     const names = (await this.list(`${idFolder(note.id)}/${indexName(note)}`)).map(({ name }) => name);
     const known = (await readIndex(this.store, names)).flatMap((entry) =>
       entry.kind === 'action' ? [entry.action] : [],
     );
-    if (origin.isIndexed && known.some((action) => action.startsWith(`${root}/`))) return true;
-    // Any action leads a deletion to the root, and so to the task's budget account.
-    const actions = origin.isIndexed
-      ? [`${root}/${ANSWER_STEP}/act`]
-      : await findEarlierActions(this.store, note.id, owner);
+    const actions = await origin.findActions(this.store, note.id, owner, known);
+    if (actions === undefined) return true;
     // An existing entry must not count as late, because an interrupted deletion needs it.
     const missing = actions.filter((action) => !known.includes(action));
     const outcome = await writeUnlessDeleted(
