@@ -7,7 +7,8 @@ import { writeDeletionMark } from '../../../storage/thread/deletion-mark';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import type { BatchClient } from '../../batch/client/batch-index';
 import type { Family } from './read-family';
-import { type Inventory, isStartedTask } from './survey';
+import type { Inventory } from './survey';
+import { isStartedTask } from './task-kinds';
 
 const READS_AT_ONCE = 16;
 

@@ -25,7 +25,8 @@ import { baseId } from './catalog';
 import type { UnfinishedRun } from './read-family';
 import { unfinished } from './refusal';
 import type { StoppedTask } from './report';
-import { type Inventory, isOfThread } from './survey';
+import type { Inventory } from './survey';
+import { isOfThread } from './task-kinds';
 
 /** Time in ms that one deletion waits for cancellations and compensations. */
 export const STOP_TIME_LIMIT = 2 * 60_000;

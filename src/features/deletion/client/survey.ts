@@ -10,7 +10,6 @@ import { taskAccount } from '../../../core/budget/budget';
 import { turnHookId } from '../../../core/hooks/hook-names';
 import { countOf } from '../../../core/text/count-of';
 import {
-  BATCH_WORKFLOW,
   SERVICE_WORKFLOWS,
   budgetId,
   forkId,
@@ -44,23 +43,18 @@ import { UNOWNED, findCopies, findLeftCopies, findUnowned, leftCopiesRecord } fr
 import type { StoredCopies } from './stored-copies';
 import { ownedThreadRecord } from '../../../storage/thread/owner-index';
 import { mapWorkflowId } from '../../../core/delegation/map';
-import { jobOfTask } from '../../../core/thread/job';
-import { findEarlierActions } from './compat/earlier-actions';
+import { type Lookup, searchAll } from './lookup';
 import { NOTHING_STORED, type StoredTask, readStoredTask } from './stored-task';
 import { type ThreadParts, isInThread, readThreadParts } from './thread-parts';
 import { readOtherInputs } from './compat/other-batch-inputs';
-import { readClock } from '../../../client/clock';
+import { isOfThread } from './task-kinds';
 
 /** Time in ms after which the server's list has the tasks that an ended task started. */
 const LIST_DELAY = 2000;
-/** Time in ms after the end of a task during which a late attempt may still start a child. */
-const LATE_START = 60_000;
 const READS_AT_ONCE = 8;
 /** Concurrent parts share their searches. */
 const PARTS_AT_ONCE = 32;
 const OTHER_TASK = 'another task has the same id as the child';
-const EARLIER_TURNS =
-  'an earlier release ran these turns and jobs, and their histories have expired. The tasks that they started, and the effects of steps that no recorded call names, cannot be found';
 
 /** A task or batch, or a thread with its key. */
 export interface Target {
@@ -74,8 +68,7 @@ export interface Target {
 interface Lineage {
   /** True if an unfinished run is stopped instead of refused. */
   readonly mayStop: boolean;
-  /** True if the index has all children, so that no search is necessary. */
-  readonly isIndexed: boolean;
+  readonly lookup: Lookup;
 }
 
 type ListedFamily = Family & Lineage & { readonly listed: Run[] };
@@ -170,16 +163,6 @@ export class Surveyor {
   }
 }
 
-/** Returns true if the run may be a task that a user has started, with or without a parent. */
-export function isStartedTask({ id, type }: Run): boolean {
-  return baseId(id) === id && !isOfThread(id) && type !== BATCH_WORKFLOW && !SERVICE_WORKFLOWS.includes(type);
-}
-
-/** Returns true for a turn and a job, which are only deleted with their thread. */
-export function isOfThread(id: string): boolean {
-  return isTurn(id) || jobOfTask(id) !== undefined;
-}
-
 async function waitUntilListed(run: Run | undefined): Promise<void> {
   const age = Date.now() - (run?.endedAt ?? 0);
   if (age < LIST_DELAY) await delay(Math.min(LIST_DELAY, LIST_DELAY - age));
@@ -230,7 +213,8 @@ class Survey {
     const latest = await describeRun(this.client.temporal, this.workflowId);
     if (threadKey === undefined) await this.refuseParts(latest);
     await waitUntilListed(latest);
-    const top = await this.read(this.workflowId, { mayStop: stops !== undefined, isIndexed: false });
+    const lookup = searchAll(this.surveyor);
+    const top = await this.read(this.workflowId, { mayStop: stops !== undefined, lookup });
     if (top.latest !== undefined && isHold(top.latest, this.client.cadre))
       this.interrupted = await readHoldMemo(this.client.temporal, top.latest);
     await this.refuseOpenParents(top);
@@ -240,7 +224,7 @@ class Survey {
     for (const child of this.interrupted?.resumedChildren ?? []) {
       // A new task may have taken the id since the child's history was removed.
       if (!this.visited.has(child) && !(await describeRun(this.client.temporal, child)))
-        await this.add(await this.read(child, { mayStop: false, isIndexed: false }));
+        await this.add(await this.read(child, { mayStop: false, lookup }));
     }
     const copies = await this.addCopies();
     const hasExpiredData =
@@ -305,20 +289,19 @@ class Survey {
     this.visited.add(id);
     const task = { namespace: temporal.options.namespace, cadre, id };
     this.stored.set(id, canDelete(artifacts) ? await readStoredTask(artifacts, task) : NOTHING_STORED);
-    const isIndexed = canDelete(artifacts) && (this.thread?.begun.get(id)?.isIndexed ?? lineage.isIndexed);
-    const listed = await (isMapped ? this.surveyor.catalog.relatives(id) : this.listFamily(id, isIndexed));
-    return { ...(await readFamily(temporal, cadre, id, listed, mayStop)), listed, mayStop, isIndexed };
+    const lookup = this.thread?.lookups.get(id) ?? lineage.lookup;
+    const listed = await (isMapped ? this.surveyor.catalog.relatives(id) : this.listFamily(id, lookup));
+    return { ...(await readFamily(temporal, cadre, id, listed, mayStop)), listed, mayStop, lookup };
   }
 
   /** Searches by exact ids if an index shows that the task has no forks and is not a batch. */
-  private async listFamily(id: string, isIndexed: boolean): Promise<Run[]> {
+  private async listFamily(id: string, lookup: Lookup): Promise<Run[]> {
     const { catalog } = this.surveyor;
     const isTarget = id === this.workflowId;
     if (isTarget && this.target.threadKey !== undefined) return catalog.runsOf(id);
-    const hasIndex = isTarget ? await this.isIndexedTask(id) : isIndexed;
-    const hasForks = this.entriesOf(id).some(({ kind }) => kind === 'fork');
-    if (!hasIndex || hasForks) return catalog.relatives(id);
-    return catalog.relativesOfTask(id, this.thread?.completed.has(id));
+    if (this.entriesOf(id).some(({ kind }) => kind === 'fork')) return catalog.relatives(id);
+    if (isTarget && (await this.isIndexedTask(id))) return catalog.relativesOfTask(id);
+    return lookup.listRuns(id, this.thread?.completed.has(id));
   }
 
   /** The rows of a batch also write an index under its id. */
@@ -336,7 +319,7 @@ class Survey {
     for (const { endedAt = 0 } of runs) this.noteActivity(endedAt);
     await this.addForks(family);
     // The search of a batch comes first, because it covers those of its rows.
-    const started = family.isIndexed ? [] : await this.startedBy(family);
+    const started = await family.lookup.findStartedTasks(family);
     await mapConcurrently(parts, PARTS_AT_ONCE, async (id) => this.add(await this.read(id, family)));
     const children = new Set([...family.children, ...started, ...(await this.readIndexedChildren(family))]);
     await mapConcurrently([...children], READS_AT_ONCE, (id) => this.addChild(family, id));
@@ -425,21 +408,6 @@ class Survey {
     return this.stored.get(id)?.entries ?? [];
   }
 
-  /** Finds the tasks that agents started with `parent`. The parent's history does not have them. */
-  private async startedBy({ id, generations }: Family): Promise<string[]> {
-    const runs = generations.flat().filter(({ type }) => !SERVICE_WORKFLOWS.includes(type));
-    if (runs.length === 0) return [];
-    const from = runs.reduce((time, { startedAt }) => Math.min(time, startedAt), Infinity);
-    const now = await readClock(this.client.temporal);
-    const to = runs.reduce((time, { endedAt = now }) => Math.max(time, endedAt), 0) + LATE_START;
-    const others = (await this.surveyor.catalog.startedBetween(from, to)).filter(
-      (run) => isStartedTask(run) && run.id !== id,
-    );
-    const parents = await mapConcurrently(others, READS_AT_ONCE, (run) => this.surveyor.parentOf(run));
-    const owner = parseRowId(id)?.batch ?? id;
-    return others.filter((_, index) => parents[index] === owner).map((run) => run.id);
-  }
-
   /** Returns the ids of the rows that have tasks. `isStopping`: its unfinished task will undo half-done rows. */
   private async addBatch(top: ListedFamily, isStopping = false): Promise<string[]> {
     const { id } = top;
@@ -496,7 +464,7 @@ class Survey {
     // An interrupted deletion may have removed the ends of turns. No turn has started under its hold.
     const isHeld = this.interrupted !== undefined && top.latest?.endedAt === undefined;
     if (!isHeld || this.target.stops) await this.checkClaims(key);
-    this.thread = await readThreadParts(artifacts, key, top.children, this.footprint);
+    this.thread = await readThreadParts(this.surveyor, key, top.children, this.footprint);
     const { turns, tasks, jobs } = this.thread;
     const owner = await new Transcript(artifacts, key).owner.read();
     if (turns.length > 0 || (top.latest ?? owner) !== undefined)
@@ -563,10 +531,7 @@ class Survey {
         lacksActions: expired.get(root)?.lacksActions ?? false,
       });
     }
-    const earlier = [...(this.thread?.begun ?? [])].filter(
-      ([id, { isIndexed }]) => !isIndexed && families.get(id)?.generations.flat().length === 0,
-    );
-    if (earlier.length > 0) this.keep('effects', EARLIER_TURNS, earlier.map(([id]) => id).sort());
+    this.found.kept.push(...(this.thread?.earlier.report(families) ?? []));
     return hasExpired.includes(true);
   }
 
@@ -576,7 +541,7 @@ class Survey {
     expired: Map<string, { readonly lacksActions: boolean }>,
   ): Promise<boolean> {
     const { artifacts } = this.client;
-    const { id, isIndexed, generations, hookFolders } = family;
+    const { id, lookup, generations, hookFolders } = family;
     const { owners, index, entries, actions } = this.stored.get(id) ?? NOTHING_STORED;
     if (!canDelete(artifacts)) return false;
     // The ids of turns, jobs and their forks contain a hash of the team, and no other task can have them.
@@ -600,11 +565,9 @@ class Survey {
         }
         const data = this.footprint.addRoot(root);
         hookFolders.add(failedHooksFolder({ task: id, firstRunId: stored.run }));
-        if (!isIndexed)
-          for (const action of await findEarlierActions(artifacts, id, stored))
-            this.footprint.addAction(data, action);
-        const isKnown = isIndexed || actions.has(stored.run) || this.thread?.begun.has(id) === true;
-        expired.set(root, { lacksActions: !isKnown });
+        for (const action of await lookup.findActions(artifacts, id, stored))
+          this.footprint.addAction(data, action);
+        expired.set(root, { lacksActions: !actions.has(stored.run) && lookup.mayLackActions(id) });
       }
       this.noteActivity(stored.writtenAt);
     }

@@ -2,12 +2,15 @@
 import { turnHookId } from '../../../core/hooks/hook-names';
 import { jobOfTask } from '../../../core/thread/job';
 import type { ArtifactStore } from '../../../storage/artifact-store';
+import { canDelete } from '../../../storage/owner-folder';
 import { Claims } from '../../../storage/thread/claims';
 import { Imports } from '../../../storage/thread/imports';
 import { JobList } from '../../../storage/thread/job-list';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import { mapConcurrently } from '../../../util/map-concurrently';
+import { EarlierTurns } from './compat/earlier-turns';
 import type { Footprint } from './footprint';
+import { type Lookup, type LookupSources, searchAll, trustIndex } from './lookup';
 
 export interface ThreadParts {
   /** Includes replaced, refused and imported turns. */
@@ -15,8 +18,9 @@ export interface ThreadParts {
   /** The turns that may have a task, and the jobs. */
   readonly tasks: readonly string[];
   readonly jobs: readonly string[];
-  /** The turns and jobs that have begun, and whether they list their data in an index. */
-  readonly begun: ReadonlyMap<string, { readonly isIndexed: boolean }>;
+  /** The lookup of each turn and job that has begun. */
+  readonly lookups: ReadonlyMap<string, Lookup>;
+  readonly earlier: EarlierTurns;
   /** The turns that ended with an answer, and the workflows of `onTurnEnd`. They need no resume. */
   readonly completed: ReadonlySet<string>;
   readonly hasEndedTurns: boolean;
@@ -26,11 +30,12 @@ const READS_AT_ONCE = 16;
 
 /** Adds the artifacts of the transcript to `footprint`. `known`: the turns in the workflow of earlier releases. */
 export async function readThreadParts(
-  artifacts: ArtifactStore,
+  sources: LookupSources,
   key: string,
   known: Iterable<string>,
   footprint: Footprint,
 ): Promise<ThreadParts> {
+  const { artifacts } = sources.client;
   const transcript = new Transcript(artifacts, key);
   const entries = await transcript.readEntries(0, (await transcript.state(0)).ended);
   for (const { state, ...entry } of entries) {
@@ -54,12 +59,17 @@ export async function readThreadParts(
     const origin = begun.get(turn);
     if (origin !== undefined) begun.set(id, origin);
   }
+  const search = searchAll(sources);
+  // Only a store that can delete can list an index.
+  const lookup = canDelete(artifacts) ? trustIndex(sources.catalog) : search;
+  const earlier = new EarlierTurns(begun, search);
   const answered = entries.filter(({ outcome }) => 'output' in outcome).map(({ turn }) => turn);
   return {
     turns: [...turns],
     tasks: [...sent, ...jobs.map(({ id }) => id)],
     jobs: jobs.map(({ id }) => id),
-    begun,
+    lookups: new Map([...begun.keys()].map((id) => [id, earlier.has(id) ? earlier.lookup : lookup])),
+    earlier,
     completed: new Set([...answered, ...sent.map((turn) => turnHookId(turn))]),
     hasEndedTurns: entries.length > imported.size,
   };
