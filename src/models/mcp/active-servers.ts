@@ -22,15 +22,19 @@ export function splitServers(
 ): { readonly active: McpServers; readonly inactive: McpServers } {
   if (activeTools === undefined) return { active: servers, inactive: {} };
   const known = [...otherTools, ...listServerTools(servers, [])];
-  const unknown = activeTools.filter((tool) => !known.includes(tool));
-  const active: Record<string, McpServer> = {};
-  const inactive: Record<string, McpServer> = {};
-  for (const [name, server] of Object.entries(servers)) {
-    const isActive = listTools(name, server, unknown).some((tool) => activeTools.includes(tool));
-    if (isActive) active[name] = server;
-    else inactive[name] = server;
+  let unclaimed = activeTools.filter((tool) => !known.includes(tool));
+  const activeNames = new Set<string>();
+  // The tool `google_drive_list` belongs to the server `google_drive`, and not to `google`.
+  for (const [name, server] of Object.entries(servers).toSorted(([a], [b]) => b.length - a.length)) {
+    const tools = listTools(name, server, unclaimed);
+    if (tools.some((tool) => activeTools.includes(tool))) activeNames.add(name);
+    unclaimed = unclaimed.filter((tool) => !tools.includes(tool));
   }
-  return { active, inactive };
+  const entries = Object.entries(servers);
+  return {
+    active: Object.fromEntries(entries.filter(([name]) => activeNames.has(name))),
+    inactive: Object.fromEntries(entries.filter(([name]) => !activeNames.has(name))),
+  };
 }
 
 function listTools(name: string, { tools }: McpServer, candidates: readonly string[]): string[] {

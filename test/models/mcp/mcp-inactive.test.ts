@@ -45,15 +45,21 @@ const asks = (name: string, input: unknown = {}) =>
 const offered = () => (model.calls.at(-1)?.request.body['tools'] as { name: string }[] | undefined) ?? [];
 
 test.each<[string, string[] | undefined, string[]]>([
-  ['no list', undefined, ['git', 'git_hub', 'mail']],
+  ['no list', undefined, ['git', 'git_hub', 'git_lab', 'mail']],
   ['an empty list', [], []],
   ['a named tool', ['mail_send'], ['mail']],
   ['a tool that its server does not name', ['mail_read'], []],
   ['a tool of a server with all tools', ['git_log'], ['git']],
   ['a named tool that begins like another server', ['git_hub_search'], ['git_hub']],
+  ['a tool that begins like two servers with all tools', ['git_lab_search'], ['git_lab']],
   ['an own tool that begins like a server', ['git_help'], []],
 ])('%s activates the right servers', (_what, activeTools, expected) => {
-  const servers = { git: down('all'), git_hub: down({ search: {} }), mail: down({ send: {} }) };
+  const servers = {
+    git: down('all'),
+    git_hub: down({ search: {} }),
+    git_lab: down('all'),
+    mail: down({ send: {} }),
+  };
   expect(Object.keys(splitServers(servers, activeTools, ['git_help']).active)).toEqual(expected);
 });
 
