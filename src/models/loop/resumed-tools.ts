@@ -42,7 +42,10 @@ export function resumeTools(
 /** Returns the recorded result of the call, or an error for the model if it has none. */
 function removedTool({ call: { toolName }, begun }: ToolSlot, run: ToolRun): AiTool {
   const execute = (): never => {
-    throw new Error(`The tool ${toolName} no longer exists`);
+    const isGone = `The tool ${toolName} no longer exists`;
+    // A call that asks a person has an entry before it runs.
+    if (begun?.asks !== undefined) throw new Error(isGone);
+    throw new Error(`${isGone}. This call was interrupted, so it may have had its effect`);
   };
   const tool = { inputSchema: aiSdk().jsonSchema({ type: 'object' }), execute } as AiTool;
   return recordedTool(toolName, tool, { trusted: begun?.trusted === true }, run);

@@ -70,6 +70,18 @@ test('new instructions and tools apply from the next call', async () => {
   ]);
 });
 
+test('the model learns that an interrupted call of a tool that is gone may have had its effect', async () => {
+  const stop = new AbortController();
+  const run = (): Promise<never> => {
+    stop.abort();
+    return Promise.reject(stop.signal.reason as Error);
+  };
+  const before = clerk({ tools: { refund: { ...refundTool(), run } } });
+  await expect(step.run(before, inOrder(refund(5)), { signal: stop.signal })).rejects.toBeInstanceOf(Error);
+  await step.run(clerk({ tools: {} }), inOrder());
+  expect(step.requests.map(resultsIn)).toEqual([[expect.stringContaining('so it may have had its effect')]]);
+});
+
 test('a tool that is gone keeps its result, and gives the model an error if it has none', async () => {
   const both = { tools: { refund: refundTool(), credit: refundTool({ approval: true }) } };
   const toolCalls = ['refund', 'credit'].map((name) => ({ name, input: { dollars: 5 } }));
