@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import type { CadreClient } from '../../assembly/cadre-client';
 import { type Candidacy, type LeaderReport, sleepsWell } from '../../client/election/leader';
-import { type PastTerm, isAsleep } from '../../core/election/election';
+import type { PastTerm } from '../../core/election/election';
 import { NEXT_DECISION_ELECTS, formatTermEnd } from '../../core/election/details';
 import { type CommonFlags, withCommonOptions } from '../../cli-kit/options/connection-options';
 import type { Execute } from '../../cli-kit/execute';
@@ -70,8 +70,7 @@ function headline(report: LeaderReport, output: Output): string {
   }
   if (sleepsWell(report)) return `${output.paint('green', '✓')} ${cadre} is idle: ${NEXT_DECISION_ELECTS}`;
   const mark = output.paint('yellow', '!');
-  // The candidates of an election that sleeps have all ended.
-  if (candidates.length === 0 || isAsleep(report)) {
+  if (candidates.length === 0) {
     return `${mark} ${cadre} has no leader and no candidates: start one with \`cadre worker\`.`;
   }
   if (status === 'running') {

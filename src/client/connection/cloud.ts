@@ -15,6 +15,6 @@ export function electionPrice(lease?: number): { readonly message: string; reado
   const dollars = Math.round(millions * PRICE_PER_MILLION_ACTIONS);
   return {
     message: `Temporal Cloud bills about $${dollars} per month for the leader election, even without tasks (${Number(millions.toFixed(2))} million heartbeats at $${PRICE_PER_MILLION_ACTIONS} per million)`,
-    fix: "Set `leadership: 'server'`, or a longer `lease`, in the configuration.",
+    fix: "Set `leadership: 'server'`, or a longer `lease`, in the configuration. Without `leadership` and `onTerm`, an idle election sleeps.",
   };
 }

@@ -105,7 +105,9 @@ export async function readLeader(client: Client, cadre: string): Promise<LeaderR
   if (description === undefined)
     return { cadre, election, status: 'none', term: 0, candidates: polled, past: [], ...decide };
   const { term, past } = await readElection(client, description);
-  const candidates = polled.filter((candidate) => !hasLeft(candidate, past));
+  // No term shows that the candidates of a sleeping election have ended.
+  const present = isAsleep({ term, past }) ? polled.filter(({ identity }) => !isGone(identity)) : polled;
+  const candidates = present.filter((candidate) => !hasLeft(candidate, past));
   const running = description.status.name === 'RUNNING';
   const holder = running ? holderOf(description) : undefined;
   return {
@@ -125,18 +127,15 @@ export async function readLeader(client: Client, cadre: string): Promise<LeaderR
 
 /** Returns true if the election sleeps, and a worker can take its next term. */
 export function sleepsWell(report: LeaderReport): boolean {
-  return isAsleep(report) && hasLiveCandidate(report);
-}
-
-function hasLiveCandidate({ candidates }: LeaderReport): boolean {
-  return candidates.some(({ identity }) => !isGone(identity));
+  return isAsleep(report) && report.candidates.length > 0;
 }
 
 /** Wakes an idle election, and waits briefly for its leader. If that fails, returns what it finds. */
 async function readAwake(client: Client, cadre: string, signal?: AbortSignal): Promise<LeaderReport> {
   const report = await readLeader(client, cadre);
   const sleepsOrWakes = report.leader === undefined && hasEndedIdle(report);
-  if (!sleepsOrWakes || !hasLiveCandidate(report)) return report;
+  const hasLiveCandidate = report.candidates.some(({ identity }) => !isGone(identity));
+  if (!sleepsOrWakes || !hasLiveCandidate) return report;
   const until = performance.now() + WAKE_TIME_LIMIT;
   while (performance.now() < until) {
     if (signal?.aborted) return report;

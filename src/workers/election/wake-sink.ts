@@ -23,12 +23,9 @@ export function makeWakeSink({ client, cadre, stopping }: WakeOptions): Injected
   const check = async (): Promise<void> => {
     isChecking = true;
     do {
-      try {
-        await wakeElection(client, cadre);
-        checksLeft -= 1;
-      } catch {
-        // The server cannot be reached, so this check does not count.
-      }
+      checksLeft -= 1;
+      // After an outage, a candidate finds the waiting decision.
+      await wakeElection(client, cadre).catch(() => undefined);
       await pause(CHECK_INTERVAL, stopping);
     } while (checksLeft > 0 && !stopping.aborted);
     isChecking = false;

@@ -197,7 +197,11 @@ describe('a program that asks for the leader', () => {
     await team.workerOf({ cadre });
     const { term } = await team.sleeps(cadre);
     await team.stopWorkers();
-    expect(await (await team.client(cadre)).leader.read()).toMatchObject({ status: 'none', term });
+    expect(await (await team.client(cadre)).leader.read()).toMatchObject({
+      status: 'none',
+      term,
+      candidates: [],
+    });
     expect((await cadreCommand(cadre, 'leader')).stdout).toContain('no leader and no candidates');
   });
 });

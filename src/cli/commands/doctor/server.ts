@@ -13,7 +13,7 @@ import { GRPC_STATUS, hasStatus } from '../../../client/connection/grpc-status';
 import { CadreError } from '../../../core/errors/failures';
 import { type LeaderReport, readLeader, sleepsWell } from '../../../client/election/leader';
 import { NEXT_DECISION_ELECTS } from '../../../core/election/details';
-import { IDLE_TIME, heartbeatsPerMonth, isAsleep } from '../../../core/election/election';
+import { IDLE_TIME, heartbeatsPerMonth } from '../../../core/election/election';
 import { NEEDS_ATTENTION_ATTRIBUTE, agentQueue, taskQueue } from '../../../core/naming/names';
 import { openLedger } from '../../../storage/open-ledger';
 import { buildId } from '../../../workers/build-id';
@@ -133,7 +133,7 @@ function leaderFinding(report: LeaderReport): Finding {
   if (leader !== undefined) return ok('leader', `${leader.identity} leads in term ${term}`);
   if (sleepsWell(report)) return ok('leader', `idle: ${NEXT_DECISION_ELECTS}`);
   const message =
-    candidates.length === 0 || isAsleep(report)
+    candidates.length === 0
       ? 'no leader and no candidates: tasks wait for a plan'
       : 'no leader yet, but there are candidates';
   return {
