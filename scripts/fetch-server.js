@@ -5,7 +5,7 @@
 const { onInterrupt } = require('../dist/cli-kit/interrupt');
 const { resolveConnection } = require('../dist/client/connection/connection');
 const { fetchServerBinary, findRunningServer } = require('../dist/workers/local-server');
-const { loadEnvFile } = require('../dist/storage/env-file');
+const { loadEnvFile } = require('../dist/util/env/env-file');
 const { cacheFolder, dataFolder } = require('../dist/storage/folders');
 const { say } = require('./prepare');
 

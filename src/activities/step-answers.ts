@@ -9,7 +9,7 @@ import { jsonBytes } from '../core/values/json';
 import type { GivenAnswer } from '../core/task/questions';
 import type { ArtifactStore } from '../storage/artifact-store';
 import { ownerFolder, ownerOfRoot } from '../storage/owner-folder';
-import { fromRecord, toRecord } from '../storage/record-list';
+import { fromRecord, toRecord } from '../storage/records/record-list';
 import { digest } from '../util/digest';
 import { usesEarlierLayout } from '../storage/compat/earlier-layout';
 

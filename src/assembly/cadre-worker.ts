@@ -17,7 +17,7 @@ import { WorkerThrottles } from '../features/throttle/worker/worker-throttles';
 import { findUncallableTasks } from '../models/delegation/uncallable-tasks';
 import { retiredModels } from '../models/retired-models';
 import { ClosedAccounts } from '../storage/closed-accounts';
-import { warnOfBuckets } from '../storage/s3-check';
+import { warnOfBuckets } from '../storage/s3/s3-check';
 import { ROLES, type Role } from '../core/team/roles';
 import { openStreams } from '../storage/streams/open-streams';
 import { workerIdentity } from '../workers/build-id';
@@ -60,7 +60,7 @@ import { createKnowledgeWarning } from './knowledge-warning';
 import { recordsAllWork } from '../activities/model-agent-mark';
 import { DeathWatch } from '../workers/deaths/death-watch';
 import { endLostAttempts } from '../workers/deaths/end-lost-attempts';
-import { MemoryLedger } from '../storage/memory-ledger';
+import { MemoryLedger } from '../storage/ledger/memory-ledger';
 import { testHooks } from '../workers/test-hooks';
 
 interface WorkerStart {

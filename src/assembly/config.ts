@@ -22,7 +22,7 @@ import type * as planners from '../features/research/worker/model-team/planner';
 import type { CadreWorkerOptions } from '../workers/worker-options';
 import { importModule, requireModule } from '../workers/load-module';
 import { omitUndefined } from '../core/values/omit-undefined';
-import { loadEnvFile, withEnvFileHint } from '../storage/env-file';
+import { loadEnvFile, withEnvFileHint } from '../util/env/env-file';
 import { wholeTeam } from '../activities/delegation/whole-team';
 import type { TenantBudget } from '../activities/budget/tenant-budget';
 import type { Hooks } from '../activities/hooks';

@@ -53,7 +53,7 @@ import type { TimelineSpan } from '../core/timeline/span';
 import { logBeforeTask, rowLog } from '../features/batch/client/row-log';
 import { readTimeline } from '../client/task/read-timeline';
 import type { TaskTarget } from '../client/task/task-source';
-import { callStoreOfRow } from '../storage/call-places';
+import { callStoreOfRow } from '../storage/calls/call-places';
 import { previewWithWarnings } from '../features/undo/client/selection/warn-of-losses';
 import { undo } from '../features/undo/client/undo';
 import type { UndoPreview } from '../features/undo/core/preview';

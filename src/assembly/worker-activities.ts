@@ -42,7 +42,7 @@ import type { Bundled, WorkerActivities } from '../workers/queue-workers';
 import { WAKE_ACTIVITY } from '../core/election/election';
 import type { PassRequest } from '../core/delegation/pass';
 import { retryOnlyOutages } from '../activities/retry-only-outages';
-import { RecordCache } from '../storage/record-cache';
+import { RecordCache } from '../storage/calls/record-cache';
 import { undoSavesActivity } from '../features/undo/worker/undo-saves';
 import { undoRoundActivity } from '../features/undo/worker/undo-round';
 import { undoRangeActivity } from '../features/undo/worker/undo-range';

@@ -6,7 +6,7 @@ import { taskQueue } from '../core/naming/names';
 import { ROLES, type Role } from '../core/team/roles';
 import { loadPrices } from '../models/prices';
 import { openArtifacts } from '../storage/open-artifacts';
-import { openLedger } from '../storage/open-ledger';
+import { openLedger } from '../storage/ledger/open-ledger';
 import { CadreWorker } from '../assembly/cadre-worker';
 import { servedPools } from '../workers/queue-workers';
 import { type LoadedConfig, workerOptions } from '../assembly/config';

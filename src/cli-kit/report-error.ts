@@ -7,7 +7,7 @@ import { isRecord } from '../core/values/json';
 import { EXIT } from './exit';
 import type { Output } from './output';
 import { omitUndefined } from '../core/values/omit-undefined';
-import { withEnvFileHint } from '../storage/env-file';
+import { withEnvFileHint } from '../util/env/env-file';
 import { displayMessage } from '../core/naming/display-names';
 
 const UNREACHABLE: ReadonlySet<string> = new Set<FailureType>([

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { CadreError } from '../core/errors/failures';
-import { readJsonFile } from '../storage/text-file';
+import { readJsonFile } from '../util/files/text-file';
 
 type Manifest = Partial<
   Record<'dependencies' | 'devDependencies' | 'scripts', Readonly<Record<string, string>>>

@@ -85,7 +85,7 @@ export {
   S3ArtifactStore,
   type S3ArtifactStoreOptions,
   type S3Credentials,
-} from '../storage/s3-artifact-store';
+} from '../storage/s3/s3-artifact-store';
 export {
   CadreError,
   FAILURES,

@@ -4,7 +4,7 @@ import type { FilePart, ModelMessage } from 'ai';
 import { type StoredFile, isStoredFile } from '../core/values/stored-file';
 import { isRecord } from '../core/values/json';
 import type { ArtifactStore } from '../storage/artifact-store';
-import { readOfficeText } from '../storage/office/office-text';
+import { readOfficeText } from '../util/files/office/office-text';
 import { digest } from '../util/digest';
 import { warnOnce } from '../util/warn-of-options';
 

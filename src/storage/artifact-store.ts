@@ -5,9 +5,9 @@ import { buffer } from 'node:stream/consumers';
 import { CadreError, inputInvalid } from '../core/errors/failures';
 import type { ArtifactReference } from '../core/values/stored';
 import { artifactPath, recordName, recordPath, referenceOf } from './artifact-path';
-import { folderError } from './folder-error';
-import { syncFolder } from './sync-folder';
-import { writeDurably } from './write-durably';
+import { folderError } from './disk/folder-error';
+import { syncFolder } from './disk/sync-folder';
+import { writeDurably } from './disk/write-durably';
 import { findCopy } from './copies/find-copy';
 import { looksEncrypted } from './encryption/keyring';
 

@@ -3,7 +3,7 @@ import { canonicalJson, jsonBytes } from '../core/values/json';
 import { digest } from '../util/digest';
 import type { ArtifactStore } from './artifact-store';
 import { type Owner, ownerFolder } from './owner-folder';
-import { fromRecord, toRecord } from './record-list';
+import { fromRecord, toRecord } from './records/record-list';
 
 export type BrowserResult =
   | { readonly output: unknown }

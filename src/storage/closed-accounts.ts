@@ -8,8 +8,8 @@ import type { AccountState } from '../core/budget/account';
 import type { ClosedAccount } from '../core/budget/closed-account';
 import { digest } from '../util/digest';
 import type { ArtifactStore } from './artifact-store';
-import { findLastRecord } from './find-last-record';
-import { fromRecord, toRecord } from './record-list';
+import { findLastRecord } from './records/find-last-record';
+import { fromRecord, toRecord } from './records/record-list';
 
 export class ClosedAccounts {
   constructor(

@@ -2,7 +2,7 @@
 import type { FailedHook, FailedHookRequest } from '../core/hooks/hook-request';
 import type { ArtifactStore } from './artifact-store';
 import { hashJson } from '../util/hash-json';
-import { RecordList } from './record-list';
+import { RecordList } from './records/record-list';
 
 type Task = Omit<FailedHookRequest, 'failed'>;
 

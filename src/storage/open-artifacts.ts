@@ -1,14 +1,14 @@
 import { CadreError } from '../core/errors/failures';
 import { type ArtifactStore, FileArtifactStore } from './artifact-store';
-import { awsCredentials } from './aws-credentials';
+import { awsCredentials } from './s3/aws-credentials';
 import { encryptArtifacts } from './encryption/encrypt-artifacts';
 import { type Keyring, openKeyring } from './encryption/keyring';
 import { type Environment, artifactsFolder } from './folders';
 import { isPostgresAddress } from './postgres/address';
 import { openDatabase } from './postgres/database';
 import { PostgresArtifactStore } from './postgres/postgres-artifact-store';
-import { S3ArtifactStore } from './s3-artifact-store';
-import type { S3BucketOptions } from './s3-bucket';
+import { S3ArtifactStore } from './s3/s3-artifact-store';
+import type { S3BucketOptions } from './s3/s3-bucket';
 
 const FORM = 's3://BUCKET/PREFIX?endpoint=URL&region=REGION';
 

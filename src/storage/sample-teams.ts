@@ -9,7 +9,7 @@
 import { threadKey } from '../core/thread/turn';
 import type { ArtifactStore } from './artifact-store';
 import { OWNERS_FOLDER, type OwnerNote, idFolder } from './owner-folder';
-import { fromRecord } from './record-list';
+import { fromRecord } from './records/record-list';
 import { THREAD_OWNERS_FOLDER } from './thread/owner-index';
 import { THREADS_FOLDER, Transcript } from './thread/thread-store';
 

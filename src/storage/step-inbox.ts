@@ -6,7 +6,7 @@
  */
 import type { ArtifactStore } from './artifact-store';
 import { hashJson } from '../util/hash-json';
-import { RecordList, fromRecord, toRecord } from './record-list';
+import { RecordList, fromRecord, toRecord } from './records/record-list';
 
 export interface SaidText {
   readonly id: string;

@@ -7,7 +7,7 @@ import { checkFileSize } from '../core/values/file-field';
 import type { StoredFile } from '../core/values/stored-file';
 import { referenceOf } from './artifact-path';
 import type { ArtifactStore } from './artifact-store';
-import { mediaTypeOf } from './media-type';
+import { mediaTypeOf } from '../util/files/media-type';
 import { lastCharacters } from '../core/text/one-line';
 import { ADOPT } from './copies/owned-store';
 import { type ArtifactReference, isArtifactReference } from '../core/values/stored';

@@ -2,7 +2,7 @@ import { CadreError } from '../core/errors/failures';
 import { type Stored, isArtifactReference } from '../core/values/stored';
 import { strictJson } from '../core/values/strict-json';
 import type { ArtifactStore } from './artifact-store';
-import { isSmall, readJson, textBytes, writeJson } from './large-json';
+import { isSmall, readJson, textBytes, writeJson } from '../util/files/large-json';
 import { ADOPT, type OwningStore, putOwned } from './copies/owned-store';
 import { type FileStore, adoptFiles } from './store-file';
 import { copyData } from '../util/copy-data';

@@ -11,7 +11,7 @@ import { mapConcurrently } from '../util/map-concurrently';
 import type { ArtifactStore } from './artifact-store';
 import { owningId } from './copies/copies';
 import { type DeletingStore, type OwnerNote, canDelete, idFolder } from './owner-folder';
-import { fromRecord, toRecord } from './record-list';
+import { fromRecord, toRecord } from './records/record-list';
 
 export type IndexEntry =
   /** An idempotency key that may have effects in the ledger. */

@@ -1,7 +1,7 @@
 /** Wraps a worker's stores so that each write has two named fault points, such as `ledger.settle:before`. */
 import { CadreError } from '../core/errors/failures';
 import type { ArtifactStore } from '../storage/artifact-store';
-import type { EffectLedger } from '../storage/effect-ledger';
+import type { EffectLedger } from '../storage/ledger/effect-ledger';
 
 /** Called at each fault point. The write waits for it. `fail` makes the write throw, also after it was stored. */
 export type FaultHandler = (point: string) => Promise<'fail' | undefined>;

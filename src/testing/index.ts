@@ -14,7 +14,7 @@ export { CrashTestError } from './crash-test/crash-test-error';
 export type { LambdaContext, LambdaFunction } from './lambda/function';
 export type { LambdaInvocation } from './lambda/invocation';
 export { LambdaEmulator, type LambdaEmulatorOptions, type LambdaLogLine } from './lambda/lambda-emulator';
-export { MemoryLedger } from '../storage/memory-ledger';
+export { MemoryLedger } from '../storage/ledger/memory-ledger';
 export {
   type Cut,
   type Script,

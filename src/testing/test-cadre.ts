@@ -17,7 +17,7 @@ import { isWaiting } from '../core/delegation/waits';
 import { type TaskState, isOpen, planStep, stepState } from '../core/event-log/state';
 import { FileArtifactStore } from '../storage/artifact-store';
 import { cacheFolder } from '../storage/folders';
-import { MemoryLedger } from '../storage/memory-ledger';
+import { MemoryLedger } from '../storage/ledger/memory-ledger';
 import { CadreWorker } from '../assembly/cadre-worker';
 import { installTestRuntime } from '../workers/runtime';
 import { fetchTestServerBinary } from '../workers/local-server';

@@ -13,16 +13,16 @@ export {
   S3ArtifactStore,
   type S3ArtifactStoreOptions,
   type S3Credentials,
-} from '../storage/s3-artifact-store';
+} from '../storage/s3/s3-artifact-store';
 export type {
   Effect,
   EffectLedger,
   EffectStanding,
   Intent,
   Settlement,
-} from '../storage/effect-ledger';
+} from '../storage/ledger/effect-ledger';
 export type { Deployment } from './deployment';
-export { FileLedger } from '../storage/file-ledger';
-export { type NamedLedger, openLedger } from '../storage/open-ledger';
-export { S3Ledger } from '../storage/s3-ledger';
+export { FileLedger } from '../storage/ledger/file-ledger';
+export { type NamedLedger, openLedger } from '../storage/ledger/open-ledger';
+export { S3Ledger } from '../storage/s3/s3-ledger';
 export { type TelemetryOptions, installTelemetry } from './telemetry/install-telemetry';

@@ -6,8 +6,8 @@ import { hostname } from 'node:os';
 import type { Client } from '@temporalio/client';
 import { describeQueue, parseIdentity } from '../client/deployment/queue';
 import { CadreError } from '../core/errors/failures';
-import type { EffectLedger } from '../storage/effect-ledger';
-import { FileLedger } from '../storage/file-ledger';
+import type { EffectLedger } from '../storage/ledger/effect-ledger';
+import { FileLedger } from '../storage/ledger/file-ledger';
 import { pause } from '../util/waiting';
 
 /**

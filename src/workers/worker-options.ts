@@ -11,7 +11,7 @@ import type { TemporalReplicas } from '../client/crdt/temporal-replicas';
 import type { PartWriters } from '../activities/part-writers';
 import type { DailyBudget } from '../core/budget/budget';
 import type { ArtifactStore } from '../storage/artifact-store';
-import type { EffectLedger } from '../storage/effect-ledger';
+import type { EffectLedger } from '../storage/ledger/effect-ledger';
 import type { Role } from '../core/team/roles';
 import { EXTENSION_FIELDS, type TemporalExtensions } from '../storage/temporal-extensions';
 import type { Deployment } from './deployment';

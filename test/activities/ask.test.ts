@@ -14,7 +14,7 @@ import {
 import { failureDetails, failureInfo } from '../../src/core/errors/failure-info';
 import type { ActOutcome, ActRequest } from '../../src/core/task/activity-payloads';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
-import { MemoryLedger } from '../../src/storage/memory-ledger';
+import { MemoryLedger } from '../../src/storage/ledger/memory-ledger';
 import { callAgent } from '../../src/testing/call-agent';
 import { agent } from '../support/agents';
 import { TemporaryFolder } from '../support/temporary-folder';

@@ -13,7 +13,7 @@ import type { Envelope } from '../../src/core/attempt/envelope';
 import { modelAgent } from '../../src/models/model-agent';
 import type { ToolContext } from '../../src/models/tools/tool-types';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
-import { MemoryLedger } from '../../src/storage/memory-ledger';
+import { MemoryLedger } from '../../src/storage/ledger/memory-ledger';
 import { agent } from '../support/agents';
 import { TemporaryFolder } from '../support/temporary-folder';
 

@@ -6,7 +6,7 @@ import { type AgentDefinition, defineAgent } from '../../src/activities/define-a
 import { createActivities } from '../../src/activities/create-activities';
 import { CadreError } from '../../src/core/errors/failures';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
-import { MemoryLedger } from '../../src/storage/memory-ledger';
+import { MemoryLedger } from '../../src/storage/ledger/memory-ledger';
 import { RESERVED_ACTIVITIES } from '../../src/core/naming/names';
 import { POLICY_FIELDS } from '../../src/core/attempt/policy';
 import { agent } from '../support/agents';

@@ -11,7 +11,7 @@ import { failureDetails, failureInfo, recordedOfFailure } from '../../src/core/e
 import { readHandedBack } from '../../src/core/attempt/handed-back';
 import type { ActRequest } from '../../src/core/task/activity-payloads';
 import type { ArtifactStore } from '../../src/storage/artifact-store';
-import { type ActionObjects, VersionedLedger } from '../../src/storage/versioned-ledger';
+import { type ActionObjects, VersionedLedger } from '../../src/storage/ledger/versioned-ledger';
 import { agent } from '../support/agents';
 import { cases } from '../support/size';
 

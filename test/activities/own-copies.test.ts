@@ -20,7 +20,7 @@ import { MemoryArtifacts } from '../../src/testing/memory-artifacts';
 import { modelOfFile } from '../models/scripted';
 import { agent } from '../support/agents';
 import { playing } from '../support/folders';
-import { VersionedLedger } from '../../src/storage/versioned-ledger';
+import { VersionedLedger } from '../../src/storage/ledger/versioned-ledger';
 
 type Basket = { items: string[] };
 type Knowledge = ReturnType<AgentContext['knowledge']['per']>;

@@ -1,5 +1,5 @@
 import { UnwrittenResults, writeResults } from '../../src/activities/attempt/unwritten-results';
-import { MemoryLedger } from '../../src/storage/memory-ledger';
+import { MemoryLedger } from '../../src/storage/ledger/memory-ledger';
 import { MemoryArtifacts } from '../../src/testing/memory-artifacts';
 
 const effect = { action: 'order/pay', agent: 'payer', name: 'charge' };

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import type { ArtifactStore } from '../../src/storage/artifact-store';
 import { openArtifacts } from '../../src/storage/open-artifacts';
-import { S3ArtifactStore } from '../../src/storage/s3-artifact-store';
+import { S3ArtifactStore } from '../../src/storage/s3/s3-artifact-store';
 import { PostgresServer, runSql } from '../support/postgres-server';
 import { RealS3 } from '../support/real-s3';
 

@@ -13,7 +13,7 @@ import { turnHookId } from '../../src/core/hooks/hook-names';
 import { threadKey, threadWorkflowId } from '../../src/core/thread/turn';
 import { takeHold } from '../../src/client/deletion-hold';
 import { chatHandler } from '../../src/entries/http';
-import { MemoryLedger } from '../../src/storage/memory-ledger';
+import { MemoryLedger } from '../../src/storage/ledger/memory-ledger';
 import { installRuntime } from '../../src/workers/runtime';
 import { Store } from '../features/deletion/server/store';
 import { modelOfFile } from '../models/scripted';

@@ -11,7 +11,7 @@ import type { Amount, ModelUsage } from '../../src/core/budget/usage';
 import { estimateAborted } from '../../src/models/call/aborted-call';
 import { callForFramework } from '../../src/models/frameworks/framework-call';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
-import { CallJournal } from '../../src/storage/call-journal';
+import { CallJournal } from '../../src/storage/calls/call-journal';
 import { TemporaryFolder } from '../support/temporary-folder';
 
 const folder = TemporaryFolder.ofEachTest();

@@ -13,7 +13,7 @@ import type { Script, ScriptedRequest } from '../../src/testing/scripted-model';
 import type { Envelope } from '../../src/core/attempt/envelope';
 import type { ActRequest } from '../../src/core/task/activity-payloads';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
-import { MemoryLedger } from '../../src/storage/memory-ledger';
+import { MemoryLedger } from '../../src/storage/ledger/memory-ledger';
 import { callAgent } from '../../src/testing/call-agent';
 import { TemporaryFolder } from '../support/temporary-folder';
 import { cases } from '../support/size';

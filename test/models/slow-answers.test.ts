@@ -6,7 +6,7 @@ import { agentActivity } from '../../src/activities/agent-activity';
 import type { Envelope } from '../../src/core/attempt/envelope';
 import { modelAgent } from '../../src/models/model-agent';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
-import { MemoryLedger } from '../../src/storage/memory-ledger';
+import { MemoryLedger } from '../../src/storage/ledger/memory-ledger';
 import { TemporaryFolder } from '../support/temporary-folder';
 
 const MINUTE = 60_000;

@@ -26,7 +26,7 @@ import { chatHandler } from '../../src/entries/http';
 import type { RowResult } from '../../src/features/batch/client';
 import { ResultsTable } from '../../src/features/batch/client/results/results-table';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
-import { MemoryLedger } from '../../src/storage/memory-ledger';
+import { MemoryLedger } from '../../src/storage/ledger/memory-ledger';
 import { callTask } from '../../src/testing/call-task';
 import { installRuntime } from '../../src/workers/runtime';
 import { modelOfFile } from '../models/scripted';

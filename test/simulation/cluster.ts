@@ -22,7 +22,7 @@ import type { Operation } from '../../src/core/crdt/replica';
 import { failureInfo } from '../../src/core/errors/failure-info';
 import type { TaskState } from '../../src/core/event-log/state';
 import type { ArtifactStore } from '../../src/storage/artifact-store';
-import { MemoryLedger } from '../../src/storage/memory-ledger';
+import { MemoryLedger } from '../../src/storage/ledger/memory-ledger';
 import type { Random } from '../support/random';
 import { FaultPoints } from '../../src/testing/fault-points';
 import type { Scenario } from './scenario';

@@ -2,7 +2,7 @@ import { type Server, createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { inspect } from 'node:util';
 import { openArtifacts } from '../../src/storage/open-artifacts';
-import { openLedger } from '../../src/storage/open-ledger';
+import { openLedger } from '../../src/storage/ledger/open-ledger';
 import { Cli } from '../support/cli';
 import { S3Server, S3_CREDENTIALS } from '../support/s3-server';
 import { TemporaryFolder } from '../support/temporary-folder';

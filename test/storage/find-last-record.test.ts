@@ -1,4 +1,4 @@
-import { findLastRecord } from '../../src/storage/find-last-record';
+import { findLastRecord } from '../../src/storage/records/find-last-record';
 
 async function search(known: number, last: number): Promise<{ found: object; reads: number[] }> {
   const reads: number[] = [];

@@ -1,5 +1,5 @@
 import { outageOf, toDeniedFailure } from '../../src/core/errors/store-outage';
-import { folderError } from '../../src/storage/folder-error';
+import { folderError } from '../../src/storage/disk/folder-error';
 
 const errorOf = (code: string): Error =>
   folderError('/data', Object.assign(new Error(`${code}: open '/data/a'`), { code }));

@@ -1,4 +1,4 @@
-import { readJsonFile } from '../../src/storage/text-file';
+import { readJsonFile } from '../../src/util/files/text-file';
 import { TemporaryFolder } from '../support/temporary-folder';
 
 const folder = TemporaryFolder.ofEachTest();

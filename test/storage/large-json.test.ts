@@ -1,7 +1,7 @@
 // Compares JSON of large values in parts with the results of JSON.stringify and JSON.parse.
 import fc from 'fast-check';
 import { strictJson } from '../../src/core/values/strict-json';
-import { isSmall, readJson, writeJson } from '../../src/storage/large-json';
+import { isSmall, readJson, writeJson } from '../../src/util/files/large-json';
 
 const UNLIMITED = Number.POSITIVE_INFINITY;
 const written = async (value: unknown, size?: number): Promise<string> =>

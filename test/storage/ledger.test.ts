@@ -4,9 +4,9 @@ import { spawn } from 'node:child_process';
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import Libsql from 'libsql';
-import type { EffectLedger } from '../../src/storage/effect-ledger';
-import { FileLedger } from '../../src/storage/file-ledger';
-import { MemoryLedger } from '../../src/storage/memory-ledger';
+import type { EffectLedger } from '../../src/storage/ledger/effect-ledger';
+import { FileLedger } from '../../src/storage/ledger/file-ledger';
+import { MemoryLedger } from '../../src/storage/ledger/memory-ledger';
 import { CliProcess, ROOT, jsonLines, until } from '../support/cli';
 import { EFFECT, intent, ledgerLaws } from '../support/ledger-laws';
 import { TemporaryFolder } from '../support/temporary-folder';
@@ -126,7 +126,7 @@ const hammer = (path: string, { effects, processes }: { effects: number; process
 const { readdirSync, statSync, writeFileSync } = require('node:fs');
 const { monitorEventLoopDelay } = require('node:perf_hooks');
 const { setTimeout: pause } = require('node:timers/promises');
-const { FileLedger } = require(${JSON.stringify(join(ROOT, 'dist', 'storage', 'file-ledger.js'))});
+const { FileLedger } = require(${JSON.stringify(join(ROOT, 'dist', 'storage', 'ledger', 'file-ledger.js'))});
 const ledger = new FileLedger(${JSON.stringify(path)});
 const histogram = monitorEventLoopDelay({ resolution: 1 });
 void (async () => {

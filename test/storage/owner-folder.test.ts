@@ -1,5 +1,5 @@
 import { FileArtifactStore } from '../../src/storage/artifact-store';
-import { CallJournal } from '../../src/storage/call-journal';
+import { CallJournal } from '../../src/storage/calls/call-journal';
 import { linkTarget, ownerFolder, ownerOfAction } from '../../src/storage/owner-folder';
 import { TemporaryFolder } from '../support/temporary-folder';
 

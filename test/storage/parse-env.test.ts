@@ -1,6 +1,6 @@
 import { processEnv } from '@next/env';
 import fc from 'fast-check';
-import { parseEnv } from '../../src/storage/parse-env';
+import { parseEnv } from '../../src/util/env/parse-env';
 import { cases } from '../support/size';
 
 test.each(['  ', '\t', '  # remark', '  # OLD="1', 'no assignment', '=nameless'])(

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { Client } from 'pg';
 import { openArtifacts } from '../../src/storage/open-artifacts';
-import { openLedger } from '../../src/storage/open-ledger';
+import { openLedger } from '../../src/storage/ledger/open-ledger';
 import { openStreams } from '../../src/storage/streams/open-streams';
 import { PostgresListener } from '../../src/storage/streams/postgres-listener';
 import type { StreamStore } from '../../src/storage/streams/stream-store';

@@ -2,8 +2,8 @@
 import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
-import { S3ArtifactStore } from '../../src/storage/s3-artifact-store';
-import { S3Ledger } from '../../src/storage/s3-ledger';
+import { S3ArtifactStore } from '../../src/storage/s3/s3-artifact-store';
+import { S3Ledger } from '../../src/storage/s3/s3-ledger';
 import { artifactStoreLaws } from '../support/artifact-store-laws';
 import { CliProcess, ROOT, jsonLines } from '../support/cli';
 import { EFFECT, intent, ledgerLaws } from '../support/ledger-laws';
@@ -55,7 +55,7 @@ describeReal('over a real server', () => {
   test('processes that write the same action at once start each effect once, even if one is killed', async () => {
     const effects = 40;
     const source = `
-      const { S3Ledger } = require(${JSON.stringify(join(ROOT, 'dist', 'storage', 's3-ledger.js'))});
+      const { S3Ledger } = require(${JSON.stringify(join(ROOT, 'dist', 'storage', 's3', 's3-ledger.js'))});
       const ledger = new S3Ledger(${JSON.stringify(server.bucket('together'))});
       void (async () => {
         for (let name = 0; name < ${effects}; name += 1) {

@@ -1,5 +1,5 @@
-import { CallJournal } from '../../src/storage/call-journal';
-import { RecordCache } from '../../src/storage/record-cache';
+import { CallJournal } from '../../src/storage/calls/call-journal';
+import { RecordCache } from '../../src/storage/calls/record-cache';
 
 function countingStore() {
   const records = new Map<string, Uint8Array>();

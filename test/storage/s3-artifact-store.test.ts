@@ -11,7 +11,7 @@ import {
   S3ArtifactStore,
   type S3ArtifactStoreOptions,
   type S3Credentials,
-} from '../../src/storage/s3-artifact-store';
+} from '../../src/storage/s3/s3-artifact-store';
 import { artifactStoreLaws } from '../support/artifact-store-laws';
 import { S3Server, S3_CREDENTIALS, S3_REGION } from '../support/s3-server';
 

@@ -1,6 +1,6 @@
 import { openArtifacts } from '../../src/storage/open-artifacts';
-import { openLedger } from '../../src/storage/open-ledger';
-import { type BucketProblem, checkBuckets } from '../../src/storage/s3-check';
+import { openLedger } from '../../src/storage/ledger/open-ledger';
+import { type BucketProblem, checkBuckets } from '../../src/storage/s3/s3-check';
 import { type Mishap, S3Server } from '../support/s3-server';
 
 let s3: S3Server;

@@ -1,9 +1,9 @@
 // Tests the ledger in a bucket, with a server on loopback that supports conditional writes and checks each
 // signature.
 import { randomUUID } from 'node:crypto';
-import { openLedger } from '../../src/storage/open-ledger';
-import { FileLedger } from '../../src/storage/file-ledger';
-import { S3Ledger } from '../../src/storage/s3-ledger';
+import { openLedger } from '../../src/storage/ledger/open-ledger';
+import { FileLedger } from '../../src/storage/ledger/file-ledger';
+import { S3Ledger } from '../../src/storage/s3/s3-ledger';
 import { EFFECT, intent, ledgerLaws } from '../support/ledger-laws';
 import { S3Server, S3_CREDENTIALS, S3_REGION } from '../support/s3-server';
 import { TemporaryFolder } from '../support/temporary-folder';

@@ -1,5 +1,5 @@
 import { AwsV4Signer } from 'aws4fetch';
-import { signS3Request } from '../../src/storage/s3-signature';
+import { signS3Request } from '../../src/storage/s3/s3-signature';
 import { digest } from '../../src/util/digest';
 
 const region = 'eu-west-3';

@@ -1,6 +1,6 @@
 // Reads text as Windows, editors and spreadsheets write it. Text in other encodings is listed as bytes from
 // `iconv`.
-import { decodeLabelled, decodeText, parseJson, unicodeText } from '../../src/storage/text-file';
+import { decodeLabelled, decodeText, parseJson, unicodeText } from '../../src/util/files/text-file';
 
 const GERMAN = 'Das Café öffnet um sieben Uhr – „pünktlich“, sagt der Kapitän.';
 const RUSSIAN = 'Кафе открывается в семь часов утра.';

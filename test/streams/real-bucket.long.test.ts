@@ -1,4 +1,4 @@
-import { S3ArtifactStore } from '../../src/storage/s3-artifact-store';
+import { S3ArtifactStore } from '../../src/storage/s3/s3-artifact-store';
 import { openStreams } from '../../src/storage/streams/open-streams';
 import { HAS_REAL_S3, RealS3 } from '../support/real-s3';
 

@@ -1,6 +1,6 @@
 /** Tests that every implementation of `EffectLedger` must pass. */
 import fc from 'fast-check';
-import type { Effect, EffectLedger, EffectStanding, Intent } from '../../src/storage/effect-ledger';
+import type { Effect, EffectLedger, EffectStanding, Intent } from '../../src/storage/ledger/effect-ledger';
 
 export const EFFECT: Effect = { action: 'task/run/pay/act', agent: 'payer', name: 'charge' };
 export const intent = (id: string, resolutions = 0): Intent => ({

@@ -12,7 +12,7 @@ import {
   isServing,
   spawnS3,
 } from '../../examples/fleet/s3-server';
-import type { S3BucketOptions } from '../../src/storage/s3-bucket';
+import type { S3BucketOptions } from '../../src/storage/s3/s3-bucket';
 import { TemporaryFolder } from './temporary-folder';
 
 /** False if tests that need the server are skipped. On CI they never are, so they fail if there is none. */

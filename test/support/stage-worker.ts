@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { NativeConnection } from '@temporalio/worker';
 import type { CadreClient } from '../../src/assembly/cadre-client';
 import { CadreWorker } from '../../src/assembly/cadre-worker';
-import { FileLedger } from '../../src/storage/file-ledger';
+import { FileLedger } from '../../src/storage/ledger/file-ledger';
 import type { CliStage } from './cli-stage';
 
 type Team = Pick<Parameters<typeof CadreWorker.create>[0], 'agents' | 'tasks'>;

@@ -2,8 +2,8 @@
 import { NativeConnection } from '@temporalio/worker';
 import { connect } from '../../src/client/connection/connection';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
-import { FileLedger } from '../../src/storage/file-ledger';
-import { MemoryLedger } from '../../src/storage/memory-ledger';
+import { FileLedger } from '../../src/storage/ledger/file-ledger';
+import { MemoryLedger } from '../../src/storage/ledger/memory-ledger';
 import { CadreWorker } from '../../src/assembly/cadre-worker';
 import type { CadreWorkerOptions } from '../../src/workers/worker-options';
 import { otherHosts } from '../../src/workers/local-ledger';

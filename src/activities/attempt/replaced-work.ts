@@ -3,10 +3,10 @@ import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { CadreError } from '../../core/errors/failures';
 import { isRecord } from '../../core/values/json';
 import type { ReplacedAgent } from '../../core/task/activity-payloads';
-import { type CallEntry, CallJournal } from '../../storage/call-journal';
-import type { CallStore } from '../../storage/call-places';
-import type { EffectLedger, Intent } from '../../storage/effect-ledger';
-import { readEffect } from '../../storage/read-effect';
+import { type CallEntry, CallJournal } from '../../storage/calls/call-journal';
+import type { CallStore } from '../../storage/calls/call-places';
+import type { EffectLedger, Intent } from '../../storage/ledger/effect-ledger';
+import { readEffect } from '../../storage/ledger/read-effect';
 import { digest } from '../../util/digest';
 import { mapConcurrently } from '../../util/map-concurrently';
 import type { Ask } from '../ask';
@@ -14,7 +14,7 @@ import type { AnyAgent } from '../define-agent';
 import type { EffectCheck } from '../saga/once';
 import { validate } from '../validate';
 import type { RemainingCall } from '../../core/delegation/call-tally';
-import { type WriteOutcome, classifyWrite, readWrites } from '../../storage/read-writes';
+import { type WriteOutcome, classifyWrite, readWrites } from '../../storage/calls/read-writes';
 
 /** The calls of write tools without `compensate` that replaced agents have begun. */
 export interface ReplacedWrites {

@@ -4,7 +4,7 @@
  */
 import { Context } from '@temporalio/activity';
 import type { Envelope } from '../../core/attempt/envelope';
-import type { CallStore } from '../../storage/call-places';
+import type { CallStore } from '../../storage/calls/call-places';
 import type { AgentLog } from '../agent-log';
 import type { Draws } from '../budget/budgets';
 import { isUndisturbed } from './is-undisturbed';

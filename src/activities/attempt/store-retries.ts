@@ -5,7 +5,7 @@ import { orAborted } from '../../core/time/or-aborted';
 import { CadreError } from '../../core/errors/failures';
 import { STORES, type StoreOutage, outageOf } from '../../core/errors/store-outage';
 import type { ArtifactStore } from '../../storage/artifact-store';
-import type { EffectLedger } from '../../storage/effect-ledger';
+import type { EffectLedger } from '../../storage/ledger/effect-ledger';
 import { telemetry } from '../telemetry/telemetry';
 import type { AttemptScope } from './scope';
 import { UnwrittenResults } from './unwritten-results';

@@ -6,9 +6,9 @@ import type { UnwrittenResult } from '../../core/attempt/handed-back';
 import { jsonBytes } from '../../core/values/json';
 import type { Stored } from '../../core/values/stored';
 import type { ArtifactStore } from '../../storage/artifact-store';
-import { isResultName } from '../../storage/call-places';
-import type { Effect, EffectLedger } from '../../storage/effect-ledger';
-import { readEffect } from '../../storage/read-effect';
+import { isResultName } from '../../storage/calls/call-places';
+import type { Effect, EffectLedger } from '../../storage/ledger/effect-ledger';
+import { readEffect } from '../../storage/ledger/read-effect';
 
 /** Largest size of the results of a step, which are in its history. The largest outcome of an effect fits. */
 const STEP_MAXIMUM_BYTES = 40 * 1024;

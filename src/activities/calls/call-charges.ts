@@ -4,7 +4,7 @@
  */
 import type { MaximumCost } from '../../core/budget/account';
 import type { Amount } from '../../core/budget/usage';
-import type { CallEntry } from '../../storage/call-journal';
+import type { CallEntry } from '../../storage/calls/call-journal';
 import type { AgentLog } from '../agent-log';
 import type { Charge } from './charge';
 

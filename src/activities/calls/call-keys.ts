@@ -1,5 +1,5 @@
 import { omitUndefined } from '../../core/values/omit-undefined';
-import { callIndex, callKey } from '../../storage/call-journal';
+import { callIndex, callKey } from '../../storage/calls/call-journal';
 import type { Call } from './call';
 
 /** Fields that identify a call, together with its number. */

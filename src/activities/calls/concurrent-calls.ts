@@ -7,7 +7,7 @@ import { type Shortfall, mayFitLater, readShortfall, wouldFitAlone } from '../..
 import { budgetReached } from '../../core/budget/budget';
 import { type CadreError, isCadreError } from '../../core/errors/failures';
 import { orAborted } from '../../core/time/or-aborted';
-import type { CallEntry } from '../../storage/call-journal';
+import type { CallEntry } from '../../storage/calls/call-journal';
 import type { Call } from './call';
 
 export interface ConcurrentCallsOptions {

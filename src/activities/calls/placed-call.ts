@@ -1,5 +1,5 @@
 import type { Amount, ModelUsage } from '../../core/budget/usage';
-import type { CallJournal } from '../../storage/call-journal';
+import type { CallJournal } from '../../storage/calls/call-journal';
 import type { TranscriptFields } from '../../storage/transcript/entries';
 import type { Call } from './call';
 import type { CallKeys } from './call-keys';

@@ -1,6 +1,6 @@
 /**
  * Records the calls of an attempt. `run` recalls a result or reserves the cost, and `make` then begins, sends and records
- * the call. `storage/call-journal.ts` reads and writes the records.
+ * the call. `storage/calls/call-journal.ts` reads and writes the records.
  *
  * 1. A call returns only when its result is stored durably.
  * 2. A recorded call is never repeated: not by a retry, by another worker, or by a resumed task.
@@ -28,7 +28,7 @@ import {
   callIndex,
   isWrite,
   reservedUsage,
-} from '../../storage/call-journal';
+} from '../../storage/calls/call-journal';
 import { within } from '../../util/waiting';
 import type { AttemptNote } from '../attempt/attempt-note';
 import type { CallGate } from '../attempt/call-gate';
@@ -41,9 +41,9 @@ import type { Charge } from './charge';
 import { ConcurrentCalls, type ConcurrentCallsOptions } from './concurrent-calls';
 import { changedDecision, repeatedDecisions } from './repeated-calls';
 import { packPrompt } from '../../core/prompts/sent-prompts';
-import { type CallStore, openCallStore } from '../../storage/call-places';
+import { type CallStore, openCallStore } from '../../storage/calls/call-places';
 import type { OwnerNote } from '../../storage/owner-folder';
-import type { RecordCache } from '../../storage/record-cache';
+import type { RecordCache } from '../../storage/calls/record-cache';
 import type { OpenedCalls, Placed, PlacedCall } from './placed-call';
 import { copyData } from '../../util/copy-data';
 import type { ChangeRecorder } from '../crdt/callback-changes';

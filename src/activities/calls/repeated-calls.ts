@@ -1,6 +1,6 @@
 /** Decisions for the task's log about calls that were, or may have been, paid twice. */
 import { CALL_REPEATED, type Decision } from '../../core/event-log/decision';
-import { type CallEntry, type CallJournal, callIndex } from '../../storage/call-journal';
+import { type CallEntry, type CallJournal, callIndex } from '../../storage/calls/call-journal';
 
 /**
  * Returns the decision about paid calls of models that this attempt repeated with a different request.

@@ -1,8 +1,8 @@
 /** Reads the accounts of a model's calls. This precedes the attempt, so no decision depends on which read ends first. */
 import { isWhollyUndone } from '../../core/delegation/account';
 import type { CallRecord, WorkSource } from '../../core/delegation/types';
-import type { CallStore } from '../../storage/call-places';
-import { readAccount } from '../../storage/read-account';
+import type { CallStore } from '../../storage/calls/call-places';
+import { readAccount } from '../../storage/calls/read-account';
 import { mapConcurrently } from '../../util/map-concurrently';
 import { hasBuiltInAct } from '../built-in-mark';
 import type { AnyAgent } from '../define-agent';

@@ -3,7 +3,7 @@ import type { AssignOutcome, AssignRequest } from '../../core/election/leader-re
 import type { TaskState } from '../../core/event-log/state';
 import type { UsageRecords } from '../../core/task/usage';
 import type { ModelUsage } from '../../core/budget/usage';
-import { CallJournal } from '../../storage/call-journal';
+import { CallJournal } from '../../storage/calls/call-journal';
 import { runCompensation, runStep } from '../agent-activity';
 import { assignActivity } from '../election/assign';
 import type { LeaderActivity } from '../election/leader-activity';
@@ -11,7 +11,7 @@ import type { RosterDependencies } from '../election/roster';
 import { Isolation } from './isolation';
 import { RefusedSteps } from './refused-steps';
 import { type PassActivity, type PassDependencies, passActivity } from '../run/pass-activity';
-import type { CallStore } from '../../storage/call-places';
+import type { CallStore } from '../../storage/calls/call-places';
 import type { ScopedActivity } from '../attempt/scope';
 import type {
   ActOutcome,

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { buffer } from 'node:stream/consumers';
 import { CadreError } from '../../core/errors/failures';
-import { unicodeText } from '../../storage/text-file';
+import { unicodeText } from '../../util/files/text-file';
 
 /** Reads the text file of an option, or standard input for `-`. Throws InputInvalid with the cause. */
 export async function readFileOption(option: string, path: string): Promise<string> {

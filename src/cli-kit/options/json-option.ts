@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { CadreError } from '../../core/errors/failures';
-import { parseJson, readJsonFile } from '../../storage/text-file';
+import { parseJson, readJsonFile } from '../../util/files/text-file';
 
 /** Parses JSON, or a file with JSON. Files help in shells that remove quotation marks. Throws InputInvalid. */
 export function parseJsonOption(option: string, text: string): unknown {

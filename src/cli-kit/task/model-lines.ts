@@ -1,7 +1,7 @@
 import { chosenModel, modelConfigError } from '../../models/providers/providers';
 import type { LoadedConfig } from '../../assembly/config';
 import type { Output } from '../output';
-import { withEnvFileHint } from '../../storage/env-file';
+import { withEnvFileHint } from '../../util/env/env-file';
 
 /** Writes which model the embedded agents use. Writes nothing if the team does not contain them. */
 export function writeModel({ embedded }: LoadedConfig, output: Output): void {

@@ -10,7 +10,7 @@ import { findDates } from '../../core/task/input-dates';
 import { shownJson } from '../../core/values/json';
 import { type TaskInput, makeGoal, parseTaskInput } from '../../core/task/input';
 import { validatePlan } from '../../core/task/plan';
-import { readJsonFile } from '../../storage/text-file';
+import { readJsonFile } from '../../util/files/text-file';
 import { openArtifacts } from '../../storage/open-artifacts';
 import { withStoredFiles } from '../task/file-fields';
 import { BUDGET_FLAG, BUDGET_HELP } from '../../cli-kit/options/budget-flag';

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
 import type { ConnectionOptions } from '@temporalio/client';
 import { isRecord } from '../../core/values/json';
-import { parseSpaced, readTextFile } from '../../storage/text-file';
+import { parseSpaced, readTextFile } from '../../util/files/text-file';
 import { omitUndefined } from '../../core/values/omit-undefined';
 
 type Environment = Readonly<Record<string, string | undefined>>;

@@ -3,7 +3,7 @@
  * its id.
  */
 import { useWriteClaims } from '../../knowledge/write-claims';
-import { leaveClaim, takeClaim } from '../../storage/write-claims';
+import { leaveClaim, takeClaim } from '../../storage/disk/write-claims';
 
 useWriteClaims({ leave: leaveClaim, take: takeClaim });
 

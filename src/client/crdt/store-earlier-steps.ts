@@ -3,7 +3,7 @@ import type { EarlierExecution } from '../../core/task/step-changes';
 import { jsonBytes } from '../../core/values/json';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { Copies, type CopyOwner } from '../../storage/copies/copies';
-import { toRecord } from '../../storage/record-list';
+import { toRecord } from '../../storage/records/record-list';
 
 const INLINE_BYTES = 512;
 

@@ -1,6 +1,6 @@
 /** Reads a text file line by line. Only the current line is held in memory. */
 import { createReadStream } from 'node:fs';
-import { toUtf8 } from '../../storage/text-file';
+import { toUtf8 } from '../../util/files/text-file';
 
 export interface FileLine {
   /** Line number, from 1. */

@@ -16,7 +16,7 @@ import {
   isExportEnd,
   isExportStart,
 } from '../../core/event-log/export-format';
-import { unicodeText } from '../../storage/text-file';
+import { unicodeText } from '../../util/files/text-file';
 import { fileLines } from './file-lines';
 import { factsOfJson } from './history-decoder';
 import { type ReadProblem, ReadProblems } from './read-problems';

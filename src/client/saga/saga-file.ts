@@ -4,7 +4,7 @@ import { type SagaOptions, storedSagaOptions } from '../../core/saga/compensatio
 import { open } from 'node:fs/promises';
 import { CadreError } from '../../core/errors/failures';
 import type { SagaInput } from '../../core/saga/saga-input';
-import { unicodeText } from '../../storage/text-file';
+import { unicodeText } from '../../util/files/text-file';
 import type { InputTypes } from './ambiguous-numbers';
 import { START } from './json-text';
 import { type SagaFileProblem, type SagaText, parseSaga, refusal } from './saga-text';

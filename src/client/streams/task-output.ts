@@ -22,7 +22,7 @@ import { MapCounts } from './map-counts';
 import { lastAnswerText, recordedItems, toolStepItems } from './recorded-items';
 import { type PartBody, StepOutput } from './step-output';
 import { digest } from '../../util/digest';
-import { RecordCache } from '../../storage/record-cache';
+import { RecordCache } from '../../storage/calls/record-cache';
 import { RUN_STEP } from '../../core/delegation/types';
 import type { StackEntry } from '../../core/saga/compensation-stack';
 import { isOfEarlierAgent } from '../../core/saga/failed-undos';

@@ -5,9 +5,9 @@ import type { WorkSource } from '../../core/delegation/types';
 import { listWorkOfTask } from '../../core/delegation/task-work';
 import type { Step } from '../../core/task/plan';
 import { type TaskState, actorOf, rootOfStep, stepState } from '../../core/event-log/state';
-import { CallJournal } from '../../storage/call-journal';
-import type { CallStore } from '../../storage/call-places';
-import { readWrites } from '../../storage/read-writes';
+import { CallJournal } from '../../storage/calls/call-journal';
+import type { CallStore } from '../../storage/calls/call-places';
+import { readWrites } from '../../storage/calls/read-writes';
 import { mapConcurrently } from '../../util/map-concurrently';
 import { listReplacedAgents } from '../../core/task/replacement';
 

@@ -10,7 +10,7 @@ import { defaultListeners, stepRefusal, taskRefusal } from '../../core/task/stee
 import { type TaskState, stepState } from '../../core/event-log/state';
 import { isTurn } from '../../core/thread/turn-of-task';
 import { linkToOwner, ownerOfRoot } from '../../storage/owner-folder';
-import { fromRecord, toRecord } from '../../storage/record-list';
+import { fromRecord, toRecord } from '../../storage/records/record-list';
 import { StepInbox, nameSaidIdRecord } from '../../storage/step-inbox';
 import { SaidTexts } from '../../storage/thread/said-texts';
 import { warnOfUnknown } from '../../util/warn-of-options';

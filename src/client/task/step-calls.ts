@@ -6,11 +6,11 @@ import { type TaskState, agentOf, planStep, policyOf, rootOfStep } from '../../c
 import { type Vote, ballotStep } from '../../core/task/vote';
 import { fallbackOf } from '../../core/attempt/policy';
 import type { ModelUsage } from '../../core/budget/usage';
-import { CallJournal } from '../../storage/call-journal';
+import { CallJournal } from '../../storage/calls/call-journal';
 import { mapConcurrently } from '../../util/map-concurrently';
 import type { PromptMessage } from '../../core/prompts/prompt-message';
-import type { CallStore } from '../../storage/call-places';
-import type { RecordCache } from '../../storage/record-cache';
+import type { CallStore } from '../../storage/calls/call-places';
+import type { RecordCache } from '../../storage/calls/record-cache';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { TranscriptReader } from '../../storage/transcript/read-transcript';
 import { findStepId } from '../../core/naming/display-names';

@@ -13,7 +13,7 @@ import {
 } from '../../core/task/usage';
 import { type ModelUsage, totalOf } from '../../core/budget/usage';
 import type { ArtifactStore } from '../../storage/artifact-store';
-import { CallJournal } from '../../storage/call-journal';
+import { CallJournal } from '../../storage/calls/call-journal';
 import { mapConcurrently } from '../../util/map-concurrently';
 import { isUnreadable } from '../../core/errors/key-failure';
 import { omitUndefined } from '../../core/values/omit-undefined';

@@ -2,7 +2,7 @@
  * The *account* of earlier work: the calls that were undone, and those that stay. Models read the same sentences after a
  * failed delegate, a replacement, and a failed turn or job. They contain only declared names, so they are trusted text.
  *
- * `work-sources.ts` takes the facts from a task's state, and `storage/read-account.ts` adds those of the journals.
+ * `work-sources.ts` takes the facts from a task's state, and `storage/calls/read-account.ts` adds those of the journals.
  */
 
 /** The names of tools and agents by the fate of their calls. A name occurs once per call. */

@@ -11,7 +11,7 @@ import { canonicalJson } from '../../core/values/json';
 import type { PromptMessage } from '../../core/prompts/prompt-message';
 import { parseRowId } from '../../core/task/rows';
 import { readPrompts } from '../../core/prompts/sent-prompts';
-import { type CallEntry, callIndex } from '../../storage/call-journal';
+import { type CallEntry, callIndex } from '../../storage/calls/call-journal';
 import { promptMessage } from '../../storage/transcript/prompt-messages';
 import { THREAD_INSTRUCTIONS } from '../loop/summary';
 import { usesEarlierLayout } from '../../storage/compat/earlier-layout';

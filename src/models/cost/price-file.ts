@@ -1,6 +1,6 @@
 import { CadreError } from '../../core/errors/failures';
 import { isRecord, shownJson } from '../../core/values/json';
-import { readJsonFile } from '../../storage/text-file';
+import { readJsonFile } from '../../util/files/text-file';
 import { SERVICE_TIERS } from './service-tier';
 
 /** Prices in US dollars per million tokens, each from 0 to 1,000,000. */

@@ -2,9 +2,9 @@
 import type { ModelMessage } from 'ai';
 import { formatAccount, isWhollyUndone } from '../../core/delegation/account';
 import type { Remembering } from '../../core/delegation/types';
-import { type CallStore, openCallStore } from '../../storage/call-places';
+import { type CallStore, openCallStore } from '../../storage/calls/call-places';
 import { usesEarlierLayout } from '../../storage/compat/earlier-layout';
-import { readAccount } from '../../storage/read-account';
+import { readAccount } from '../../storage/calls/read-account';
 import type { Authored } from '../../core/thread/records';
 import { toMessages } from '../prompt';
 

@@ -14,7 +14,7 @@ import { createChatFetch, findServerKind, withServerWindow } from './local-serve
 import { keylessFetch, providerFetch } from './provider-fetch';
 import { withChatFallback, withRequests, withoutStorage, withStrictSchemas } from './openai-model';
 import { omitUndefined } from '../../core/values/omit-undefined';
-import { withEnvFileHint } from '../../storage/env-file';
+import { withEnvFileHint } from '../../util/env/env-file';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 

@@ -4,7 +4,7 @@ import type {
   LanguageModelV3FilePart,
   LanguageModelV3TextPart,
 } from '@ai-sdk/provider';
-import { decodeText } from '../../storage/text-file';
+import { decodeText } from '../../util/files/text-file';
 import type { ModelFacts } from '../model-facts';
 
 /** Providers that take `text/*` in UTF-8. Their requests stay as they are, so that cassettes keep matching. */

@@ -6,7 +6,7 @@ import type { Conversing } from '../loop/transcript';
 import { isWriteTool } from '../tools/provider-tools';
 import type { InheritedCalls } from './call-counter';
 import type { Leftovers, RemainingCall } from '../../core/delegation/call-tally';
-import { openCallStore } from '../../storage/call-places';
+import { openCallStore } from '../../storage/calls/call-places';
 
 type Parts = Pick<Conversation<unknown>, 'attempt' | 'tools' | 'rights' | 'settings'>;
 

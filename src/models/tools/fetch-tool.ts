@@ -6,7 +6,7 @@ import type * as zod from 'zod';
 import { durationMs } from '../../activities/policy-fields';
 import { fieldError } from '../../core/errors/failures';
 import { isRecord, shownJson } from '../../core/values/json';
-import { decodeLabelled } from '../../storage/text-file';
+import { decodeLabelled } from '../../util/files/text-file';
 import { warnOfUnknown } from '../../util/warn-of-options';
 import type { ModelTool } from './model-tools';
 import {

@@ -13,7 +13,7 @@ import { codeOf } from '../../core/errors/error-code';
 import { warnOfUnknown } from '../../util/warn-of-options';
 import { fieldError } from '../../core/errors/failures';
 import { shownJson, utf8Bytes } from '../../core/values/json';
-import { decodeText } from '../../storage/text-file';
+import { decodeText } from '../../util/files/text-file';
 import type { ModelTool } from './model-tools';
 import {
   type ResolvedPath,

@@ -5,8 +5,8 @@
 import type { Ask } from '../../activities/ask';
 import { isRecord } from '../../core/values/json';
 import type { RestartedAgent } from '../../core/task/activity-payloads';
-import { CallJournal } from '../../storage/call-journal';
-import { type CallStore, openCallStore } from '../../storage/call-places';
+import { CallJournal } from '../../storage/calls/call-journal';
+import { type CallStore, openCallStore } from '../../storage/calls/call-places';
 
 /** Returns the names of the tools that have returned, or were interrupted, in the original task. */
 export async function listUsedTools(

@@ -1,6 +1,6 @@
 /** Changes a text file, and keeps its encoding and its line ends. Models write line ends as LF. */
 import { CadreError } from '../../core/errors/failures';
-import type { EncodedText } from '../../storage/encoded-text';
+import type { EncodedText } from '../../util/files/encoded-text';
 import { ENTRY_MAXIMUM_BYTES } from '../../storage/folder/entries';
 import { Pauses } from '../../util/pauses';
 

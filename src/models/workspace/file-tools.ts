@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { CadreError } from '../../core/errors/failures';
 import { truncate } from '../../core/text/one-line';
-import { type EncodedText, openText } from '../../storage/encoded-text';
+import { type EncodedText, openText } from '../../util/files/encoded-text';
 import { type Entry, checkPath } from '../../storage/folder/entries';
 import { findFile, followLinks } from '../../storage/folder/open-folder';
 import { sortByPack } from '../../storage/folder/packs';

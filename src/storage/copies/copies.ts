@@ -12,7 +12,7 @@ import { digest } from '../../util/digest';
 import { referenceOf } from '../artifact-path';
 import type { ArtifactStore } from '../artifact-store';
 import { canDelete } from '../owner-folder';
-import { toRecord } from '../record-list';
+import { toRecord } from '../records/record-list';
 import { copyFolder, copyRecord, listCopies, recallIntact } from './find-copy';
 import { isCadreError } from '../../core/errors/failures';
 import { usesEarlierLayout } from '../compat/earlier-layout';

@@ -2,7 +2,7 @@
  * With encryption, the built-in ledgers store a hash of an effect's name, which may contain a user's text. The
  * hash does not depend on a key, and every process looks for both forms. So all processes find the same entry.
  */
-import type { Effect } from '../effect-ledger';
+import type { Effect } from '../ledger/effect-ledger';
 import { digest } from '../../util/digest';
 
 /** A symbol, so that a user's ledger that uses the JSON of an effect as its key sees no change. */

@@ -3,7 +3,7 @@
  * that a reader without encryption fails instead of returning a wrong result.
  */
 import { type Stored, isArtifactReference } from '../../core/values/stored';
-import type { Effect, EffectLedger } from '../effect-ledger';
+import type { Effect, EffectLedger } from '../ledger/effect-ledger';
 import { withHiddenName } from './effect-name';
 import { type Keyring, keyMissing } from './keyring';
 import { type Layers, overlay } from './overlay';

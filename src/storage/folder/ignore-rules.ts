@@ -5,7 +5,7 @@ import { homedir } from 'node:os';
 import { dirname, join, relative, resolve } from 'node:path';
 import ignore from 'ignore';
 import { isInGit } from './entries';
-import { decodeText } from '../text-file';
+import { decodeText } from '../../util/files/text-file';
 import { CadreError } from '../../core/errors/failures';
 
 /** Stored data, so only add fields. */

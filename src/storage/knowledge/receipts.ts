@@ -8,7 +8,7 @@ import type { UserVersion } from '../../core/task/step-changes';
 import { digest } from '../../util/digest';
 import type { ArtifactStore } from '../artifact-store';
 import { idFolder, ownerFolder, ownerOfRoot } from '../owner-folder';
-import { RecordList } from '../record-list';
+import { RecordList } from '../records/record-list';
 
 export interface Receipt {
   /** `rows`: the rows that made the change, if several share the receipt. */

@@ -19,8 +19,8 @@ import { digest } from '../../util/digest';
 import { mapConcurrently } from '../../util/map-concurrently';
 import type { ArtifactStore } from '../artifact-store';
 import type { DeletingStore } from '../owner-folder';
-import { RecordList } from '../record-list';
-import { unlessDamaged } from '../unless-damaged';
+import { RecordList } from '../records/record-list';
+import { unlessDamaged } from '../records/unless-damaged';
 import { type Receipt, readReceipt } from './receipts';
 
 /** A reversal with the name of its receipt. `deletedAt`: the last deletion of the user's knowledge before the save. */

@@ -25,9 +25,9 @@ import { omitUndefined } from '../../core/values/omit-undefined';
 import type { UserVersion } from '../../core/task/step-changes';
 import { digest } from '../../util/digest';
 import type { ArtifactStore } from '../artifact-store';
-import { findLastRecord } from '../find-last-record';
+import { findLastRecord } from '../records/find-last-record';
 import { canDelete } from '../owner-folder';
-import { fromRecord, toRecord } from '../record-list';
+import { fromRecord, toRecord } from '../records/record-list';
 
 export const USER_MAXIMUM_BYTES = 256 * 1024;
 const DELTAS_PER_GENERATION = 8;

@@ -1,6 +1,6 @@
-import type { ActionRecord } from '../effect-ledger';
+import type { ActionRecord } from '../ledger/effect-ledger';
 import { HEALTH, type StoreHealth } from '../store-health';
-import { type ActionObjects, type ReadEarlier, VersionedLedger } from '../versioned-ledger';
+import { type ActionObjects, type ReadEarlier, VersionedLedger } from '../ledger/versioned-ledger';
 import { DURABLY, type Database } from './database';
 
 /** The effect ledger in PostgreSQL, with one row per action. */

@@ -12,8 +12,8 @@ import { isDeepStrictEqual } from 'node:util';
 import type { QueuedTurn } from '../../core/thread/turn';
 import type { ClaimId } from '../../core/thread/turn-task';
 import type { ArtifactStore } from '../artifact-store';
-import { findLastRecord } from '../find-last-record';
-import { readLimitsOf } from '../read-limits';
+import { findLastRecord } from '../records/find-last-record';
+import { readLimitsOf } from '../records/read-limits';
 import { JsonRecord, transcriptFolder } from './thread-store';
 
 export interface QueueItem {

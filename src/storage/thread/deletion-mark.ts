@@ -7,7 +7,7 @@
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { ClaimId } from '../../core/thread/turn-task';
 import type { ArtifactStore } from '../artifact-store';
-import { writeUnlessDeleted } from '../write-unless-deleted';
+import { writeUnlessDeleted } from '../records/write-unless-deleted';
 import { Claims } from './claims';
 import { deletionMarkOf, keyOfListing } from './owner-index';
 import { JsonRecord, Transcript } from './thread-store';

@@ -8,7 +8,7 @@ import type { Exchange, History, HistoryBlock } from '../../core/thread/records'
 import { digest } from '../../util/digest';
 import type { ArtifactStore } from '../artifact-store';
 import { putOwned } from '../copies/owned-store';
-import { readJson } from '../large-json';
+import { readJson } from '../../util/files/large-json';
 import { usesEarlierLayout } from '../compat/earlier-layout';
 import { load } from '../stored-values';
 import { transcriptFolder } from './thread-store';

@@ -8,7 +8,7 @@
 import type { JobRecord, Notice } from '../../core/thread/job';
 import { hashOf } from '../../core/thread/turn';
 import type { ArtifactStore } from '../artifact-store';
-import { readLimitsOf } from '../read-limits';
+import { readLimitsOf } from '../records/read-limits';
 import { JsonRecord, transcriptFolder } from './thread-store';
 import type { ThreadState } from '../../core/thread/records';
 

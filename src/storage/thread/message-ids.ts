@@ -7,7 +7,7 @@
 import { hashOf } from '../../core/thread/turn';
 import { mapConcurrently } from '../../util/map-concurrently';
 import type { ArtifactStore } from '../artifact-store';
-import { readLimitsOf } from '../read-limits';
+import { readLimitsOf } from '../records/read-limits';
 import { JsonRecord, Transcript, transcriptFolder } from './thread-store';
 
 const BLOCK_ENTRIES = 64;

@@ -1,6 +1,6 @@
 /** The texts that `turn.say` has sent to the steps of a turn. */
 import type { ArtifactStore } from '../artifact-store';
-import { RecordList } from '../record-list';
+import { RecordList } from '../records/record-list';
 import { type Delivery, type SaidText, StepInbox } from '../step-inbox';
 
 export interface SaidInTurn extends SaidText {

@@ -4,8 +4,8 @@ import type { EndedTurn } from '../../core/thread/records';
 import type { ClaimId } from '../../core/thread/turn-task';
 import { userMessage } from '../../core/thread/user-message';
 import type { ArtifactStore } from '../artifact-store';
-import { findLastRecord } from '../find-last-record';
-import { readLimitsOf } from '../read-limits';
+import { findLastRecord } from '../records/find-last-record';
+import { readLimitsOf } from '../records/read-limits';
 import { type ClaimedQueue, Claims } from './claims';
 import { Transcript, TurnRecords } from './thread-store';
 

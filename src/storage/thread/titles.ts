@@ -1,7 +1,7 @@
 /** The title of a thread. Records are written once, so each change adds one, and the last one counts. */
 import type { ArtifactStore } from '../artifact-store';
-import { type NumberedRecord, findLastRecord } from '../find-last-record';
-import { readLimitsOf } from '../read-limits';
+import { type NumberedRecord, findLastRecord } from '../records/find-last-record';
+import { readLimitsOf } from '../records/read-limits';
 import { JsonRecord, transcriptFolder } from './thread-store';
 
 export class Titles {

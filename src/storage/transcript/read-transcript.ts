@@ -5,7 +5,7 @@ import type { PromptMessage } from '../../core/prompts/prompt-message';
 import { readPrompts } from '../../core/prompts/sent-prompts';
 import { mapConcurrently } from '../../util/map-concurrently';
 import type { ArtifactStore } from '../artifact-store';
-import type { CallEntry, CallJournal } from '../call-journal';
+import type { CallEntry, CallJournal } from '../calls/call-journal';
 import { earlierMessages } from '../thread/earlier-turns';
 import { readExchanges } from '../thread/history-blocks';
 import { type TranscriptChange, type TranscriptMessage, type View, conversationAt } from './entries';

@@ -6,7 +6,7 @@ import { failureInfo } from '../../core/errors/failure-info';
 import { CadreError, type FailureInfo } from '../../core/errors/failures';
 import type { TaskEvent } from '../../core/event-log/event';
 import type { Step } from '../../core/task/plan';
-import { MemoryLedger } from '../../storage/memory-ledger';
+import { MemoryLedger } from '../../storage/ledger/memory-ledger';
 import { MemoryArtifacts } from '../memory-artifacts';
 import type { LocalTask } from '../local-task/local-task';
 import { memoryAccounts } from '../local-task/memory-accounts';

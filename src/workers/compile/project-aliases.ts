@@ -5,7 +5,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
 import { isRecord } from '../../core/values/json';
-import { readJsonFile } from '../../storage/text-file';
+import { readJsonFile } from '../../util/files/text-file';
 import { type Project, findNearest, includesFile, readProjects } from './tsconfig';
 
 interface PackageImports {

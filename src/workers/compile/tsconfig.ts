@@ -2,7 +2,7 @@
 import { statSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { basename, dirname, isAbsolute, join, resolve, sep } from 'node:path';
-import { readTextFile } from '../../storage/text-file';
+import { readTextFile } from '../../util/files/text-file';
 
 export interface CompilerOptions {
   readonly target?: string;

@@ -2,7 +2,7 @@
 import { Budgets } from '../../../src/activities/budget/budgets';
 import { CallCharges } from '../../../src/activities/calls/call-charges';
 import { exchange, newAccount } from '../../../src/core/budget/account';
-import type { CallEntry } from '../../../src/storage/call-journal';
+import type { CallEntry } from '../../../src/storage/calls/call-journal';
 
 const MAXIMUM = { tokens: 10, microUsd: 5, calls: 1 };
 const USED = { ...MAXIMUM, tokens: 4 };

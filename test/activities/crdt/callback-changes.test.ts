@@ -11,8 +11,8 @@ import {
   modelAgent,
 } from '../../../src';
 import { Replica } from '../../../src/knowledge';
-import type { EffectLedger } from '../../../src/storage/effect-ledger';
-import { MemoryLedger } from '../../../src/storage/memory-ledger';
+import type { EffectLedger } from '../../../src/storage/ledger/effect-ledger';
+import { MemoryLedger } from '../../../src/storage/ledger/memory-ledger';
 import { type CallTaskOptions, callAgent, callTask, crashTest } from '../../../src/testing';
 import { MemoryArtifacts } from '../../../src/testing/memory-artifacts';
 import { modelOfFile } from '../../models/scripted';

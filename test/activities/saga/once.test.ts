@@ -6,9 +6,9 @@ import fc from 'fast-check';
 import type { AgentLog } from '../../../src/activities/agent-log';
 import { type Once, type OnceOptions, type OnceScope, makeOnce } from '../../../src/activities/saga/once';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
-import type { EffectLedger } from '../../../src/storage/effect-ledger';
-import { FileLedger } from '../../../src/storage/file-ledger';
-import { MemoryLedger } from '../../../src/storage/memory-ledger';
+import type { EffectLedger } from '../../../src/storage/ledger/effect-ledger';
+import { FileLedger } from '../../../src/storage/ledger/file-ledger';
+import { MemoryLedger } from '../../../src/storage/ledger/memory-ledger';
 import { CliProcess, ROOT } from '../../support/cli';
 import { TemporaryFolder } from '../../support/temporary-folder';
 import { cases } from '../../support/size';
@@ -369,7 +369,7 @@ describe.each<[string, () => EffectLedger]>([
 const effectProcess = (database: string, effect: string): string => `
 const { writeFileSync } = require('node:fs');
 const { makeOnce } = require(${JSON.stringify(join(ROOT, 'dist', 'activities', 'saga', 'once.js'))});
-const { FileLedger } = require(${JSON.stringify(join(ROOT, 'dist', 'storage', 'file-ledger.js'))});
+const { FileLedger } = require(${JSON.stringify(join(ROOT, 'dist', 'storage', 'ledger', 'file-ledger.js'))});
 const once = makeOnce({
   ledger: new FileLedger(${JSON.stringify(database)}),
   action: ${JSON.stringify(ACTION)}, agent: 'payer', resolutions: 0, attemptAt: 1,

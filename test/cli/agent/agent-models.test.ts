@@ -1,7 +1,7 @@
 import type { Finding } from '../../../src/cli/commands/doctor/finding';
 import { checkAgentModels } from '../../../src/cli/commands/doctor/model';
 import { modelAgent } from '../../../src/models/model-agent';
-import { loadEnvFile } from '../../../src/storage/env-file';
+import { loadEnvFile } from '../../../src/util/env/env-file';
 import { agent } from '../../support/agents';
 import { TemporaryFolder } from '../../support/temporary-folder';
 

@@ -8,7 +8,7 @@ import { fileLines } from '../../../src/client/event-log/file-lines';
 import { loadSagaFile } from '../../../src/client/saga/saga-file';
 import { rowsOfFile } from '../../../src/features/batch/client/rows';
 import { readPrices } from '../../../src/models/cost/price-file';
-import { RC_FILE, rcText, reloadEnvFile } from '../../../src/storage/env-file';
+import { RC_FILE, rcText, reloadEnvFile } from '../../../src/util/env/env-file';
 import { TemporaryFolder } from '../../support/temporary-folder';
 
 const folder = TemporaryFolder.ofEachTest();

@@ -5,7 +5,7 @@ import { Client } from 'pg';
 import { openJournal } from '../../../src/features/batch/storage/journal';
 import { artifactsFolder } from '../../../src/storage/folders';
 import { openArtifacts } from '../../../src/storage/open-artifacts';
-import { openLedger } from '../../../src/storage/open-ledger';
+import { openLedger } from '../../../src/storage/ledger/open-ledger';
 import { type CliProcess, type Ended, json, until } from '../../support/cli';
 import { runSql } from '../../support/postgres-server';
 import { type ChooseSource, MOVE, type Stage, useServers } from './use-servers';

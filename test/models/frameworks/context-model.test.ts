@@ -7,7 +7,7 @@ import type { AgentContext } from '../../../src/activities/agent-context';
 import { defineAgent } from '../../../src/activities/define-agent';
 import { failureDetails, failureInfo } from '../../../src/core/errors/failure-info';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
-import { MemoryLedger } from '../../../src/storage/memory-ledger';
+import { MemoryLedger } from '../../../src/storage/ledger/memory-ledger';
 import { type CallOptions, type CallResult, callAgent } from '../../../src/testing/call-agent';
 import { TemporaryFolder } from '../../support/temporary-folder';
 import { modelOfFile } from '../scripted';

@@ -6,7 +6,7 @@ import { failureDetails, failureInfo } from '../../../src/core/errors/failure-in
 import { modelAgent } from '../../../src/models/model-agent';
 import type { ModelTool } from '../../../src/models/tools/model-tools';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
-import { MemoryLedger } from '../../../src/storage/memory-ledger';
+import { MemoryLedger } from '../../../src/storage/ledger/memory-ledger';
 import type { CallOptions } from '../../../src/testing/call-agent';
 import type { Script } from '../../../src/testing/scripted-model';
 import { agent } from '../../support/agents';

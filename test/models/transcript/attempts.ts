@@ -2,7 +2,7 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { AnyAgent } from '../../../src/activities/define-agent';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
-import { MemoryLedger } from '../../../src/storage/memory-ledger';
+import { MemoryLedger } from '../../../src/storage/ledger/memory-ledger';
 import { type CallOptions, type CallResult, callAgent } from '../../../src/testing/call-agent';
 import type { Script, ScriptedReply, ScriptedRequest } from '../../../src/testing/scripted-model';
 import { TemporaryFolder } from '../../support/temporary-folder';

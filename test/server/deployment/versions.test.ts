@@ -7,7 +7,7 @@ import { CadreClient } from '../../../src/assembly/cadre-client';
 import { readVersions } from '../../../src/client/deployment/versions';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
-import { MemoryLedger } from '../../../src/storage/memory-ledger';
+import { MemoryLedger } from '../../../src/storage/ledger/memory-ledger';
 import { CadreWorker } from '../../../src/assembly/cadre-worker';
 import { installRuntime } from '../../../src/workers/runtime';
 import { agent } from '../../support/agents';

@@ -10,7 +10,7 @@ import type { TaskHandle } from '../../../src/assembly/task-handle';
 import type { LoggedTaskEvent } from '../../../src/core/event-log/projection';
 import { electionId } from '../../../src/core/naming/names';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
-import { MemoryLedger } from '../../../src/storage/memory-ledger';
+import { MemoryLedger } from '../../../src/storage/ledger/memory-ledger';
 import { CadreWorker } from '../../../src/assembly/cadre-worker';
 import type { CadreWorkerOptions } from '../../../src/workers/worker-options';
 import { installRuntime } from '../../../src/workers/runtime';

@@ -3,7 +3,7 @@ import { NativeConnection } from '@temporalio/worker';
 import { CadreClient } from '../../../src/assembly/cadre-client';
 import { connect } from '../../../src/client/connection/connection';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
-import { MemoryLedger } from '../../../src/storage/memory-ledger';
+import { MemoryLedger } from '../../../src/storage/ledger/memory-ledger';
 import type { TemporalExtensions } from '../../../src/storage/temporal-extensions';
 import { CadreWorker } from '../../../src/assembly/cadre-worker';
 import type { CadreWorkerOptions } from '../../../src/workers/worker-options';

@@ -10,7 +10,7 @@ import type { Plan } from '../../../src/core/task/plan';
 import { usageRows } from '../../../src/core/task/usage';
 import { usageOf } from '../../../src/models/prices';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
-import { CallJournal } from '../../../src/storage/call-journal';
+import { CallJournal } from '../../../src/storage/calls/call-journal';
 import { agent, step } from '../../support/agents';
 import { until } from '../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';

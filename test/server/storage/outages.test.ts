@@ -10,7 +10,7 @@ import { StoreRetries } from '../../../src/activities/attempt/store-retries';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
 import { CadreError } from '../../../src/core/errors/failures';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
-import { FileLedger } from '../../../src/storage/file-ledger';
+import { FileLedger } from '../../../src/storage/ledger/file-ledger';
 import { openJournal } from '../../../src/features/batch/storage/journal';
 import { modelOfFile } from '../../models/scripted';
 import { agent, step } from '../../support/agents';

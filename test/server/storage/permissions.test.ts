@@ -7,7 +7,7 @@ import { CadreWorker } from '../../../src/assembly/cadre-worker';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
 import { connect } from '../../../src/client/connection/connection';
 import { openArtifacts } from '../../../src/storage/open-artifacts';
-import { openLedger } from '../../../src/storage/open-ledger';
+import { openLedger } from '../../../src/storage/ledger/open-ledger';
 import { installRuntime } from '../../../src/workers/runtime';
 import { modelOfFile } from '../../models/scripted';
 import { agent } from '../../support/agents';

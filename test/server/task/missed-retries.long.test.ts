@@ -8,7 +8,7 @@ import type { TaskState } from '../../../src/core/event-log/state';
 import { CadreWorker } from '../../../src/assembly/cadre-worker';
 import { agent, step } from '../../support/agents';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
-import { MemoryLedger } from '../../../src/storage/memory-ledger';
+import { MemoryLedger } from '../../../src/storage/ledger/memory-ledger';
 
 // One test runs three workers in a row, and each of them may have to wait for a poll of 60 s to end.
 jest.setTimeout(400_000);

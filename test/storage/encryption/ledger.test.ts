@@ -1,10 +1,10 @@
 import { join } from 'node:path';
-import type { EffectLedger } from '../../../src/storage/effect-ledger';
+import type { EffectLedger } from '../../../src/storage/ledger/effect-ledger';
 import { encryptLedger } from '../../../src/storage/encryption/encrypt-ledger';
 import { openKeyring } from '../../../src/storage/encryption/keyring';
-import { FileLedger } from '../../../src/storage/file-ledger';
-import { MemoryLedger } from '../../../src/storage/memory-ledger';
-import { type NamedLedger, openLedger } from '../../../src/storage/open-ledger';
+import { FileLedger } from '../../../src/storage/ledger/file-ledger';
+import { MemoryLedger } from '../../../src/storage/ledger/memory-ledger';
+import { type NamedLedger, openLedger } from '../../../src/storage/ledger/open-ledger';
 import { NEW_KEY, OLD_KEY, WRONG_KEY, keyringOf, storedText, withBase64 } from '../../support/encryption';
 import { EFFECT, intent, ledgerLaws } from '../../support/ledger-laws';
 import { S3Server } from '../../support/s3-server';

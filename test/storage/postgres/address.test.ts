@@ -1,7 +1,7 @@
 import { inspect } from 'node:util';
 import { stackSettings } from '../../../src/features/lambda/cli/stack/stack-settings';
 import { openArtifacts } from '../../../src/storage/open-artifacts';
-import { openLedger } from '../../../src/storage/open-ledger';
+import { openLedger } from '../../../src/storage/ledger/open-ledger';
 import { type PostgresAddress, parsePostgresAddress } from '../../../src/storage/postgres/address';
 import { Database } from '../../../src/storage/postgres/database';
 

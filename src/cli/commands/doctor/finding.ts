@@ -1,6 +1,6 @@
 import { fixFor, isCadreError } from '../../../core/errors/failures';
 import { omitUndefined } from '../../../core/values/omit-undefined';
-import { withEnvFileHint } from '../../../storage/env-file';
+import { withEnvFileHint } from '../../../util/env/env-file';
 import { splitAdvice } from '../../../storage/postgres/address-advice';
 
 /** Result of one check. */

@@ -15,7 +15,7 @@ import { type LeaderReport, readLeader, sleepsWell } from '../../../client/elect
 import { NEXT_DECISION_ELECTS } from '../../../core/election/details';
 import { IDLE_TIME, heartbeatsPerMonth } from '../../../core/election/election';
 import { NEEDS_ATTENTION_ATTRIBUTE, agentQueue, taskQueue } from '../../../core/naming/names';
-import { openLedger } from '../../../storage/open-ledger';
+import { openLedger } from '../../../storage/ledger/open-ledger';
 import { buildId } from '../../../workers/build-id';
 import type { LoadedConfig } from '../../../assembly/config';
 import { checkLedgerReach } from '../../../workers/local-ledger';

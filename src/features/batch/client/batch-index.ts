@@ -6,7 +6,7 @@ import { canonicalJson } from '../../../core/values/json';
 import { BATCH_MEMO } from '../../../core/naming/names';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { ownerOfRoot, teamNote } from '../../../storage/owner-folder';
-import { toRecord } from '../../../storage/record-list';
+import { toRecord } from '../../../storage/records/record-list';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { digest } from '../../../util/digest';
 import { Copies, type CopyOwner } from '../../../storage/copies/copies';

@@ -19,8 +19,8 @@ import { recordPath } from '../../../storage/artifact-path';
 import type { Keyring } from '../../../storage/encryption/keyring';
 import { layersOf } from '../../../storage/encryption/overlay';
 import { kindOfLine, looksSealed, openLines, sealLines } from '../../../storage/encryption/sealed-lines';
-import { folderError } from '../../../storage/folder-error';
-import { syncFolder } from '../../../storage/sync-folder';
+import { folderError } from '../../../storage/disk/folder-error';
+import { syncFolder } from '../../../storage/disk/sync-folder';
 
 /** The end of the lines that a reader has seen. */
 export interface JournalPosition {

@@ -4,7 +4,7 @@ import { oneLine } from '../../../core/text/one-line';
 import { readBoolean } from '../../../core/text/typed-boolean';
 import { type DateOrder, readDate } from '../../../core/text/typed-date';
 import { type DecimalSeparator, readNumber } from '../../../core/text/typed-number';
-import { parseJson } from '../../../storage/text-file';
+import { parseJson } from '../../../util/files/text-file';
 import type { Field } from './task-fields';
 
 /** A column, and how the table writes its values. Undefined if no cell shows it. */

@@ -1,7 +1,7 @@
 /** Connects the calls of a row to the journal and to the budget blocks of its range. */
 import type { RowCallRecords } from '../../../activities/attempt/scope';
 import type { Draws } from '../../../activities/budget/budgets';
-import { RowCallStore } from '../../../storage/call-places';
+import { RowCallStore } from '../../../storage/calls/call-places';
 import { usesEarlierLayout } from '../../../storage/compat/earlier-layout';
 import type { RowChange, RowState } from '../core/row-state';
 import type { RangeBlocks } from './range-blocks';

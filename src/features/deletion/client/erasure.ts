@@ -1,5 +1,5 @@
 /** Options and results of `client.erase`. */
-import type { EffectLedger } from '../../../storage/effect-ledger';
+import type { EffectLedger } from '../../../storage/ledger/effect-ledger';
 import type { Deletion, KeptData } from './report';
 
 /** A memory, with the arguments of `client.knowledge.per`. */

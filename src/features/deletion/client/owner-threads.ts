@@ -1,7 +1,7 @@
 /** Reads the raw index of an owner. Unlike `client.threads`, it also has the threads that never accepted a message. */
 import { type TaskScope, scopeOf } from '../../../core/task/task-scope';
 import type { DeletingStore } from '../../../storage/owner-folder';
-import { fromRecord } from '../../../storage/record-list';
+import { fromRecord } from '../../../storage/records/record-list';
 import type { Claim } from '../../../storage/thread/claims';
 import {
   type Announcement,

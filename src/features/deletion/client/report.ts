@@ -1,6 +1,6 @@
 /** Options and results of `client.delete` and `client.prune`. */
 import type { Duration } from '@temporalio/common';
-import type { EffectLedger } from '../../../storage/effect-ledger';
+import type { EffectLedger } from '../../../storage/ledger/effect-ledger';
 import type { UndoItem } from '../../undo/core/preview';
 
 interface CommonOptions {

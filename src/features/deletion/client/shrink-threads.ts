@@ -13,7 +13,7 @@ import { type DeletingStore, type OwnerNote, idFolder } from '../../../storage/o
 import { addToIndex, indexName, readIndex } from '../../../storage/task-index';
 import { JobList } from '../../../storage/thread/job-list';
 import { Transcript, TurnRecords, turnFolder } from '../../../storage/thread/thread-store';
-import { DELETED, writeUnlessDeleted } from '../../../storage/write-unless-deleted';
+import { DELETED, writeUnlessDeleted } from '../../../storage/records/write-unless-deleted';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import type { ListedRecord } from '../../../storage/artifact-store';
 import { findLatestTask } from '../../thread/client/read-jobs';

@@ -1,7 +1,7 @@
 /** Reads and removes the copies of artifacts that tasks, threads and batches own. */
 import { COPY_OWNERS_FOLDER, type CopyOwner, removeCopy } from '../../../storage/copies/copies';
 import type { DeletingStore } from '../../../storage/owner-folder';
-import { fromRecord } from '../../../storage/record-list';
+import { fromRecord } from '../../../storage/records/record-list';
 import { mapConcurrently } from '../../../util/map-concurrently';
 
 export interface StoredCopies {

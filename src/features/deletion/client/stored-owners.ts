@@ -6,7 +6,7 @@ import {
   REHEARSALS_FOLDER,
   linkTarget,
 } from '../../../storage/owner-folder';
-import { fromRecord } from '../../../storage/record-list';
+import { fromRecord } from '../../../storage/records/record-list';
 import { INDEX_PREFIX } from '../../../storage/task-index';
 
 export interface StoredOwner {

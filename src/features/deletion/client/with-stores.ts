@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import type { ArtifactStore } from '../../../storage/artifact-store';
-import type { EffectLedger } from '../../../storage/effect-ledger';
-import { FileLedger } from '../../../storage/file-ledger';
-import { openLedger } from '../../../storage/open-ledger';
+import type { EffectLedger } from '../../../storage/ledger/effect-ledger';
+import { FileLedger } from '../../../storage/ledger/file-ledger';
+import { openLedger } from '../../../storage/ledger/open-ledger';
 import { openStreams } from '../../../storage/streams/open-streams';
 import type { Stores } from './remove';
 

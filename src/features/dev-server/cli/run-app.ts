@@ -10,7 +10,7 @@ import type { Output } from '../../../cli-kit/output';
 import { resolveConnection } from '../../../client/connection/connection';
 import { inputInvalid } from '../../../core/errors/failures';
 import { omitUndefined } from '../../../core/values/omit-undefined';
-import { readAppVariables } from '../../../storage/env-file';
+import { readAppVariables } from '../../../util/env/env-file';
 import { dataFolder } from '../../../storage/folders';
 import { ProcessTree } from './process-tree';
 

@@ -4,7 +4,7 @@ import { inputInvalid } from '../../../core/errors/failures';
 import { dataFolder } from '../../../storage/folders';
 import type { CommonFlags } from '../../../cli-kit/options/connection-options';
 import { watchFiles } from './watch-files';
-import { RC_FILE, listEnvFiles, reloadEnvFile } from '../../../storage/env-file';
+import { RC_FILE, listEnvFiles, reloadEnvFile } from '../../../util/env/env-file';
 import { CONFIG_FILES } from '../../../assembly/config-files';
 import { importedFiles, isProjectFile } from './imported-files';
 import { WatchedFiles } from './watched-files';

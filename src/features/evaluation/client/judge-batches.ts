@@ -1,7 +1,7 @@
 /** Lists the batches in which the judges of an evaluation have run. */
 import { batchFolder, batchRoot } from '../../batch/core/batch';
 import type { ArtifactStore } from '../../../storage/artifact-store';
-import { RecordList } from '../../../storage/record-list';
+import { RecordList } from '../../../storage/records/record-list';
 import { type BatchClient, BatchIndex } from '../../batch/client/batch-index';
 
 /** An id is added before its batch starts. */

@@ -3,7 +3,7 @@ import { canonicalJson } from '../../../core/values/json';
 import { readBoolean } from '../../../core/text/typed-boolean';
 import { type DateOrder, readDate } from '../../../core/text/typed-date';
 import { type DecimalSeparator, readNumber } from '../../../core/text/typed-number';
-import { parseJson } from '../../../storage/text-file';
+import { parseJson } from '../../../util/files/text-file';
 
 /** The notation that the cells of a column show. */
 export interface Notation {

@@ -2,7 +2,7 @@
 import { batchFolder, batchRoot } from '../../batch/core/batch';
 import type { ModelUsage } from '../../../core/budget/usage';
 import type { ArtifactStore } from '../../../storage/artifact-store';
-import { RecordList } from '../../../storage/record-list';
+import { RecordList } from '../../../storage/records/record-list';
 import { type BatchClient, BatchIndex } from '../../batch/client/batch-index';
 
 /** The score of one row. */

@@ -1,6 +1,6 @@
 /** Reads the settings of an AWS Lambda function, with AWS's standard credential chain. */
 import { isRecord } from '../../../core/values/json';
-import { awsCredentials, awsSigner, lacksCredentials } from '../../../storage/aws-credentials';
+import { awsCredentials, awsSigner, lacksCredentials } from '../../../storage/s3/aws-credentials';
 
 export interface FunctionSettings {
   /** Time limit of an invocation in seconds. */

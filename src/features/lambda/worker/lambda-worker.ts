@@ -17,7 +17,7 @@ import { CadreError } from '../../../core/errors/failures';
 import type { Role } from '../../../core/team/roles';
 import { CONFIGURATIONS } from '../../../util/built-function';
 import { openArtifacts } from '../../../storage/open-artifacts';
-import { openLedger } from '../../../storage/open-ledger';
+import { openLedger } from '../../../storage/ledger/open-ledger';
 import { CadreWorker } from '../../../assembly/cadre-worker';
 import type { CadreWorkerOptions } from '../../../workers/worker-options';
 import { type LoadedConfig, resolveConfig, workerOptions } from '../../../assembly/config';

@@ -10,7 +10,7 @@ import { CadreError, type FailureType, isCadreError } from '../../../core/errors
 import { resumeId } from '../../../core/naming/names';
 import { toDeniedFailure } from '../../../core/errors/store-outage';
 import type { Save } from '../../../core/crdt/saving/save-state';
-import { toRecord } from '../../../storage/record-list';
+import { toRecord } from '../../../storage/records/record-list';
 import { Copies } from '../../../storage/copies/copies';
 import { type BatchClient, BatchIndex, ownerOfBatch } from '../../batch/client/batch-index';
 import { BatchReader, type EndedRow } from '../../batch/client/batch-reader';

@@ -16,7 +16,7 @@ import type { ReplacedKeys } from '../../../core/task/causes';
 import type { Change } from '../../../core/task/step-changes';
 import { omitUndefined } from '../../../core/values/omit-undefined';
 import type { ArtifactStore } from '../../../storage/artifact-store';
-import { toRecord } from '../../../storage/record-list';
+import { toRecord } from '../../../storage/records/record-list';
 import { mapConcurrently } from '../../../util/map-concurrently';
 
 export interface EndedRowState {

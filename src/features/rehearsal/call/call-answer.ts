@@ -3,7 +3,7 @@ import { omitUndefined } from '../../../core/values/omit-undefined';
 import type { LanguageModelV3Content } from '@ai-sdk/provider';
 import { readAnswerText } from '../../../models/output/answer-text';
 import type { ToolRights } from '../../../models/tools/tool-types';
-import type { CallRecord } from '../../../storage/call-journal';
+import type { CallRecord } from '../../../storage/calls/call-journal';
 import type { CallAnswer } from './types';
 
 /** Returns no parts for a result of another form, such as an embedding. */

@@ -7,7 +7,7 @@ import { omitUndefined } from '../../../core/values/omit-undefined';
 import { hasAgent } from '../../../core/task/plan';
 import { type TaskState, agentOf, assignmentOf, rootOfStep } from '../../../core/event-log/state';
 import { readKey, recordsOf, unreportedUsage, usageKey, withoutMappedUsage } from '../../../core/task/usage';
-import { callStoreOfRow } from '../../../storage/call-places';
+import { callStoreOfRow } from '../../../storage/calls/call-places';
 import { digest } from '../../../util/digest';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { readRow } from '../../batch/client/read-row';

@@ -9,8 +9,8 @@ import { readKey, recordsOf } from '../../../core/task/usage';
 import { readBallotStep } from '../../../core/task/vote';
 import { FileContents } from '../../../models/file-parts';
 import type { ArtifactStore } from '../../../storage/artifact-store';
-import { type CallEntry, CallJournal, type CallRecord } from '../../../storage/call-journal';
-import type { CallStore } from '../../../storage/call-places';
+import { type CallEntry, CallJournal, type CallRecord } from '../../../storage/calls/call-journal';
+import type { CallStore } from '../../../storage/calls/call-places';
 import {
   type LoopState,
   type RequestSettings,

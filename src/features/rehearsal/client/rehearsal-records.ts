@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { CadreError } from '../../../core/errors/failures';
 import { type DeletingStore, canDelete } from '../../../storage/owner-folder';
-import { RecordList, fromRecord, toRecord } from '../../../storage/record-list';
+import { RecordList, fromRecord, toRecord } from '../../../storage/records/record-list';
 import { digest } from '../../../util/digest';
 import type { BatchClient } from '../../batch/client/batch-index';
 import type { CallRef } from '../call/types';

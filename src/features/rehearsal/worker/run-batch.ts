@@ -5,7 +5,7 @@ import { findConnectionSettings } from '../../../client/connection/connection';
 import type { Budget } from '../../../core/budget/budget';
 import { failureInfo } from '../../../core/errors/failure-info';
 import { addUsage } from '../../../core/budget/usage';
-import { MemoryLedger } from '../../../storage/memory-ledger';
+import { MemoryLedger } from '../../../storage/ledger/memory-ledger';
 import { NO_DEPLOYMENT } from '../../../workers/deployment';
 import type { BatchClient } from '../../batch/client/batch-index';
 import { checkedOptions } from '../../batch/client/batch-options';

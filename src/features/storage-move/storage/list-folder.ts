@@ -4,7 +4,7 @@ import { codeOf } from '../../../core/errors/error-code';
 import { FileArtifactStore } from '../../../storage/artifact-store';
 import { encryptArtifacts, recordContext } from '../../../storage/encryption/encrypt-artifacts';
 import type { Keyring } from '../../../storage/encryption/keyring';
-import { folderError } from '../../../storage/folder-error';
+import { folderError } from '../../../storage/disk/folder-error';
 import { recordName } from '../../../storage/artifact-path';
 import { journalRecord, openJournal } from '../../batch/storage/journal';
 import type { Entry } from './entry';

@@ -2,13 +2,13 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { CadreError } from '../../../core/errors/failures';
 import type { Keyring } from '../../../storage/encryption/keyring';
-import { FileLedger } from '../../../storage/file-ledger';
+import { FileLedger } from '../../../storage/ledger/file-ledger';
 import { type Environment, artifactsFolder, ledgerFile } from '../../../storage/folders';
 import { bucketOf } from '../../../storage/open-artifacts';
 import { isPostgresAddress } from '../../../storage/postgres/address';
-import { S3Bucket } from '../../../storage/s3-bucket';
+import { S3Bucket } from '../../../storage/s3/s3-bucket';
 import { STREAMS_FOLDER } from '../../../storage/streams/stream-store';
-import { actionPath, encodeAction } from '../../../storage/versioned-ledger';
+import { actionPath, encodeAction } from '../../../storage/ledger/versioned-ledger';
 import type { Entries, Entry } from './entry';
 import { listFolder } from './list-folder';
 

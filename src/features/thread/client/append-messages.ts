@@ -7,7 +7,7 @@ import { Transcript } from '../../../storage/thread/thread-store';
 import { pollFor } from '../../../util/waiting';
 import { warnOnce } from '../../../util/warn-of-options';
 import { type ImportOptions, toImportedTurns } from './imported-turns';
-import { DELETED } from '../../../storage/write-unless-deleted';
+import { DELETED } from '../../../storage/records/write-unless-deleted';
 import type { ImportedMessage } from './read-imported';
 import type { ThreadClient } from './thread-client';
 import type { ThreadQueue } from './thread-queue';

@@ -5,7 +5,7 @@ import type { EndedTurn, SentText } from '../../../core/thread/records';
 import type { ThreadMemo } from '../../../core/thread/turn';
 import { userMessage } from '../../../core/thread/user-message';
 import type { ArtifactStore } from '../../../storage/artifact-store';
-import { readLimitsOf } from '../../../storage/read-limits';
+import { readLimitsOf } from '../../../storage/records/read-limits';
 import { addShownParts } from '../../../storage/thread/shown-parts';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import { mapConcurrently } from '../../../util/map-concurrently';

@@ -6,7 +6,7 @@ import { threadKey } from '../../../core/thread/turn';
 import { userMessage } from '../../../core/thread/user-message';
 import type { ArtifactStore, ListedRecord } from '../../../storage/artifact-store';
 import { usesEarlierLayout } from '../../../storage/compat/earlier-layout';
-import { readLimitsOf } from '../../../storage/read-limits';
+import { readLimitsOf } from '../../../storage/records/read-limits';
 import { deletionStateOf, readDeletionMark } from '../../../storage/thread/deletion-mark';
 import {
   announcementOf,

@@ -1,6 +1,6 @@
 import type { TaskSource } from '../../../client/task/task-source';
 import { type ThreadMessage, markUndone } from '../../../core/thread/message';
-import { readLimitsOf } from '../../../storage/read-limits';
+import { readLimitsOf } from '../../../storage/records/read-limits';
 import { type Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { readEffects } from './turn-effects';

@@ -6,7 +6,7 @@ import { type QueuedTurn, QUEUE_MAXIMUM, threadIsFull } from '../../../core/thre
 import { AnswerIds } from '../../../storage/thread/answer-ids';
 import type { Claim, Claims } from '../../../storage/thread/claims';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
-import { DELETED } from '../../../storage/write-unless-deleted';
+import { DELETED } from '../../../storage/records/write-unless-deleted';
 import { readAhead } from '../../../util/read-ahead';
 import { type Dispatch, dispatchTurn, isOutage } from './dispatch-turn';
 import { hasSameContent } from './replacement';

@@ -5,7 +5,7 @@ import { undoStatusOf } from '../../../client/task/undo-status';
 import { NEEDS_ATTENTION, resumeId } from '../../../core/naming/names';
 import type { JobRecord, Notice, ThreadJob } from '../../../core/thread/job';
 import { isOpenJob } from '../../../core/thread/job-status';
-import { readLimitsOf } from '../../../storage/read-limits';
+import { readLimitsOf } from '../../../storage/records/read-limits';
 import { JobList } from '../../../storage/thread/job-list';
 import { TurnRecords } from '../../../storage/thread/thread-store';
 import { mapConcurrently } from '../../../util/map-concurrently';

@@ -30,7 +30,7 @@ import { checkLostTask } from './lost-task';
 import { type ThreadClient, isRunning } from './thread-client';
 import { DELETION_WAIT, readHold } from './thread-hold';
 import { type ThreadWriter, writeToThread } from './thread-writer';
-import type { DELETED } from '../../../storage/write-unless-deleted';
+import type { DELETED } from '../../../storage/records/write-unless-deleted';
 
 export interface QueueState extends ThreadMemo {
   /** The same turns as in `turns`. */

@@ -13,7 +13,7 @@ import { type ClaimedQueue, Claims } from '../../../storage/thread/claims';
 import { type Announcement, announcementOf, ownedThreadRecord } from '../../../storage/thread/owner-index';
 import { findReusedRecords } from '../../../storage/thread/reused-records';
 import { JsonRecord, Transcript } from '../../../storage/thread/thread-store';
-import { DELETED, type WriteTarget, writeUnlessDeleted } from '../../../storage/write-unless-deleted';
+import { DELETED, type WriteTarget, writeUnlessDeleted } from '../../../storage/records/write-unless-deleted';
 import { readAhead } from '../../../util/read-ahead';
 import { pollFor } from '../../../util/waiting';
 import type { ThreadClient } from './thread-client';

@@ -21,7 +21,7 @@ import {
 } from '../../../core/thread/browser-calls';
 import { type BrowserResult, BrowserResults } from '../../../storage/browser-results';
 import { ownerOfRoot } from '../../../storage/owner-folder';
-import { DELETED } from '../../../storage/write-unless-deleted';
+import { DELETED } from '../../../storage/records/write-unless-deleted';
 import { writeBrowserResults } from './write-browser-results';
 import { type Asked, DISMISSED, listAsked, unlessNotAsked } from './approvals';
 

@@ -3,7 +3,7 @@ import { isCadreError } from '../../../core/errors/failures';
 import { isOpen } from '../../../core/event-log/state';
 import { BrowserResults } from '../../../storage/browser-results';
 import { ownerOfRoot } from '../../../storage/owner-folder';
-import { type DELETED, writeUnlessDeleted } from '../../../storage/write-unless-deleted';
+import { type DELETED, writeUnlessDeleted } from '../../../storage/records/write-unless-deleted';
 
 /** Writes for the run `root` of a turn. An ended turn counts as deleted: it needs no results, and its deletion may have begun. */
 export function writeBrowserResults<Result>(

@@ -16,7 +16,7 @@ import type { Step } from '../../../core/task/plan';
 import type { ChatMessage, History, ThreadState } from '../../../core/thread/records';
 import { isRefusedAnswer } from '../../../models/loop/read-answer';
 import type { ArtifactStore } from '../../../storage/artifact-store';
-import { readAccount } from '../../../storage/read-account';
+import { readAccount } from '../../../storage/calls/read-account';
 import { appendExchange } from '../../../storage/thread/history-blocks';
 import { readTurnState } from '../client/turn-effects';
 import { formatAsked, readPrompted } from './asked-message';

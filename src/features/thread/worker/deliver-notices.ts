@@ -16,7 +16,7 @@ import { AnswerIds, deriveAnswerId } from '../../../storage/thread/answer-ids';
 import { JobList } from '../../../storage/thread/job-list';
 import { TurnRecords } from '../../../storage/thread/thread-store';
 import { mapConcurrently } from '../../../util/map-concurrently';
-import { DELETED } from '../../../storage/write-unless-deleted';
+import { DELETED } from '../../../storage/records/write-unless-deleted';
 import { claimTurn } from '../client/queue-turn';
 import { isRunning } from '../client/thread-client';
 import { ThreadQueue } from '../client/thread-queue';

@@ -35,7 +35,7 @@ import { readShownParts, toMessageParts } from './streamed-parts';
 import { type EndedTask, type Speaker, type TurnReport, chooseHandoff } from './turn-report';
 import { formatAccount } from '../../../core/delegation/account';
 import { listWorkOfTask } from '../../../core/delegation/task-work';
-import { readAccount } from '../../../storage/read-account';
+import { readAccount } from '../../../storage/calls/read-account';
 
 const INPUT_MAXIMUM_LENGTH = 500;
 

@@ -15,7 +15,7 @@ import { describeEffects } from '../client/turn-effects';
 import { type EndedTask, type TurnReport, keptHandoff } from './turn-report';
 import { formatAccount } from '../../../core/delegation/account';
 import { listWorkOfTask } from '../../../core/delegation/task-work';
-import { readAccount } from '../../../storage/read-account';
+import { readAccount } from '../../../storage/calls/read-account';
 import { holdsUntrusted } from '../../../util/untrusted';
 import { readAsked } from './asked-message';
 

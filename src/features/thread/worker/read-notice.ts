@@ -12,7 +12,7 @@ import { markImitation, untrusted } from '../../../util/untrusted';
 import { addReportLine } from '../../../core/delegation/report-line';
 import { collectReports } from '../../../core/delegation/collect-reports';
 import { listWorkOfCall } from '../../../core/delegation/work-sources';
-import { readAccount } from '../../../storage/read-account';
+import { readAccount } from '../../../storage/calls/read-account';
 import { listWorkOfTask } from '../../../core/delegation/task-work';
 
 const RESULT_MAXIMUM_BYTES = 64 * 1024;

@@ -9,7 +9,7 @@ import { BATCH_MEMO, UNDO_BATCH_WORKFLOW, UNDO_MEMO, resumeId } from '../../../c
 import { fairnessOf } from '../../../core/task/task-scope';
 import type { Save } from '../../../core/crdt/saving/save-state';
 import { type TaskState, pivotPassed } from '../../../core/event-log/state';
-import { type CallStore, callStoreOfRow } from '../../../storage/call-places';
+import { type CallStore, callStoreOfRow } from '../../../storage/calls/call-places';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { countCompleted } from '../../batch/client/refuse-lost-rows';
 import { BatchReader } from '../../batch/client/batch-reader';

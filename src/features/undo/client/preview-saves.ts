@@ -9,7 +9,7 @@ import { type TaskState, actorOf, stepState } from '../../../core/event-log/stat
 import { type Change, type StepChanges, isChangesReference } from '../../../core/task/step-changes';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { load } from '../../../storage/stored-values';
-import { unlessDamaged } from '../../../storage/unless-damaged';
+import { unlessDamaged } from '../../../storage/records/unless-damaged';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { Tally, type UndoEffects, type UndoItem } from '../core/preview';
 

@@ -20,7 +20,7 @@ import type { Resume } from '../../../core/task/resume-input';
 import { readResume } from '../../../core/task/resume';
 import { type TaskState, pivotPassed, rootOfStep } from '../../../core/event-log/state';
 import { takenBackState } from '../../../core/saga/take-back';
-import type { CallStore } from '../../../storage/call-places';
+import type { CallStore } from '../../../storage/calls/call-places';
 import { Tally, type UndoItem, type UndoPreview, type UndoEffects } from '../core/preview';
 import { hasSaves } from '../../../core/crdt/saving/saves';
 import type { ArtifactStore } from '../../../storage/artifact-store';

@@ -4,7 +4,7 @@ import { importConfig } from '../../../assembly/config';
 import { EXIT } from '../../../cli-kit/exit';
 import { onInterrupt } from '../../../cli-kit/interrupt';
 import { connect, withConnectionPlugins } from '../../../client/connection/connection';
-import { useDevelopmentEnvFiles } from '../../../storage/env-file';
+import { useDevelopmentEnvFiles } from '../../../util/env/env-file';
 import { extensionsIn } from '../../../storage/temporal-extensions';
 import { pageFailure } from '../server/page-failure';
 import { STOP_TIME_LIMIT, type TryOrder, type TryReply } from '../server/try-process';

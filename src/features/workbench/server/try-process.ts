@@ -5,7 +5,7 @@ import type { CadreClient } from '../../../assembly/cadre-client';
 import { type ResolvedConnection, findConnectionSettings } from '../../../client/connection/connection';
 import { inputInvalid } from '../../../core/errors/failures';
 import { lastCharacters } from '../../../core/text/one-line';
-import { readInheritedEnv, usesDevelopmentEnvFiles } from '../../../storage/env-file';
+import { readInheritedEnv, usesDevelopmentEnvFiles } from '../../../util/env/env-file';
 import { DIST } from '../../../util/package-folders';
 import type { PageFailure } from '../api';
 import type { TryPreview, TryRequest, TryResult } from '../try-api';

@@ -7,7 +7,7 @@ import { type TaskState, actorOf, rootOfStep, stepState } from '../../../core/ev
 import { isDismissed, keepsWork } from '../../../core/thread/dismissal';
 import { ANSWER_STEP } from '../../../core/thread/turn';
 import type { ArtifactStore } from '../../../storage/artifact-store';
-import { CallJournal } from '../../../storage/call-journal';
+import { CallJournal } from '../../../storage/calls/call-journal';
 import { FolderVersion } from '../../../storage/folder/version';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 

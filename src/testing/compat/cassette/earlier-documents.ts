@@ -1,6 +1,6 @@
 /** Lets cassettes of earlier versions match, in which Google's models got office documents as files. */
 import { isRecord } from '../../../core/values/json';
-import { readOfficeText } from '../../../storage/office/office-text';
+import { readOfficeText } from '../../../util/files/office/office-text';
 
 /** Returns the body of a recorded request with the text of each office document, as it is sent today. */
 export async function convertDocuments(value: unknown): Promise<unknown> {

@@ -22,13 +22,13 @@ import { withModel } from '../../../../src/models/agent-model';
 import { modelAgent } from '../../../../src/models/model-agent';
 import { type ArtifactStore, FileArtifactStore } from '../../../../src/storage/artifact-store';
 import { encryptArtifacts } from '../../../../src/storage/encryption/encrypt-artifacts';
-import { MemoryLedger } from '../../../../src/storage/memory-ledger';
+import { MemoryLedger } from '../../../../src/storage/ledger/memory-ledger';
 import { readHistory } from '../../../../src/features/batch/storage/range-history';
 import { StoredRange } from '../../../../src/features/batch/storage/stored-range';
 import { ScriptedModel } from '../../../../src/testing/scripted-model';
 import { NEW_KEY, filesIn, keyringOf, storedText } from '../../../support/encryption';
 import { TemporaryFolder } from '../../../support/temporary-folder';
-import { JOURNALED_MAXIMUM_BYTES, callStoreOfRow } from '../../../../src/storage/call-places';
+import { JOURNALED_MAXIMUM_BYTES, callStoreOfRow } from '../../../../src/storage/calls/call-places';
 
 const folder = TemporaryFolder.ofEachTest();
 const ignore = (): undefined => undefined;

@@ -11,7 +11,7 @@ import type { BulkPreview } from '../../../../src/client';
 import { openQuestions } from '../../../../src/core/task/details';
 import { findBulkReport } from '../../../../src/features/bulk/client/read-report';
 import { StoredUndos } from '../../../../src/features/undo/client/selection/stored-undos';
-import { FileLedger } from '../../../../src/storage/file-ledger';
+import { FileLedger } from '../../../../src/storage/ledger/file-ledger';
 import { ScriptedModel } from '../../../../src/testing/scripted-model';
 import { mapConcurrently } from '../../../../src/util/map-concurrently';
 import { installRuntime } from '../../../../src/workers/runtime';

@@ -8,7 +8,7 @@ import { CadreWorker } from '../../../../src/assembly/cadre-worker';
 import { openQuestions } from '../../../../src/core/task/details';
 import { findBulkReport } from '../../../../src/features/bulk/client/read-report';
 import { dismissTurn } from '../../../../src/features/thread/client/dismiss-turn';
-import { FileLedger } from '../../../../src/storage/file-ledger';
+import { FileLedger } from '../../../../src/storage/ledger/file-ledger';
 import { ScriptedModel } from '../../../../src/testing/scripted-model';
 import { installRuntime } from '../../../../src/workers/runtime';
 import { until } from '../../../support/cli';

@@ -6,7 +6,7 @@ import { hasRedis, startRedis } from '../../../../scripts/redis-server';
 import { CadreClient } from '../../../../src/assembly/cadre-client';
 import { TemporalLocks } from '../../../../src/client/saga/locks';
 import { FileArtifactStore } from '../../../../src/storage/artifact-store';
-import { FileLedger } from '../../../../src/storage/file-ledger';
+import { FileLedger } from '../../../../src/storage/ledger/file-ledger';
 import { until } from '../../../support/cli';
 import { OLD_KEY, WRONG_KEY, filesIn } from '../../../support/encryption';
 import { TemporaryFolder } from '../../../support/temporary-folder';

@@ -8,7 +8,7 @@ import { CadreWorker } from '../../../../src/assembly/cadre-worker';
 import { connect } from '../../../../src/client/connection/connection';
 import { describeRun, listRuns } from '../../../../src/client/workflow-runs';
 import { omitUndefined } from '../../../../src/core/values/omit-undefined';
-import { MemoryLedger } from '../../../../src/storage/memory-ledger';
+import { MemoryLedger } from '../../../../src/storage/ledger/memory-ledger';
 import { deletionMarkOf, keyOfListing } from '../../../../src/storage/thread/owner-index';
 import { transcriptFolder } from '../../../../src/storage/thread/thread-store';
 import { installRuntime } from '../../../../src/workers/runtime';

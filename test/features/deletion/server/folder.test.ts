@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { CadreClient } from '../../../../src/assembly/cadre-client';
 import { BatchIndex } from '../../../../src/features/batch/client/batch-index';
 import { FileArtifactStore } from '../../../../src/storage/artifact-store';
-import { FileLedger } from '../../../../src/storage/file-ledger';
+import { FileLedger } from '../../../../src/storage/ledger/file-ledger';
 import { Cli, ROOT, until } from '../../../support/cli';
 import { TemporaryFolder } from '../../../support/temporary-folder';
 import { deletionScenarios, refused } from './scenarios';

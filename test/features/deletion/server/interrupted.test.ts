@@ -1,7 +1,7 @@
 // Kills a deletion after each of its writes. Each repeat gets one write further, so one set of data meets every kill.
 import { CadreClient } from '../../../../src/assembly/cadre-client';
 import { type Run, describeRun, listRuns } from '../../../../src/client/workflow-runs';
-import { MemoryLedger } from '../../../../src/storage/memory-ledger';
+import { MemoryLedger } from '../../../../src/storage/ledger/memory-ledger';
 import { until } from '../../../support/cli';
 import { type Stage, startStage } from './stage';
 import { Store } from './store';

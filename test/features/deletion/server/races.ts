@@ -4,7 +4,7 @@ import { CadreClient } from '../../../../src/assembly/cadre-client';
 import { connect } from '../../../../src/client/connection/connection';
 import { listRuns } from '../../../../src/client/workflow-runs';
 import { threadKey, turnId } from '../../../../src/core/thread/turn';
-import { MemoryLedger } from '../../../../src/storage/memory-ledger';
+import { MemoryLedger } from '../../../../src/storage/ledger/memory-ledger';
 import { until } from '../../../support/cli';
 import { SOAK } from '../../../support/size';
 import { type Stage, startStage } from './stage';

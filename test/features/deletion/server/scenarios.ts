@@ -1,7 +1,7 @@
 /** Deletions that must work with every store. Each test leaves no records. */
 import { CadreClient } from '../../../../src/assembly/cadre-client';
 import { type Run, describeRun, listRuns } from '../../../../src/client/workflow-runs';
-import type { EffectLedger } from '../../../../src/storage/effect-ledger';
+import type { EffectLedger } from '../../../../src/storage/ledger/effect-ledger';
 import { until } from '../../../support/cli';
 import type { Stage } from './stage';
 import type { DeletingStore } from '../../../../src/storage/owner-folder';

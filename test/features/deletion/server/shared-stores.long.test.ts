@@ -1,8 +1,8 @@
 // Deletions on a real server, with the stores in a real S3 server and in a real PostgreSQL.
-import type { EffectLedger } from '../../../../src/storage/effect-ledger';
+import type { EffectLedger } from '../../../../src/storage/ledger/effect-ledger';
 import { layersOf } from '../../../../src/storage/encryption/overlay';
 import { openArtifacts } from '../../../../src/storage/open-artifacts';
-import { openLedger } from '../../../../src/storage/open-ledger';
+import { openLedger } from '../../../../src/storage/ledger/open-ledger';
 import type { DeletingStore } from '../../../../src/storage/owner-folder';
 import { mapConcurrently } from '../../../../src/util/map-concurrently';
 import { type StoreServer, describeSharedStores } from '../../../support/shared-stores';

@@ -10,7 +10,7 @@ import { person } from '../../../../src/activities/person';
 import { CadreClient } from '../../../../src/assembly/cadre-client';
 import { connect } from '../../../../src/client/connection/connection';
 import { describeRun, listRuns } from '../../../../src/client/workflow-runs';
-import type { EffectLedger } from '../../../../src/storage/effect-ledger';
+import type { EffectLedger } from '../../../../src/storage/ledger/effect-ledger';
 import { PostgresArtifactStore } from '../../../../src/storage/postgres/postgres-artifact-store';
 import type { TemporalExtensions } from '../../../../src/storage/temporal-extensions';
 import { CadreWorker } from '../../../../src/assembly/cadre-worker';

@@ -7,7 +7,7 @@ import { AnswerStore, SourceDeleted } from '../../../../src/features/rehearsal/c
 import { ThreadQueue } from '../../../../src/features/thread/client/thread-queue';
 import { writeBrowserResults } from '../../../../src/features/thread/http/write-browser-results';
 import { NoticeDelivery } from '../../../../src/features/thread/worker/deliver-notices';
-import { MemoryLedger } from '../../../../src/storage/memory-ledger';
+import { MemoryLedger } from '../../../../src/storage/ledger/memory-ledger';
 import { ownerFolder } from '../../../../src/storage/owner-folder';
 import { Transcript, TurnRecords } from '../../../../src/storage/thread/thread-store';
 import { startDevServer } from '../../../support/dev-server';

@@ -7,7 +7,7 @@ import { listRuns } from '../../../../src/client/workflow-runs';
 import { threadKey, threadWorkflowId } from '../../../../src/core/thread/turn';
 import { PROTOCOL, markAnswer } from '../../../../src/features/thread/transport/protocol';
 import { chatHandler } from '../../../../src/entries/http';
-import { MemoryLedger } from '../../../../src/storage/memory-ledger';
+import { MemoryLedger } from '../../../../src/storage/ledger/memory-ledger';
 import { openDatabase } from '../../../../src/storage/postgres/database';
 import { PostgresArtifactStore } from '../../../../src/storage/postgres/postgres-artifact-store';
 import { ScriptedModel } from '../../../../src/testing';

@@ -8,7 +8,7 @@ import { connect } from '../../../../src/client/connection/connection';
 import type { Thread } from '../../../../src/features/thread/client/thread';
 import { closeMcpServers } from '../../../../src/models/mcp/mcp-connections';
 import { FileArtifactStore } from '../../../../src/storage/artifact-store';
-import { FileLedger } from '../../../../src/storage/file-ledger';
+import { FileLedger } from '../../../../src/storage/ledger/file-ledger';
 import type { ScriptedRequest } from '../../../../src/testing/scripted-model';
 import { installRuntime } from '../../../../src/workers/runtime';
 import { BASE64, listPictures, mcp, readTexts, shoot } from '../../../models/pictures/screen';

@@ -12,7 +12,7 @@ import {
   findSelectionUndo,
   listSelectionUndos,
 } from '../../../../src/features/undo/client/selection/read-report';
-import { FileLedger } from '../../../../src/storage/file-ledger';
+import { FileLedger } from '../../../../src/storage/ledger/file-ledger';
 import { ScriptedModel } from '../../../../src/testing/scripted-model';
 import { installRuntime } from '../../../../src/workers/runtime';
 import { until } from '../../../support/cli';

@@ -18,7 +18,7 @@ import { compensateActivityName } from '../../../../src/core/naming/names';
 import { findSelectionUndo } from '../../../../src/features/undo/client/selection/read-report';
 import { moveUndo } from '../../../../src/features/undo/worker/move-undo';
 import { FileArtifactStore } from '../../../../src/storage/artifact-store';
-import { FileLedger } from '../../../../src/storage/file-ledger';
+import { FileLedger } from '../../../../src/storage/ledger/file-ledger';
 import { ScriptedModel } from '../../../../src/testing/scripted-model';
 import { PREBUILT_BUNDLE } from '../../../../src/workers/build-id';
 import { makeReplayCheck } from '../../../../src/workers/replay-check';

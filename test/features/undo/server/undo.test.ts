@@ -10,7 +10,7 @@ import { CadreWorker } from '../../../../src/assembly/cadre-worker';
 import { describeRun } from '../../../../src/client/workflow-runs';
 import { type PageServer, servePage } from '../../../../src/features/workbench/server/serve-page';
 import { TeamApi } from '../../../../src/features/workbench/server/team-api';
-import { FileLedger } from '../../../../src/storage/file-ledger';
+import { FileLedger } from '../../../../src/storage/ledger/file-ledger';
 import { installRuntime } from '../../../../src/workers/runtime';
 import { checkAccessible } from '../../../support/accessible';
 import { agent } from '../../../support/agents';

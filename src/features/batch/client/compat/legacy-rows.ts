@@ -10,7 +10,7 @@ import * as Papa from 'papaparse';
 import type { Decimals } from '../../core/batch';
 import { CadreError, inputInvalid } from '../../../../core/errors/failures';
 import { readNumber } from '../../../../core/text/typed-number';
-import { decodeText, parseJson } from '../../../../storage/text-file';
+import { decodeText, parseJson } from '../../../../util/files/text-file';
 import type { RowsOfFile } from '../rows/rows-of-file';
 
 /** Larger files are read piece by piece, and must be UTF-8. */

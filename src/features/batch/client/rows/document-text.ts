@@ -1,7 +1,7 @@
 import { extname } from 'node:path';
 import { CadreError, isCadreError } from '../../../../core/errors/failures';
-import { readDocxText } from '../../../../storage/office/docx-text';
-import { officeParts } from '../../../../storage/office/office-parts';
+import { readDocxText } from '../../../../util/files/office/docx-text';
+import { officeParts } from '../../../../util/files/office/office-parts';
 import { notInstalled } from '../../../../util/not-installed';
 import { firstFew } from '../../../../util/first-few';
 import { checkPeerVersion } from '../../../../util/peer-version';

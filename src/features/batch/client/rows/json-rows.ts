@@ -1,6 +1,6 @@
 import { CadreError } from '../../../../core/errors/failures';
 import { isDeeperThan } from '../../../../core/values/json';
-import { parseJson } from '../../../../storage/text-file';
+import { parseJson } from '../../../../util/files/text-file';
 import { type PlacedRow, ROW_TEXT_MAXIMUM, type Source, reasonOf, rowTooLarge } from './source';
 import { linesOf, textOf } from './source-text';
 

@@ -2,7 +2,7 @@
 import { isAscii, isUtf8 } from 'node:buffer';
 import { TextDecoder } from 'node:util';
 import { CadreError, inputInvalid } from '../../../../core/errors/failures';
-import { decodeLabelled, decodeText } from '../../../../storage/text-file';
+import { decodeLabelled, decodeText } from '../../../../util/files/text-file';
 import { ROW_TEXT_MAXIMUM, type Source, rowTooLarge } from './source';
 
 export interface Line {

@@ -1,7 +1,7 @@
 import { CadreError, isCadreError } from '../../../../core/errors/failures';
 import { firstFew } from '../../../../util/first-few';
-import { officeParts } from '../../../../storage/office/office-parts';
-import { type Sheet, cellText, readSheets } from '../../../../storage/office/read-sheets';
+import { officeParts } from '../../../../util/files/office/office-parts';
+import { type Sheet, cellText, readSheets } from '../../../../util/files/office/read-sheets';
 import { type Source, readWhole, reasonOf } from './source';
 import { type TableRecord, isFilled } from './table-header';
 

@@ -1,8 +1,8 @@
 /** Finds the idempotency keys of a task that has neither a history nor an index, because an earlier release ran it. */
 import { ANSWER_STEP } from '../../../../core/thread/turn';
-import type { CallEntry } from '../../../../storage/call-journal';
+import type { CallEntry } from '../../../../storage/calls/call-journal';
 import type { DeletingStore } from '../../../../storage/owner-folder';
-import { fromRecord } from '../../../../storage/record-list';
+import { fromRecord } from '../../../../storage/records/record-list';
 import { mapConcurrently } from '../../../../util/map-concurrently';
 import type { StoredOwner } from '../stored-owners';
 

@@ -1,6 +1,6 @@
 import type { BatchInput } from '../../../batch/core/batch';
 import { BATCH_WORKFLOW } from '../../../../core/naming/names';
-import { fromRecord } from '../../../../storage/record-list';
+import { fromRecord } from '../../../../storage/records/record-list';
 import { BATCH_INDEX_FOLDER, type BatchClient, BatchIndex } from '../../../batch/client/batch-index';
 import { mapConcurrently } from '../../../../util/map-concurrently';
 import type { Catalog } from '../catalog';

@@ -1,4 +1,4 @@
-import { type DecodedText, decodeText } from '../../../../storage/text-file';
+import { type DecodedText, decodeText } from '../../../../util/files/text-file';
 import type { Block, ReadDocument } from './document';
 import { readDocx } from './docx';
 import { extensionOf } from './locator';

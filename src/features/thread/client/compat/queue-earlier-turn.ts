@@ -1,6 +1,6 @@
 /** Queues a message in the workflow `cadreThread`, while workers of earlier releases may have to run its turn. */
 import { usesEarlierLayout } from '../../../../storage/compat/earlier-layout';
-import { DELETED } from '../../../../storage/write-unless-deleted';
+import { DELETED } from '../../../../storage/records/write-unless-deleted';
 import type { Dispatch } from '../dispatch-turn';
 import { type NotQueued, type SentTurn, queueTurn, storeMessage } from '../queue-turn';
 import type { ThreadClient } from '../thread-client';

@@ -14,7 +14,7 @@ import type { TaskEvent } from '../../../../core/event-log/event';
 import { TaskProjection } from '../../../../core/event-log/projection';
 import { type TaskState, rootOfStep } from '../../../../core/event-log/state';
 import { jobOfTask } from '../../../../core/thread/job';
-import { callStoreOfRow } from '../../../../storage/call-places';
+import { callStoreOfRow } from '../../../../storage/calls/call-places';
 import { isInIndex } from '../../../../storage/task-index';
 import { mapConcurrently } from '../../../../util/map-concurrently';
 import { BatchIndex } from '../../../batch/client/batch-index';

@@ -16,8 +16,8 @@ import {
 } from '../../../../core/event-log/state';
 import { actInput, stepInputs } from '../../../../core/task/step-inputs';
 import type { ArtifactStore } from '../../../../storage/artifact-store';
-import type { CallJournal } from '../../../../storage/call-journal';
-import type { CallStore } from '../../../../storage/call-places';
+import type { CallJournal } from '../../../../storage/calls/call-journal';
+import type { CallStore } from '../../../../storage/calls/call-places';
 import { load, loadAll } from '../../../../storage/stored-values';
 import { digest } from '../../../../util/digest';
 import { mapConcurrently } from '../../../../util/map-concurrently';

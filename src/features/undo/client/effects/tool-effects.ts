@@ -7,9 +7,9 @@ import {
   callIndex,
   callKey,
   isWrite,
-} from '../../../../storage/call-journal';
+} from '../../../../storage/calls/call-journal';
 import type { Fate } from '../../core/effect-rows';
-import { listLastTries } from '../../../../storage/read-writes';
+import { listLastTries } from '../../../../storage/calls/read-writes';
 
 export interface ToolEffect {
   /** Key of the call. */

@@ -8,7 +8,7 @@ import { userOfTarget } from '../../../../core/crdt/saving/saves';
 import type { TaskState } from '../../../../core/event-log/state';
 import type { ArtifactStore } from '../../../../storage/artifact-store';
 import { readReceipt } from '../../../../storage/knowledge/receipts';
-import { unlessDamaged } from '../../../../storage/unless-damaged';
+import { unlessDamaged } from '../../../../storage/records/unless-damaged';
 import { mapConcurrently } from '../../../../util/map-concurrently';
 import { ownerOfState } from '../effects/task-effects';
 import { type StoredChanges, listSavedChanges, loadChanges } from '../preview-saves';

@@ -4,7 +4,7 @@
  * 1. The preview is in the folder of its team and its token, and only a deletion replaces it. The progress has no ids.
  * 2. Versions of the progress are numbered from 1 without gaps. Only one writer gets each number.
  */
-import { findLastRecord } from '../../../../storage/find-last-record';
+import { findLastRecord } from '../../../../storage/records/find-last-record';
 import type { Recovery } from '../../core/recovery';
 import type { RunProgress, SelectionUndoPreview } from '../../core/selection-undo';
 import { PreviewRecords, type UndoClient, undosFolder } from './preview-records';

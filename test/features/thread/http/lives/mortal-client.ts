@@ -1,7 +1,7 @@
 /** A client that counts its writes to the store, the ledger and Temporal, and can die before one of them. */
 import { Client } from '@temporalio/client';
 import { CadreClient } from '../../../../../src/assembly/cadre-client';
-import type { EffectLedger } from '../../../../../src/storage/effect-ledger';
+import type { EffectLedger } from '../../../../../src/storage/ledger/effect-ledger';
 import type { Stage } from './stage';
 
 const WRITE = /^(put|record$|remove|erase|tombstone|start|signal|request|terminate|delete|update|execute)/;

@@ -6,7 +6,7 @@ import { temporal } from '@temporalio/proto';
 import { Client as Postgres } from 'pg';
 import { unlessNotFound } from '../../../../../src/client/connection/grpc-status';
 import { codeOf } from '../../../../../src/core/errors/error-code';
-import type { FileLedger } from '../../../../../src/storage/file-ledger';
+import type { FileLedger } from '../../../../../src/storage/ledger/file-ledger';
 import { mapConcurrently } from '../../../../../src/util/map-concurrently';
 import { withBase64 } from '../../../../support/encryption';
 
