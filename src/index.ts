@@ -6,7 +6,7 @@ export type {
   Hooks,
   QuestionEvent,
   TurnEndEvent,
-} from './activities/hooks';
+} from './activities/hooks/hooks';
 export {
   type Agent,
   type AgentDefinition,
@@ -17,12 +17,12 @@ export {
   defineAgent,
 } from './activities/define-agent';
 export type { AgentThrottle } from './activities/throttle';
-export type { AgentPolicy, CompensationPolicy } from './activities/agent-policy';
+export type { AgentPolicy, CompensationPolicy } from './activities/definition/agent-policy';
 export {
   type CommandAgentDefinition,
   type CommandContext,
   commandAgent,
-} from './activities/command-agent';
+} from './activities/command/command-agent';
 export type { TaskContext } from './core/task/task-scope';
 export type { TenantBudget } from './activities/budget/tenant-budget';
 export type { Budget, DailyBudget, ParentTask } from './core/budget/budget';
@@ -42,8 +42,8 @@ export type { Outcome } from './core/errors/outcome';
 export type { Amount, ModelUsage } from './core/budget/usage';
 export type { AgentContext } from './activities/agent-context';
 export type { AgentLog } from './activities/agent-log';
-export type { Answer, Ask, Question } from './activities/ask';
-export { person } from './activities/person';
+export type { Answer, Ask, Question } from './activities/questions/ask';
+export { person } from './activities/questions/person';
 export type { Call, RecordedCalls } from './activities/calls/call';
 export type { Board } from './activities/board/board';
 export type { AgentKnowledge } from './activities/crdt/learning';
@@ -89,12 +89,12 @@ export type { Ballot, CastBallot, Quorum, Vote, VoteOutcome } from './core/task/
 export type { OpenBreaker, Roster, RosterEntry } from './core/attempt/policy';
 /** Temporal's own: `throw ApplicationFailure.nonRetryable('no such city', 'CityUnknown')`. */
 export { ApplicationFailure } from '@temporalio/common';
-export { type FileOptions, file } from './activities/file';
+export { type FileOptions, file } from './activities/schemas/file';
 export type { StoredFile } from './core/values/stored-file';
 export { storeFile } from './storage/store-file';
 export { mappedRows, readRows } from './features/map/storage/mapped-rows';
 export type { MappedRows } from './core/delegation/mapped-rows';
-export { folder } from './activities/folder';
+export { folder } from './activities/schemas/folder';
 export type { StoredFolder } from './core/values/stored-folder';
 export { localFolder, storeFolder } from './storage/folder/store-folder';
 export { openFolder } from './storage/folder/open-folder';

@@ -4,7 +4,7 @@ import type { Decision } from '../core/event-log/decision';
 import type { AgentKnowledge } from './crdt/learning';
 import type { ArtifactStore } from '../storage/artifact-store';
 import type { AgentLog } from './agent-log';
-import type { Ask } from './ask';
+import type { Ask } from './questions/ask';
 import type { RecordedCalls } from './calls/call';
 import type { ModelAccess } from './model-access';
 import type { Once } from './saga/once';

@@ -17,7 +17,7 @@ import {
   agentActivity,
   compensateActivity,
 } from './agent-activity';
-import { agentsByName } from './agents-by-name';
+import { agentsByName } from './definition/agents-by-name';
 import { withEarlierAttempts } from './attempt/attempt-failure';
 import type { AnyAgent } from './define-agent';
 import { Memory } from './crdt/memory';
@@ -28,7 +28,7 @@ import {
   rememberActivity,
 } from './crdt/remember';
 import { type LockActivity, lockActivity } from './saga/lock';
-import { type PinActivity, pinActivity } from './pin';
+import { type PinActivity, pinActivity } from './saga/pin';
 import type { AgentDependencies } from './attempt/run-attempt';
 import type { Stored } from '../core/values/stored';
 import type { ArtifactStore } from '../storage/artifact-store';

@@ -14,12 +14,12 @@ import {
   type CompensationPolicy,
   resolveCompensation,
   resolvePolicy,
-} from './agent-policy';
+} from './definition/agent-policy';
 import { resolveBreaker } from './breaker/policy';
-import { refuseUnknown } from './policy-fields';
+import { refuseUnknown } from './definition/policy-fields';
 import { type AgentThrottle, checkThrottle } from './throttle';
 import { type KnownOptions, unknownFields } from '../core/errors/ignored-options';
-import { without } from './agent-fields';
+import { without } from './definition/agent-fields';
 import { omitUndefined } from '../core/values/omit-undefined';
 import { warnOfIgnored, warnOfUnknown } from '../util/warn-of-options';
 import type { WithBoard } from './board/board';

@@ -3,7 +3,7 @@ import type { DailyBudget } from '../core/budget/budget';
 import type { AnyAgent } from './define-agent';
 import type { Task } from './tasks/define-task';
 import type { TenantBudget } from './budget/tenant-budget';
-import type { Hooks } from './hooks';
+import type { Hooks } from './hooks/hooks';
 import type { TemporalExtensions } from '../storage/temporal-extensions';
 
 /** See {@link CadreConfig.leadership}. */

@@ -6,7 +6,7 @@ import { isRecord } from '../core/values/json';
 import { isKey } from '../core/naming/key';
 import type { ScopeFields } from '../core/task/task-scope';
 import type { AgentLog } from './agent-log';
-import { refuseUnknown } from './policy-fields';
+import { refuseUnknown } from './definition/policy-fields';
 
 /** Limits for the attempts of an agent on all workers together. Set `atOnce`, `perSecond` or both. */
 export interface AgentThrottle {

@@ -4,13 +4,13 @@ import type { Duration } from '@temporalio/common';
 import { researchTeam } from '../features/research/worker/research-team';
 import { withAgentDefaults, withTaskDefaults } from '../activities/team/define-team';
 import { hasTeamDefaults, markTeam } from '../activities/team/team-mark';
-import type * as persons from '../activities/person';
+import type * as persons from '../activities/questions/person';
 import { checkBreakers } from '../activities/breaker/breakers';
 import type { AnyAgent } from '../activities/define-agent';
 import type { CadreConfig, Leadership } from '../activities/define-config';
 import type { Task } from '../activities/tasks/define-task';
 import { isTask, tasksByName } from '../activities/tasks/tasks-by-name';
-import { durationMs } from '../activities/policy-fields';
+import { durationMs } from '../activities/definition/policy-fields';
 import { type DailyBudget, budgetProblems } from '../core/budget/budget';
 import { isLease } from '../core/election/election';
 import { CadreError } from '../core/errors/failures';
@@ -25,12 +25,12 @@ import { omitUndefined } from '../core/values/omit-undefined';
 import { loadEnvFile, withEnvFileHint } from '../util/env/env-file';
 import { wholeTeam } from '../activities/delegation/whole-team';
 import type { TenantBudget } from '../activities/budget/tenant-budget';
-import type { Hooks } from '../activities/hooks';
+import type { Hooks } from '../activities/hooks/hooks';
 import { EXTENSION_FIELDS, type TemporalExtensions, extensionsIn } from '../storage/temporal-extensions';
 import { configExtensions } from '../workers/extensions/config-extensions';
 import { addDefaultLeadership } from '../activities/team/default-leadership';
 import { CONFIG_FILES } from './config-files';
-import { markBuiltIn } from '../activities/built-in-mark';
+import { markBuiltIn } from '../activities/definition/built-in-mark';
 
 export interface LoadedConfig extends Hooks, TemporalExtensions {
   readonly cadre: string;
@@ -121,7 +121,7 @@ function addMissing(agents: readonly AnyAgent[], others: readonly AnyAgent[]): r
 
 /** Every team has the agent `person`, so any plan can ask a person. */
 function personAgent(): readonly AnyAgent[] {
-  return [(require('../activities/person') as typeof persons).person];
+  return [(require('../activities/questions/person') as typeof persons).person];
 }
 
 /** Adds a planner that uses the model in CADRE_MODEL, if the team has several agents and no planner. */

@@ -1,4 +1,4 @@
-import { agentsByName } from '../activities/agents-by-name';
+import { agentsByName } from '../activities/definition/agents-by-name';
 import { rosterAgents } from '../activities/election/roster';
 import { candidatesOf, planWithoutPlanner } from '../activities/election/without-planner';
 import { hasTeamDefaults } from '../activities/team/team-mark';

@@ -1,6 +1,6 @@
 /** Assembles the activities of a worker from the kernel, the features and the project. */
 import { log } from '@temporalio/activity';
-import { agentsByName } from '../activities/agents-by-name';
+import { agentsByName } from '../activities/definition/agents-by-name';
 import { withJudgeTask } from '../features/evaluation/worker/with-judge-task';
 import { rangeActivity } from '../features/batch/worker/range-activity';
 import { createActivities } from '../activities/create-activities';
@@ -36,7 +36,7 @@ import { resolveTaskActivity } from '../activities/tasks/resolve-task';
 import { passActivity } from '../activities/run/pass-activity';
 import { showTurnMessages } from '../features/thread/http/show-turn-messages';
 import { turnHookActivities } from '../features/thread/worker/turn-hook-activity';
-import { hookActivities } from '../activities/hook-activities';
+import { hookActivities } from '../activities/hooks/hook-activities';
 import { type Settled, resolveStopTimes } from '../workers/worker-options';
 import type { Bundled, WorkerActivities } from '../workers/queue-workers';
 import { WAKE_ACTIVITY } from '../core/election/election';

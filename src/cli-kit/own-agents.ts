@@ -1,4 +1,4 @@
-import { isToolAgent } from '../activities/model-agent-mark';
+import { isToolAgent } from '../activities/definition/model-agent-mark';
 import { PERSON } from '../core/naming/names';
 
 /** Returns the names of a team's agents, without those that Cadre adds for tools and for questions to people. */

@@ -38,7 +38,7 @@ import { Workspace } from './workspace/workspace';
 import type { JobTools } from './delegation/job-tools';
 import { DelegateEnding, findNoWrites, reportWork } from './delegation/report-work';
 import { openEarlierCalls } from './delegation/earlier-calls';
-import { hasBuiltInAct } from '../activities/built-in-mark';
+import { hasBuiltInAct } from '../activities/definition/built-in-mark';
 import { type DoubtSource, findDoubts, describeWarningsSoFar } from './rules/find-doubts';
 import { CallCounter } from './rules/call-counter';
 import { type CallRules, checkRuleNames, inheritRules, withoutMinimum } from './rules/call-rules';

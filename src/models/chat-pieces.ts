@@ -1,7 +1,7 @@
 /** Writes the pieces of an answer in a chat, each with its place in the message. */
 import { Buffer } from 'node:buffer';
 import type { LanguageModelV3StreamPart } from '@ai-sdk/provider';
-import type { PartWriter } from '../activities/part-writer';
+import type { PartWriter } from '../activities/streams/part-writer';
 import { readOutcome, toUiPart } from '../core/streams/items';
 import { type ToolTraits, type UiCall, type UiPart, endCall } from '../core/streams/ui-part';
 

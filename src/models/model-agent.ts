@@ -2,9 +2,9 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { AgentContext } from '../activities/agent-context';
 import { findRole } from '../activities/attempt/attempt-state';
-import { ANYTHING, invalid, without } from '../activities/agent-fields';
+import { ANYTHING, invalid, without } from '../activities/definition/agent-fields';
 import { type Agent, defineAgent, type AnyAgent } from '../activities/define-agent';
-import { type JsonSchema, jsonSchemaOf } from '../activities/json-schema';
+import { type JsonSchema, jsonSchemaOf } from '../activities/schemas/json-schema';
 import { CadreError } from '../core/errors/failures';
 import { isRecord, valueAt } from '../core/values/json';
 import { warnOfIgnored } from '../util/warn-of-options';
@@ -25,7 +25,7 @@ import {
   markStepOnlyTools,
   markWorkspace,
   markWriteTools,
-} from '../activities/model-agent-mark';
+} from '../activities/definition/model-agent-mark';
 import { checkNumber, makeAgentLoop, makeModelLoop } from './loop/loop-factory';
 import { DEFAULT_STEPS, STEPS_RANGE } from './loop/step-count';
 import type { Model } from './loop/conversation-options';
@@ -33,7 +33,7 @@ import type { ModelAgentDefinition, WorkspaceField, WrappedAgentDefinition } fro
 import type { WithWorkspace } from '../core/values/stored-folder';
 import { callLimitOf, readWorkspace, withWorkspaceSchema } from './workspace/options';
 import { readMemoryField } from './memory/user-memory';
-import { markBuiltIn } from '../activities/built-in-mark';
+import { markBuiltIn } from '../activities/definition/built-in-mark';
 import { JobTools } from './delegation/job-tools';
 import { readCallRules } from './rules/call-rules';
 import { checkDeclaredRules } from './rules/declared-rules';

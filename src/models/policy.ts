@@ -1,4 +1,4 @@
-import type { AgentPolicy } from '../activities/agent-policy';
+import type { AgentPolicy } from '../activities/definition/agent-policy';
 import { omitUndefined } from '../core/values/omit-undefined';
 import type { ResolvedPolicy } from '../core/attempt/policy';
 

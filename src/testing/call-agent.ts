@@ -5,7 +5,7 @@ import { MockActivityEnvironment } from '@temporalio/testing';
 import { DefaultLogger } from '@temporalio/worker';
 import { agentActivity, checkInput, compensateActivity } from '../activities/agent-activity';
 import type { AgentContext } from '../activities/agent-context';
-import { type Answer, readQuestion } from '../activities/ask';
+import { type Answer, readQuestion } from '../activities/questions/ask';
 import type { Agent, AnyAgent, Undo } from '../activities/define-agent';
 import { rebindModels } from '../activities/attempt/attempt-models';
 import { openModelAccess } from '../models/frameworks/open-model-access';

@@ -1,7 +1,7 @@
-import { readBuiltIn, readUserFields } from '../activities/built-in-mark';
+import { readBuiltIn, readUserFields } from '../activities/definition/built-in-mark';
 import type { AnyAgent } from '../activities/define-agent';
 import { wholeTeam } from '../activities/delegation/whole-team';
-import { isToolAgent } from '../activities/model-agent-mark';
+import { isToolAgent } from '../activities/definition/model-agent-mark';
 import type { Task } from '../activities/tasks/define-task';
 import { hasTeamDefaults } from '../activities/team/team-mark';
 import { EARLIER_DIGITS, TEAM_DIGITS } from '../core/team/same-team';

@@ -8,7 +8,7 @@ import type { Breakers } from '../activities/breaker/breakers';
 import type { Throttles } from '../activities/throttle';
 import type { Budgets } from '../activities/budget/budgets';
 import type { TemporalReplicas } from '../client/crdt/temporal-replicas';
-import type { PartWriters } from '../activities/part-writers';
+import type { PartWriters } from '../activities/streams/part-writers';
 import type { DailyBudget } from '../core/budget/budget';
 import type { ArtifactStore } from '../storage/artifact-store';
 import type { EffectLedger } from '../storage/ledger/effect-ledger';
@@ -22,7 +22,7 @@ import type { TermChange } from './election/candidate';
 import { electionPrice } from '../client/connection/cloud';
 import { warnOfIgnored, warnOfUnknown } from '../util/warn-of-options';
 import type { TenantBudget } from '../activities/budget/tenant-budget';
-import type { Hooks } from '../activities/hooks';
+import type { Hooks } from '../activities/hooks/hooks';
 import { warnOfNoElection } from './election/warn-of-no-election';
 
 export interface CadreWorkerOptions extends Hooks, TemporalExtensions {

@@ -2,9 +2,9 @@
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { DefaultLogger } from '@temporalio/worker';
 import { agentActivity } from '../../src/activities/agent-activity';
-import { type Answer, type Question, readQuestion } from '../../src/activities/ask';
+import { type Answer, type Question, readQuestion } from '../../src/activities/questions/ask';
 import type { AnyAgent } from '../../src/activities/define-agent';
-import { person } from '../../src/activities/person';
+import { person } from '../../src/activities/questions/person';
 import {
   type QuestionFailure,
   type GivenAnswer,

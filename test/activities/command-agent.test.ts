@@ -3,7 +3,7 @@ import { existsSync, readFileSync, realpathSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
-import { type CommandAgentDefinition, commandAgent } from '../../src/activities/command-agent';
+import { type CommandAgentDefinition, commandAgent } from '../../src/activities/command/command-agent';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { type CallOptions, callAgent } from '../../src/testing/call-agent';
 import { fakeAgentContext } from '../support/agent-context';

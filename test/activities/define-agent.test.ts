@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
-import type { AgentPolicy } from '../../src/activities/agent-policy';
+import type { AgentPolicy } from '../../src/activities/definition/agent-policy';
 import { type AgentDefinition, defineAgent } from '../../src/activities/define-agent';
 import { createActivities } from '../../src/activities/create-activities';
 import { CadreError } from '../../src/core/errors/failures';

@@ -1,10 +1,10 @@
 // The decision about extra attempts, from a task's state to the worker's answer.
 import { deferForOutage, getsExtraAttempts } from '../../src/activities/attempt/extra-attempts';
-import { agentsByName } from '../../src/activities/agents-by-name';
+import { agentsByName } from '../../src/activities/definition/agents-by-name';
 import type { AnyAgent } from '../../src/activities/define-agent';
-import { policiesOf } from '../../src/activities/pin';
+import { policiesOf } from '../../src/activities/saga/pin';
 import { defineTeam } from '../../src/activities/team/define-team';
-import type { AgentPolicy } from '../../src/activities/agent-policy';
+import type { AgentPolicy } from '../../src/activities/definition/agent-policy';
 import { describeFailureHandling } from '../../src/core/engine/failure-handling';
 import { CadreError } from '../../src/core/errors/failures';
 import type { TaskState } from '../../src/core/event-log/state';

@@ -1,7 +1,7 @@
 // `onQuestion` and `onEnd` on a real server. test/guarantees runs them on every path.
 import { ApplicationFailure } from '@temporalio/common';
 import type { EndEvent, QuestionEvent } from '../../src';
-import { person } from '../../src/activities/person';
+import { person } from '../../src/activities/questions/person';
 import { reportFailedHooks } from '../../src/cli-kit/failed-hooks';
 import { Output } from '../../src/cli-kit/output';
 import { failedHooksOf } from '../../src/client/task/failed-hooks';

@@ -1,6 +1,6 @@
 // The order of the parts of one answer, on a live page and in the history.
 import type { LanguageModelV3StreamPart as StreamPart } from '@ai-sdk/provider';
-import { PartWriter } from '../../src/activities/part-writer';
+import { PartWriter } from '../../src/activities/streams/part-writer';
 import { parseEntry } from '../../src/core/streams/entry';
 import type { AnswerContent } from '../../src/core/streams/items';
 import { AnswerView } from '../../src/core/thread/answer-view';

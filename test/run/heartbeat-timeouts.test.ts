@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { ApplicationFailure } from '@temporalio/common';
 import { z } from 'zod';
-import type { AgentPolicy } from '../../src/activities/agent-policy';
+import type { AgentPolicy } from '../../src/activities/definition/agent-policy';
 import { defineAgent } from '../../src/activities/define-agent';
 import type { RunContext } from '../../src/activities/run/run-context';
 import { defineTask } from '../../src/activities/tasks/define-task';

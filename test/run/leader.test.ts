@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ApplicationFailure } from '@temporalio/common';
 import { z } from 'zod';
-import { agentsByName } from '../../src/activities/agents-by-name';
+import { agentsByName } from '../../src/activities/definition/agents-by-name';
 import type { LeaderTerm } from '../../src/activities/election';
 import { decideLocallyActivity } from '../../src/activities/election/decide-locally';
 import { defineTask } from '../../src/activities/tasks/define-task';

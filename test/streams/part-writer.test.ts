@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { PartWriter } from '../../src/activities/part-writer';
-import { PartWriters } from '../../src/activities/part-writers';
+import { PartWriter } from '../../src/activities/streams/part-writer';
+import { PartWriters } from '../../src/activities/streams/part-writers';
 import { valueAt } from '../../src/core/values/json';
 import { type StreamItem, parseEntry } from '../../src/core/streams/entry';
 import type { StreamStore } from '../../src/storage/streams/stream-store';

@@ -1,4 +1,4 @@
-import { WriteRounds } from '../../src/activities/write-rounds';
+import { WriteRounds } from '../../src/activities/streams/write-rounds';
 
 beforeEach(() => jest.useFakeTimers());
 afterEach(() => jest.useRealTimers());

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { BreakerPolicy } from '../../src/activities/breaker/policy';
-import type { AgentPolicy } from '../../src/activities/agent-policy';
+import type { AgentPolicy } from '../../src/activities/definition/agent-policy';
 import type { CadreClient } from '../../src/assembly/cadre-client';
 import type { TaskHandle } from '../../src/assembly/task-handle';
 import type { BreakerState } from '../../src/core/breaker/breaker';

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { generateText, streamText, tool } from 'ai';
 import { z } from 'zod';
-import { file as fileSchema } from '../../src/activities/file';
+import { file as fileSchema } from '../../src/activities/schemas/file';
 import { isRecord } from '../../src/core/values/json';
 import { createAsk } from '../../src/models/ask-model';
 import { NamedRequest } from '../../src/models/file-names/named-request';

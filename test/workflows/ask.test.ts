@@ -1,7 +1,7 @@
 // Agents ask people, on the time-skipping server.
 import { TestCadre } from '../../src/testing/test-cadre';
 import type { TaskHandle } from '../../src/assembly/task-handle';
-import { person } from '../../src/activities/person';
+import { person } from '../../src/activities/questions/person';
 import type { LoggedTaskEvent } from '../../src/core/event-log/projection';
 import { agent, step } from '../support/agents';
 

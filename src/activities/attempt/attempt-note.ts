@@ -5,7 +5,7 @@
 import type { Envelope } from '../../core/attempt/envelope';
 import type { ActRequest } from '../../core/task/activity-payloads';
 import type { AnyAgent } from '../define-agent';
-import { hasWorkspace, recordsAllWork } from '../model-agent-mark';
+import { hasWorkspace, recordsAllWork } from '../definition/model-agent-mark';
 import type { AttemptAddress, AttemptScope } from './scope';
 
 export interface NoteStore {

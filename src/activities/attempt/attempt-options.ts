@@ -10,7 +10,7 @@ import type { Charge } from '../calls/charge';
 import type { Learning } from '../crdt/learning';
 import type { AgentCalls } from '../delegation/agent-calls';
 import type { JobAccess } from '../job-access';
-import type { PartWriters } from '../part-writers';
+import type { PartWriters } from '../streams/part-writers';
 import type { AttemptModelsOptions } from './attempt-models';
 import type { AttemptNote } from './attempt-note';
 import type { StoreRetries } from './store-retries';

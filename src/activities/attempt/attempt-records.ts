@@ -8,7 +8,7 @@ import { idempotencyKey } from '../../core/attempt/envelope';
 import { CadreError } from '../../core/errors/failures';
 import { ownerOfAction } from '../../storage/owner-folder';
 import { addToIndex } from '../../storage/task-index';
-import type { Ask } from '../ask';
+import type { Ask } from '../questions/ask';
 import { AttemptCalls, type CallReport, NO_CALLS } from '../calls/recorded-calls';
 import { type Once, makeOnce, refuseEffect } from '../saga/once';
 import type { AttemptBasis } from './attempt-basis';

@@ -17,7 +17,7 @@ import type { AgentContext } from '../agent-context';
 import { CallGuard } from '../breaker/call-guard';
 import type { ContentProgress } from '../breaker/guard';
 import type { AttemptCalls, CallReport } from '../calls/recorded-calls';
-import { PartWriter } from '../part-writer';
+import { PartWriter } from '../streams/part-writer';
 import type { AttemptBasis } from './attempt-basis';
 import { AttemptClock } from './attempt-clock';
 import { makeAttemptContext } from './attempt-context';

@@ -17,7 +17,7 @@ import { isTurn } from '../../core/thread/turn-of-task';
 import { valueAt } from '../../core/values/json';
 import type { AnyAgent } from '../define-agent';
 import { hasCandidate } from '../election/candidates';
-import { isModelAgent } from '../model-agent-mark';
+import { isModelAgent } from '../definition/model-agent-mark';
 import { hasTeamDefaults } from '../team/team-mark';
 
 /** The pause in ms after each attempt, by its number. A model agent has five attempts by default. */

@@ -1,7 +1,7 @@
 /** Finds the doubts that a replacement inherits: lasting writes of the agents before it, and their rules that it cannot follow. */
 import type { RemainingCall } from '../../core/delegation/call-tally';
 import type { Doubt } from '../../core/delegation/doubts';
-import { readRequiredCalls } from '../model-agent-mark';
+import { readRequiredCalls } from '../definition/model-agent-mark';
 import type { AttemptState } from './attempt-state';
 
 /** The calls of a replacement. */

@@ -9,10 +9,10 @@ import type { EffectLedger, Intent } from '../../storage/ledger/effect-ledger';
 import { readEffect } from '../../storage/ledger/read-effect';
 import { digest } from '../../util/digest';
 import { mapConcurrently } from '../../util/map-concurrently';
-import type { Ask } from '../ask';
+import type { Ask } from '../questions/ask';
 import type { AnyAgent } from '../define-agent';
 import type { EffectCheck } from '../saga/once';
-import { validate } from '../validate';
+import { validate } from '../schemas/validate';
 import type { RemainingCall } from '../../core/delegation/call-tally';
 import { type WriteOutcome, classifyWrite, readWrites } from '../../storage/calls/read-writes';
 

@@ -15,7 +15,7 @@ import type { BreakerDependencies } from './fleet-exchange';
 import { LocalBreaker } from './local-breaker';
 import type { BreakerPolicy } from './policy';
 import { telemetry } from '../telemetry/telemetry';
-import { isModelAgent } from '../model-agent-mark';
+import { isModelAgent } from '../definition/model-agent-mark';
 
 /** Client for the breakers that all workers share. */
 export interface SharedBreakers {

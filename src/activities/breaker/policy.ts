@@ -6,7 +6,7 @@ import { isKey } from '../../core/naming/key';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { OnOpen, ResolvedBreaker } from '../../core/attempt/policy';
 import type { Outcome } from '../../core/errors/outcome';
-import { milliseconds, refuseUnknown } from '../policy-fields';
+import { milliseconds, refuseUnknown } from '../definition/policy-fields';
 
 /**
  * Settings of an agent's circuit breaker. All fields are optional. Durations are milliseconds or strings such

@@ -1,6 +1,6 @@
 import { valueAt } from '../../core/values/json';
 import type { AnyAgent } from '../define-agent';
-import { jsonSchemaOf } from '../json-schema';
+import { jsonSchemaOf } from '../schemas/json-schema';
 
 /** Returns true if the arbiter has a strict schema without the field `input`, which earlier releases did not pass. */
 export function refusesInput(arbiter: AnyAgent | undefined): boolean {

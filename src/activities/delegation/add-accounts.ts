@@ -4,9 +4,9 @@ import type { CallRecord, WorkSource } from '../../core/delegation/types';
 import type { CallStore } from '../../storage/calls/call-places';
 import { readAccount } from '../../storage/calls/read-account';
 import { mapConcurrently } from '../../util/map-concurrently';
-import { hasBuiltInAct } from '../built-in-mark';
+import { hasBuiltInAct } from '../definition/built-in-mark';
 import type { AnyAgent } from '../define-agent';
-import { isModelAgent } from '../model-agent-mark';
+import { isModelAgent } from '../definition/model-agent-mark';
 
 const READS_AT_ONCE = 4;
 

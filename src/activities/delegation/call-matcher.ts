@@ -18,7 +18,7 @@ import { countOf } from '../../core/text/count-of';
 import { MAP_ITEMS_MAXIMUM } from '../../core/delegation/map';
 import { queueRefused } from '../tasks/queue-key';
 import { type Stored, isArtifactReference } from '../../core/values/stored';
-import { isModelAgent } from '../model-agent-mark';
+import { isModelAgent } from '../definition/model-agent-mark';
 
 /** A call that the caller has made. `record`: absent for a new call. */
 export interface MatchedCall {

@@ -7,7 +7,7 @@ import { type Step, agentsOf, kindProblem, planProblems, hasAgent } from '../../
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { store } from '../../storage/stored-values';
 import type { AnyAgent } from '../define-agent';
-import { policiesOf } from '../pin';
+import { policiesOf } from '../saga/pin';
 import type { Task } from '../tasks/define-task';
 import { functionInput } from '../tasks/function-input';
 import { omitUndefined } from '../../core/values/omit-undefined';

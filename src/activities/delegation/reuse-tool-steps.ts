@@ -6,7 +6,7 @@ import type { CallRecord } from '../../core/delegation/types';
 import { canonicalJson, valueAt } from '../../core/values/json';
 import type { Step } from '../../core/task/plan';
 import { load } from '../../storage/stored-values';
-import { isToolAgent } from '../model-agent-mark';
+import { isToolAgent } from '../definition/model-agent-mark';
 import type { CallDependencies } from './prepare-calls';
 
 /** Returns `added`, in which each repeated call has the id and the input of a completed step. */

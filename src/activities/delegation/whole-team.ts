@@ -1,6 +1,6 @@
 import { PERSON } from '../../core/naming/names';
 import type { AnyAgent } from '../define-agent';
-import type * as persons from '../person';
+import type * as persons from '../questions/person';
 import type { Task } from '../tasks/define-task';
 
 /** Adds the delegates of the agents, and the agent that asks the questions of `run`. A listed agent replaces a delegate of its name. */
@@ -13,5 +13,5 @@ export function wholeTeam(agents: readonly AnyAgent[], tasks: readonly Task[] = 
       if (!listed.has(delegate.name) && !team.includes(delegate)) team.push(delegate);
   }
   const asks = tasks.some(({ run }) => run !== undefined) && !team.some(({ name }) => name === PERSON);
-  return asks ? [...team, (require('../person') as typeof persons).person] : team;
+  return asks ? [...team, (require('../questions/person') as typeof persons).person] : team;
 }

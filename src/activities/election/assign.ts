@@ -5,7 +5,7 @@ import type { AssignOutcome, AssignRequest } from '../../core/election/leader-re
 import type { Roster, RosterEntry } from '../../core/attempt/policy';
 import { type LeaderActivity, type LeaderDependencies, leaderActivity } from './leader-activity';
 import type { Role } from './role';
-import { policiesOf } from '../pin';
+import { policiesOf } from '../saga/pin';
 import { type RosterDependencies, makeRoster, readWorkload } from './roster';
 import { hasCandidate, sharedSkills } from './candidates';
 

@@ -1,5 +1,5 @@
 import type { LeaderWork } from '../../core/naming/names';
-import { agentsByName } from '../agents-by-name';
+import { agentsByName } from '../definition/agents-by-name';
 import type { AnyAgent } from '../define-agent';
 import type { Task } from '../tasks/define-task';
 import { tasksByName } from '../tasks/tasks-by-name';

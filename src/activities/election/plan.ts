@@ -1,7 +1,7 @@
 import { CadreError } from '../../core/errors/failures';
 import type { PlanOutcome, PlanRequest } from '../../core/election/leader-requests';
 import { type Plan, agentsOf, kindProblem, validatePlan } from '../../core/task/plan';
-import { policiesOf } from '../pin';
+import { policiesOf } from '../saga/pin';
 import {
   type LeaderActivity,
   type LeaderDependencies,

@@ -3,10 +3,10 @@ import { CadreError } from '../../core/errors/failures';
 import { PERSON } from '../../core/naming/names';
 import type { Step } from '../../core/task/plan';
 import { warnOnce } from '../../util/warn-of-options';
-import type { Ask } from '../ask';
+import type { Ask } from '../questions/ask';
 import type { AnyAgent } from '../define-agent';
 import type { CallAgent } from '../delegation/call';
-import { isModelAgent, listStepOnlyTools, listWriteTools } from '../model-agent-mark';
+import { isModelAgent, listStepOnlyTools, listWriteTools } from '../definition/model-agent-mark';
 
 const ADVICE = "Do that work in a step before the vote, and put its result into the vote's input";
 

@@ -2,10 +2,10 @@ import { agentQueue } from '../../core/naming/names';
 import type { Roster, RosterEntry } from '../../core/attempt/policy';
 import type { Breakers } from '../breaker/breakers';
 import type { AnyAgent } from '../define-agent';
-import { jsonSchemaOf } from '../json-schema';
-import { policiesOf } from '../pin';
+import { jsonSchemaOf } from '../schemas/json-schema';
+import { policiesOf } from '../saga/pin';
 import { omitUndefined } from '../../core/values/omit-undefined';
-import { isToolAgent } from '../model-agent-mark';
+import { isToolAgent } from '../definition/model-agent-mark';
 import type { Workload } from '../../core/election/leader-requests';
 
 /** Agents that make decisions for the leader. They run on the leader's worker, and plans cannot name them. */

@@ -3,7 +3,7 @@ import { type CastBallot, tallyOf } from '../../core/task/vote';
 import { isRecord, valueAt } from '../../core/values/json';
 import { warnOnce } from '../../util/warn-of-options';
 import type { AnyAgent } from '../define-agent';
-import { jsonSchemaOf } from '../json-schema';
+import { jsonSchemaOf } from '../schemas/json-schema';
 
 /** Warns once if all ballots are objects without `choice`, and differ. A field such as `reason` has then split the vote. */
 export function warnOfSplitBallots(

@@ -1,9 +1,9 @@
 import type { Roster } from '../../core/attempt/policy';
 import { warnOnce } from '../../util/warn-of-options';
-import { ANYTHING } from '../agent-fields';
-import { readBuiltIn } from '../built-in-mark';
+import { ANYTHING } from '../definition/agent-fields';
+import { readBuiltIn } from '../definition/built-in-mark';
 import type { AnyAgent } from '../define-agent';
-import { isModelAgent } from '../model-agent-mark';
+import { isModelAgent } from '../definition/model-agent-mark';
 
 /** Warns once if a model plans for agents whose input schemas are not in the roster. */
 export function warnOfMissingInputs(roster: Roster, team: ReadonlyMap<string, AnyAgent>): void {

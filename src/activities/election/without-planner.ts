@@ -4,7 +4,7 @@ import { PERSON } from '../../core/naming/names';
 import type { Plan } from '../../core/task/plan';
 import type { RosterEntry } from '../../core/attempt/policy';
 import type { AnyAgent } from '../define-agent';
-import { jsonSchemaOf } from '../json-schema';
+import { jsonSchemaOf } from '../schemas/json-schema';
 import { firstCharacters } from '../../core/text/one-line';
 
 /** Agent that may get the goal. */

@@ -7,7 +7,7 @@ import { truncate } from '../../core/text/one-line';
 import type { Stored } from '../../core/values/stored';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { load } from '../../storage/stored-values';
-import { validate } from '../validate';
+import { validate } from '../schemas/validate';
 import type { OpenCall, Settled, TaskFunction } from './task-function';
 
 const PROBLEM_LENGTH = 500;

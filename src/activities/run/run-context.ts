@@ -1,6 +1,6 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { Duration } from '@temporalio/common';
-import type { Answer, Question } from '../ask';
+import type { Answer, Question } from '../questions/ask';
 import type { CallAgent, MapTask } from '../delegation/call';
 import type { ScopeFields } from '../../core/task/task-scope';
 

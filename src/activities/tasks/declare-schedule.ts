@@ -3,9 +3,9 @@ import { budgetProblems, readBudget } from '../../core/budget/budget';
 import { CadreError, fieldError } from '../../core/errors/failures';
 import { type FieldProblem, isRecord, valueAt } from '../../core/values/json';
 import type { DeclaredSchedule, Schedule } from '../../core/time/schedule';
-import { validate } from '../validate';
+import { validate } from '../schemas/validate';
 import { type TaskScope, readScope } from '../../core/task/task-scope';
-import { markBuiltIn } from '../built-in-mark';
+import { markBuiltIn } from '../definition/built-in-mark';
 
 const FIELDS: readonly string[] = [
   'cron',

@@ -1,5 +1,5 @@
 import { isRecord } from '../../core/values/json';
-import type { JsonSchema } from '../json-schema';
+import type { JsonSchema } from '../schemas/json-schema';
 import type { Task } from './define-task';
 
 interface ZodNode {

@@ -2,7 +2,7 @@ import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { CadreError } from '../../core/errors/failures';
 import { type FieldPath, writePath, writeReference } from '../../core/task/output-reference';
 import { isRecord, valueAt } from '../../core/values/json';
-import { type JsonSchema, jsonSchemaOf } from '../json-schema';
+import { type JsonSchema, jsonSchemaOf } from '../schemas/json-schema';
 
 declare const VALUE: unique symbol;
 

@@ -2,7 +2,7 @@
 import { CadreError } from '../../core/errors/failures';
 import { warnOnce } from '../../util/warn-of-options';
 import type { AnyAgent } from '../define-agent';
-import { isToolAgent, listNamedHandoffs } from '../model-agent-mark';
+import { isToolAgent, listNamedHandoffs } from '../definition/model-agent-mark';
 
 /** `team` includes the delegates. Throws ConfigInvalid if a handoff names an agent that the team lacks. */
 export function checkNames(team: readonly AnyAgent[]): void {

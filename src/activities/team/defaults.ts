@@ -1,5 +1,5 @@
 /** Resolves which defaults a worker or a test helper runs with, and warns of the deprecated ones. */
-import { readBuiltIn } from '../built-in-mark';
+import { readBuiltIn } from '../definition/built-in-mark';
 import type { AnyAgent } from '../define-agent';
 import type { Task } from '../tasks/define-task';
 import { needsElection } from './default-leadership';

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { jsonSchemaOf } from '../../activities/json-schema';
+import { jsonSchemaOf } from '../../activities/schemas/json-schema';
 import { type CommonFlags, withCommonOptions } from '../../cli-kit/options/connection-options';
 import type { Execute } from '../../cli-kit/execute';
 import { EXIT } from '../../cli-kit/exit';

@@ -5,7 +5,7 @@ import type { SagaFileProblem, SagaText } from '../../client/saga/saga-text';
 import { type Plan, type PlanProblem, kindProblem, planProblems, stepNeeds } from '../../core/task/plan';
 import { type SagaInput, sagaPlan } from '../../core/saga/saga-input';
 import type { AnyAgent } from '../../activities/define-agent';
-import { type JsonSchema, jsonSchemaOf } from '../../activities/json-schema';
+import { type JsonSchema, jsonSchemaOf } from '../../activities/schemas/json-schema';
 import { isRecord } from '../../core/values/json';
 import type { CommonFlags } from '../../cli-kit/options/connection-options';
 import type { Output } from '../../cli-kit/output';

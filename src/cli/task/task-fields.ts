@@ -1,5 +1,5 @@
 /** Parses the input of a task from options such as `--field value`, according to the task's schema. */
-import type { JsonSchema } from '../../activities/json-schema';
+import type { JsonSchema } from '../../activities/schemas/json-schema';
 import { inputSchemaOf } from '../../activities/tasks/input-schema';
 import type { Task } from '../../activities/tasks/define-task';
 import { CadreError, inputInvalid } from '../../core/errors/failures';

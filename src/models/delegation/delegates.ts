@@ -1,15 +1,15 @@
 /** The agents that a model can call or hand over to, and their checks. */
-import { ANYTHING, invalid } from '../../activities/agent-fields';
+import { ANYTHING, invalid } from '../../activities/definition/agent-fields';
 import type { AnyAgent } from '../../activities/define-agent';
 import type { AgentCallOptions } from '../../activities/delegation/call';
-import { refuseUnknown } from '../../activities/policy-fields';
+import { refuseUnknown } from '../../activities/definition/policy-fields';
 import { isRecord, valueAt } from '../../core/values/json';
 import type { Task } from '../../activities/tasks/define-task';
 import { isTask } from '../../activities/tasks/tasks-by-name';
 import { stepPolicyProblems } from '../../core/attempt/policy';
 import { approvalProblems } from '../../core/task/approval';
 import { findHandoff } from '../../activities/team/check-names';
-import { isModelAgent } from '../../activities/model-agent-mark';
+import { isModelAgent } from '../../activities/definition/model-agent-mark';
 import { makeToolName } from './tool-texts';
 
 /** An agent or a task that a model can call, with options for these calls. A task takes no `approval` or `policy`. */

@@ -3,7 +3,7 @@ import type { AgentContext } from '../../activities/agent-context';
 import { readAttemptState } from '../../activities/attempt/attempt-state';
 import type { AnyAgent } from '../../activities/define-agent';
 import type { JobAccess } from '../../activities/job-access';
-import { withToolInputCheck } from '../../activities/model-agent-mark';
+import { withToolInputCheck } from '../../activities/definition/model-agent-mark';
 import { CadreError } from '../../core/errors/failures';
 import { valueAt } from '../../core/values/json';
 import { omitUndefined } from '../../core/values/omit-undefined';

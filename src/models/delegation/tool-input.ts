@@ -1,7 +1,7 @@
 import type { Schema } from 'ai';
-import { ANYTHING, without } from '../../activities/agent-fields';
+import { ANYTHING, without } from '../../activities/definition/agent-fields';
 import type { AnyAgent } from '../../activities/define-agent';
-import type { JsonSchema } from '../../activities/json-schema';
+import type { JsonSchema } from '../../activities/schemas/json-schema';
 import { isRecord } from '../../core/values/json';
 import { aiSdk } from '../ai-sdk';
 import { convertOrWarn } from '../schemas/model-schema';

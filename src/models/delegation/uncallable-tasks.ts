@@ -1,4 +1,4 @@
-import { readBuiltIn } from '../../activities/built-in-mark';
+import { readBuiltIn } from '../../activities/definition/built-in-mark';
 import type { AnyAgent } from '../../activities/define-agent';
 import type { Task } from '../../activities/tasks/define-task';
 import { isTask } from '../../activities/tasks/tasks-by-name';

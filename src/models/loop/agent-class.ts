@@ -2,7 +2,7 @@
  * Runs a `ToolLoopAgent`, or a subclass, with Cadre's settings. All guards and records depend on those settings, and the
  * constructor of a subclass may not pass them on.
  */
-import { invalid } from '../../activities/agent-fields';
+import { invalid } from '../../activities/definition/agent-fields';
 import { CadreError } from '../../core/errors/failures';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { warnOnce } from '../../util/warn-of-options';

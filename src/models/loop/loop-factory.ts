@@ -1,6 +1,6 @@
 /** Checks the model, the tools and the settings of a model agent, and makes its loop from them. */
 import type { AgentContext } from '../../activities/agent-context';
-import { invalid } from '../../activities/agent-fields';
+import { invalid } from '../../activities/definition/agent-fields';
 import type { AnyAgent } from '../../activities/define-agent';
 import { CadreError } from '../../core/errors/failures';
 import { isRecord } from '../../core/values/json';

@@ -3,7 +3,7 @@
  * only with the next call of the model. So an attempt after a wait or a crash gets the same requests from the record.
  */
 import type { ModelMessage, ToolContent } from 'ai';
-import { partWriterOf } from '../../activities/part-writer';
+import { partWriterOf } from '../../activities/streams/part-writer';
 import { CadreError } from '../../core/errors/failures';
 import { digest } from '../../util/digest';
 import { type ProviderApproval, listApprovals } from '../tools/provider-tools';

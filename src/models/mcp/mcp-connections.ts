@@ -11,7 +11,7 @@
  * 5. At most 256 connections of users stay open without calls. The least recently used one is closed first.
  * 6. A request is sent again only if the server has refused it because its session had ended.
  */
-import { optionalPackage } from '../../activities/optional-package';
+import { optionalPackage } from '../../util/optional-package';
 import { orAborted } from '../../core/time/or-aborted';
 import { CadreError, isCadreError } from '../../core/errors/failures';
 import { canonicalJson, valueAt } from '../../core/values/json';

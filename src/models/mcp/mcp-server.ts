@@ -1,8 +1,8 @@
 /** Defines the configuration of an agent's MCP servers, and validates it. */
 import type { AuthProvider, OAuthClientProvider } from '@modelcontextprotocol/client';
 import type { Duration } from '@temporalio/common';
-import { invalid } from '../../activities/agent-fields';
-import { durationMs, refuseUnknown } from '../../activities/policy-fields';
+import { invalid } from '../../activities/definition/agent-fields';
+import { durationMs, refuseUnknown } from '../../activities/definition/policy-fields';
 import { isRecord } from '../../core/values/json';
 import type { ScopeFields } from '../../core/task/task-scope';
 import { RESULT_BYTES } from '../cut-bytes';

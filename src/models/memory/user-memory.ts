@@ -7,7 +7,7 @@
  */
 import { z } from 'zod';
 import type { AgentContext } from '../../activities/agent-context';
-import { invalid } from '../../activities/agent-fields';
+import { invalid } from '../../activities/definition/agent-fields';
 import type { KnowledgeOf } from '../../core/crdt/handles';
 import { FACTS, UNTRUSTED_FACTS, memoryRecordName } from '../../core/crdt/facts';
 import { FIELD_EXPECTED, isContextField } from '../../storage/knowledge/user-key';
@@ -20,7 +20,7 @@ import { ChatMemory, NOT_REPEATED } from './chat-memory';
 import { formatMemory } from './memory-paragraph';
 import { searchFacts } from './search-facts';
 import { type Json, isRecord, valueAt } from '../../core/values/json';
-import { refuseUnknown } from '../../activities/policy-fields';
+import { refuseUnknown } from '../../activities/definition/policy-fields';
 
 interface Fact {
   readonly id: string;

@@ -2,7 +2,7 @@
  * Converts JSON schemas for OpenAI's strict mode, in which answers always match the schema. It supports only
  * some keywords. All fields must be required, and additional properties are not allowed.
  */
-import type { JsonSchema } from '../../activities/json-schema';
+import type { JsonSchema } from '../../activities/schemas/json-schema';
 import { isRecord } from '../../core/values/json';
 
 /** Keywords that need no conversion. */

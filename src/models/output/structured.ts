@@ -4,9 +4,9 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { OutputInterface as Output } from 'ai';
 import type { AgentContext } from '../../activities/agent-context';
-import type { JsonSchema } from '../../activities/json-schema';
+import type { JsonSchema } from '../../activities/schemas/json-schema';
 import { markParsed } from '../../activities/attempt/parsed-values';
-import { validate } from '../../activities/validate';
+import { validate } from '../../activities/schemas/validate';
 import { failureInfo } from '../../core/errors/failure-info';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { removeFence } from '../../core/text/remove-fence';

@@ -1,6 +1,6 @@
 /** Checks the option `calls` of a model agent, and words it for the model. */
-import { invalid } from '../../activities/agent-fields';
-import { refuseUnknown } from '../../activities/policy-fields';
+import { invalid } from '../../activities/definition/agent-fields';
+import { refuseUnknown } from '../../activities/definition/policy-fields';
 import { oneLine } from '../../core/text/one-line';
 import { isRecord } from '../../core/values/json';
 

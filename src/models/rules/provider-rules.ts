@@ -1,6 +1,6 @@
 /** Checks the option `calls` for the tools that a provider runs. */
 import type { ToolSet } from 'ai';
-import { invalid } from '../../activities/agent-fields';
+import { invalid } from '../../activities/definition/agent-fields';
 import { valueAt } from '../../core/values/json';
 import { providerToolNames } from '../tools/provider-tools';
 import type { CallRules } from './call-rules';

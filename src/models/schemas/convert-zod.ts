@@ -1,6 +1,6 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type * as zod from 'zod';
-import type { JsonSchema } from '../../activities/json-schema';
+import type { JsonSchema } from '../../activities/schemas/json-schema';
 import { aiSdk } from '../ai-sdk';
 import { hasOtherThanJson } from './zod3-types';
 

@@ -1,6 +1,6 @@
 /** Rules for the output schemas that Cadre converts. Versions up to 0.5.0 asked for any JSON instead. */
 import type { LanguageModelV3CallOptions } from '@ai-sdk/provider';
-import type { JsonSchema } from '../../activities/json-schema';
+import type { JsonSchema } from '../../activities/schemas/json-schema';
 import { isRecord } from '../../core/values/json';
 
 /** Keys of calls and cassettes recognise a converted schema by these words. */

@@ -1,7 +1,7 @@
 /** Converts the schemas that models see: outputs, and the inputs of delegates and tools. */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import { ANYTHING } from '../../activities/agent-fields';
-import { type JsonSchema, jsonSchemaOf } from '../../activities/json-schema';
+import { ANYTHING } from '../../activities/definition/agent-fields';
+import { type JsonSchema, jsonSchemaOf } from '../../activities/schemas/json-schema';
 import { warnOnce } from '../../util/warn-of-options';
 import { convertZod } from './convert-zod';
 

@@ -9,7 +9,7 @@ import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { ModelMessage } from 'ai';
 import type { AgentContext } from '../../activities/agent-context';
 import { readAttemptState } from '../../activities/attempt/attempt-state';
-import { partWriterOf } from '../../activities/part-writer';
+import { partWriterOf } from '../../activities/streams/part-writer';
 import { CadreError } from '../../core/errors/failures';
 import type { History, Reply, SentText, StartedTurn } from '../../core/thread/records';
 import { toEndingFields } from '../../core/thread/stop-reason';

@@ -1,4 +1,4 @@
-import { copyParsed } from '../../activities/validate';
+import { copyParsed } from '../../activities/schemas/validate';
 import { aiSdk } from '../ai-sdk';
 import { RETURNS_JSON } from './tool-output';
 import type { AiTool } from './tool-types';

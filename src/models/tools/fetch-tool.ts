@@ -3,7 +3,7 @@ import { isIP } from 'node:net';
 import { TextDecoder } from 'node:util';
 import type { Duration } from '@temporalio/common';
 import type * as zod from 'zod';
-import { durationMs } from '../../activities/policy-fields';
+import { durationMs } from '../../activities/definition/policy-fields';
 import { fieldError } from '../../core/errors/failures';
 import { isRecord, shownJson } from '../../core/values/json';
 import { decodeLabelled } from '../../util/files/text-file';
@@ -18,7 +18,7 @@ import {
 } from '../../util/checked-fetch';
 import { hostOf } from '../../util/pinned-request';
 import { ModelVisibleError } from './model-visible-error';
-import { markBuiltIn } from '../../activities/built-in-mark';
+import { markBuiltIn } from '../../activities/definition/built-in-mark';
 
 /** Options of {@link fetchTool}. All are optional. */
 export interface FetchToolOptions {

@@ -25,7 +25,7 @@ import {
   withOpened,
 } from './inside-root';
 import { ModelVisibleError } from './model-visible-error';
-import { markBuiltIn } from '../../activities/built-in-mark';
+import { markBuiltIn } from '../../activities/definition/built-in-mark';
 
 export interface FileToolOptions {
   /** The folder. The model can read all of its files, including hidden ones, and nothing outside. */

@@ -2,7 +2,7 @@
  * Keeps a fork from repeating a write unnoticed. A tool without `compensate` is no step, so only the journal of the
  * original task shows that it has run.
  */
-import type { Ask } from '../../activities/ask';
+import type { Ask } from '../../activities/questions/ask';
 import { isRecord } from '../../core/values/json';
 import type { RestartedAgent } from '../../core/task/activity-payloads';
 import { CallJournal } from '../../storage/calls/call-journal';

@@ -1,8 +1,8 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import { invalid } from '../../activities/agent-fields';
-import type { JsonSchema } from '../../activities/json-schema';
-import { refuseUnknown } from '../../activities/policy-fields';
-import { validate } from '../../activities/validate';
+import { invalid } from '../../activities/definition/agent-fields';
+import type { JsonSchema } from '../../activities/schemas/json-schema';
+import { refuseUnknown } from '../../activities/definition/policy-fields';
+import { validate } from '../../activities/schemas/validate';
 import { CadreError } from '../../core/errors/failures';
 import { isRecord } from '../../core/values/json';
 import { aiSdk } from '../ai-sdk';

@@ -1,5 +1,5 @@
 /** Connects a tool of the AI SDK, 6 or 7, to {@link callTool}. */
-import { partWriterOf } from '../../activities/part-writer';
+import { partWriterOf } from '../../activities/streams/part-writer';
 import type { AgentLike } from '../../activities/tasks/step';
 import { assertNever } from '../../core/values/json';
 import { untrusted } from '../../util/untrusted';

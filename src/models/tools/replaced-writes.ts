@@ -1,5 +1,5 @@
 /** Decides what a replacement does with a call of a write tool that the failed agent has used. */
-import type { Ask } from '../../activities/ask';
+import type { Ask } from '../../activities/questions/ask';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { callKey } from '../../storage/calls/call-journal';
 import type { ToolRun } from './tool-run';

@@ -10,7 +10,7 @@
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { AgentContext } from '../../activities/agent-context';
-import type { Answer, Ask, Question } from '../../activities/ask';
+import type { Answer, Ask, Question } from '../../activities/questions/ask';
 import { canonicalJson } from '../../core/values/json';
 import { linkToOwner, ownerOfAction } from '../../storage/owner-folder';
 import type { AttemptState } from '../../activities/attempt/attempt-state';

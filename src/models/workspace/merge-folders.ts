@@ -1,12 +1,12 @@
 import { z } from 'zod';
 import { type Agent, defineAgent } from '../../activities/define-agent';
-import { folder } from '../../activities/folder';
+import { folder } from '../../activities/schemas/folder';
 import { CadreError } from '../../core/errors/failures';
 import type { StoredFolder } from '../../core/values/stored-folder';
 import { mergeVersions } from '../../storage/folder/merge';
 import { FolderVersion } from '../../storage/folder/version';
 import { listPaths } from './workspace';
-import { markBuiltIn } from '../../activities/built-in-mark';
+import { markBuiltIn } from '../../activities/definition/built-in-mark';
 
 /** An alias can be spelt out in a user's declarations, unlike an interface that is not exported. */
 type Versions = {

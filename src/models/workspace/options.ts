@@ -1,9 +1,9 @@
 /** The option `workspace` of a model agent. */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { Duration } from '@temporalio/common';
-import { ANYTHING, invalid } from '../../activities/agent-fields';
-import { jsonSchemaOf } from '../../activities/json-schema';
-import { durationMs, refuseUnknown } from '../../activities/policy-fields';
+import { ANYTHING, invalid } from '../../activities/definition/agent-fields';
+import { jsonSchemaOf } from '../../activities/schemas/json-schema';
+import { durationMs, refuseUnknown } from '../../activities/definition/policy-fields';
 import { isRecord } from '../../core/values/json';
 import { type StoredFolder, type WithWorkspace, isWithWorkspace } from '../../core/values/stored-folder';
 import type { PromptFunction } from '../prompt-functions';
@@ -11,7 +11,7 @@ import { checkRights } from '../tools/model-tools';
 import type { ToolRights } from '../tools/tool-types';
 import { FILE_TOOLS } from './file-tools';
 import type { Sandbox } from './sandboxes/sandbox';
-import { markBuiltIn } from '../../activities/built-in-mark';
+import { markBuiltIn } from '../../activities/definition/built-in-mark';
 
 export interface WorkspaceOptions<Input = unknown> {
   /**

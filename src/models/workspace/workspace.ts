@@ -9,7 +9,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { z } from 'zod';
 import type { AgentContext } from '../../activities/agent-context';
-import { invalid } from '../../activities/agent-fields';
+import { invalid } from '../../activities/definition/agent-fields';
 import { failureInfo } from '../../core/errors/failure-info';
 import {
   type StoredFolder,

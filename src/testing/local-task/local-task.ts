@@ -1,7 +1,7 @@
 /** Prepares a task of the configuration for runs in the test process. `callTask` and `crashTest` share it. */
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { DefaultLogger } from '@temporalio/worker';
-import { agentsByName } from '../../activities/agents-by-name';
+import { agentsByName } from '../../activities/definition/agents-by-name';
 import { Budgets } from '../../activities/budget/budgets';
 import type { SendToAccount } from '../../activities/budget/local-account';
 import type { AnyAgent } from '../../activities/define-agent';
@@ -10,7 +10,7 @@ import { LocalRun } from '../../activities/local-run/local-run';
 import { type LocalTeam, localTeam } from '../../activities/local-run/local-team';
 import type { RunRecord } from '../../activities/local-run/run-record';
 import { rebindModels } from '../../activities/attempt/attempt-models';
-import { checkedPolicies } from '../../activities/pin';
+import { checkedPolicies } from '../../activities/saga/pin';
 import type { FunctionCache } from '../../activities/run/function-cache';
 import { queueField } from '../../activities/tasks/queue-key';
 import { planFunction } from '../../activities/run/function-plan';
@@ -40,7 +40,7 @@ import { Isolation } from '../../activities/local-run/isolation';
 import { type LocalSaves, memoryOf } from '../save-knowledge';
 import { localMap } from './local-map';
 import { RowPlanner } from '../../features/batch/worker/row-planner';
-import { keepActMark } from '../../activities/built-in-mark';
+import { keepActMark } from '../../activities/definition/built-in-mark';
 import { resolveDefaults, warnOfDeprecated } from '../../activities/team/defaults';
 
 /** Options that `callTask` and `crashTest` have in common. */

@@ -2,10 +2,10 @@
  * Computes the hashes that earlier releases gave a team. Their formula included the texts of Cadre's own agents, which
  * are in `earlier-releases.json`. Never edit that file: stored evaluations and batches depend on each character.
  */
-import { readBuiltIn, readUserFields } from '../../activities/built-in-mark';
+import { readBuiltIn, readUserFields } from '../../activities/definition/built-in-mark';
 import type { AnyAgent } from '../../activities/define-agent';
-import { without } from '../../activities/agent-fields';
-import { jsonSchemaOf } from '../../activities/json-schema';
+import { without } from '../../activities/definition/agent-fields';
+import { jsonSchemaOf } from '../../activities/schemas/json-schema';
 import type { Task } from '../../activities/tasks/define-task';
 import { canonicalJson } from '../../core/values/json';
 import { digest } from '../../util/digest';

@@ -1,4 +1,4 @@
-import { readBuiltIn } from '../../activities/built-in-mark';
+import { readBuiltIn } from '../../activities/definition/built-in-mark';
 import type { AnyAgent } from '../../activities/define-agent';
 import { LEADER_AGENTS } from '../../activities/election/roster';
 import { warnOnce } from '../../util/warn-of-options';

@@ -1,6 +1,6 @@
 /** Options that give a Temporal worker its slots. */
 import type { WorkerOptions } from '@temporalio/worker';
-import { hasWorkspace, isModelAgent } from '../../activities/model-agent-mark';
+import { hasWorkspace, isModelAgent } from '../../activities/definition/model-agent-mark';
 import { CadreError } from '../../core/errors/failures';
 import { GatedSlots } from '../election/gated-slots';
 import { CONCURRENCY, type Settled } from '../worker-options';

@@ -3,7 +3,7 @@ import { ApplicationFailure } from '@temporalio/common';
 import { MockActivityEnvironment } from '@temporalio/testing';
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { z } from 'zod';
-import { person } from '../../../src/activities/person';
+import { person } from '../../../src/activities/questions/person';
 import { type AnyAgent, defineAgent } from '../../../src/activities/define-agent';
 import { type LeaderTerm, createLeaderActivities } from '../../../src/activities/election';
 import type { LeaderDependencies } from '../../../src/activities/election/leader-activity';

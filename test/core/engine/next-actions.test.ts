@@ -1,4 +1,4 @@
-import { policiesOf } from '../../../src/activities/pin';
+import { policiesOf } from '../../../src/activities/saga/pin';
 import { nextActions } from '../../../src/core/engine/next-actions';
 import type { TaskEvent } from '../../../src/core/event-log/event';
 import { foldTask } from '../../../src/core/event-log/fold';

@@ -1,4 +1,4 @@
-import { readQuestion } from '../../../src/activities/ask';
+import { readQuestion } from '../../../src/activities/questions/ask';
 import { makePurposeField, readPurpose, withPurpose } from '../../../src/core/task/question-purpose';
 import { questionHash } from '../../../src/core/task/questions';
 

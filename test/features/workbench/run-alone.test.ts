@@ -3,7 +3,7 @@ import { createOpenAI } from '@ai-sdk/openai';
 import { ToolLoopAgent } from 'ai';
 import { z } from 'zod';
 import type { AnyAgent } from '../../../src/activities/define-agent';
-import { person } from '../../../src/activities/person';
+import { person } from '../../../src/activities/questions/person';
 import type { Task } from '../../../src/activities/tasks/define-task';
 import { researchTeam } from '../../../src/entries/research';
 import { listAgentForms, makeAgentTask } from '../../../src/features/workbench/server/run-alone';

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { jsonSchemaOf } from '../../../src/activities/json-schema';
+import { jsonSchemaOf } from '../../../src/activities/schemas/json-schema';
 import { strictSchema } from '../../../src/models/output/strict-schema';
 
 const city = z.object({ name: z.string() });

@@ -1,5 +1,5 @@
 import { defineTeam } from '../../../src';
-import type { QuestionEvent } from '../../../src/activities/hooks';
+import type { QuestionEvent } from '../../../src/activities/hooks/hooks';
 import { CadreClient } from '../../../src/assembly/cadre-client';
 import { CadreWorker } from '../../../src/assembly/cadre-worker';
 import { startServerCadre } from '../../support/server-cadre';

@@ -4,7 +4,7 @@
  */
 import type { AgentContext } from '../../../src';
 import type { WithBoard } from '../../../src/activities/board/board';
-import type { QuestionEvent } from '../../../src/activities/hooks';
+import type { QuestionEvent } from '../../../src/activities/hooks/hooks';
 import type { RunContext } from '../../../src/activities/run/run-context';
 import type { CadreClient } from '../../../src/assembly/cadre-client';
 import type { ScriptedReply, ScriptedRequest } from '../../../src/testing/scripted-model';

@@ -1,7 +1,7 @@
 // Undoes the steps of failed tasks. Runs on the time-skipping server, so that waits between attempts take no
 // time.
 import { ApplicationFailure } from '@temporalio/common';
-import type { CompensationPolicy } from '../../../src/activities/agent-policy';
+import type { CompensationPolicy } from '../../../src/activities/definition/agent-policy';
 import type { Undo } from '../../../src/activities/define-agent';
 import { TaskFailedError } from '../../../src/client/task/task-failed-error';
 import type { TaskHandle } from '../../../src/assembly/task-handle';

@@ -1,4 +1,4 @@
-import type { PartWriters } from '../../../activities/part-writers';
+import type { PartWriters } from '../../../activities/streams/part-writers';
 import type { CountsLine, RangeCounts } from '../../../core/streams/counts-line';
 import { streamName } from '../../../storage/streams/stream-name';
 import type { BatchInput } from '../core/batch';

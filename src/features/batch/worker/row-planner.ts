@@ -5,7 +5,7 @@ import { makeGoal } from '../../../core/task/input';
 import { stepNeeds, type Plan, validatePlan } from '../../../core/task/plan';
 import type { TaskState } from '../../../core/event-log/state';
 import type { AnyAgent } from '../../../activities/define-agent';
-import { checkedPolicies } from '../../../activities/pin';
+import { checkedPolicies } from '../../../activities/saga/pin';
 import { type Task, planOf } from '../../../activities/tasks/define-task';
 import { taskNamed } from '../../../activities/tasks/tasks-by-name';
 import { queueRefused } from '../../../activities/tasks/queue-key';

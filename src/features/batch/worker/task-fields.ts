@@ -2,7 +2,7 @@ import { CadreError } from '../../../core/errors/failures';
 import { fileFieldOf } from '../../../core/values/file-field';
 import { folded } from '../../../core/text/folded';
 import { isRecord } from '../../../core/values/json';
-import type { JsonSchema } from '../../../activities/json-schema';
+import type { JsonSchema } from '../../../activities/schemas/json-schema';
 import type { Task } from '../../../activities/tasks/define-task';
 import { inputSchemaOf } from '../../../activities/tasks/input-schema';
 

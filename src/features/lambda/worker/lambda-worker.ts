@@ -11,7 +11,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Duration } from '@temporalio/common';
 import { NativeConnection } from '@temporalio/worker';
 import type { CadreConfig } from '../../../activities/define-config';
-import { durationMs } from '../../../activities/policy-fields';
+import { durationMs } from '../../../activities/definition/policy-fields';
 import { resolveConnection, withConnectionPlugins } from '../../../client/connection/connection';
 import { CadreError } from '../../../core/errors/failures';
 import type { Role } from '../../../core/team/roles';

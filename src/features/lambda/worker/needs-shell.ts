@@ -1,5 +1,5 @@
 import type { AnyAgent } from '../../../activities/define-agent';
-import { usesDefaultSandbox } from '../../../activities/model-agent-mark';
+import { usesDefaultSandbox } from '../../../activities/definition/model-agent-mark';
 import { checkJustBash } from '../../../models/workspace/sandboxes/just-bash';
 
 /**

@@ -1,7 +1,7 @@
 /** The activities of the workflow of a `map`. They keep no state, and the batch owns what they store. */
 import { Context } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
-import type { PartWriters } from '../../../activities/part-writers';
+import type { PartWriters } from '../../../activities/streams/part-writers';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { countOf } from '../../../core/text/count-of';
 import { type MapRequest, mapBatchId } from '../../../core/delegation/map';

@@ -2,7 +2,7 @@
 import type { LanguageModelV3CallOptions } from '@ai-sdk/provider';
 import { checkInput } from '../../../activities/agent-activity';
 import type { AgentContext } from '../../../activities/agent-context';
-import { readUserFields } from '../../../activities/built-in-mark';
+import { readUserFields } from '../../../activities/definition/built-in-mark';
 import type { AnyAgent } from '../../../activities/define-agent';
 import { wholeTeam } from '../../../activities/delegation/whole-team';
 import { deepCopy } from '../../../core/values/deep-copy';

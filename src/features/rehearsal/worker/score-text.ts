@@ -2,11 +2,11 @@
 import { ApplicationFailure } from '@temporalio/common';
 import type { AgentContext } from '../../../activities/agent-context';
 import { NO_MODELS } from '../../../activities/attempt/attempt-models';
-import { readBuiltIn } from '../../../activities/built-in-mark';
+import { readBuiltIn } from '../../../activities/definition/built-in-mark';
 import type { AnyAgent } from '../../../activities/define-agent';
 import { wholeTeam } from '../../../activities/delegation/whole-team';
 import { Learning, NO_KNOWLEDGE } from '../../../activities/crdt/learning';
-import { validate } from '../../../activities/validate';
+import { validate } from '../../../activities/schemas/validate';
 import { CadreError, inputInvalid } from '../../../core/errors/failures';
 import { valueAt } from '../../../core/values/json';
 import { type Score, scoreOf } from '../../evaluation/client/score-of';

@@ -4,7 +4,7 @@
  */
 import type { ModelMessage } from 'ai';
 import { checkInput } from '../../../activities/agent-activity';
-import { isModelAgent, recordsAllWork } from '../../../activities/model-agent-mark';
+import { isModelAgent, recordsAllWork } from '../../../activities/definition/model-agent-mark';
 import { openJournalOf } from '../../../client/task/effects';
 import { type TaskState, planStep } from '../../../core/event-log/state';
 import type { Step } from '../../../core/task/plan';

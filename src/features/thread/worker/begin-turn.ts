@@ -2,7 +2,7 @@
 import { log } from '@temporalio/activity';
 import { checkInput } from '../../../activities/agent-activity';
 import type { AnyAgent } from '../../../activities/define-agent';
-import { isModelAgent } from '../../../activities/model-agent-mark';
+import { isModelAgent } from '../../../activities/definition/model-agent-mark';
 import { hasTeamDefaults } from '../../../activities/team/team-mark';
 import { omitUndefined } from '../../../core/values/omit-undefined';
 import type { Plan } from '../../../core/task/plan';

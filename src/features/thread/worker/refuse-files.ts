@@ -1,6 +1,6 @@
 /** Refuses a message with a file that the agent's model cannot read. Other agents get every file that exists. */
 import type { AnyAgent } from '../../../activities/define-agent';
-import { isModelAgent } from '../../../activities/model-agent-mark';
+import { isModelAgent } from '../../../activities/definition/model-agent-mark';
 import type { FailureInfo } from '../../../core/errors/failures';
 import type { StoredFile } from '../../../core/values/stored-file';
 import { readChecked } from '../../../models/act';

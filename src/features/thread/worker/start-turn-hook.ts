@@ -7,7 +7,7 @@
  * 3. Its input has only ids.
  */
 import { WorkflowExecutionAlreadyStartedError } from '@temporalio/client';
-import { reportFailedHook } from '../../../activities/hook-activities';
+import { reportFailedHook } from '../../../activities/hooks/hook-activities';
 import { callerSpan } from '../../../client/caller-span';
 import { failureInfo } from '../../../core/errors/failure-info';
 import { HOOK_WORKFLOW, TURN_HOOK_MEMO, turnHookId } from '../../../core/hooks/hook-names';

@@ -4,8 +4,8 @@
  * An attempt checks for a deletion before it reads the turn. A deletion that begins later waits for that attempt.
  */
 import { activityInfo, log } from '@temporalio/activity';
-import { activityOf } from '../../../activities/hook-activities';
-import type { Hooks, TurnEndEvent } from '../../../activities/hooks';
+import { activityOf } from '../../../activities/hooks/hook-activities';
+import type { Hooks, TurnEndEvent } from '../../../activities/hooks/hooks';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { CadreError } from '../../../core/errors/failures';
 import { HOOK_ACTIVITIES, turnHookId } from '../../../core/hooks/hook-names';

@@ -1,9 +1,9 @@
 /** Describes the team for its graph. Definitions can hold secrets, so only named fields are copied. */
-import { readBuiltIn } from '../../../activities/built-in-mark';
+import { readBuiltIn } from '../../../activities/definition/built-in-mark';
 import type { AnyAgent } from '../../../activities/define-agent';
 import { wholeTeam } from '../../../activities/delegation/whole-team';
 import { LEADER_AGENTS } from '../../../activities/election/roster';
-import { isToolAgent } from '../../../activities/model-agent-mark';
+import { isToolAgent } from '../../../activities/definition/model-agent-mark';
 import type { Task } from '../../../activities/tasks/define-task';
 import { isTask } from '../../../activities/tasks/tasks-by-name';
 import { fallbackOf } from '../../../core/attempt/policy';

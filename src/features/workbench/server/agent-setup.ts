@@ -1,5 +1,5 @@
 /** Reads the settings of model agents for display. Options can hold secrets, so only named fields are copied. */
-import { readBuiltIn } from '../../../activities/built-in-mark';
+import { readBuiltIn } from '../../../activities/definition/built-in-mark';
 import type { AnyAgent } from '../../../activities/define-agent';
 import { isRecord, valueAt } from '../../../core/values/json';
 import { kebabCase } from '../../../core/text/kebab-case';

@@ -1,6 +1,6 @@
 import type { AnyAgent } from '../../../activities/define-agent';
-import { jsonSchemaOf } from '../../../activities/json-schema';
-import { readBuiltIn } from '../../../activities/built-in-mark';
+import { jsonSchemaOf } from '../../../activities/schemas/json-schema';
+import { readBuiltIn } from '../../../activities/definition/built-in-mark';
 import { isRecord, valueAt } from '../../../core/values/json';
 import { omitUndefined } from '../../../core/values/omit-undefined';
 import type { ChatAgent } from '../chat-api';

@@ -1,7 +1,7 @@
 /** Decides if an agent that runs alone needs an approval. A rule that depends on a caller's run counts as a yes. */
-import { hasBuiltInAct, readBuiltIn } from '../../../activities/built-in-mark';
+import { hasBuiltInAct, readBuiltIn } from '../../../activities/definition/built-in-mark';
 import type { AnyAgent } from '../../../activities/define-agent';
-import { listNamedHandoffs } from '../../../activities/model-agent-mark';
+import { listNamedHandoffs } from '../../../activities/definition/model-agent-mark';
 import type { Task } from '../../../activities/tasks/define-task';
 import { fallbackOf } from '../../../core/attempt/policy';
 import { APPROVAL_VALID_FOR, type Approval } from '../../../core/task/approval';

@@ -1,9 +1,9 @@
 /** Runs one agent as an ordinary task, whose plan has one step. */
-import { readBuiltIn } from '../../../activities/built-in-mark';
+import { readBuiltIn } from '../../../activities/definition/built-in-mark';
 import type { AnyAgent } from '../../../activities/define-agent';
-import { jsonSchemaOf } from '../../../activities/json-schema';
+import { jsonSchemaOf } from '../../../activities/schemas/json-schema';
 import { hasTeamDefaults } from '../../../activities/team/team-mark';
-import { validate } from '../../../activities/validate';
+import { validate } from '../../../activities/schemas/validate';
 import type { CadreClient, StartOptions } from '../../../assembly/cadre-client';
 import { inputInvalid, isCadreError } from '../../../core/errors/failures';
 import { newTaskId } from '../../../core/naming/names';

@@ -1,7 +1,7 @@
 /** Answers the page's requests with a {@link CadreClient}. */
 import { type Task, checkedTaskInput } from '../../../activities/tasks/define-task';
 import type { AnyAgent } from '../../../activities/define-agent';
-import { jsonSchemaOf } from '../../../activities/json-schema';
+import { jsonSchemaOf } from '../../../activities/schemas/json-schema';
 import type { HalfDoneRow } from '../../batch/client';
 import { inputOfRun } from '../../batch/client/batch-workflow';
 import { readRow } from '../../batch/client/read-row';

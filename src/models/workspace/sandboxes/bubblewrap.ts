@@ -14,7 +14,7 @@ import type { Readable } from 'node:stream';
 import { CadreError, fieldError } from '../../../core/errors/failures';
 import { type LocalFolders, LocalSession } from './local-session';
 import type { Sandbox, SandboxCommand } from './sandbox';
-import { markBuiltIn } from '../../../activities/built-in-mark';
+import { markBuiltIn } from '../../../activities/definition/built-in-mark';
 
 export interface BubblewrapOptions {
   /**

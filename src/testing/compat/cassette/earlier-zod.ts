@@ -1,5 +1,5 @@
 /** Versions up to 0.5.0 sent no schema for an output or a delegate with Zod before 4.2. */
-import { without } from '../../../activities/agent-fields';
+import { without } from '../../../activities/definition/agent-fields';
 import { canonicalJson, isRecord, valueAt } from '../../../core/values/json';
 import { ANSWER_DESCRIPTION } from '../../../models/output/answer-tool';
 import { removeConverted } from '../../../models/schemas/converted-output';

@@ -3,7 +3,7 @@ import { NativeConnection } from '@temporalio/worker';
 import { z } from 'zod';
 import { hasRedis, startRedis } from '../../../../scripts/redis-server';
 import { defineAgent, defineTask, modelAgent } from '../../../../src';
-import { person } from '../../../../src/activities/person';
+import { person } from '../../../../src/activities/questions/person';
 import { CadreClient } from '../../../../src/assembly/cadre-client';
 import { CadreWorker } from '../../../../src/assembly/cadre-worker';
 import { connect } from '../../../../src/client/connection/connection';

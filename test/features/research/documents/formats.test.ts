@@ -1,7 +1,7 @@
 import { copyFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { locatorOf } from '../../../../src/features/research/worker/documents/locator';
-import { optionalPackage } from '../../../../src/activities/optional-package';
+import { optionalPackage } from '../../../../src/util/optional-package';
 import { blocksOfLines } from '../../../../src/features/research/worker/documents/pdf-layout';
 import { unpackedBytes } from '../../../../src/features/research/worker/documents/zip';
 import { runInWorkerThread } from '../../../../src/features/research/worker/worker-thread-pool';

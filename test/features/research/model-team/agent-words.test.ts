@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { jsonSchemaOf } from '../../../../src/activities/json-schema';
+import { jsonSchemaOf } from '../../../../src/activities/schemas/json-schema';
 import { describeType } from '../../../../src/features/research/worker/model-team/agent-words';
 
 test('the schema of an input is shown as a short type', () => {

@@ -7,7 +7,7 @@ import { ApplicationFailure } from '@temporalio/common';
 import { NativeConnection, Worker } from '@temporalio/worker';
 import { z } from 'zod';
 import { defineTask, defineTeam, modelAgent } from '../../../../src';
-import { agentsByName } from '../../../../src/activities/agents-by-name';
+import { agentsByName } from '../../../../src/activities/definition/agents-by-name';
 import { wholeTeam } from '../../../../src/activities/delegation/whole-team';
 import { CadreClient } from '../../../../src/assembly/cadre-client';
 import { CadreWorker } from '../../../../src/assembly/cadre-worker';

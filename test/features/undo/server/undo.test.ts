@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { NativeConnection } from '@temporalio/worker';
 import { z } from 'zod';
 import type { AgentDefinition } from '../../../../src/activities/define-agent';
-import { person } from '../../../../src/activities/person';
+import { person } from '../../../../src/activities/questions/person';
 import { defineTask } from '../../../../src/activities/tasks/define-task';
 import type { CadreClient } from '../../../../src/assembly/cadre-client';
 import { CadreWorker } from '../../../../src/assembly/cadre-worker';

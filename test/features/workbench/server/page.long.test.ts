@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Locator, Page } from 'playwright-core';
 import { z } from 'zod';
 import type { AgentContext } from '../../../../src/activities/agent-context';
-import { file } from '../../../../src/activities/file';
+import { file } from '../../../../src/activities/schemas/file';
 import { defineTask } from '../../../../src/activities/tasks/define-task';
 import { step as planned } from '../../../../src/activities/tasks/step';
 import type { StartOptions } from '../../../../src/assembly/cadre-client';

@@ -13,7 +13,7 @@ import { analysis } from './analysis';
 import { countOf } from '../../../../core/text/count-of';
 import { indexFolder } from './index-folder';
 import { planWithoutPlanner } from '../../../../activities/election/without-planner';
-import { person } from '../../../../activities/person';
+import { person } from '../../../../activities/questions/person';
 import { research } from './research';
 import { writer } from './writer';
 

@@ -1,6 +1,6 @@
 import { oneLine } from '../../../../core/text/one-line';
 import { readHtml } from './html';
-import { optionalPackage } from '../../../../activities/optional-package';
+import { optionalPackage } from '../../../../util/optional-package';
 import type { ReadDocument } from './document';
 import { unpackedBytes } from './zip';
 

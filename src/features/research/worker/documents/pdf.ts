@@ -1,5 +1,5 @@
 import { oneLine } from '../../../../core/text/one-line';
-import { optionalPackage } from '../../../../activities/optional-package';
+import { optionalPackage } from '../../../../util/optional-package';
 import { blocksOfLines } from './pdf-layout';
 import { type PdfItem, type PdfLine, linesOfItems } from './pdf-lines';
 import type { Block, ReadDocument } from './document';

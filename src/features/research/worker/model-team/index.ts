@@ -6,7 +6,7 @@ import { modelAnalysis } from './analysis';
 import { modelPlanner } from './planner';
 import { modelResearch } from './research';
 import { modelWriter, plainWriter } from './writer';
-import { markBuiltIn } from '../../../../activities/built-in-mark';
+import { markBuiltIn } from '../../../../activities/definition/built-in-mark';
 
 /** Versions of the built-in agents that use a model, by the name of the agent that they replace. */
 const UPGRADES = {

@@ -1,10 +1,10 @@
-import { toApplicationFailure } from '../core/errors/failure-info';
-import { CadreError } from '../core/errors/failures';
-import { type ResolvedPolicy, fallbackOf } from '../core/attempt/policy';
-import type { PinOutcome, PinRequest } from '../core/task/activity-payloads';
-import { type Plan, agentsOf, kindProblem, validatePlan } from '../core/task/plan';
-import type { AnyAgent } from './define-agent';
-import { isModelAgent, readGatedAgents } from './model-agent-mark';
+import { toApplicationFailure } from '../../core/errors/failure-info';
+import { CadreError } from '../../core/errors/failures';
+import { type ResolvedPolicy, fallbackOf } from '../../core/attempt/policy';
+import type { PinOutcome, PinRequest } from '../../core/task/activity-payloads';
+import { type Plan, agentsOf, kindProblem, validatePlan } from '../../core/task/plan';
+import type { AnyAgent } from '../define-agent';
+import { isModelAgent, readGatedAgents } from '../definition/model-agent-mark';
 
 /** Local activity that returns the policies of a saga's agents. Fails with AgentUnknown. */
 export type PinActivity = (request: PinRequest) => Promise<PinOutcome>;

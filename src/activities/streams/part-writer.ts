@@ -1,7 +1,7 @@
 /** Writes the live output of one attempt. Only an invalid data part throws, and only `end` waits for the store. */
 import { randomBytes } from 'node:crypto';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { omitUndefined } from '../core/values/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import {
   type DataItem,
   type PieceItem,
@@ -10,16 +10,16 @@ import {
   type StreamMark,
   type ToolOutcome,
   formatEntry,
-} from '../core/streams/entry';
-import { type AnswerContent, answerItems, limitValue, resultItem } from '../core/streams/items';
-import type { UiPart } from '../core/streams/ui-part';
-import type { StoredGroup } from '../core/thread/finish-answer';
+} from '../../core/streams/entry';
+import { type AnswerContent, answerItems, limitValue, resultItem } from '../../core/streams/items';
+import type { UiPart } from '../../core/streams/ui-part';
+import type { StoredGroup } from '../../core/thread/finish-answer';
 import { ChatOutput } from './chat-output';
 import { PartScope, isPart } from './part-scope';
-import type { AgentContext } from './agent-context';
+import type { AgentContext } from '../agent-context';
 import type { PartWriters } from './part-writers';
 import type { WriteRounds } from './write-rounds';
-import { pause } from '../util/waiting';
+import { pause } from '../../util/waiting';
 
 /** Number of unsent characters from which further output is dropped. */
 const BUFFER_MAXIMUM = 4 * 1024 * 1024;

@@ -1,6 +1,6 @@
 /** Helpers to define kinds of agents that have additional fields, such as `commandAgent`. */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import { type CadreError, fieldError } from '../core/errors/failures';
+import { type CadreError, fieldError } from '../../core/errors/failures';
 
 /** Schema that accepts any value and returns it unchanged. */
 export const ANYTHING: StandardSchemaV1 = {

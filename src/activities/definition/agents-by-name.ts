@@ -1,5 +1,5 @@
-import { CadreError } from '../core/errors/failures';
-import type { AnyAgent } from './define-agent';
+import { CadreError } from '../../core/errors/failures';
+import type { AnyAgent } from '../define-agent';
 
 /** Maps names to agents. Throws ConfigInvalid if two agents share a name. */
 export function agentsByName(agents: readonly AnyAgent[]): ReadonlyMap<string, AnyAgent> {

@@ -1,6 +1,6 @@
 import type { Duration } from '@temporalio/common';
-import { CadreError } from '../core/errors/failures';
-import { msToNumber } from '../core/time/sdk-time';
+import { CadreError } from '../../core/errors/failures';
+import { msToNumber } from '../../core/time/sdk-time';
 
 /** Returns a duration of an agent's policy in ms. Throws PolicyInvalid, which names the field. */
 export function milliseconds(agent: string, field: string, value: Duration): number {

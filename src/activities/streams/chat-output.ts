@@ -1,7 +1,7 @@
 /** Keeps the live output of an attempt in a chat, so that the end of its turn need not read the stream. */
-import type { StreamItem } from '../core/streams/entry';
-import { AnswerView } from '../core/thread/answer-view';
-import type { StoredGroup } from '../core/thread/finish-answer';
+import type { StreamItem } from '../../core/streams/entry';
+import { AnswerView } from '../../core/thread/answer-view';
+import type { StoredGroup } from '../../core/thread/finish-answer';
 
 /** Limit in characters of JSON. It is far below the size from which a writer drops output. */
 const LENGTH_MAXIMUM = 512 * 1024;

@@ -1,8 +1,8 @@
 import { z } from 'zod';
-import { CadreError } from '../core/errors/failures';
-import { DEFAULT_FILE_TYPES, FILE_MAXIMUM_BYTES, type StoredFile } from '../core/values/stored-file';
-import { shownJson } from '../core/values/json';
-import { warnOfUnknown } from '../util/warn-of-options';
+import { CadreError } from '../../core/errors/failures';
+import { DEFAULT_FILE_TYPES, FILE_MAXIMUM_BYTES, type StoredFile } from '../../core/values/stored-file';
+import { shownJson } from '../../core/values/json';
+import { warnOfUnknown } from '../../util/warn-of-options';
 
 export interface FileOptions {
   /** Accepted media types, without wildcards. Default: PNG, JPEG, GIF, WebP and PDF. */

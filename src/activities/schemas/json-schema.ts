@@ -1,5 +1,5 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import { isRecord } from '../core/values/json';
+import { isRecord } from '../../core/values/json';
 
 /** JSON schema (draft 7). */
 export type JsonSchema = Readonly<Record<string, unknown>>;

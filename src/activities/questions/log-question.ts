@@ -1,13 +1,13 @@
 /** Logs that a turn waits for an operator. Its user sees only a running answer, so the developer needs this hint. */
-import { valueAt } from '../core/values/json';
-import { readPurpose } from '../core/task/question-purpose';
-import type { AskedQuestion } from '../core/task/questions';
-import type { SentText } from '../core/thread/records';
-import { isTurn } from '../core/thread/turn-of-task';
-import { TurnRecords } from '../storage/thread/thread-store';
-import type { AgentContext } from './agent-context';
+import { valueAt } from '../../core/values/json';
+import { readPurpose } from '../../core/task/question-purpose';
+import type { AskedQuestion } from '../../core/task/questions';
+import type { SentText } from '../../core/thread/records';
+import { isTurn } from '../../core/thread/turn-of-task';
+import { TurnRecords } from '../../storage/thread/thread-store';
+import type { AgentContext } from '../agent-context';
 import type { Question } from './ask';
-import { hidesContent } from './telemetry/telemetry';
+import { hidesContent } from '../telemetry/telemetry';
 
 type Kind = NonNullable<SentText['answers']>[number];
 type Source = Pick<AgentContext, 'task' | 'artifacts' | 'log'>;

@@ -5,13 +5,13 @@
  * 1. The state drops answers only with the event of a question, and they are durable before that question is asked.
  * 2. The state has the id of the stored answers. A step that starts again from a new state does not find them.
  */
-import { jsonBytes } from '../core/values/json';
-import type { GivenAnswer } from '../core/task/questions';
-import type { ArtifactStore } from '../storage/artifact-store';
-import { ownerFolder, ownerOfRoot } from '../storage/owner-folder';
-import { fromRecord, toRecord } from '../storage/records/record-list';
-import { digest } from '../util/digest';
-import { usesEarlierLayout } from '../storage/compat/earlier-layout';
+import { jsonBytes } from '../../core/values/json';
+import type { GivenAnswer } from '../../core/task/questions';
+import type { ArtifactStore } from '../../storage/artifact-store';
+import { ownerFolder, ownerOfRoot } from '../../storage/owner-folder';
+import { fromRecord, toRecord } from '../../storage/records/record-list';
+import { digest } from '../../util/digest';
+import { usesEarlierLayout } from '../../storage/compat/earlier-layout';
 
 /** About 12 approvals. The answers of 200 steps then fit into the state of a task. */
 const INLINE_MAXIMUM_BYTES = 2 * 1024;

@@ -1,9 +1,9 @@
 import type { Duration } from '@temporalio/common';
 import { z } from 'zod';
-import { PERSON } from '../core/naming/names';
-import { defineAgent } from './define-agent';
-import { omitUndefined } from '../core/values/omit-undefined';
-import { markBuiltIn } from './built-in-mark';
+import { PERSON } from '../../core/naming/names';
+import { defineAgent } from '../define-agent';
+import { omitUndefined } from '../../core/values/omit-undefined';
+import { markBuiltIn } from '../definition/built-in-mark';
 
 /**
  * Agent that asks a person a question from the plan. It does not occupy a worker while it waits for the

@@ -2,9 +2,9 @@
  * The data parts of one tool call, or of an agent's own code. A part is named by its type and its position among the
  * parts of that type. So a retry replaces the parts of the earlier attempt, even if their ids are random.
  */
-import { isRecord, shownJson } from '../core/values/json';
-import type { DataItem } from '../core/streams/entry';
-import type { StreamedPart } from '../core/streams/ui-part';
+import { isRecord, shownJson } from '../../core/values/json';
+import type { DataItem } from '../../core/streams/entry';
+import type { StreamedPart } from '../../core/streams/ui-part';
 
 const PARTS_MAXIMUM = 1000;
 /** Maximum length of the JSON of all parts that a scope keeps, and of each transient one. */

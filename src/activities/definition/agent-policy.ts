@@ -1,15 +1,15 @@
 /** Policies of agents, with checks and defaults. A policy sets how Temporal runs an agent. */
 import type { Duration } from '@temporalio/common';
-import { CadreError } from '../core/errors/failures';
-import { omitUndefined } from '../core/values/omit-undefined';
+import { CadreError } from '../../core/errors/failures';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import {
   POLICY_FIELDS,
   type ResolvedCompensation,
   type ResolvedPolicy,
   type RetrySettings,
   type TimeLimits,
-} from '../core/attempt/policy';
-import type { BreakerPolicy, OnOpenPolicy } from './breaker/policy';
+} from '../../core/attempt/policy';
+import type { BreakerPolicy, OnOpenPolicy } from '../breaker/policy';
 import { milliseconds, refuseUnknown } from './policy-fields';
 
 /**

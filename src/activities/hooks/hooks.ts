@@ -1,8 +1,8 @@
 /** The hooks of a configuration, and their arguments. */
-import type { ScopeFields } from '../core/task/task-scope';
-import type { Resolution } from '../core/saga/compensation-stack';
-import type { EndedAnswer } from '../core/thread/ended-answer';
-import type { TaskWarning } from '../core/task/task-warning';
+import type { ScopeFields } from '../../core/task/task-scope';
+import type { Resolution } from '../../core/saga/compensation-stack';
+import type { EndedAnswer } from '../../core/thread/ended-answer';
+import type { TaskWarning } from '../../core/task/task-warning';
 
 /** Hooks run as activities with retries. A task never waits for them, and their failure never fails it. */
 export interface Hooks {

@@ -1,4 +1,4 @@
-import type { StreamStore } from '../storage/streams/stream-store';
+import type { StreamStore } from '../../storage/streams/stream-store';
 import { WriteRounds } from './write-rounds';
 
 /** Time in ms for which an attempt waits for its last append. A store that takes longer counts as slow. */

@@ -1,8 +1,8 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import { CadreError, type FailureType } from '../core/errors/failures';
-import { shownJson, valueAt } from '../core/values/json';
-import { copyData } from '../util/copy-data';
-import { isSmall } from '../util/files/large-json';
+import { CadreError, type FailureType } from '../../core/errors/failures';
+import { shownJson, valueAt } from '../../core/values/json';
+import { copyData } from '../../util/copy-data';
+import { isSmall } from '../../util/files/large-json';
 
 const ISSUES_SHOWN = 3;
 /** Zod's codes for `refine`, `max` and `min`. They refuse values that have the right shape. */

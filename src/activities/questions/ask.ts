@@ -1,16 +1,16 @@
 /** Questions of agents to people. A step that waits for an answer does not occupy a worker. */
 import type { Duration } from '@temporalio/common';
-import { NAME_MAXIMUM_LENGTH } from '../core/task/approval';
-import { type QuestionFailure, questionHash } from '../core/task/questions';
-import { makePurposeField } from '../core/task/question-purpose';
-import { CadreError, fieldError } from '../core/errors/failures';
-import { isRecord, jsonBytes } from '../core/values/json';
-import type { HandedBack } from '../core/attempt/handed-back';
-import type { ArtifactStore } from '../storage/artifact-store';
-import { store } from '../storage/stored-values';
-import { durationMs } from './policy-fields';
+import { NAME_MAXIMUM_LENGTH } from '../../core/task/approval';
+import { type QuestionFailure, questionHash } from '../../core/task/questions';
+import { makePurposeField } from '../../core/task/question-purpose';
+import { CadreError, fieldError } from '../../core/errors/failures';
+import { isRecord, jsonBytes } from '../../core/values/json';
+import type { HandedBack } from '../../core/attempt/handed-back';
+import type { ArtifactStore } from '../../storage/artifact-store';
+import { store } from '../../storage/stored-values';
+import { durationMs } from '../definition/policy-fields';
 import type { StepAnswers } from './step-answers';
-import { omitUndefined } from '../core/values/omit-undefined';
+import { omitUndefined } from '../../core/values/omit-undefined';
 
 /** Question that an agent asks a person with {@link Ask}. */
 export interface Question {

@@ -1,4 +1,4 @@
-import { findVersionProblem, formatInstall } from '../util/peer-version';
+import { findVersionProblem, formatInstall } from './peer-version';
 
 /**
  * Returns the module that `load` imports, or the command to install it if it is missing or unsupported.

@@ -4,25 +4,25 @@
  */
 import { basename, isAbsolute } from 'node:path';
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import { CadreError } from '../core/errors/failures';
-import { assertNever, shownJson } from '../core/values/json';
-import { truncate } from '../core/text/one-line';
-import type { Secrets } from '../core/text/secrets';
-import type { AgentContext } from './agent-context';
-import { ANYTHING, invalid, without } from './agent-fields';
-import { commandFailed } from './command/command-failed';
+import { CadreError } from '../../core/errors/failures';
+import { assertNever, shownJson } from '../../core/values/json';
+import { truncate } from '../../core/text/one-line';
+import type { Secrets } from '../../core/text/secrets';
+import type { AgentContext } from '../agent-context';
+import { ANYTHING, invalid, without } from '../definition/agent-fields';
+import { commandFailed } from './command-failed';
 import {
   type ProgramVariables,
   CADRE_VARIABLES,
   givenVariables,
   programEnvironment,
-} from './command/program-environment';
-import { programFolder } from './command/program-folder';
-import { ProgramStderr, secretsOf } from './command/program-stderr';
-import { type ProgramEnd, runProgram } from './command/run-program';
-import { type Agent, type AgentDefinition, defineAgent } from './define-agent';
-import { validate } from './validate';
-import { markBuiltIn } from './built-in-mark';
+} from './program-environment';
+import { programFolder } from './program-folder';
+import { ProgramStderr, secretsOf } from './program-stderr';
+import { type ProgramEnd, runProgram } from './run-program';
+import { type Agent, type AgentDefinition, defineAgent } from '../define-agent';
+import { validate } from '../schemas/validate';
+import { markBuiltIn } from '../definition/built-in-mark';
 
 /**
  * Parts of the context that are the same in every attempt. A program's arguments, stdin and folder can depend

@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import type { StoredFolder } from '../core/values/stored-folder';
-import type { LocalFolder } from '../storage/folder/store-folder';
+import type { StoredFolder } from '../../core/values/stored-folder';
+import type { LocalFolder } from '../../storage/folder/store-folder';
 
 const NOT_A_FOLDER = 'Expected a folder: pass localFolder(path) to the client, or a path on the command line';
 
