@@ -8,7 +8,7 @@ const { ROOT } = require('../prepare');
 const NOT_COPIED = ['node_modules', '.git', '.cache', '.next'];
 const BUNDLE = 'dist/workflow-bundle.js';
 const ASSETS = 'dist/features/workbench/assets';
-const BUILD_WORKFLOWS = `require('./dist/workers/workflow-bundle.js').buildPrebuilt()`;
+const BUILD_WORKFLOWS = `require('./dist/workers/bundle/workflow-bundle.js').buildPrebuilt()`;
 /** Syntax errors and unknown names. Other type errors are normal after a change such as `if (false)`. */
 const COMPILE_ERROR = /error TS(1\d{3}|2304|2552):.*/g;
 

@@ -20,7 +20,7 @@ import { builtFunction } from '../util/built-function';
 import { chosenModel } from '../models/providers/providers';
 import type * as planners from '../features/research/worker/model-team/planner';
 import type { CadreWorkerOptions } from '../workers/worker-options';
-import { importModule, requireModule } from '../workers/load-module';
+import { importModule, requireModule } from '../workers/compile/load-module';
 import { omitUndefined } from '../core/values/omit-undefined';
 import { loadEnvFile, withEnvFileHint } from '../util/env/env-file';
 import { wholeTeam } from '../activities/delegation/whole-team';

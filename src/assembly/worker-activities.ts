@@ -24,13 +24,13 @@ import {
   UNDO_SAVES_ACTIVITY,
 } from '../core/naming/names';
 import { NO_DEPLOYMENT, PROBE_ACTIVITIES, deploymentOf } from '../workers/deployment';
-import { makeReplayCheck } from '../workers/replay-check';
+import { makeReplayCheck } from '../workers/bundle/replay-check';
 import { ownActivities } from '../workers/own-activities';
 import { decideLocallyActivity } from '../activities/election/decide-locally';
 import { checkHolderActivity } from '../features/queue/worker/check-holder';
 import { joinQueueActivity } from '../features/queue/worker/join-queue';
 import { turnActivities } from '../features/thread/worker/turn-activities';
-import { failWhileClosed, releaseOnFailure } from '../workers/release-workflows';
+import { failWhileClosed, releaseOnFailure } from '../workers/outages/release-workflows';
 import { sweep } from '../workers/saga/sweep';
 import { resolveTaskActivity } from '../activities/tasks/resolve-task';
 import { passActivity } from '../activities/run/pass-activity';

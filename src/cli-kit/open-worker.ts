@@ -22,7 +22,7 @@ import { warnModelConfig, writeModel } from './task/model-lines';
 import { omitUndefined } from '../core/values/omit-undefined';
 import { installTelemetry } from '../workers/telemetry/install-telemetry';
 import { listOwnAgents } from './own-agents';
-import type { WorkflowThreads } from '../workers/workflow-worker-threads';
+import type { WorkflowThreads } from '../workers/bundle/workflow-worker-threads';
 import { NEXT_DECISION_ELECTS } from '../core/election/details';
 import type { TermChange } from '../workers/election/candidate';
 

@@ -6,7 +6,7 @@ import { currentCommand, readVersions } from '../client/deployment/versions';
 import { taskQueue } from '../core/naming/names';
 import { buildId } from '../workers/build-id';
 import type { LoadedConfig } from '../assembly/config';
-import { teamHash } from '../workers/team-hash';
+import { teamHash } from '../workers/hashes/team-hash';
 import type { CadreWorker } from '../assembly/cadre-worker';
 import { warnWithoutWorker } from './no-worker-warning';
 import type { Output } from './output';

@@ -2,7 +2,7 @@
  * The package entry point `cadre/lambda`: runs a cadre in AWS Lambda functions, which Temporal invokes when
  * there is work.
  */
-import '../workers/check-sdk';
+import '../workers/checks/check-sdk';
 export {
   type LambdaHandler,
   type LambdaWorkerOptions,

@@ -4,7 +4,7 @@ import { basename } from 'node:path';
 import { TestWorkflowEnvironment } from '@temporalio/testing';
 import { CadreError } from '../core/errors/failures';
 import { findOnPath } from '../workers/local-server/install-methods';
-import { pickPort } from '../workers/ports';
+import { pickPort } from '../workers/local-server/ports';
 import { probe } from '../workers/local-server/probe';
 import { JAVA_START_SCRIPT } from '../workers/local-server/test-server';
 import { pollFor } from '../util/waiting';

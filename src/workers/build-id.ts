@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { AnyAgent } from '../activities/define-agent';
 import type { Task } from '../activities/tasks/define-task';
 import { builtFunction } from '../util/built-function';
-import { teamHash } from './team-hash';
+import { teamHash } from './hashes/team-hash';
 import { DIST, PACKAGE } from '../util/package-folders';
 import { digest } from '../util/digest';
 

@@ -1,5 +1,5 @@
 /** The package entry point `cadre/worker`: runs a cadre's agents and workflows in your own process. */
-import './check-sdk';
+import './checks/check-sdk';
 export { CadreWorker } from '../assembly/cadre-worker';
 export type { CadreWorkerOptions } from './worker-options';
 export { MAIN } from '../core/naming/names';

@@ -16,7 +16,7 @@ import type { Role } from '../core/team/roles';
 import { EXTENSION_FIELDS, type TemporalExtensions } from '../storage/temporal-extensions';
 import type { Deployment } from './deployment';
 import type { PresentTerm } from './election/leader-worker';
-import type { StoreGate } from './store-gate';
+import type { StoreGate } from './outages/store-gate';
 import type { QueueStatus } from '../activities/election/roster';
 import type { TermChange } from './election/candidate';
 import { electionPrice } from '../client/connection/cloud';

@@ -3,7 +3,7 @@
  * the running workflow.
  *
  * 1. No other workflow code sees the activator, because any version of the SDK may change it.
- * 2. A worker checks these members at its start (`workers/check-sdk-members.ts`). Add each new one there.
+ * 2. A worker checks these members at its start (`workers/checks/check-sdk-members.ts`). Add each new one there.
  * 3. A missing list of activities throws. The answer "no" would put user text into ids, and drop hooks.
  * 4. No function here creates a promise, because that could change the order of commands in a replay.
  */

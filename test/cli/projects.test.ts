@@ -1,6 +1,6 @@
 // Loads projects with path aliases and `.env` files. Needs no server.
 import { join } from 'node:path';
-import { bundleOwnWorkflows } from '../../src/workers/own-workflows';
+import { bundleOwnWorkflows } from '../../src/workers/bundle/own-workflows';
 import { Cli } from '../support/cli';
 import { TemporaryFolder } from '../support/temporary-folder';
 

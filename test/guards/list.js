@@ -793,7 +793,7 @@ const ACCESS = [
 const ENCRYPTION = [
   {
     title: 'opaque ids: a worker refuses an SDK without the list of activities',
-    file: 'src/workers/check-sdk-members.ts',
+    file: 'src/workers/checks/check-sdk-members.ts',
     text: 'listsActivities ? [] : [activityNames]',
     replacement: '[]',
     test: {

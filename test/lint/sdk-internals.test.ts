@@ -5,7 +5,7 @@ import { join } from 'node:path';
 const ROOT = join(__dirname, '..', '..');
 const DOORS = /^(workflows\/sdk-activator\.ts|core\/time\/sdk-time\.ts|util\/sdk-internals\/.*)$/;
 /** Names members in its messages, and reads them from a sample. */
-const CHECK = 'workers/check-sdk-members.ts';
+const CHECK = 'workers/checks/check-sdk-members.ts';
 const PRIVATE_API = [
   /['"]@temporalio\/[\w-]+\/(?!package\.json)[\w/.-]+['"]/,
   /\b(maybeGetActivator|getActivator|__TEMPORAL_ACTIVATOR__|InternalConnectionLikeSymbol)\b/,

@@ -1,4 +1,4 @@
-// All workflows of a worker share one copy of these modules (see `sharedModules` in `workers/workflow-bundle.ts`).
+// All workflows of a worker share one copy of these modules (see `sharedModules` in `workers/bundle/workflow-bundle.ts`).
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 

@@ -8,7 +8,7 @@ import { modelAgent } from '../../src/models/model-agent';
 import type { Prompt } from '../../src/models/prompt-functions';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import type { Script, ScriptedRequest } from '../../src/testing/scripted-model';
-import { teamHash } from '../../src/workers/team-hash';
+import { teamHash } from '../../src/workers/hashes/team-hash';
 import { agent } from '../support/agents';
 import { TemporaryFolder } from '../support/temporary-folder';
 import { callScripted, modelOfFile } from './scripted';

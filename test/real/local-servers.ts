@@ -1,7 +1,7 @@
 /** Starts Ollama and llama.cpp's server on loopback, with one thread each. */
 import { mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { pickPort } from '../../src/workers/ports';
+import { pickPort } from '../../src/workers/local-server/ports';
 import { run } from '../support/stack/install';
 import { ServerProcess } from '../support/stack/server-process';
 import { downloadModel, installOnce, installProgram } from './install';

@@ -4,7 +4,7 @@ import workerThreads from 'node:worker_threads';
 import { Client } from '@temporalio/client';
 import { DefaultLogger, NativeConnection, Runtime, type WorkerOptions } from '@temporalio/worker';
 import { PREBUILT_BUNDLE } from '../../src/workers/build-id';
-import { WorkflowThreads } from '../../src/workers/workflow-worker-threads';
+import { WorkflowThreads } from '../../src/workers/bundle/workflow-worker-threads';
 import { type DevServer, startDevServer } from '../support/dev-server';
 
 let server: DevServer;

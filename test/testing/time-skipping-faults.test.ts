@@ -10,7 +10,7 @@ import { NativeConnection, Worker } from '@temporalio/worker';
 import { taskQueue } from '../../src/core/naming/names';
 import { TestCadre } from '../../src/testing';
 import { timeSkippingClient } from '../../src/testing/time-skipping-client';
-import { BUNDLED, ownWorkflowBundle } from '../../src/workers/own-bundle';
+import { BUNDLED, ownWorkflowBundle } from '../../src/workers/bundle/own-bundle';
 import { until } from '../support/cli';
 import { Gates } from '../support/gates';
 

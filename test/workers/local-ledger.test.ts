@@ -6,7 +6,7 @@ import { FileLedger } from '../../src/storage/ledger/file-ledger';
 import { MemoryLedger } from '../../src/storage/ledger/memory-ledger';
 import { CadreWorker } from '../../src/assembly/cadre-worker';
 import type { CadreWorkerOptions } from '../../src/workers/worker-options';
-import { otherHosts } from '../../src/workers/local-ledger';
+import { otherHosts } from '../../src/workers/checks/local-ledger';
 import { installRuntime } from '../../src/workers/runtime';
 import { agent } from '../support/agents';
 import { until } from '../support/cli';

@@ -3,8 +3,8 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ownActivities } from '../../src/workers/own-activities';
-import { buildOwnWorkflowBundle, ownWorkflowBundle } from '../../src/workers/own-bundle';
-import { bundleOwnWorkflows } from '../../src/workers/own-workflows';
+import { buildOwnWorkflowBundle, ownWorkflowBundle } from '../../src/workers/bundle/own-bundle';
+import { bundleOwnWorkflows } from '../../src/workers/bundle/own-workflows';
 import { TemporaryFolder } from '../support/temporary-folder';
 
 test('a workflow with a name of Cadre is rejected before the worker starts', async () => {

@@ -1,6 +1,6 @@
 import { HEALTH, StoreHealth } from '../../src/storage/store-health';
 import { StepSlots } from '../../src/workers/slots/step-slots';
-import { StoreGate } from '../../src/workers/store-gate';
+import { StoreGate } from '../../src/workers/outages/store-gate';
 
 const PROBLEM = 'Cannot use the database';
 

@@ -27,8 +27,8 @@ import { researchTeam } from '../../src/entries/research';
 import type { PlannedStep } from '../../src/activities/tasks/step';
 import { modelAgent } from '../../src/models/model-agent';
 import { workerIdentity } from '../../src/workers/build-id';
-import { requireModule } from '../../src/workers/load-module';
-import { teamHash } from '../../src/workers/team-hash';
+import { requireModule } from '../../src/workers/compile/load-module';
+import { teamHash } from '../../src/workers/hashes/team-hash';
 
 const definition = {
   name: 'clerk',

@@ -1,6 +1,6 @@
 import type { Client } from '@temporalio/client';
 import { OUTAGES, SETTLE_TIME } from '../../src/util/outage-log';
-import { PROBE_INTERVAL, TemporalWatch } from '../../src/workers/temporal-watch';
+import { PROBE_INTERVAL, TemporalWatch } from '../../src/workers/outages/temporal-watch';
 
 afterEach(() => {
   jest.useRealTimers();

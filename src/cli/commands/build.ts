@@ -1,10 +1,10 @@
 import type { Command } from 'commander';
 import { buildId } from '../../workers/build-id';
-import { buildOwnWorkflowBundle } from '../../workers/own-bundle';
+import { buildOwnWorkflowBundle } from '../../workers/bundle/own-bundle';
 import { removeOtherPlatforms } from '../../workers/prune';
 import { installRuntime } from '../../workers/runtime';
 import { checkSdk, sdkVersion } from '../../client/sdk';
-import { buildWorkflowBundle } from '../../workers/workflow-bundle';
+import { buildWorkflowBundle } from '../../workers/bundle/workflow-bundle';
 import { buildLambdaCommand } from '../../features/lambda/cli/build-lambda';
 import type { CommonFlags } from '../../cli-kit/options/connection-options';
 import type { Execute } from '../../cli-kit/execute';

@@ -1,7 +1,7 @@
 /**
  * Entry point of the process that runs a function: loads the handler, then handles one invocation at a time.
  */
-import { importModule } from '../../workers/load-module';
+import { importModule } from '../../workers/compile/load-module';
 import type { LambdaContext } from './function';
 import type { FunctionErrorBody, InvokeMessage, RuntimeMessage } from './runtime-messages';
 

@@ -3,7 +3,7 @@
  * such API; `workflows/sdk-activator.ts` is the one for workflows.
  *
  * 1. Each file of the folder loads only its own packages of the SDK, so that a client needs no native code.
- * 2. A worker checks the members at its start (`workers/check-sdk-members.ts`). Add each new one there.
+ * 2. A worker checks the members at its start (`workers/checks/check-sdk-members.ts`). Add each new one there.
  */
 import { type ConnectionLike, InternalConnectionLikeSymbol, type WorkflowClient } from '@temporalio/client';
 import type { ExternalStorage, LoadedDataConverter } from '@temporalio/common';

@@ -5,7 +5,7 @@ import type {
   SlotReserveContext,
 } from '@temporalio/worker';
 import { SlotWaiters } from '../slots/slot-waiters';
-import type { StoreGate } from '../store-gate';
+import type { StoreGate } from '../outages/store-gate';
 
 /**
  * Activity slots that can be closed, so that the worker stops polling. Closing does not abort a running poll,

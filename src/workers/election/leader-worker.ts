@@ -8,7 +8,7 @@ import { LEASE_RENEWAL_INTERVAL } from '../../core/election/election';
 import { leaderQueue } from '../../core/naming/names';
 import { type Deployment, PROBE_ACTIVITIES, versioned } from '../deployment';
 import { isBusy, stopWorker } from '../stop-worker';
-import type { StoreGate } from '../store-gate';
+import type { StoreGate } from '../outages/store-gate';
 import { GatedSlots } from './gated-slots';
 import { createInstrumented } from '../telemetry/instrument';
 

@@ -2,7 +2,7 @@ import { CONVERTER_MODULES } from '../../client/extensions/load-converter';
 import { CadreError } from '../../core/errors/failures';
 import { builtFunction } from '../../util/built-function';
 import { type TemporalExtensions, extensionsIn } from '../../storage/temporal-extensions';
-import { requireModule } from '../load-module';
+import { requireModule } from '../compile/load-module';
 
 /**
  * Validates the extensions of a configuration, and loads its converters. `find` returns the file of a module.

@@ -13,7 +13,7 @@ import { OPAQUE_IDS } from '../../core/naming/opaque-names';
 import type { Keyring } from '../../storage/encryption/keyring';
 import type { TemporalExtensions, TemporalPlugin } from '../../storage/temporal-extensions';
 import { replaceConverter } from '../../util/sdk-internals/sdk-worker';
-import { reportMissingMembers } from '../check-sdk-members';
+import { reportMissingMembers } from '../checks/check-sdk-members';
 import { allowFixedSlots } from '../slots/slot-options';
 import { guardWorkflows } from './guard-workflows';
 import type { UnreadableActivities } from './unreadable-activities';

@@ -6,7 +6,7 @@ import { type ResolvedConnection, connect } from '../../client/connection/connec
 import { isCadreError } from '../../core/errors/failures';
 import { type EmbeddedServer, startEmbeddedServer } from './embedded-server';
 import { withFileLock } from './file-lock';
-import { pickPort } from '../ports';
+import { pickPort } from './ports';
 import { findWebUi, listens, probe } from './probe';
 import { CONTROLLER_SERVER, type ControllerOptions, EMBEDDED_NAMESPACE } from './settings';
 import { type BinaryOptions, fetchServerBinary } from './temporal-binary';

@@ -8,7 +8,7 @@ export {
   findRunningServer,
   recordedWebUi,
 } from './find-server';
-export { pickPort } from '../ports';
+export { pickPort } from './ports';
 export {
   CONTROLLER_SERVER,
   EMBEDDED_SERVER_SETTINGS,

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { chmod, mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { withFileLock } from './file-lock';
-import { pickPort } from '../ports';
+import { pickPort } from './ports';
 import { probe } from './probe';
 import { type Environment, killGroup, runCommand } from './run-command';
 import { downloadWithSdk } from './sdk-download';

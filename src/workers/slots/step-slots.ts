@@ -18,7 +18,7 @@ import type {
   SlotReserveContext,
 } from '@temporalio/worker';
 import { RANGE_ACTIVITY } from '../../core/naming/names';
-import type { StoreGate } from '../store-gate';
+import type { StoreGate } from '../outages/store-gate';
 import { CONCURRENCY } from '../worker-options';
 import { type Load, type WatchLoad, watchLoad } from './process-load';
 import { SlotWaiters } from './slot-waiters';

@@ -2,7 +2,7 @@ import type { LogLevel } from '@temporalio/worker';
 import { MODEL_DURATION, STEP_DURATION } from '../../activities/telemetry/metrics';
 import { warnOfUnknown } from '../../util/warn-of-options';
 import { installRuntime } from '../runtime';
-import { pickPort } from '../ports';
+import { pickPort } from '../local-server/ports';
 
 export interface TelemetryOptions {
   /** Minimum level of log entries. Default: `WARN`. */

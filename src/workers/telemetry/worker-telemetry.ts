@@ -4,7 +4,7 @@ import { Runtime } from '@temporalio/worker';
 import type { AnyAgent } from '../../activities/define-agent';
 import { telemetry } from '../../activities/telemetry/telemetry';
 import { CadreError } from '../../core/errors/failures';
-import type { StoreGate } from '../store-gate';
+import type { StoreGate } from '../outages/store-gate';
 import { type MetricsAddress, metricsAddress } from './metrics-address';
 import type * as metricsServer from './metrics-server';
 import { flushTraces } from './tracing';

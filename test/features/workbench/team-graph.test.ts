@@ -6,7 +6,7 @@ import { formatLeader } from '../../../src/features/workbench/browser/data/forma
 import { listMembers } from '../../../src/features/workbench/cli/team-members';
 import type { RecentCall } from '../../../src/features/workbench/member-api';
 import { defineTask, defineTeam, modelAgent } from '../../../src/index';
-import { teamHash } from '../../../src/workers/team-hash';
+import { teamHash } from '../../../src/workers/hashes/team-hash';
 import { agent } from '../../support/agents';
 
 type Layout = {

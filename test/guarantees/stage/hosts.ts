@@ -6,7 +6,7 @@ import type { CadreClient } from '../../../src/assembly/cadre-client';
 import { deployFunction } from '../../../src/features/lambda/client/functions';
 import { LOCAL_FUNCTIONS } from '../../../src/core/naming/names';
 import type { LambdaEmulator } from '../../../src/testing/lambda/lambda-emulator';
-import { BUNDLED } from '../../../src/workers/own-bundle';
+import { BUNDLED } from '../../../src/workers/bundle/own-bundle';
 import { type Cli, ROOT } from '../../support/cli';
 import type { TemporaryFolder } from '../../support/temporary-folder';
 import type { Backend } from './backend';
@@ -76,7 +76,7 @@ export async function bundleWorkflows(folder: TemporaryFolder): Promise<string> 
   const file = join(folder.path, `workflows${BUNDLED}`);
   const program = `const [, module, workflows, file] = process.argv;
     require(module).bundleOwnWorkflows(workflows).then(({ code }) => fs.writeFileSync(file, code)).then(process.exit)`;
-  const module = join(ROOT, 'dist', 'workers', 'own-workflows.js');
+  const module = join(ROOT, 'dist', 'workers', 'bundle', 'own-workflows.js');
   await promisify(execFile)(process.execPath, ['-e', program, module, join(TEAM, 'workflows.ts'), file]);
   return file;
 }

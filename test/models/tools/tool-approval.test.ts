@@ -11,7 +11,7 @@ import type { ModelTool } from '../../../src/models/tools/model-tools';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { type CallOptions, callAgent } from '../../../src/testing/call-agent';
 import type { ScriptedToolCall } from '../../../src/testing/scripted-model';
-import { teamHash } from '../../../src/workers/team-hash';
+import { teamHash } from '../../../src/workers/hashes/team-hash';
 import { Gates } from '../../support/gates';
 import { TemporaryFolder } from '../../support/temporary-folder';
 import { modelOfFile } from '../scripted';

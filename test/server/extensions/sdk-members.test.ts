@@ -3,7 +3,7 @@ import { Runtime, Worker } from '@temporalio/worker';
 import { z } from 'zod';
 import { defineAgent } from '../../../src';
 import { sdkVersion } from '../../../src/client/sdk';
-import { checkNodeMembers } from '../../../src/workers/check-sdk-members';
+import { checkNodeMembers } from '../../../src/workers/checks/check-sdk-members';
 import { definesImportWorkflows } from '../../../src/util/sdk-internals/sdk-worker';
 import { key, useStage } from './stage';
 

@@ -8,7 +8,7 @@ import type { TemporalExtensions } from '../../../src/storage/temporal-extension
 import { CadreWorker } from '../../../src/assembly/cadre-worker';
 import type { CadreWorkerOptions } from '../../../src/workers/worker-options';
 import { installRuntime } from '../../../src/workers/runtime';
-import { WorkflowThreads } from '../../../src/workers/workflow-worker-threads';
+import { WorkflowThreads } from '../../../src/workers/bundle/workflow-worker-threads';
 import { type DevServer, startDevServer } from '../../support/dev-server';
 import { TemporaryFolder } from '../../support/temporary-folder';
 

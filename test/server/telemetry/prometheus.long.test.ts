@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { pickPort } from '../../../src/workers/ports';
+import { pickPort } from '../../../src/workers/local-server/ports';
 import { step } from '../../support/agents';
 import { ROOT, until } from '../../support/cli';
 import { CliStage } from '../../support/cli-stage';

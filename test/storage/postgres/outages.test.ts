@@ -8,7 +8,7 @@ import { Database } from '../../../src/storage/postgres/database';
 import { classifyError } from '../../../src/storage/postgres/error-kinds';
 import { PostgresArtifactStore } from '../../../src/storage/postgres/postgres-artifact-store';
 import { HAS_POSTGRES, PostgresServer, runSql } from '../../support/postgres-server';
-import { StoreGate } from '../../../src/workers/store-gate';
+import { StoreGate } from '../../../src/workers/outages/store-gate';
 import { until } from '../../support/cli';
 
 /** Each store has its own pool, like a process that has just started. */

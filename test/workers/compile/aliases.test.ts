@@ -6,7 +6,7 @@ import { importedFiles } from '../../../src/features/dev-server/cli/imported-fil
 import { bundleFunction } from '../../../src/features/lambda/worker/bundle-function';
 import { DIST } from '../../../src/util/package-folders';
 import { ProjectAliases } from '../../../src/workers/compile/project-aliases';
-import { bundleOwnWorkflows } from '../../../src/workers/own-workflows';
+import { bundleOwnWorkflows } from '../../../src/workers/bundle/own-workflows';
 import { TemporaryFolder } from '../../support/temporary-folder';
 
 const folder = TemporaryFolder.ofEachTest();

@@ -1,7 +1,7 @@
 /** Checks of `cadre doctor` on the installed packages. */
 import { buildId } from '../../../workers/build-id';
 import { installedSdkProblem, sdkCopies, sdkProblem, sdkVersion } from '../../../client/sdk';
-import { builtBundle } from '../../../workers/workflow-bundle';
+import { builtBundle } from '../../../workers/bundle/workflow-bundle';
 import { type Finding, ok } from './finding';
 
 const NODE_MINIMUM = [20, 19] as const;

@@ -18,7 +18,7 @@ import { NEEDS_ATTENTION_ATTRIBUTE, agentQueue, taskQueue } from '../../../core/
 import { openLedger } from '../../../storage/ledger/open-ledger';
 import { buildId } from '../../../workers/build-id';
 import type { LoadedConfig } from '../../../assembly/config';
-import { checkLedgerReach } from '../../../workers/local-ledger';
+import { checkLedgerReach } from '../../../workers/checks/local-ledger';
 import { describeQueue, livePollers, parseIdentity } from '../../../client/deployment/queue';
 import { electionPrice, isCloud } from '../../../client/connection/cloud';
 import { decidersText } from '../../status-format';

@@ -13,7 +13,7 @@ import { omitUndefined } from '../../../core/values/omit-undefined';
 import { PAUSE_ADVICE, formatRest } from '../format/batch-start';
 import { continueAdvice } from '../format/rows';
 import { checkRows, refuseWorkflow, viewOfTask } from '../worker/check-batch';
-import { teamHash } from '../../../workers/team-hash';
+import { teamHash } from '../../../workers/hashes/team-hash';
 import { checkFields } from './batch-fields';
 import { checkOnly, writeCheck } from './check';
 import { StartOutput } from './start-output';

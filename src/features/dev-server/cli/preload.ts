@@ -1,5 +1,5 @@
 import { configFile } from '../../../assembly/config';
-import { preloadPackages } from '../../../workers/load-module';
+import { preloadPackages } from '../../../workers/compile/load-module';
 import { threads } from './serve-project';
 import type { WorkerCommand } from './worker-messages';
 

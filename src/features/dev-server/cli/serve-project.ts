@@ -7,7 +7,7 @@ import type { Output } from '../../../cli-kit/output';
 import { configOf } from '../../../cli-kit/session';
 import { findOperatorWaits } from '../../../models/tools/operator-waits';
 import { extensionsIn } from '../../../storage/temporal-extensions';
-import { WorkflowThreads } from '../../../workers/workflow-worker-threads';
+import { WorkflowThreads } from '../../../workers/bundle/workflow-worker-threads';
 import { openPage } from '../../workbench/cli/page';
 import { listWorkflowModules } from './workflow-modules';
 import type { PageAccess, WorkerReport } from './worker-messages';

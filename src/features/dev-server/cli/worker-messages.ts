@@ -1,7 +1,7 @@
 /** Messages between `cadre dev` and its worker processes. */
 import type { CommonFlags } from '../../../cli-kit/options/connection-options';
 import type { OperatorWaitWarning } from '../../../models/tools/operator-waits';
-import type { ThreadSettings } from '../../../workers/workflow-worker-threads';
+import type { ThreadSettings } from '../../../workers/bundle/workflow-worker-threads';
 
 /** Access to the workbench through the proxy of `cadre dev`. */
 export interface PageAccess {

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { dirname, join } from 'node:path';
 import type { CommonFlags } from '../../../cli-kit/options/connection-options';
 import type { OperatorWaitWarning } from '../../../models/tools/operator-waits';
-import type { ThreadSettings } from '../../../workers/workflow-worker-threads';
+import type { ThreadSettings } from '../../../workers/bundle/workflow-worker-threads';
 import type { PageProxy } from './page-proxy';
 import { readVersion } from './watched-files';
 import type { WorkerCommand, WorkerReport } from './worker-messages';

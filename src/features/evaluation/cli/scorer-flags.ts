@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import type { ScoreFunction, Scorer } from '../client/evaluation-options';
 import { failureInfo } from '../../../core/errors/failure-info';
 import { CadreError, inputInvalid } from '../../../core/errors/failures';
-import { importModule } from '../../../workers/load-module';
+import { importModule } from '../../../workers/compile/load-module';
 
 export interface ScorerFlags {
   readonly scorer?: string;

@@ -29,7 +29,7 @@ async function load(folder: string): Promise<LambdaHandler> {
 async function legacyHandler(folder: string, cadre: string): Promise<LambdaHandler> {
   const { lambdaWorker } = await import('../../../entries/lambda.js');
   const { defaultOf } = await import('../../../assembly/config.js');
-  const { BUNDLED } = await import('../../../workers/own-bundle.js');
+  const { BUNDLED } = await import('../../../workers/bundle/own-bundle.js');
   const file = join(folder, 'config.cjs');
   const workflows = join(folder, `workflows${BUNDLED}`);
   // The module is a promise if it has a top-level `await`.

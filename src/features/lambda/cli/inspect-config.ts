@@ -5,7 +5,7 @@
 import { type FailureType, isCadreError } from '../../../core/errors/failures';
 import { importConfig } from '../../../assembly/config';
 import { type OperatorWaitWarning, findOperatorWaits } from '../../../models/tools/operator-waits';
-import { teamHash } from '../../../workers/team-hash';
+import { teamHash } from '../../../workers/hashes/team-hash';
 import { changesBundle } from '../../../workers/extensions/bundle-extensions';
 import type { FunctionWorkflows } from '../worker/function-workflows';
 import { listWorkflowModules } from '../../dev-server/cli/workflow-modules';

@@ -4,8 +4,8 @@ import { BUILT_CONVERTERS } from '../../../client/extensions/load-converter';
 import { CadreError, isCadreError } from '../../../core/errors/failures';
 import type { TemporalExtensions } from '../../../storage/temporal-extensions';
 import { bundledModules, changesBundle } from '../../../workers/extensions/bundle-extensions';
-import { bundleOwnWorkflows } from '../../../workers/own-workflows';
-import { workflowBundle } from '../../../workers/workflow-bundle';
+import { bundleOwnWorkflows } from '../../../workers/bundle/own-workflows';
+import { workflowBundle } from '../../../workers/bundle/workflow-bundle';
 
 export interface FunctionWorkflows {
   readonly code: string;

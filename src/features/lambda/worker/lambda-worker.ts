@@ -24,7 +24,7 @@ import { type LoadedConfig, resolveConfig, workerOptions } from '../../../assemb
 import type { Deployment } from '../../../workers/deployment';
 import { installRuntime } from '../../../workers/runtime';
 import { shieldListeners } from '../../../workers/stray-rejections';
-import { WorkflowThreads } from '../../../workers/workflow-worker-threads';
+import { WorkflowThreads } from '../../../workers/bundle/workflow-worker-threads';
 import { omitUndefined } from '../../../core/values/omit-undefined';
 import { warnOfIgnored, warnOfUnknown } from '../../../util/warn-of-options';
 import { flushTraces } from '../../../workers/telemetry/tracing';

@@ -5,7 +5,7 @@ import { omitUndefined } from '../../../core/values/omit-undefined';
 import { fixSelection } from '../../../core/task/selection';
 import { toIsoRange } from '../../../core/time/time-range';
 import { mapConcurrently } from '../../../util/map-concurrently';
-import { teamHash } from '../../../workers/team-hash';
+import { teamHash } from '../../../workers/hashes/team-hash';
 import type { BatchClient } from '../../batch/client/batch-index';
 import { CallRecords } from '../call/call-records';
 import { LOCAL_AT_ONCE } from '../../../core/task/rows';

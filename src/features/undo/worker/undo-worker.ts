@@ -1,6 +1,6 @@
 import type { AnyAgent } from '../../../activities/define-agent';
 import type { Deployment } from '../../../workers/deployment';
-import type { ReplayCheck } from '../../../workers/replay-check';
+import type { ReplayCheck } from '../../../workers/bundle/replay-check';
 import type { UndoClient } from '../client/selection/undo-records';
 
 /** The worker that advances an undo by selection. It has the current version, because that workflow follows it. */

@@ -21,7 +21,7 @@ import { FileArtifactStore } from '../../../../src/storage/artifact-store';
 import { FileLedger } from '../../../../src/storage/ledger/file-ledger';
 import { ScriptedModel } from '../../../../src/testing/scripted-model';
 import { PREBUILT_BUNDLE } from '../../../../src/workers/build-id';
-import { makeReplayCheck } from '../../../../src/workers/replay-check';
+import { makeReplayCheck } from '../../../../src/workers/bundle/replay-check';
 import { installRuntime } from '../../../../src/workers/runtime';
 import { until } from '../../../support/cli';
 import { CliStage } from '../../../support/cli-stage';

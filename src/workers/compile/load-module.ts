@@ -3,11 +3,11 @@ import { Module, createRequire } from 'node:module';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { createJiti as CreateJiti } from 'jiti';
-import { cacheFolder } from '../storage/folders';
-import { createAliasModules } from './compile/alias-fallbacks';
-import { CIRCULAR_IMPORT_MODULES } from './compile/circular-imports';
-import { ProjectAliases } from './compile/project-aliases';
-import { transformModule } from './compile/transform-module';
+import { cacheFolder } from '../../storage/folders';
+import { createAliasModules } from './alias-fallbacks';
+import { CIRCULAR_IMPORT_MODULES } from './circular-imports';
+import { ProjectAliases } from './project-aliases';
+import { transformModule } from './transform-module';
 
 /** Errors of `import 'server-only'` in Node, without and with the package. {@link loader} replaces it. */
 const SERVER_ONLY_ERROR = /Cannot find \w+ 'server-only'|cannot be imported from a Client Component/;

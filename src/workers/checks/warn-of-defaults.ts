@@ -1,7 +1,7 @@
 import { Runtime } from '@temporalio/worker';
-import { resolveDefaults, warnOfDeprecated } from '../activities/team/defaults';
-import { telemetry } from '../activities/telemetry/telemetry';
-import type { CadreWorkerOptions } from './worker-options';
+import { resolveDefaults, warnOfDeprecated } from '../../activities/team/defaults';
+import { telemetry } from '../../activities/telemetry/telemetry';
+import type { CadreWorkerOptions } from '../worker-options';
 
 /** Warns once if a worker has deprecated defaults. */
 export function warnOfDefaults(

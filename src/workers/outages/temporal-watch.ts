@@ -1,10 +1,10 @@
 /** Reports the outages of Temporal. The SDK retries its polls without a word, so an idle worker must ask. */
 import type { Client } from '@temporalio/client';
-import { GRPC_STATUS, answers, hasStatus } from '../client/connection/grpc-status';
-import { failureInfo } from '../core/errors/failure-info';
-import { oneLine } from '../core/text/one-line';
-import { OUTAGES } from '../util/outage-log';
-import type { WorkerPart } from './worker-parts';
+import { GRPC_STATUS, answers, hasStatus } from '../../client/connection/grpc-status';
+import { failureInfo } from '../../core/errors/failure-info';
+import { oneLine } from '../../core/text/one-line';
+import { OUTAGES } from '../../util/outage-log';
+import type { WorkerPart } from '../worker-parts';
 
 /** Pause between two probes, in ms. */
 export const PROBE_INTERVAL = 10_000;

@@ -6,13 +6,13 @@ import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { DefaultLogger, Runtime } from '@temporalio/worker';
-import { isRecord } from '../core/values/json';
-import { WORKFLOWS_FILE, builtFunction } from '../util/built-function';
-import { cacheFolder } from '../storage/folders';
-import { PREBUILT_BUNDLE, buildId } from './build-id';
-import { bundleWorkflowCode } from '../util/sdk-internals/sdk-bundler';
+import { isRecord } from '../../core/values/json';
+import { WORKFLOWS_FILE, builtFunction } from '../../util/built-function';
+import { cacheFolder } from '../../storage/folders';
+import { PREBUILT_BUNDLE, buildId } from '../build-id';
+import { bundleWorkflowCode } from '../../util/sdk-internals/sdk-bundler';
 import { withoutStackTraces } from './stack-traces';
-import { sdkVersion } from '../client/sdk';
+import { sdkVersion } from '../../client/sdk';
 
 const dist = dirname(PREBUILT_BUNDLE);
 /** Contains the SDK version that made the prebuilt bundle. */

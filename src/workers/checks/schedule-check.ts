@@ -1,7 +1,7 @@
 import type { Client } from '@temporalio/client';
 import { Runtime } from '@temporalio/worker';
-import { Schedules } from '../client/schedules';
-import type { SchedulableTask } from '../core/time/schedule';
+import { Schedules } from '../../client/schedules';
+import type { SchedulableTask } from '../../core/time/schedule';
 
 /** Warns at the start of a worker if the server's schedules differ from its tasks. Never delays a shutdown. */
 export function scheduleCheck(

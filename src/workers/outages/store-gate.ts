@@ -6,10 +6,10 @@
  * 3. While the worker stops, requests to a store that is down fail at once. Otherwise their retries would outlast the
  *    supervisor's time limit, and a kill would lose the results that the steps hand back.
  */
-import { backoff } from '../core/time/backoff';
-import { CadreError } from '../core/errors/failures';
-import { type StoreHealth, healthOf } from '../storage/store-health';
-import { pause } from '../util/waiting';
+import { backoff } from '../../core/time/backoff';
+import { CadreError } from '../../core/errors/failures';
+import { type StoreHealth, healthOf } from '../../storage/store-health';
+import { pause } from '../../util/waiting';
 
 /** First and longest pause between two probes, in ms. */
 const PAUSES = [250, 5000] as const;

@@ -4,14 +4,14 @@ import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { createContext, runInContext } from 'node:vm';
 import { type BundleOptions, Runtime } from '@temporalio/worker';
-import { WORKFLOW_NAME_TAKEN } from '../core/team/combine-workflows';
-import { CadreError } from '../core/errors/failures';
-import { isRecord } from '../core/values/json';
-import type { TemporalExtensions } from '../storage/temporal-extensions';
-import { createWebpackFallback } from './compile/alias-fallbacks';
-import { extendBundle } from './extensions/bundle-extensions';
-import { bundleWorkflowCode, withWorkflowsLoaded } from '../util/sdk-internals/sdk-bundler';
-import { CODE } from '../util/package-folders';
+import { WORKFLOW_NAME_TAKEN } from '../../core/team/combine-workflows';
+import { CadreError } from '../../core/errors/failures';
+import { isRecord } from '../../core/values/json';
+import type { TemporalExtensions } from '../../storage/temporal-extensions';
+import { createWebpackFallback } from '../compile/alias-fallbacks';
+import { extendBundle } from '../extensions/bundle-extensions';
+import { bundleWorkflowCode, withWorkflowsLoaded } from '../../util/sdk-internals/sdk-bundler';
+import { CODE } from '../../util/package-folders';
 
 const WORKFLOWS = join(CODE, 'workflows');
 

@@ -21,10 +21,10 @@ import {
   type WorkflowCreator,
   definesImportWorkflows,
   makeWorkerClass,
-} from '../util/sdk-internals/sdk-worker';
-import { reportMissingMembers } from './check-sdk-members';
+} from '../../util/sdk-internals/sdk-worker';
+import { reportMissingMembers } from '../checks/check-sdk-members';
 import { withStackTracesIfDebugging } from './stack-traces';
-import { createInstrumented } from './telemetry/instrument';
+import { createInstrumented } from '../telemetry/instrument';
 
 interface SharedWorkerThread {
   readonly creator: Promise<WorkflowCreator>;

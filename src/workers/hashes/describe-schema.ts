@@ -1,6 +1,6 @@
-import { DEFAULT_FILE_TYPES } from '../core/values/stored-file';
-import { canonicalJson, isRecord, valueAt } from '../core/values/json';
-import { aiSdk } from '../models/ai-sdk';
+import { DEFAULT_FILE_TYPES } from '../../core/values/stored-file';
+import { canonicalJson, isRecord, valueAt } from '../../core/values/json';
+import { aiSdk } from '../../models/ai-sdk';
 
 /** Matches a date, and a time in seconds or milliseconds since 1970. */
 const TIME = /^(?:\d{4}-\d\d-\d\d(?:T[\d:.+Z-]+)?|\d{10,13})$/;

@@ -7,12 +7,12 @@
  */
 import { WorkflowClient } from '@temporalio/client';
 import { Runtime, Worker } from '@temporalio/worker';
-import { sdkVersion } from '../client/sdk';
-import { CadreError } from '../core/errors/failures';
-import * as time from '../core/time/sdk-time';
-import { hasContextStorage } from '../util/sdk-internals/sdk-activity';
-import * as client from '../util/sdk-internals/sdk-client';
-import { createSampleActivator } from '../util/sdk-internals/sdk-worker';
+import { sdkVersion } from '../../client/sdk';
+import { CadreError } from '../../core/errors/failures';
+import * as time from '../../core/time/sdk-time';
+import { hasContextStorage } from '../../util/sdk-internals/sdk-activity';
+import * as client from '../../util/sdk-internals/sdk-client';
+import { createSampleActivator } from '../../util/sdk-internals/sdk-worker';
 
 export interface MissingMember {
   readonly name: string;

@@ -5,13 +5,13 @@
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { buildId } from './build-id';
+import { buildId } from '../build-id';
 import { bundleOwnWorkflows } from './own-workflows';
-import { sdkVersion } from '../client/sdk';
+import { sdkVersion } from '../../client/sdk';
 import { BUILT, replaceFile } from './workflow-bundle';
-import type { TemporalExtensions } from '../storage/temporal-extensions';
-import { bundledModules, changesBundle } from './extensions/bundle-extensions';
-import { digest } from '../util/digest';
+import type { TemporalExtensions } from '../../storage/temporal-extensions';
+import { bundledModules, changesBundle } from '../extensions/bundle-extensions';
+import { digest } from '../../util/digest';
 
 interface Manifest {
   /** The source files of the bundle. */

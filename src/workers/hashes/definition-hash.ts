@@ -1,10 +1,10 @@
 /** Hashes a definition. The result is stored with batches and evaluations: a change here makes them run again. */
 import { basename, extname, isAbsolute } from 'node:path';
-import { without } from '../activities/definition/agent-fields';
-import { readBuiltIn, readUserFields } from '../activities/definition/built-in-mark';
-import { isModelObject } from '../models/providers/model-object';
-import { isAgent } from '../models/delegation/delegates';
-import { digest } from '../util/digest';
+import { without } from '../../activities/definition/agent-fields';
+import { readBuiltIn, readUserFields } from '../../activities/definition/built-in-mark';
+import { isModelObject } from '../../models/providers/model-object';
+import { isAgent } from '../../models/delegation/delegates';
+import { digest } from '../../util/digest';
 import { describeSchema } from './describe-schema';
 
 /** Limits for values without an end, such as getters that return new objects. */

@@ -4,11 +4,11 @@
  */
 import { hostname } from 'node:os';
 import type { Client } from '@temporalio/client';
-import { describeQueue, parseIdentity } from '../client/deployment/queue';
-import { CadreError } from '../core/errors/failures';
-import type { EffectLedger } from '../storage/ledger/effect-ledger';
-import { FileLedger } from '../storage/ledger/file-ledger';
-import { pause } from '../util/waiting';
+import { describeQueue, parseIdentity } from '../../client/deployment/queue';
+import { CadreError } from '../../core/errors/failures';
+import type { EffectLedger } from '../../storage/ledger/effect-ledger';
+import { FileLedger } from '../../storage/ledger/file-ledger';
+import { pause } from '../../util/waiting';
 
 /**
  * Returns the other machines whose workers have polled `queues` in the last 70 s. Ignores the worker `own`.

@@ -1,9 +1,9 @@
 /** Tests whether a running workflow could continue with the code of this worker. */
 import type { Client } from '@temporalio/client';
 import { type ReplayWorkerOptions, Worker } from '@temporalio/worker';
-import { extensionsOf } from '../client/extensions/extend-client';
-import { PREBUILT_BUNDLE } from './build-id';
-import { type Bundled, bundles } from './queue-workers';
+import { extensionsOf } from '../../client/extensions/extend-client';
+import { PREBUILT_BUNDLE } from '../build-id';
+import { type Bundled, bundles } from '../queue-workers';
 
 /** Resolves to true if the history of the run replays. */
 export type ReplayCheck = (run: { readonly workflowId: string; readonly runId: string }) => Promise<boolean>;

@@ -1,5 +1,5 @@
 import type { StoreGate } from './store-gate';
-import type { WorkerPart } from './worker-parts';
+import type { WorkerPart } from '../worker-parts';
 
 /** The parts of a worker that could not reach its store at the start. They are made later, so Temporal sees no poll before. */
 export class WaitingParts implements WorkerPart {

@@ -1,13 +1,13 @@
-import { readBuiltIn, readUserFields } from '../activities/definition/built-in-mark';
-import type { AnyAgent } from '../activities/define-agent';
-import { wholeTeam } from '../activities/delegation/whole-team';
-import { isToolAgent } from '../activities/definition/model-agent-mark';
-import type { Task } from '../activities/tasks/define-task';
-import { hasTeamDefaults } from '../activities/team/team-mark';
-import { EARLIER_DIGITS, TEAM_DIGITS } from '../core/team/same-team';
-import { digest } from '../util/digest';
+import { readBuiltIn, readUserFields } from '../../activities/definition/built-in-mark';
+import type { AnyAgent } from '../../activities/define-agent';
+import { wholeTeam } from '../../activities/delegation/whole-team';
+import { isToolAgent } from '../../activities/definition/model-agent-mark';
+import type { Task } from '../../activities/tasks/define-task';
+import { hasTeamDefaults } from '../../activities/team/team-mark';
+import { EARLIER_DIGITS, TEAM_DIGITS } from '../../core/team/same-team';
+import { digest } from '../../util/digest';
 import { hashDefinition } from './definition-hash';
-import { listEarlierHashes } from './compat/earlier-hashes';
+import { listEarlierHashes } from '../compat/earlier-hashes';
 
 /**
  * Returns the hex digits that identify a team, for `isSameTeam`. They cover what the user wrote in the definitions of
