@@ -54,7 +54,7 @@ export { modelAgent } from './models/model-agent';
 export type { ModelAgentDefinition, WrappedAgentDefinition } from './models/model-definition';
 export type { Delegate } from './models/delegation/delegates';
 export type { ReasoningEffort } from './models/providers/reasoning-effort';
-export type { Prompt, PromptContext } from './models/prompt-functions';
+export type { Prompt, PromptContext } from './models/prompts/prompt-functions';
 export type { ToolApprovalRequest } from './models/tools/tool-approval';
 export type { ModelTool } from './models/tools/model-tools';
 export type { McpAddress, McpProgram, McpServer, McpServers, McpToolRights } from './models/mcp/mcp-server';

@@ -4,7 +4,7 @@ import { explainTransportError } from '../client/connection/lost-server';
 import { CadreError } from '../core/errors/failures';
 import { taskQueue } from '../core/naming/names';
 import { ROLES, type Role } from '../core/team/roles';
-import { loadPrices } from '../models/prices';
+import { loadPrices } from '../models/cost/prices';
 import { openArtifacts } from '../storage/open-artifacts';
 import { openLedger } from '../storage/ledger/open-ledger';
 import { CadreWorker } from '../assembly/cadre-worker';

@@ -1,5 +1,5 @@
 import { NativeConnection } from '@temporalio/worker';
-import { loadPrices } from '../models/prices';
+import { loadPrices } from '../models/cost/prices';
 import { CadreWorker } from '../assembly/cadre-worker';
 import { workerOptions } from '../assembly/config';
 import { installRuntime } from '../workers/runtime';

@@ -12,7 +12,7 @@ import { act, markChecked } from './act';
 import { listRestrictedWrites } from './tools/declared-tools';
 import type { AcceptedModel } from './providers/model-object';
 import { modelPolicy, perCallLimits } from './policy';
-import { type AcceptedPrompt, allowSystemMessages } from './prompt-functions';
+import { type AcceptedPrompt, allowSystemMessages } from './prompts/prompt-functions';
 import { withModel } from './agent-model';
 import { isAgent, listGatedDelegates, readDelegates } from './delegation/delegates';
 import type { OutputOf } from '../activities/tasks/step';

@@ -5,7 +5,7 @@ import type { Delegate } from './delegation/delegates';
 import type { CheckedWork, Model } from './loop/conversation-options';
 import type { McpServers } from './mcp/mcp-server';
 import type { PreparedSettings } from './prepare';
-import type { MessageFunction, Prompt, PromptFunction } from './prompt-functions';
+import type { MessageFunction, Prompt, PromptFunction } from './prompts/prompt-functions';
 import type { ProviderOptions } from './providers/provider-options';
 import type { ReasoningEffort } from './providers/reasoning-effort';
 import type { ModelTools } from './tools/model-tools';

@@ -10,7 +10,7 @@ import { CadreError } from '../../src/core/errors/failures';
 import type { TaskState } from '../../src/core/event-log/state';
 import type { AgentStep } from '../../src/core/task/plan';
 import { modelAgent } from '../../src/models/model-agent';
-import { modelFailure } from '../../src/models/model-failure';
+import { modelFailure } from '../../src/models/call/model-failure';
 import { agent } from '../support/agents';
 
 const TURN = `turn-${'a'.repeat(32)}`;

@@ -2,7 +2,7 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { modelFacts } from '../../src/models/model-facts';
-import { loadPrices } from '../../src/models/prices';
+import { loadPrices } from '../../src/models/cost/prices';
 import { baseModel } from '../../src/models/providers/base-model';
 import { ROOT } from '../support/cli';
 import { INSTALLED, PAGES } from './pages';

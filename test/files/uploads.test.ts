@@ -10,7 +10,7 @@ import { storeFile } from '../../src/storage/store-file';
 import { callTask } from '../../src/testing';
 import { MemoryArtifacts } from '../../src/testing/memory-artifacts';
 import { modelOfFile } from '../models/scripted';
-import { withFileContents, withNativeDocuments } from '../../src/models/file-parts';
+import { withFileContents, withNativeDocuments } from '../../src/models/prompts/file-parts';
 
 const model = modelOfFile();
 const artifacts = new MemoryArtifacts();

@@ -375,7 +375,7 @@ const MONEY = [
   },
   {
     title: 'error body: a key in plain text stays out of the failure',
-    file: 'src/models/model-failure.ts',
+    file: 'src/models/call/model-failure.ts',
     text: "replaceAll(LONG_TOKEN, '[removed]')",
     replacement: "replaceAll(LONG_TOKEN, '$&')",
     test: { file: 'test/models/error-bodies.test.ts', title: 'a key in plain text is not quoted' },
@@ -399,7 +399,7 @@ const MONEY = [
   },
   {
     title: 'a full context does not erase a tool that the provider has run',
-    file: 'src/models/context-window.ts',
+    file: 'src/models/call/context-window.ts',
     text: 'hasToolResults ? undefined : ',
     replacement: '',
     test: {
@@ -463,7 +463,7 @@ const MONEY = [
 const ACCESS = [
   {
     title: 'a name does not reach the original of a masked document',
-    file: 'src/models/file-parts.ts',
+    file: 'src/models/prompts/file-parts.ts',
     text: " || digest(rest.data) !== file['textHash']",
     replacement: '',
     test: { file: 'test/files/file-names.test.ts', title: 'no name reaches a file that the hook has %s' },
@@ -1241,7 +1241,7 @@ const EFFECTS = [
   },
   {
     title: 'a broken stream runs no tool without arguments',
-    file: 'src/models/streamed.ts',
+    file: 'src/models/streams/streamed.ts',
     text: '!lacksArguments && ',
     replacement: '',
     test: {

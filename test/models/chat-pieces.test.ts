@@ -6,7 +6,7 @@ import type { AnswerContent } from '../../src/core/streams/items';
 import { AnswerView } from '../../src/core/thread/answer-view';
 import { MessageWriter } from '../../src/features/thread/http/message-writer';
 import { Outline } from '../../src/features/thread/transport/outline';
-import { ChatPieces } from '../../src/models/chat-pieces';
+import { ChatPieces } from '../../src/models/streams/chat-pieces';
 
 const source = { type: 'source', sourceType: 'url', id: 's', url: 'https://example.com' } as const;
 const call = { type: 'tool-call', toolCallId: 'c', toolName: 'look', input: '{}' } as const;

@@ -2,9 +2,9 @@
 // real APIs reject.
 import { z } from 'zod';
 import { outcomeOf } from '../../src/core/errors/outcome';
-import { createAsk } from '../../src/models/ask-model';
+import { createAsk } from '../../src/models/call/ask-model';
 import { modelAgent } from '../../src/models/model-agent';
-import { modelFailure } from '../../src/models/model-failure';
+import { modelFailure } from '../../src/models/call/model-failure';
 import { openModel } from '../../src/models/providers/providers';
 import { tryAbility } from '../../src/models/providers/try-model';
 import type { Script, ScriptedReply } from '../../src/testing/scripted-model';

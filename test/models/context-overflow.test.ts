@@ -1,4 +1,4 @@
-import { PromptShortener } from '../../src/models/context-overflow';
+import { PromptShortener } from '../../src/models/call/context-overflow';
 
 const usage = (total: number) => ({
   inputTokens: { total, noCache: undefined, cacheRead: undefined, cacheWrite: undefined },

@@ -1,5 +1,5 @@
 // Refusals for lack of credit, with the bodies that the providers document.
-import { modelFailure } from '../../src/models/model-failure';
+import { modelFailure } from '../../src/models/call/model-failure';
 import { modelAgent } from '../../src/models/model-agent';
 import { openModel } from '../../src/models/providers/providers';
 import { isUnpaid, outcomeOf } from '../../src/core/errors/outcome';

@@ -4,7 +4,7 @@ import { ApplicationFailure } from '@temporalio/common';
 import { fixFor } from '../../src/core/errors/failures';
 import { outcomeOf } from '../../src/core/errors/outcome';
 import { modelAgent } from '../../src/models/model-agent';
-import { modelFailure } from '../../src/models/model-failure';
+import { modelFailure } from '../../src/models/call/model-failure';
 import type { Script } from '../../src/testing/scripted-model';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { TemporaryFolder } from '../support/temporary-folder';

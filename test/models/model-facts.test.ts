@@ -1,5 +1,5 @@
 import { modelFacts } from '../../src/models/model-facts';
-import { loadPrices, priceOf } from '../../src/models/prices';
+import { loadPrices, priceOf } from '../../src/models/cost/prices';
 
 test.each([
   'anthropic/claude-sonnet-4-6',

@@ -2,7 +2,7 @@ import type { LanguageModelV3, LanguageModelV3CallOptions } from '@ai-sdk/provid
 import type { Call, RecordedCalls } from '../../src/activities/calls/call';
 import type { ModelUsage } from '../../src/core/budget/usage';
 import { callForFramework } from '../../src/models/frameworks/framework-call';
-import { priceOf } from '../../src/models/prices';
+import { priceOf } from '../../src/models/cost/prices';
 
 export interface ObservedCall extends Pick<Call<unknown>, 'request' | 'reserves'> {
   readonly usage: ModelUsage | undefined;

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { CadreError } from '../../src/core/errors/failures';
 import type { Price } from '../../src/models/cost/price-file';
-import { loadPrices, priceOf, reserveFor, usageOf } from '../../src/models/prices';
+import { loadPrices, priceOf, reserveFor, usageOf } from '../../src/models/cost/prices';
 import { TemporaryFolder } from '../support/temporary-folder';
 
 const CHEAP: Price = { input: 2, cachedInput: 0.5, cacheWrite: 2.5, output: 8 };

@@ -5,7 +5,7 @@ import * as built from 'cadre';
 import type { AnyAgent } from '../../src/activities/define-agent';
 import { generate } from '../../src/models/generate';
 import { modelAgent } from '../../src/models/model-agent';
-import type { Prompt } from '../../src/models/prompt-functions';
+import type { Prompt } from '../../src/models/prompts/prompt-functions';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import type { Script, ScriptedRequest } from '../../src/testing/scripted-model';
 import { teamHash } from '../../src/workers/hashes/team-hash';

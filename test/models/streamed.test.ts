@@ -10,7 +10,7 @@ import type { Call } from '../../src/activities/calls/call';
 import { modelAgent } from '../../src/models/model-agent';
 import { openModel } from '../../src/models/providers/providers';
 import { callThrough } from './observed-call';
-import { streamed } from '../../src/models/streamed';
+import { streamed } from '../../src/models/streams/streamed';
 import { Cassette, type ScriptedReply } from '../../src/testing';
 import { TemporaryFolder } from '../support/temporary-folder';
 import { callScripted, modelOfFile } from './scripted';

@@ -15,7 +15,7 @@ import { markWithoutGuard, untrusted } from '../../src/util/untrusted';
 import { modelOfFile } from '../models/scripted';
 import { type ServerCadre, startServerCadre } from '../support/server-cadre';
 import { CadreError } from '../../src/core/errors/failures';
-import { PromptShortener } from '../../src/models/context-overflow';
+import { PromptShortener } from '../../src/models/call/context-overflow';
 import { until } from '../support/cli';
 
 const model = modelOfFile();

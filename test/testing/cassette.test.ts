@@ -7,7 +7,7 @@ import { generateText, streamText, tool } from 'ai';
 import { z } from 'zod';
 import { file as fileSchema } from '../../src/activities/schemas/file';
 import { isRecord } from '../../src/core/values/json';
-import { createAsk } from '../../src/models/ask-model';
+import { createAsk } from '../../src/models/call/ask-model';
 import { NamedRequest } from '../../src/models/file-names/named-request';
 import { DROPPED_CALL } from '../../src/models/loop/dropped-call';
 import { modelAgent } from '../../src/models/model-agent';

@@ -3,7 +3,7 @@ import { Buffer } from 'node:buffer';
 import type { LanguageModelV3StreamPart } from '@ai-sdk/provider';
 import type { Amount, ModelUsage } from '../../core/budget/usage';
 import type { Price } from '../cost/price-file';
-import { usageOf } from '../prices';
+import { usageOf } from '../cost/prices';
 
 /** English has about four bytes per token. Code and other languages have fewer. */
 const BYTES_PER_TOKEN = 3;

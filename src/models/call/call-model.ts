@@ -24,14 +24,14 @@ import { splitMark } from '../../core/streams/entry';
 import type { StoredFile } from '../../core/values/stored-file';
 import { holdsUntrusted } from '../../util/untrusted';
 import { TIMER_MAXIMUM } from '../../util/waiting';
-import type { DescribeTool } from '../chat-pieces';
-import { PromptShortener, isOverflow } from '../context-overflow';
-import { noteWindow } from '../context-window';
+import type { DescribeTool } from '../streams/chat-pieces';
+import { PromptShortener, isOverflow } from './context-overflow';
+import { noteWindow } from './context-window';
 import { outputTokensAfter } from '../cost/output-tokens';
 import { NamedRequest } from '../file-names/named-request';
-import { withNativeDocuments } from '../file-parts';
+import { withNativeDocuments } from '../prompts/file-parts';
 import { isUnsent } from '../frameworks/guarded-calls';
-import { markWhole, showToolResults, warnOfWholeAnswers, withdrawAnswer } from '../live-answers';
+import { markWhole, showToolResults, warnOfWholeAnswers, withdrawAnswer } from '../streams/live-answers';
 import { makeHoldTest } from '../loop/find-dropped-call';
 import type { Compaction } from '../loop/compaction';
 import type { Candidate } from '../loop/conversation-options';
@@ -44,11 +44,11 @@ import {
   modelName,
   openModelObject,
 } from '../providers/model-object';
-import { priceOf } from '../prices';
+import { priceOf } from '../cost/prices';
 import { convertRequestFiles } from '../providers/convert-files';
 import { openModel } from '../providers/providers';
 import { withSdkFiles } from '../providers/sdk-files';
-import { type OnPiece, isContent } from '../streamed';
+import { type OnPiece, isContent } from '../streams/streamed';
 import { ToolRun } from '../tools/tool-run';
 import { chooseBreakerKey } from './breaker-key';
 import {

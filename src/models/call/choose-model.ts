@@ -6,7 +6,7 @@ import { isCadreError } from '../../core/errors/failures';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { isAccountTrouble } from '../../core/errors/outcome';
 import { forProviderOf, providerOf } from '../../storage/transcript/reasoning';
-import { isOverflow } from '../context-overflow';
+import { isOverflow } from './context-overflow';
 import type { Candidate } from '../loop/conversation-options';
 import { modelName } from '../providers/model-object';
 import { withReasoningOption } from '../providers/reasoning-effort';

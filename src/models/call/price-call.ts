@@ -7,7 +7,7 @@ import type { MaximumCost, Shortfall } from '../../core/budget/account';
 import { isRecord, valueAt } from '../../core/values/json';
 import { type Amount, MICRO, type ModelUsage, addUsage } from '../../core/budget/usage';
 import { promptMessage } from '../../storage/transcript/prompt-messages';
-import { chatTrace } from '../chat-trace';
+import { chatTrace } from './chat-trace';
 import type { BilledUsage } from '../cost/billed-usage';
 import {
   type Advisor,
@@ -25,10 +25,10 @@ import { withStatedCost } from '../cost/stated-cost';
 import { fileTokens } from '../file-tokens/file-tokens';
 import { type SplitPrompt, splitFiles } from '../file-tokens/split-files';
 import { deliverFiles } from '../pictures/deliver-files';
-import { type Tokens, dearestOutput, priceInTier, reserveFor, usageOf, wholeMicroUsd } from '../prices';
+import { type Tokens, dearestOutput, priceInTier, reserveFor, usageOf, wholeMicroUsd } from '../cost/prices';
 import { cachesForAnHour } from '../providers/prompt-caching';
 import { omitConvertedOutput } from '../schemas/converted-output';
-import type { OnPiece } from '../streamed';
+import type { OnPiece } from '../streams/streamed';
 import { countOutputBytes, estimateAborted } from './aborted-call';
 
 export interface PricedModel extends ListedModel {

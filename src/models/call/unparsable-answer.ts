@@ -4,7 +4,7 @@
  */
 import type { LanguageModelV3GenerateResult as Answer } from '@ai-sdk/provider';
 import { CadreError } from '../../core/errors/failures';
-import { isUnparsable } from '../model-failure';
+import { isUnparsable } from './model-failure';
 
 /** Returns an empty answer that holds the message of `error`. Throws errors with other causes. */
 export function recordUnparsable(error: unknown): Answer {

@@ -1,10 +1,10 @@
 /** Reproduces the default prompt of 0.3.0. Ids of conversations and keys of calls contain its hash. */
 import type { ModelMessage } from 'ai';
 import type { AgentContext } from '../../activities/agent-context';
-import type { MessageFunction } from '../prompt-functions';
+import type { MessageFunction } from '../prompts/prompt-functions';
 import { load } from '../../storage/stored-values';
-import { readAuthors } from '../input-text';
-import { stepPrompt } from '../prompt';
+import { readAuthors } from '../prompts/input-text';
+import { stepPrompt } from '../prompts/prompt';
 
 /**
  * Returns the default prompt of 0.3.0, which had a line for an empty instruction, and marks for every step in the

@@ -7,7 +7,7 @@ import type { AnyAgent } from '../../activities/define-agent';
 import { canonicalJson } from '../../core/values/json';
 import type { AnyTools } from '../tools/model-tools';
 import { modelName } from '../providers/model-object';
-import type { AcceptedPrompt } from '../prompt-functions';
+import type { AcceptedPrompt } from '../prompts/prompt-functions';
 import type { Model } from '../loop/conversation-options';
 import type { ModelAgentDefinition, WrappedAgentDefinition } from '../model-definition';
 import type { ToolRights } from '../tools/tool-types';

@@ -2,7 +2,7 @@
 import type { LanguageModelV3CallOptions, LanguageModelV3GenerateResult } from '@ai-sdk/provider';
 import { valueAt } from '../../core/values/json';
 import { undatedName } from '../model-facts';
-import { priceOf } from '../prices';
+import { priceOf } from './prices';
 import { baseModel } from '../providers/base-model';
 import type { BilledUsage } from './billed-usage';
 import type { Price } from './price-file';

@@ -2,7 +2,7 @@
 import type { SharedV3ProviderMetadata } from '@ai-sdk/provider';
 import { MICRO, type ModelUsage } from '../../core/budget/usage';
 import { valueAt } from '../../core/values/json';
-import { wholeMicroUsd } from '../prices';
+import { wholeMicroUsd } from './prices';
 
 /** An answer or an embedding. */
 interface Result {

@@ -6,7 +6,7 @@ import { type CallStore, openCallStore } from '../../storage/calls/call-places';
 import { usesEarlierLayout } from '../../storage/compat/earlier-layout';
 import { readAccount } from '../../storage/calls/read-account';
 import type { Authored } from '../../core/thread/records';
-import { toMessages } from '../prompt';
+import { toMessages } from '../prompts/prompt';
 
 /** Matches the text that {@link withFailedCalls} adds. */
 export const FAILED_CALLS_NOTE = /\[An earlier call of you has failed\. [^\n]*\]\n\n/g;

@@ -10,9 +10,9 @@ import { readExchanges, writeBlock } from '../../storage/thread/history-blocks';
 import { quoteExchanges } from '../../storage/transcript/as-text';
 import { keepQuotable, replaceQuote } from '../../storage/transcript/quotes';
 import { withFiles } from '../../storage/transcript/view';
-import { FileContents, storedFilesOf } from '../file-parts';
+import { FileContents, storedFilesOf } from '../prompts/file-parts';
 import type { Conversing } from '../loop/transcript';
-import { toMessages } from '../prompt';
+import { toMessages } from '../prompts/prompt';
 
 /** The text for the next agent, which may be code, and its sources. Stored data, so only add fields. */
 type HandedConversation = Stored<string> & {

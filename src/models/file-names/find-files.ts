@@ -2,7 +2,7 @@
 import { firstCharacters } from '../../core/text/one-line';
 import { isRecord, parseJson } from '../../core/values/json';
 import { type StoredFile, filesIn, isStoredFile } from '../../core/values/stored-file';
-import { findStoredFile } from '../file-parts';
+import { findStoredFile } from '../prompts/file-parts';
 
 const HASH_PREFIX = 'sha256:';
 const HASH_DIGITS = 8;

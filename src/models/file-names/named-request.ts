@@ -10,7 +10,7 @@ import { parseJson } from '../../core/values/json';
 import { type StoredFile, isStoredFile } from '../../core/values/stored-file';
 import { referenceOf } from '../../storage/artifact-path';
 import { type OwningStore, putOwned } from '../../storage/copies/owned-store';
-import { findStoredFile } from '../file-parts';
+import { findStoredFile } from '../prompts/file-parts';
 import { convertPart } from '../providers/convert-files';
 import { allowNames, hasFileField, mapFileValues } from './file-fields';
 import { findReferences, matchName, nameFile } from './find-files';

@@ -10,10 +10,10 @@ import {
   sendCall,
 } from '../call/send-call';
 import { filterWarnings } from '../call/warnings';
-import { PromptShortener } from '../context-overflow';
-import { noteWindow } from '../context-window';
+import { PromptShortener } from '../call/context-overflow';
+import { noteWindow } from '../call/context-window';
 import { outputTokensFor } from '../cost/output-tokens';
-import { showToolResults } from '../live-answers';
+import { showToolResults } from '../streams/live-answers';
 import { withReasoningOption } from '../providers/reasoning-effort';
 
 interface FrameworkModel extends OpenModel {

@@ -15,7 +15,7 @@ import {
   openModelObject,
 } from '../providers/model-object';
 import { checkModelName, openModel, requireModel } from '../providers/providers';
-import { priceOf } from '../prices';
+import { priceOf } from '../cost/prices';
 import type { OpenModel } from '../call/send-call';
 import { filterWarnings } from '../call/warnings';
 import { withSdkFiles } from '../providers/sdk-files';

@@ -4,7 +4,7 @@
  */
 import type { LanguageModelV3GenerateResult, LanguageModelV3StreamPart } from '@ai-sdk/provider';
 import { omitUndefined } from '../../core/values/omit-undefined';
-import type { OnPiece } from '../streamed';
+import type { OnPiece } from '../streams/streamed';
 import { answerStream, toMetadataPart, toStreamParts } from './answer-stream';
 
 type Answer = LanguageModelV3GenerateResult;

@@ -1,7 +1,7 @@
 import type { AgentContext } from '../../activities/agent-context';
 import type { AttemptState } from '../../activities/attempt/attempt-state';
 import { digest } from '../../util/digest';
-import { asJson } from '../prompt-functions';
+import { asJson } from '../prompts/prompt-functions';
 
 /**
  * Returns the id of a conversation in the journal of its step. `isOwn`: true if it is the step's agent with the step's

@@ -7,7 +7,7 @@
  */
 import { usesEarlierLayout } from '../../storage/compat/earlier-layout';
 import type { ModelCalls } from '../call/call-model';
-import { withdrawAnswer } from '../live-answers';
+import { withdrawAnswer } from '../streams/live-answers';
 import { isWriteTool, ownCalls, readUnfinished } from '../tools/provider-tools';
 import { findDroppedCall, haveCompleted, listHandedTools, listTools } from './find-dropped-call';
 import { CALLS_TO_FINISH, findCutOff } from './last-call';

@@ -1,6 +1,6 @@
 /** Recognises a dropped call. `dropped-call.ts` defines the term, and sends such an answer back. */
 import type { LanguageModelV3GenerateResult } from '@ai-sdk/provider';
-import type { HoldTest } from '../live-answers';
+import type { HoldTest } from '../streams/live-answers';
 import { hasFinalText, readAnswerText } from '../output/answer-text';
 import { listCallsInText } from '../output/call-text';
 import type { Answer } from './conversation-options';

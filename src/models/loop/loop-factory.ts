@@ -30,7 +30,7 @@ import type { Candidate, Conversation, LoopSettings, Model } from './conversatio
 import { createOwnLoop } from './own-loop';
 import { checkSdkSettings } from './sdk-settings';
 import type { ModelAgentDefinition, WrappedAgentDefinition } from '../model-definition';
-import type { AcceptedPrompt } from '../prompt-functions';
+import type { AcceptedPrompt } from '../prompts/prompt-functions';
 import type { AiTool, ToolRights } from '../tools/tool-types';
 
 const OUTPUT_TOKENS_RANGE = [1, 1_000_000] as const;

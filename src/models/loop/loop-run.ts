@@ -14,7 +14,7 @@ import type { ModelCalls } from '../call/call-model';
 import { moreOutputTokens } from '../cost/output-tokens';
 import { withFileChecks } from '../file-names/check-files';
 import { mergeProviderOptions } from '../providers/provider-options';
-import type { Steering } from '../steering';
+import type { Steering } from './steering';
 import { ImportedCalls } from '../thread/imported-calls';
 import {
   isPaused,

@@ -2,7 +2,7 @@
 import type { ModelMessage } from 'ai';
 import { CadreError } from '../../core/errors/failures';
 import { omitUndefined } from '../../core/values/omit-undefined';
-import { toMessages } from '../prompt';
+import { toMessages } from '../prompts/prompt';
 import { needsVersion7 } from '../providers/convert-files';
 import { keepActiveTools } from '../tools/active-tools';
 import { CHECK_CALL, type CallCheck } from '../tools/sdk-approvals';

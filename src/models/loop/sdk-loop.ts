@@ -7,9 +7,9 @@
  */
 import type { OutputInterface as Output, ToolChoiceViolationError } from 'ai';
 import type { ModelCalls } from '../call/call-model';
-import { isOverflow } from '../context-overflow';
-import { isUnparsable } from '../model-failure';
-import type { Steering } from '../steering';
+import { isOverflow } from '../call/context-overflow';
+import { isUnparsable } from '../call/model-failure';
+import type { Steering } from './steering';
 import type { RefusedContent } from '../thread/refused-content';
 import { type Compaction, TURNS_TOO_LONG } from './compaction';
 import type { Answer } from './conversation-options';
@@ -20,7 +20,7 @@ import { canRepair, describeWrites, invalidAnswerError } from './read-answer';
 import type { Conversing } from './transcript';
 import type { StopReason } from '../../core/thread/stop-reason';
 import { addCounts } from '../../core/delegation/work-report';
-import { withdrawAnswer } from '../live-answers';
+import { withdrawAnswer } from '../streams/live-answers';
 import {
   type UnfinishedWork,
   findEndlessChoice,

@@ -1,6 +1,6 @@
 /** Summarises the older part of a conversation, in as many calls as the model's context window needs. */
 import { untrusted } from '../../util/untrusted';
-import { isOverflow } from '../context-overflow';
+import { isOverflow } from '../call/context-overflow';
 import { firstCharacters } from '../../core/text/one-line';
 import type { StoredFile } from '../../core/values/stored-file';
 import { FILE_LIST, addFileList } from '../file-names/summary-files';

@@ -5,7 +5,7 @@ import { invalid } from '../../activities/definition/agent-fields';
 import { durationMs, refuseUnknown } from '../../activities/definition/policy-fields';
 import { isRecord } from '../../core/values/json';
 import type { ScopeFields } from '../../core/task/task-scope';
-import { RESULT_BYTES } from '../cut-bytes';
+import { RESULT_BYTES } from '../tools/cut-bytes';
 import { checkRights } from '../tools/model-tools';
 import type { ToolRights } from '../tools/tool-types';
 

@@ -11,7 +11,7 @@ import { CadreError } from '../../core/errors/failures';
 import { canonicalJson, isRecord, jsonBytes } from '../../core/values/json';
 import { oneLine } from '../../core/text/one-line';
 import { aiSdk } from '../ai-sdk';
-import { truncateBytes } from '../cut-bytes';
+import { truncateBytes } from '../tools/cut-bytes';
 import { modelToolName } from './active-servers';
 import { CONNECTIONS, type McpCaller } from './mcp-connections';
 import { type McpServer, type McpServers, resultBytesOf, timeoutOf } from './mcp-server';

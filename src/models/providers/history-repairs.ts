@@ -11,7 +11,7 @@ import type {
 import { isRecord } from '../../core/values/json';
 import { NO_SIGNATURE, withoutReasoning } from '../../storage/transcript/reasoning';
 import { digest } from '../../util/digest';
-import { OVERFLOW } from '../context-overflow';
+import { OVERFLOW } from '../call/context-overflow';
 import { hasDeliveredFiles, omitRefusedFiles } from '../pictures/deliver-files';
 
 type Message = LanguageModelV3Message;

@@ -9,12 +9,12 @@ import type {
 } from '@ai-sdk/provider';
 import { failureInfo } from '../../core/errors/failure-info';
 import { isRecord, parseJson } from '../../core/values/json';
-import { createAsk } from '../ask-model';
+import { createAsk } from '../call/ask-model';
 import { billedUsage } from '../cost/billed-usage';
-import { modelFailure } from '../model-failure';
+import { modelFailure } from '../call/model-failure';
 import { readAnswerText } from '../output/answer-text';
 import { openModel } from './providers';
-import type { Tokens } from '../prices';
+import type { Tokens } from '../cost/prices';
 import { countTokens } from '../call/price-call';
 import { omitUndefined } from '../../core/values/omit-undefined';
 

@@ -15,7 +15,7 @@ import { TurnRecords } from '../../storage/thread/thread-store';
 import { attributePrompt } from '../../storage/transcript/authors';
 import { mapConcurrently } from '../../util/map-concurrently';
 import { holdsUntrusted } from '../../util/untrusted';
-import { type MessageFunction, PromptFunctions } from '../prompt-functions';
+import { type MessageFunction, PromptFunctions } from '../prompts/prompt-functions';
 import { listDataParts, withAttachments } from './sent-message';
 
 interface Reader<Input> {

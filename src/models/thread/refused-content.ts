@@ -14,7 +14,7 @@ import type { ChatMessage, Exchange, History } from '../../core/thread/records';
 import { hasMarkedSummary } from '../../storage/thread/earlier-turns';
 import { hideFilesFrom, isHiddenFrom } from '../../storage/thread/hidden-files';
 import type { EarlierTurns, View } from '../../storage/transcript/entries';
-import { isOverflow } from '../context-overflow';
+import { isOverflow } from '../call/context-overflow';
 import type { Past } from '../loop/conversation-options';
 import type { StepTranscript } from '../loop/transcript';
 

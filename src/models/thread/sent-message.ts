@@ -3,7 +3,7 @@ import type { ModelMessage } from 'ai';
 import type { SentText } from '../../core/thread/records';
 import { type PagePart, isDataPart } from '../../core/thread/user-message';
 import { partsOf } from '../../storage/thread/earlier-turns';
-import type { DataPart } from '../prompt-functions';
+import type { DataPart } from '../prompts/prompt-functions';
 
 export function listDataParts({ ui }: SentText): DataPart[] {
   return (ui?.parts ?? []).filter((part): part is PagePart & DataPart => isDataPart(part));

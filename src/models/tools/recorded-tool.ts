@@ -3,7 +3,7 @@ import { partWriterOf } from '../../activities/streams/part-writer';
 import type { AgentLike } from '../../activities/tasks/step';
 import { assertNever } from '../../core/values/json';
 import { untrusted } from '../../util/untrusted';
-import { RESULT_BYTES, truncateBytes } from '../cut-bytes';
+import { RESULT_BYTES, truncateBytes } from './cut-bytes';
 import { describeOutput, isBrowserTool } from './browser-tool';
 import { callTool } from './call-tool';
 import { flattenTool } from './flatten-tool';

@@ -3,7 +3,7 @@ import { failureInfo } from '../../core/errors/failure-info';
 import { CadreError } from '../../core/errors/failures';
 import { valueAt } from '../../core/values/json';
 import { RESULT_TOO_DEEP, isResultTooDeep } from '../../core/values/tool-result-depth';
-import { asJson } from '../prompt-functions';
+import { asJson } from '../prompts/prompt-functions';
 import type { AiTool, ModelOutput, RecordedOutput } from './tool-types';
 import { copyData } from '../../util/copy-data';
 

@@ -6,7 +6,7 @@ import { jsonSchemaOf } from '../../activities/schemas/json-schema';
 import { durationMs, refuseUnknown } from '../../activities/definition/policy-fields';
 import { isRecord } from '../../core/values/json';
 import { type StoredFolder, type WithWorkspace, isWithWorkspace } from '../../core/values/stored-folder';
-import type { PromptFunction } from '../prompt-functions';
+import type { PromptFunction } from '../prompts/prompt-functions';
 import { checkRights } from '../tools/model-tools';
 import type { ToolRights } from '../tools/tool-types';
 import { FILE_TOOLS } from './file-tools';

@@ -184,7 +184,7 @@ describe('after calls of models', () => {
 
 const SOURCE = `
 const { defineAgent, defineConfig } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
-const { priceOf, usageOf } = require(${JSON.stringify(join(ROOT, 'dist', 'models', 'prices.js'))});
+const { priceOf, usageOf } = require(${JSON.stringify(join(ROOT, 'dist', 'models', 'cost', 'prices.js'))});
 const anything = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } };
 const make = (name, act) =>
   defineAgent({ name, description: 'the agent ' + name, input: anything, output: anything, act });

@@ -2,7 +2,7 @@ import type { LanguageModelV3CallOptions } from '@ai-sdk/provider';
 import type { Call } from '../../../src/activities/calls/call';
 import { billedSearches } from '../../../src/models/cost/searches';
 import { reportedTier } from '../../../src/models/cost/service-tier';
-import { loadPrices, priceInTier, priceOf, usageOf } from '../../../src/models/prices';
+import { loadPrices, priceInTier, priceOf, usageOf } from '../../../src/models/cost/prices';
 import { openModel } from '../../../src/models/providers/providers';
 import { callThrough } from '../observed-call';
 import { type Billed, billingServerOfFile } from './billing-server';

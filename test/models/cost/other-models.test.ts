@@ -2,7 +2,7 @@
 import { createAnthropic } from '@ai-sdk/anthropic';
 import type { JSONObject, LanguageModelV3, LanguageModelV3CallOptions } from '@ai-sdk/provider';
 import { CallCharges } from '../../../src/activities/calls/call-charges';
-import { priceOf } from '../../../src/models/prices';
+import { priceOf } from '../../../src/models/cost/prices';
 import { observedCall } from '../observed-call';
 
 type Options = Partial<LanguageModelV3CallOptions>;

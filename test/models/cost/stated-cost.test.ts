@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { defineAgent } from '../../../src/activities/define-agent';
 import { noteStatedCost, withStatedCost } from '../../../src/models/cost/stated-cost';
 import { modelAgent } from '../../../src/models/model-agent';
-import { usageOf } from '../../../src/models/prices';
+import { usageOf } from '../../../src/models/cost/prices';
 import { callAgent } from '../../../src/testing/call-agent';
 import { callScripted, modelOfFile } from '../scripted';
 

@@ -3,7 +3,7 @@ import type * as V6 from 'ai';
 import type * as V7 from 'ai-7' with { 'resolution-mode': 'import' };
 import { modelAgent } from '../../../src';
 import type { AGENT_SETTINGS, TIMEOUTS, TOOL_FIELDS } from '../../../src/models/loop/sdk-settings';
-import type { MessageFunction } from '../../../src/models/prompt-functions';
+import type { MessageFunction } from '../../../src/models/prompts/prompt-functions';
 
 type Fields<Union> = Union extends object ? keyof Union : never;
 type None<Names extends never> = Names;

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { deflateSync } from 'node:zlib';
 import type { LanguageModelV3FilePart, LanguageModelV3Prompt } from '@ai-sdk/provider';
 import { ToolLoopAgent } from 'ai';
-import { PromptShortener } from '../../../src/models/context-overflow';
+import { PromptShortener } from '../../../src/models/call/context-overflow';
 import { fileTokens } from '../../../src/models/file-tokens/file-tokens';
 import { imageHeader } from '../../../src/models/file-tokens/image-header';
 import { imageTokens } from '../../../src/models/file-tokens/image-tokens';

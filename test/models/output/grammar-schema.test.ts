@@ -1,6 +1,6 @@
 import type { LanguageModelV3CallOptions } from '@ai-sdk/provider';
 import { z } from 'zod';
-import { createAsk } from '../../../src/models/ask-model';
+import { createAsk } from '../../../src/models/call/ask-model';
 import { toGrammarSchema, withGrammarSchemas } from '../../../src/models/output/grammar-schema';
 import { createModel } from '../../../src/models/providers/providers';
 import { ScriptedModel } from '../../../src/testing';

@@ -11,7 +11,7 @@ import { priceCall } from '../../../src/models/call/price-call';
 import { closeMcpServers } from '../../../src/models/mcp/mcp-connections';
 import { deliverFiles } from '../../../src/models/pictures/deliver-files';
 import { ATTACHMENTS_HEADING, PICTURE_WARNING } from '../../../src/models/pictures/picture-texts';
-import { priceOf } from '../../../src/models/prices';
+import { priceOf } from '../../../src/models/cost/prices';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import type { CallOptions } from '../../../src/testing/call-agent';
 import type { Script, ScriptedRequest } from '../../../src/testing/scripted-model';

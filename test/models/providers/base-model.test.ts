@@ -1,5 +1,5 @@
 import { outputTokensFor } from '../../../src/models/cost/output-tokens';
-import { priceOf } from '../../../src/models/prices';
+import { priceOf } from '../../../src/models/cost/prices';
 import { openModel } from '../../../src/models/providers/providers';
 import { observedCall } from '../observed-call';
 import { modelOfFile } from '../scripted';

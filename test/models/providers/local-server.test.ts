@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { type Server, createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { LanguageModelV3Prompt } from '@ai-sdk/provider';
-import { createAsk } from '../../../src/models/ask-model';
-import { priceOf } from '../../../src/models/prices';
+import { createAsk } from '../../../src/models/call/ask-model';
+import { priceOf } from '../../../src/models/cost/prices';
 import { openModel, providerAccess } from '../../../src/models/providers/providers';
 import { ScriptedModel } from '../../../src/testing/scripted-model';
 

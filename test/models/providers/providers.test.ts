@@ -3,7 +3,7 @@ import { type Server, createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { APICallError } from 'ai';
 import { isUnpaid } from '../../../src/core/errors/outcome';
-import { modelFailure } from '../../../src/models/model-failure';
+import { modelFailure } from '../../../src/models/call/model-failure';
 import {
   checkModelName,
   chosenModel,

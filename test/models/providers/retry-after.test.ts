@@ -1,4 +1,4 @@
-import { modelFailure } from '../../../src/models/model-failure';
+import { modelFailure } from '../../../src/models/call/model-failure';
 import { retryHeader } from '../../../src/models/providers/retry-after';
 import { outcomeOf } from '../../../src/core/errors/outcome';
 

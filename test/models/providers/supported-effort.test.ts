@@ -4,7 +4,7 @@ import type { LanguageModelV3, LanguageModelV3CallOptions } from '@ai-sdk/provid
 import type { Call } from '../../../src/activities/calls/call';
 import { modelAgent } from '../../../src/models/model-agent';
 import { modelFacts } from '../../../src/models/model-facts';
-import { loadPrices } from '../../../src/models/prices';
+import { loadPrices } from '../../../src/models/cost/prices';
 import type { ProviderOptions } from '../../../src/models/providers/provider-options';
 import { openModel } from '../../../src/models/providers/providers';
 import {

@@ -7,7 +7,7 @@ import { answerStream } from '../../../src/models/frameworks/answer-stream';
 import { callForFramework } from '../../../src/models/frameworks/framework-call';
 import { modelAgent } from '../../../src/models/model-agent';
 import { modelFacts } from '../../../src/models/model-facts';
-import { priceOf } from '../../../src/models/prices';
+import { priceOf } from '../../../src/models/cost/prices';
 import { languageModel } from '../../../src/models/providers/model-object';
 import { effortOptions } from '../../../src/models/providers/reasoning-effort';
 import { withSdkFiles } from '../../../src/models/providers/sdk-files';

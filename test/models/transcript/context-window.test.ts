@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createOpenAICompatible } from '@ai-sdk/openai-compatible';
 import { z } from 'zod';
-import { noteWindow } from '../../../src/models/context-window';
+import { noteWindow } from '../../../src/models/call/context-window';
 import { modelAgent } from '../../../src/models/model-agent';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { type CallOptions, callAgent } from '../../../src/testing/call-agent';

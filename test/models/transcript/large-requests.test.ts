@@ -1,7 +1,7 @@
 // The files that a thread hides when its request is too large, or its model refuses them.
 import { filesIn } from '../../../src/core/values/stored-file';
 import type { Exchange } from '../../../src/core/thread/records';
-import { modelFailure } from '../../../src/models/model-failure';
+import { modelFailure } from '../../../src/models/call/model-failure';
 import { RefusedContent } from '../../../src/models/thread/refused-content';
 import { earlierMessages } from '../../../src/storage/thread/earlier-turns';
 

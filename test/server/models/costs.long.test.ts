@@ -8,7 +8,7 @@ import type { CostKey } from '../../../src/core/budget/cost';
 import { USAGE_MEMO } from '../../../src/core/naming/names';
 import type { Plan } from '../../../src/core/task/plan';
 import { usageRows } from '../../../src/core/task/usage';
-import { usageOf } from '../../../src/models/prices';
+import { usageOf } from '../../../src/models/cost/prices';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { CallJournal } from '../../../src/storage/calls/call-journal';
 import { agent, step } from '../../support/agents';

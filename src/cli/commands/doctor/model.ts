@@ -2,7 +2,7 @@
 import { FAILURES } from '../../../core/errors/failures';
 import type { Prices } from '../../../models/cost/price-file';
 import { withStatedCost } from '../../../models/cost/stated-cost';
-import { loadPrices, priceOf, usageOf } from '../../../models/prices';
+import { loadPrices, priceOf, usageOf } from '../../../models/cost/prices';
 import { chosenModel, modelConfigError, requireModel } from '../../../models/providers/providers';
 import { retiredModels } from '../../../models/retired-models';
 import { duration } from '../../../cli-kit/output';

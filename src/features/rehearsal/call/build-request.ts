@@ -8,7 +8,7 @@ import { omitUndefined } from '../../../core/values/omit-undefined';
 import { adaptRequest } from '../../../models/call/choose-model';
 import type { OpenModel } from '../../../models/call/send-call';
 import { outputTokensAfter } from '../../../models/cost/output-tokens';
-import { withNativeDocuments } from '../../../models/file-parts';
+import { withNativeDocuments } from '../../../models/prompts/file-parts';
 import type { LoopSettings } from '../../../models/loop/conversation-options';
 import { completeInstructions, withLastCallRule } from '../../../models/loop/instructions';
 import { lastCallReason } from '../../../models/loop/last-call';

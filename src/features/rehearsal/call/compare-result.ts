@@ -1,6 +1,6 @@
 /** Compares code of the team by its behaviour, because another build of the same code has another source text. */
 import { canonicalJson } from '../../../core/values/json';
-import { asJson } from '../../../models/prompt-functions';
+import { asJson } from '../../../models/prompts/prompt-functions';
 import type { RecordedClock } from './recorded-clock';
 import { runAtRecordedTime } from './recorded-time';
 

@@ -9,7 +9,7 @@ import { priceCall } from '../../../models/call/price-call';
 import { type OpenModel, sendCall } from '../../../models/call/send-call';
 import { outputTokensFor } from '../../../models/cost/output-tokens';
 import { NamedRequest } from '../../../models/file-names/named-request';
-import { priceOf, usageOf } from '../../../models/prices';
+import { priceOf, usageOf } from '../../../models/cost/prices';
 import { languageModel, modelName } from '../../../models/providers/model-object';
 import { readModelHost } from '../../../models/providers/providers';
 import { hasSameCalls } from '../client/compare-answers';

@@ -7,7 +7,7 @@ import { type TaskState, planStep } from '../../../core/event-log/state';
 import { stepInputs } from '../../../core/task/step-inputs';
 import { readKey, recordsOf } from '../../../core/task/usage';
 import { readBallotStep } from '../../../core/task/vote';
-import { FileContents } from '../../../models/file-parts';
+import { FileContents } from '../../../models/prompts/file-parts';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { type CallEntry, CallJournal, type CallRecord } from '../../../storage/calls/call-journal';
 import type { CallStore } from '../../../storage/calls/call-places';

@@ -17,7 +17,7 @@ import {
 } from '../../../core/thread/message';
 import type { ChatMessage } from '../../../core/thread/records';
 import { ANSWER_STEP } from '../../../core/thread/turn';
-import { RESULT_BYTES, truncateBytes } from '../../../models/cut-bytes';
+import { RESULT_BYTES, truncateBytes } from '../../../models/tools/cut-bytes';
 import { earlierParts } from '../../../models/thread/earlier-parts';
 import { withoutOpenCalls } from '../../../models/tools/provider-tools';
 import type { ArtifactStore } from '../../../storage/artifact-store';

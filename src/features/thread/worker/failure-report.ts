@@ -6,7 +6,7 @@ import type { FailureInfo } from '../../../core/errors/failures';
 import type { Step } from '../../../core/task/plan';
 import { type TaskState, actorOf, stepState } from '../../../core/event-log/state';
 import { type MessagePart, joinTexts, markUndone } from '../../../core/thread/message';
-import { RESULT_BYTES, truncateBytes } from '../../../models/cut-bytes';
+import { RESULT_BYTES, truncateBytes } from '../../../models/tools/cut-bytes';
 import { isRefusedAnswer } from '../../../models/loop/read-answer';
 import { HIDDEN_MESSAGE } from '../../../models/thread/refused-content';
 import type { TurnDependencies } from './dependencies';

@@ -5,7 +5,7 @@ import { isTrusted } from '../../../core/task/find-authors';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { type TaskState, planStep, resultOf } from '../../../core/event-log/state';
 import type { JobRecord, Notice } from '../../../core/thread/job';
-import { truncateBytes } from '../../../models/cut-bytes';
+import { truncateBytes } from '../../../models/tools/cut-bytes';
 import { unlessMissing } from '../../../storage/copies/find-copy';
 import { load } from '../../../storage/stored-values';
 import { markImitation, untrusted } from '../../../util/untrusted';

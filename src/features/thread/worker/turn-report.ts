@@ -17,7 +17,7 @@ import type {
 } from '../../../core/thread/records';
 import { ANSWER_STEP } from '../../../core/thread/turn';
 import { findSender, toModelContent } from '../../../core/thread/user-message';
-import { RESULT_BYTES, truncateBytes } from '../../../models/cut-bytes';
+import { RESULT_BYTES, truncateBytes } from '../../../models/tools/cut-bytes';
 import { earlierParts } from '../../../models/thread/earlier-parts';
 import { load } from '../../../storage/stored-values';
 import type { SaidInTurn } from '../../../storage/thread/said-texts';

@@ -4,7 +4,7 @@
  * A new sentence belongs in `added-sentences.ts`.
  */
 import { MAKE_CALL, REPEAT_CALLS } from '../../../models/loop/dropped-call';
-import { EMPTY_PROMPT } from '../../../models/prompt';
+import { EMPTY_PROMPT } from '../../../models/prompts/prompt';
 import { removeAddedSentences } from './added-sentences';
 
 type Rule = readonly [earlier: RegExp, today: string];

@@ -1,10 +1,10 @@
 /** Tells a model the rules of its role, and sends back an answer that breaks them. */
-import type { Role } from '../activities/election/role';
-import { failureInfo } from '../core/errors/failure-info';
-import { BROKEN_RULE, ROLE_RULES } from '../core/prompts/role-texts';
-import { usesEarlierLayout } from '../storage/compat/earlier-layout';
-import { canRepair } from './loop/read-answer';
-import type { Conversing } from './loop/transcript';
+import type { Role } from '../../activities/election/role';
+import { failureInfo } from '../../core/errors/failure-info';
+import { BROKEN_RULE, ROLE_RULES } from '../../core/prompts/role-texts';
+import { usesEarlierLayout } from '../../storage/compat/earlier-layout';
+import { canRepair } from '../loop/read-answer';
+import type { Conversing } from '../loop/transcript';
 
 type Opened<Value> = Omit<Conversing<Value>, 'prompt'>;
 

@@ -1,13 +1,13 @@
 /** Renders the input of an agent for its default prompt. The authors of its parts decide which of them get marks. */
-import type { AgentContext } from '../activities/agent-context';
-import { type AttemptState, readAttemptState } from '../activities/attempt/attempt-state';
-import type { UntrustedOutputs } from '../activities/election/role';
-import { listUntrustedSteps } from '../core/task/author';
-import { WORKFLOW_CODE } from '../core/task/step-inputs';
-import { isRecord } from '../core/values/json';
-import { usesEarlierLayout } from '../storage/compat/earlier-layout';
-import { escapeLabels } from '../storage/transcript/as-text';
-import { markWithoutGuard, untrusted } from '../util/untrusted';
+import type { AgentContext } from '../../activities/agent-context';
+import { type AttemptState, readAttemptState } from '../../activities/attempt/attempt-state';
+import type { UntrustedOutputs } from '../../activities/election/role';
+import { listUntrustedSteps } from '../../core/task/author';
+import { WORKFLOW_CODE } from '../../core/task/step-inputs';
+import { isRecord } from '../../core/values/json';
+import { usesEarlierLayout } from '../../storage/compat/earlier-layout';
+import { escapeLabels } from '../../storage/transcript/as-text';
+import { markWithoutGuard, untrusted } from '../../util/untrusted';
 
 type KnownAuthors = Pick<AttemptState, 'authors' | 'untrustedOutputs'>;
 export type InputSources = Pick<AgentContext, 'inputFrom'> & KnownAuthors;

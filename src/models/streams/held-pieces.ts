@@ -1,7 +1,7 @@
 /** Delays the pieces of a chat's answer while it may be a dropped call. A page cannot take back a text that has streamed. */
 import type { LanguageModelV3StreamPart } from '@ai-sdk/provider';
-import { hasFinalText } from './output/answer-text';
-import { mayBeginCall } from './output/call-text';
+import { hasFinalText } from '../output/answer-text';
+import { mayBeginCall } from '../output/call-text';
 import type { OnPiece } from './streamed';
 
 export class HeldPieces {

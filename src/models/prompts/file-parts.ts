@@ -1,12 +1,12 @@
 /** Turns stored files into parts of a prompt. */
 import type { LanguageModelV3CallOptions, LanguageModelV3Message } from '@ai-sdk/provider';
 import type { FilePart, ModelMessage } from 'ai';
-import { type StoredFile, isStoredFile } from '../core/values/stored-file';
-import { isRecord } from '../core/values/json';
-import type { ArtifactStore } from '../storage/artifact-store';
-import { readOfficeText } from '../util/files/office/office-text';
-import { digest } from '../util/digest';
-import { warnOnce } from '../util/warn-of-options';
+import { type StoredFile, isStoredFile } from '../../core/values/stored-file';
+import { isRecord } from '../../core/values/json';
+import type { ArtifactStore } from '../../storage/artifact-store';
+import { readOfficeText } from '../../util/files/office/office-text';
+import { digest } from '../../util/digest';
+import { warnOnce } from '../../util/warn-of-options';
 
 /** A user message that may contain stored files. */
 export interface MessageWithFiles {

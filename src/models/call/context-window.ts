@@ -7,12 +7,12 @@ import type {
   LanguageModelV3GenerateResult as Answer,
   SharedV3ProviderMetadata,
 } from '@ai-sdk/provider';
-import { valueAt } from '../core/values/json';
-import { omitUndefined } from '../core/values/omit-undefined';
-import { readMiddlewareLimit } from './call/middleware-limit';
-import type { ListedModel } from './cost/other-models';
-import { modelFacts } from './model-facts';
-import { isCutPrompt } from './providers/cut-prompt';
+import { valueAt } from '../../core/values/json';
+import { omitUndefined } from '../../core/values/omit-undefined';
+import { readMiddlewareLimit } from './middleware-limit';
+import type { ListedModel } from '../cost/other-models';
+import { modelFacts } from '../model-facts';
+import { isCutPrompt } from '../providers/cut-prompt';
 
 /** Finish reasons with which Anthropic and Mistral report a full context. */
 const CONTEXT_FULL = /^(?:model_context_window_exceeded|model_length)$/i;

@@ -8,14 +8,14 @@ import type {
   LanguageModelV3ToolResultPart,
   LanguageModelV3Usage,
 } from '@ai-sdk/provider';
-import { NEW_NOTES } from '../core/prompts/board-texts';
-import { CadreError, isCadreError } from '../core/errors/failures';
-import { isRecord } from '../core/values/json';
+import { NEW_NOTES } from '../../core/prompts/board-texts';
+import { CadreError, isCadreError } from '../../core/errors/failures';
+import { isRecord } from '../../core/values/json';
 import { describeContextShift, readWindowNote } from './context-window';
-import { splitFiles } from './file-tokens/split-files';
-import { firstCharacters, lastCharacters } from '../core/text/one-line';
-import { splitReportLine } from '../core/delegation/report-line';
-import { CHARACTERS_PER_TOKEN_MAXIMUM } from './providers/cut-prompt';
+import { splitFiles } from '../file-tokens/split-files';
+import { firstCharacters, lastCharacters } from '../../core/text/one-line';
+import { splitReportLine } from '../../core/delegation/report-line';
+import { CHARACTERS_PER_TOKEN_MAXIMUM } from '../providers/cut-prompt';
 
 /**
  * Maximum length of a tool result in characters, for results that the model has not seen yet (`latest`) and

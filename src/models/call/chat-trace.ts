@@ -6,7 +6,7 @@ import type {
   LanguageModelV3GenerateResult,
   LanguageModelV3Message,
 } from '@ai-sdk/provider';
-import type { CallTrace } from '../activities/telemetry/call-trace';
+import type { CallTrace } from '../../activities/telemetry/call-trace';
 
 type Part = Exclude<LanguageModelV3Message['content'], string>[number] | LanguageModelV3Content;
 

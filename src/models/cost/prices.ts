@@ -3,11 +3,11 @@
  * (`CADRE_PRICES`). For a model without a price, tokens are counted but money is not.
  */
 import { resolve } from 'node:path';
-import { type Amount, MICRO, type ModelUsage } from '../core/budget/usage';
-import { baseModel } from './providers/base-model';
-import { type Price, type Prices, RATES, type Rates, readPrices } from './cost/price-file';
-import type { ServiceTier } from './cost/service-tier';
-import { builtInPrices, modelFacts, undatedName } from './model-facts';
+import { type Amount, MICRO, type ModelUsage } from '../../core/budget/usage';
+import { baseModel } from '../providers/base-model';
+import { type Price, type Prices, RATES, type Rates, readPrices } from './price-file';
+import type { ServiceTier } from './service-tier';
+import { builtInPrices, modelFacts, undatedName } from '../model-facts';
 
 /** Token usage of a call, as reported by the provider. */
 export interface Tokens {

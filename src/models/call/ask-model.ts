@@ -8,22 +8,22 @@ import type {
   LanguageModelV3GenerateResult,
   LanguageModelV3Message,
 } from '@ai-sdk/provider';
-import type { AgentLog } from '../activities/agent-log';
-import { isRecord, parseJson } from '../core/values/json';
-import { hashJson } from '../util/hash-json';
-import { noteStatedCost } from './cost/stated-cost';
-import { type Ask, withAnswerTool } from './output/answer-tool';
-import { finished } from './output/finish-reason';
-import { withGrammarSchemas } from './output/grammar-schema';
-import { withValidReasoning } from './providers/bound-reasoning';
-import { withPromptCaching } from './providers/prompt-caching';
-import { restoreDetails, withDetails } from './providers/reasoning-details';
-import { withoutRefusedReasoning } from './providers/refused-reasoning';
-import { withToolsAsText } from './providers/tools-as-text';
-import { wellFormed } from './providers/well-formed';
-import { refusalIn, refusalAnswer } from './output/refusal';
-import { type OnPiece, isNotStreamed, refusesToStream, streamed } from './streamed';
-import { withWholeSchemas } from './tools/tool-schema';
+import type { AgentLog } from '../../activities/agent-log';
+import { isRecord, parseJson } from '../../core/values/json';
+import { hashJson } from '../../util/hash-json';
+import { noteStatedCost } from '../cost/stated-cost';
+import { type Ask, withAnswerTool } from '../output/answer-tool';
+import { finished } from '../output/finish-reason';
+import { withGrammarSchemas } from '../output/grammar-schema';
+import { withValidReasoning } from '../providers/bound-reasoning';
+import { withPromptCaching } from '../providers/prompt-caching';
+import { restoreDetails, withDetails } from '../providers/reasoning-details';
+import { withoutRefusedReasoning } from '../providers/refused-reasoning';
+import { withToolsAsText } from '../providers/tools-as-text';
+import { wellFormed } from '../providers/well-formed';
+import { refusalIn, refusalAnswer } from '../output/refusal';
+import { type OnPiece, isNotStreamed, refusesToStream, streamed } from '../streams/streamed';
+import { withWholeSchemas } from '../tools/tool-schema';
 
 /**
  * Returns a function that sends requests to `model`. `name` is its `provider/model`. With `onPiece`, answers

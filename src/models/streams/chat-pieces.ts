@@ -1,9 +1,9 @@
 /** Writes the pieces of an answer in a chat, each with its place in the message. */
 import { Buffer } from 'node:buffer';
 import type { LanguageModelV3StreamPart } from '@ai-sdk/provider';
-import type { PartWriter } from '../activities/streams/part-writer';
-import { readOutcome, toUiPart } from '../core/streams/items';
-import { type ToolTraits, type UiCall, type UiPart, endCall } from '../core/streams/ui-part';
+import type { PartWriter } from '../../activities/streams/part-writer';
+import { readOutcome, toUiPart } from '../../core/streams/items';
+import { type ToolTraits, type UiCall, type UiPart, endCall } from '../../core/streams/ui-part';
 
 /** Returns the traits of a tool that the model may call. */
 export type DescribeTool = (name: string) => ToolTraits;

@@ -5,12 +5,12 @@
  * 2. A new text is never inserted before a recorded model call. A recorded call without a text before it therefore
  *    proves that there was none, and an unsteered step writes nothing.
  */
-import type { AgentContext } from '../activities/agent-context';
-import { oneLine } from '../core/text/one-line';
-import { StepInbox } from '../storage/step-inbox';
-import { parseRowId } from '../core/task/rows';
-import type { SteeringState } from '../storage/transcript/entries';
-import { readAttemptState } from '../activities/attempt/attempt-state';
+import type { AgentContext } from '../../activities/agent-context';
+import { oneLine } from '../../core/text/one-line';
+import { StepInbox } from '../../storage/step-inbox';
+import { parseRowId } from '../../core/task/rows';
+import type { SteeringState } from '../../storage/transcript/entries';
+import { readAttemptState } from '../../activities/attempt/attempt-state';
 
 const SHOWN_LENGTH = 500;
 

@@ -1,12 +1,12 @@
 import type { ModelMessage } from 'ai';
-import type { AgentContext } from '../activities/agent-context';
-import { filesIn } from '../core/values/stored-file';
+import type { AgentContext } from '../../activities/agent-context';
+import { filesIn } from '../../core/values/stored-file';
 import { withFileContents } from './file-parts';
 import { type DataPart, type MessageFunction, PromptFunctions } from './prompt-functions';
-import { load } from '../storage/stored-values';
+import { load } from '../../storage/stored-values';
 import { type InputSources, formatInput, readAuthors } from './input-text';
-import { withOpening } from '../storage/transcript/view';
-import { HANDED_OVER } from '../storage/transcript/as-text';
+import { withOpening } from '../../storage/transcript/view';
+import { HANDED_OVER } from '../../storage/transcript/as-text';
 
 /** The prompt of a step without a goal, an instruction and an input. Providers refuse an empty message. */
 export const EMPTY_PROMPT = 'Follow your instructions.';

@@ -1,12 +1,12 @@
 /** Passes the answers of a model to the readers of its task. */
 import type { LanguageModelV3GenerateResult, LanguageModelV3Prompt } from '@ai-sdk/provider';
-import type { AgentContext } from '../activities/agent-context';
-import { partWriterOf } from '../activities/streams/part-writer';
-import { type StreamMark, splitMark } from '../core/streams/entry';
+import type { AgentContext } from '../../activities/agent-context';
+import { partWriterOf } from '../../activities/streams/part-writer';
+import { type StreamMark, splitMark } from '../../core/streams/entry';
 import { ChatPieces, type DescribeTool } from './chat-pieces';
 import { HeldPieces } from './held-pieces';
 import type { OnPiece } from './streamed';
-import { withoutMarks } from '../util/untrusted';
+import { withoutMarks } from '../../util/untrusted';
 
 type Answer = LanguageModelV3GenerateResult;
 type Marked = Answer & { readonly streamed?: StreamMark };

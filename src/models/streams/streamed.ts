@@ -11,11 +11,11 @@ import type {
   LanguageModelV3GenerateResult,
   LanguageModelV3StreamPart,
 } from '@ai-sdk/provider';
-import { isRecord, valueAt } from '../core/values/json';
-import { answerToolOf } from './output/answer-tool';
-import { refusalIn, refusalAnswer } from './output/refusal';
-import { readStatus } from './providers/error-body';
-import { omitUndefined } from '../core/values/omit-undefined';
+import { isRecord, valueAt } from '../../core/values/json';
+import { answerToolOf } from '../output/answer-tool';
+import { refusalIn, refusalAnswer } from '../output/refusal';
+import { readStatus } from '../providers/error-body';
+import { omitUndefined } from '../../core/values/omit-undefined';
 
 /** Receives a part of an answer's stream. */
 export type OnPiece = (part: LanguageModelV3StreamPart) => void;

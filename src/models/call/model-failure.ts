@@ -3,14 +3,14 @@
  * headers of the provider's response, since requests, other headers and bodies may contain secrets.
  */
 import { TemporalFailure } from '@temporalio/common';
-import { CadreError, isCadreError } from '../core/errors/failures';
-import { isRecord, parseJson, valueAt } from '../core/values/json';
-import { oneLine } from '../core/text/one-line';
-import { NOT_SENT, codesOf, isOutOfCredit, isUnpaid, outcomeOf } from '../core/errors/outcome';
-import { SECRET_NAME, Secrets } from '../core/text/secrets';
-import { findSoleError, readStatus } from './providers/error-body';
-import { retryHeader } from './providers/retry-after';
-import { omitUndefined } from '../core/values/omit-undefined';
+import { CadreError, isCadreError } from '../../core/errors/failures';
+import { isRecord, parseJson, valueAt } from '../../core/values/json';
+import { oneLine } from '../../core/text/one-line';
+import { NOT_SENT, codesOf, isOutOfCredit, isUnpaid, outcomeOf } from '../../core/errors/outcome';
+import { SECRET_NAME, Secrets } from '../../core/text/secrets';
+import { findSoleError, readStatus } from '../providers/error-body';
+import { retryHeader } from '../providers/retry-after';
+import { omitUndefined } from '../../core/values/omit-undefined';
 
 /** The error that a provider returned, or the reason why there was no response. */
 class ProviderError extends Error {

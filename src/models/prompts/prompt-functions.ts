@@ -7,13 +7,13 @@
  */
 import { isArrayBuffer, isUint8Array } from 'node:util/types';
 import type { FilePart, ImagePart, ModelMessage, TextPart } from 'ai';
-import type { AgentContext } from '../activities/agent-context';
-import { CadreError } from '../core/errors/failures';
-import type { StoredFile } from '../core/values/stored-file';
-import { isRecord, shownJson } from '../core/values/json';
-import { aiSdk } from './ai-sdk';
+import type { AgentContext } from '../../activities/agent-context';
+import { CadreError } from '../../core/errors/failures';
+import type { StoredFile } from '../../core/values/stored-file';
+import { isRecord, shownJson } from '../../core/values/json';
+import { aiSdk } from '../ai-sdk';
 import { type MessageWithFiles, withEmptyFiles } from './file-parts';
-import { convertMessageFiles, convertPart, needsVersion7 } from './providers/convert-files';
+import { convertMessageFiles, convertPart, needsVersion7 } from '../providers/convert-files';
 
 /** Context of the functions `instructions` and `prompt`. They cannot call other agents. */
 export type PromptContext = Omit<AgentContext, 'call'>;
