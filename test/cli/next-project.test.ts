@@ -36,7 +36,7 @@ describe.each(['installed', 'missing'])('if server-only is %s', (state) => {
     ['mjs', 'cadre.requireModule(FILE)'],
   ])('a .%s file and its packages can import it in %s', (extension, load) => {
     const file = JSON.stringify(folder.write(`config.${extension}`, CONFIG));
-    expect(evaluate('workers/load-module', `${load.replace('FILE', file)}.user`)).toBe('ada');
+    expect(evaluate('workers/compile/load-module', `${load.replace('FILE', file)}.user`)).toBe('ada');
   });
 
   test("a function's bundle leaves it out", async () => {
@@ -59,7 +59,7 @@ describe('the .env files', () => {
   });
   const load = (env: NodeJS.ProcessEnv = {}): string =>
     evaluate(
-      'storage/env-file',
+      'util/env/env-file',
       "(cadre.loadEnvFile('.'), [...'ABC'].map((name) => process.env[name]).join())",
       env,
     );

@@ -37,7 +37,7 @@ const SUPPORTED: Versions = {
 const USES = [
   ['pg', 'storage/postgres/database', "openDatabase('CADRE_STORAGE', 'postgres://host.invalid/app')"],
   ['@redis/client', 'storage/streams/redis-connection', 'RedisConnection.prototype.open.call({})'],
-  ['mammoth', 'storage/office/docx-text', "readDocxText(zip, 'a.docx')"],
+  ['mammoth', 'util/files/office/docx-text', "readDocxText(zip, 'a.docx')"],
   ['mammoth', 'features/research/worker/documents/docx', 'readDocx(zip)'],
   ['unpdf', 'features/research/worker/documents/pdf', 'readPdf(zip)'],
   [

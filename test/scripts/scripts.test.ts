@@ -141,9 +141,9 @@ describe('start.js', () => {
         'client/connection/connection': `exports.resolveConnection = () => ({ configured: ${configured} });`,
         'workers/local-server/index': `exports.fetchServerBinary = ${fetch};
           exports.findRunningServer = async () => (${running});`,
-        'storage/env-file': `exports.loadEnvFile = () => {};`,
+        'util/env/env-file': `exports.loadEnvFile = () => {};`,
         'storage/folders': `exports.cacheFolder = exports.dataFolder = () => '/folder';`,
-        'workers/workflow-bundle': `exports.buildPrebuilt = async () => {};`,
+        'workers/bundle/workflow-bundle': `exports.buildPrebuilt = async () => {};`,
       };
       for (const [name, code] of Object.entries(modules)) {
         checkout.write(`src/${name}.ts`, '');

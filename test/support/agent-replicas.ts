@@ -326,7 +326,7 @@ const { NativeConnection } = require(${JSON.stringify(join(ROOT, 'node_modules',
 const { defineAgent } = require(${dist('index.js')});
 const { CadreWorker } = require(${dist('workers', 'index.js')});
 const { FileArtifactStore } = require(${dist('storage', 'artifact-store.js')});
-const { MemoryLedger } = require(${dist('storage', 'memory-ledger.js')});
+const { MemoryLedger } = require(${dist('storage', 'ledger', 'memory-ledger.js')});
 const { installRuntime } = require(${dist('workers', 'runtime.js')});
 const { agents, roles, cadre } = JSON.parse(process.argv[2]);
 const anything = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } };

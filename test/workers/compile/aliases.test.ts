@@ -10,7 +10,7 @@ import { bundleOwnWorkflows } from '../../../src/workers/bundle/own-workflows';
 import { TemporaryFolder } from '../../support/temporary-folder';
 
 const folder = TemporaryFolder.ofEachTest();
-const LOADER = `require(${JSON.stringify(join(DIST, 'workers', 'load-module'))})`;
+const LOADER = `require(${JSON.stringify(join(DIST, 'workers', 'compile', 'load-module'))})`;
 
 function write(files: Readonly<Record<string, string | object>>): void {
   for (const [name, content] of Object.entries(files))

@@ -8,7 +8,7 @@ import { findSyntax } from '../../../src/workers/compile/find-syntax';
 import { TemporaryFolder } from '../../support/temporary-folder';
 
 const folder = TemporaryFolder.ofEachTest();
-const LOADER = `require(${JSON.stringify(join(DIST, 'workers', 'load-module'))})`;
+const LOADER = `require(${JSON.stringify(join(DIST, 'workers', 'compile', 'load-module'))})`;
 const configure = (compilerOptions: object): string => JSON.stringify({ compilerOptions });
 const LEGACY = configure({ target: 'ES2021', experimentalDecorators: true, emitDecoratorMetadata: true });
 

@@ -7,7 +7,7 @@ import { CODE } from '../../../../util/package-folders';
 /** Folders whose code determines the content of the index. */
 const FOLDERS = [__dirname, join(__dirname, '..', 'text')];
 /** Path of the text decoder, without its extension. */
-const DECODER = join(CODE, 'storage', 'text-file');
+const DECODER = join(CODE, 'util', 'files', 'text-file');
 const PACKAGES = ['htmlparser2', 'jschardet', 'mammoth', 'unpdf'];
 
 let known: string | undefined;
