@@ -1534,8 +1534,8 @@ const PATTERNS = [
   {
     title: 'election: no leader works without its lease',
     file: 'src/activities/election/leader-activity.ts',
-    text: 'if (lead === undefined || !lead.held())',
-    replacement: 'if (lead === undefined)',
+    text: 'const hasLostLease = !lead.held();',
+    replacement: 'const hasLostLease = false;',
     test: {
       file: 'test/activities/election/leadership.test.ts',
       title: 'that %s hands the work back, and asks no agent',
