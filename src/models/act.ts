@@ -259,7 +259,7 @@ export async function act<Input, Output>(
     const reader = { reader: definition.name, model: modelName(conversation.settings.model), input };
     const remembered = remembering && (await openEarlierCalls(remembering, context, reader));
     const earlier = remembered?.earlier;
-    if (earlier?.untrusted) conversation.tools.trust.readsAgent('text of an earlier call');
+    if (earlier?.untrusted) conversation.tools.trust.noteAgentText('text of an earlier call');
     const isConversation = remembering?.isConversation === true;
     const build = isConversation ? buildMessage : buildPrompt;
     const request = await withHandedFiles(await build(definition, input, context), context);

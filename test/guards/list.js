@@ -565,8 +565,8 @@ const ACCESS = [
   {
     title: 'a chat stays untrusted if prepareStep drops the untrusted text',
     file: 'src/models/thread/turn.ts',
-    text: 'if (untrusted) tools.trust.readsAgent(',
-    replacement: 'if (false) tools.trust.readsAgent(',
+    text: 'if (untrusted) tools.trust.noteAgentText(',
+    replacement: 'if (false) tools.trust.noteAgentText(',
     test: {
       file: 'test/features/thread/server/summaries.test.ts',
       title: 'a write tool asks for approval although `prepareStep` has dropped the untrusted text',

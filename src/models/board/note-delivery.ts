@@ -43,7 +43,7 @@ export class NoteDelivery {
     const { added, withdrawn } = this.findChanges(board, content);
     transcript.state.board = toView(content);
     if (added.length === 0 && withdrawn.length === 0) return false;
-    tools.trust.readsAgent(ORIGIN);
+    tools.trust.noteAgentText(ORIGIN);
     const paragraphs = [...formatNotes(WITHDRAWN_NOTES, withdrawn), ...formatNotes(NEW_NOTES, added)];
     transcript.addText(paragraphs.join('\n\n'), this.endsWithUser());
     return true;

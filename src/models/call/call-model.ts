@@ -219,8 +219,8 @@ export class ModelCalls {
     // Earlier releases find a call by its request, which had no names of files.
     const call = named ? { ...priced.call, request: price(request).call.request } : priced.call;
     tools.beforeCall();
-    if (!tools.trust.hasRead && holdsUntrusted(priced.json))
-      tools.trust.holds('text of others in its prompt');
+    if (!tools.trust.hasReadUntrusted && holdsUntrusted(priced.json))
+      tools.trust.noteReadText('text of others in its prompt');
     showToolResults(context, request.prompt);
     const live: LiveResponse = {};
     const run: Call<Answer>['run'] = async (reserved) =>
@@ -327,7 +327,7 @@ export class ModelCalls {
     const calls = answer.content.filter((part) => part.type === 'tool-call');
     tools.expectCalls(calls, transcript.openStep(answer));
     if (answer.content.some(({ type }) => LOOKED_UP.includes(type)))
-      tools.trust.holds('what the provider looked up');
+      tools.trust.noteReadText('what the provider looked up');
     if (transcript.isKept && calls.length > 0) this.attempt?.handBackAfterProgress();
   }
 

@@ -58,7 +58,7 @@ async function askPerson(
     exclusive: true,
   } as const;
   const reason = await withQuestions(tools, use, (ask) =>
-    approveCall({ ...context, ask }, request, tools.trust.hasRead),
+    approveCall({ ...context, ask }, request, tools.trust.hasReadUntrusted),
   );
   const response = { type: 'tool-approval-response', approvalId, providerExecuted: true } as const;
   if (reason === undefined) return [{ ...response, approved: true }];

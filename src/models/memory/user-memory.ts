@@ -112,7 +112,7 @@ export function makeMemoryTools(per: string, run: ToolRun, chat?: ChatMemory): A
     ...MEMORY_RIGHTS.remember,
     async run({ fact }, { knowledge }) {
       const [trusted, others] = [knowledge.per(per).set(FACTS), knowledge.per(per).set(UNTRUSTED_FACTS)];
-      if (!run.trust.hasRead) {
+      if (!run.trust.hasReadUntrusted) {
         trusted.add(fact);
         await others.remove(fact);
       } else if (!(await trusted.has(fact))) others.add(fact);

@@ -103,7 +103,7 @@ export class Turn<Input> {
     const prompt = await this.makeOpening();
     const history = isHanded ? start.state.history : await this.promptImported(given);
     const untrusted = start.state.untrusted ?? history.untrusted;
-    if (untrusted) tools.trust.readsAgent(start.state.untrustedOrigin ?? 'text of an earlier turn');
+    if (untrusted) tools.trust.noteAgentText(start.state.untrustedOrigin ?? 'text of an earlier turn');
     const hasEarlier = !isHanded && (history.summary !== undefined || history.blocks.length > 0);
     const ending = await this.openEnding(given, mayWrite);
     const turn: TurnHooks = {
@@ -136,7 +136,7 @@ export class Turn<Input> {
         const groups = isWhole && needsGroups ? writer?.toGroups() : undefined;
         const reply = {
           messages,
-          untrusted: tools.trust.hasRead,
+          untrusted: tools.trust.hasReadUntrusted,
           scheduledAt,
           ...omitUndefined({ workspace, untrustedOrigin: tools.trust.cause }),
           ...toEndingFields(ending?.reason),
@@ -243,7 +243,7 @@ function askingRights(rights: ToolRights, trust: ConversationTrust): ToolRights 
   return {
     ...rights,
     get approval() {
-      return trust.hasRead;
+      return trust.hasReadUntrusted;
     },
   };
 }

@@ -63,7 +63,7 @@ export function planCall(tools: ToolRun, call: ToolCall): PlannedCall | { readon
     // A reused call does not run, so it needs no approval.
     rules: reused === undefined ? rules : [],
     reused,
-    isAfterUntrusted: trust.hasRead,
+    isAfterUntrusted: trust.hasReadUntrusted,
     workspace: tools.workspace?.version,
   };
 }
@@ -95,7 +95,7 @@ function planApproval(
   const { trust, usedBeforeFork } = tools;
   const { effect = 'write', trusted = false } = rights;
   const own = listOwnRules(rights, approval);
-  const isRestricted = isRestrictedWrite(rights) && trust.hasRead;
+  const isRestricted = isRestrictedWrite(rights) && trust.hasReadUntrusted;
   const wasUsed = usedBeforeFork.includes(name) || findReplacedCaller(tools, call) !== undefined;
   const mayRepeat = effect === 'write' && wasUsed;
   const hasOwnRules = own.length > 0;

@@ -17,7 +17,7 @@ export function describeTool(
   if (tool === undefined)
     return { waitsFor: 'agent', ...(delegation?.needsApproval(name) && { mayAsk: true }) };
   const { approval } = rights(name);
-  const isRestricted = tools.trust.hasRead && isRestrictedWrite(rights(name));
+  const isRestricted = tools.trust.hasReadUntrusted && isRestrictedWrite(rights(name));
   const mayAsk = Boolean(approval || tool.needsApproval || approvals?.hasRule(name) || isRestricted);
   const waits = toolSteps?.has(name) || tools.workspace !== undefined;
   return omitUndefined({

@@ -32,24 +32,24 @@ export class ConversationTrust {
     // A refusal has no advice, and cassettes have its text.
     const author = asksBeforeWrites ? authors?.untrustedBy : undefined;
     const origin = author && describeAuthor(author);
-    if (caller !== undefined) this.readsAgent(origin ?? `text from the step ${step}`);
-    else if (step === WORKFLOW_CODE) this.reads('an input that workflow code made');
-    else this.reads(origin ?? `the output of step ${step}`);
+    if (caller !== undefined) this.noteAgentText(origin ?? `text from the step ${step}`);
+    else if (step === WORKFLOW_CODE) this.noteOutsideText('an input that workflow code made');
+    else this.noteOutsideText(origin ?? `the output of step ${step}`);
   }
 
   /** True if the model had read untrusted text when it gave the latest answer. */
-  get hasRead(): boolean {
+  get hasReadUntrusted(): boolean {
     return this.state.known !== undefined || this.state.fromAgents;
   }
 
   /** True if the next prompt has untrusted text. */
-  get willRead(): boolean {
+  get willReadUntrusted(): boolean {
     return this.state.read !== undefined || this.state.nextFromAgents;
   }
 
   /** Origin of the untrusted text that makes write tools ask. Undefined if there is none, or if they are refused. */
   get cause(): string | undefined {
-    if (!this.asksBeforeWrites || !this.hasRead) return undefined;
+    if (!this.asksBeforeWrites || !this.hasReadUntrusted) return undefined;
     return this.state.known ?? this.state.agentOrigin ?? 'text from another step';
   }
 
@@ -65,23 +65,23 @@ export class ConversationTrust {
   }
 
   /**
-   * Notes that the next prompts contain untrusted text. For concurrent calls, the first `place` counts, whichever ends
-   * first. The model sees the origin, so a retry must find the same one.
+   * Notes that the next prompts contain untrusted text from a tool or the step's input. For concurrent calls, the first
+   * `place` counts, whichever ends first. The model sees the origin, so a retry must find the same one.
    */
-  reads(origin: string, place = 0): void {
+  noteOutsideText(origin: string, place = 0): void {
     const { read } = this.state;
     if (read === undefined || place < read.place) this.state.read = { place, origin };
   }
 
-  /** Notes that the next prompts contain untrusted text from the caller or a delegate. */
-  readsAgent(origin: string): void {
+  /** Notes that the next prompts contain untrusted text from the caller, a delegate, the board or an earlier turn. */
+  noteAgentText(origin: string): void {
     this.state.nextFromAgents = true;
     if (this.asksBeforeWrites) this.state.agentOrigin ??= origin;
   }
 
   /** Notes untrusted text in the current prompt or its answer. It already restricts the tools that this answer calls. */
-  holds(origin: string): void {
-    if (this.state.read === undefined) this.reads(origin);
+  noteReadText(origin: string): void {
+    if (this.state.read === undefined) this.noteOutsideText(origin);
     this.state.known ??= origin;
   }
 }
