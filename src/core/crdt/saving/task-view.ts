@@ -9,7 +9,7 @@ import { listLatestLearned, orderOf, positionOf } from './learned';
 import { findHanded } from './rounds';
 
 /** Returns undefined if `step` shares no knowledge. A step that has not started, or is not in the plan, sees all steps. */
-export function viewOf(state: TaskState, step: string): TaskView | undefined {
+export function collectView(state: TaskState, step: string): TaskView | undefined {
   const learned = listLatestLearned(state, step);
   if (learned === undefined) return undefined;
   const callers = listHanded(state, step);
@@ -30,7 +30,7 @@ export function viewOf(state: TaskState, step: string): TaskView | undefined {
 
 /** Returns the view of a vote, a map or the aggregator, or undefined if the task has no unsaved changes for it. */
 export function viewIfChanged(state: TaskState, step: string): TaskView | undefined {
-  const view = viewOf(state, step);
+  const view = collectView(state, step);
   const isEmpty = view?.learned.length === 0 && view.causes === undefined;
   return isEmpty ? undefined : view;
 }
