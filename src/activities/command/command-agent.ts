@@ -1,6 +1,6 @@
 /**
  * Agents that run a local program, such as a script or the CLI of a coding agent. This file prepares the
- * program's input and parses its output. `command/run-program.ts` runs the process.
+ * program's input and parses its output. `run-program.ts` runs the process.
  */
 import { basename, isAbsolute } from 'node:path';
 import type { StandardSchemaV1 } from '@standard-schema/spec';

@@ -175,6 +175,7 @@ export class CallMatcher {
     );
   }
 
+  /** Returns `CallOrigin.untrusted` for a new call. `trusted: false` names the caller, if it has no other untrusted step. */
   private findUntrusted(trusted: boolean | undefined): string | undefined {
     return trusted ? undefined : (this.untrusted ?? (trusted === false ? this.caller : undefined));
   }

@@ -188,7 +188,7 @@ export type TaskEvent =
       readonly step: string;
       readonly agent: string;
       readonly term: number;
-      /** @internal Present if the rules of `replacement.ts` apply to this attempt. */
+      /** @internal Present if the rules of `core/task/replacement.ts` apply to this attempt. */
       readonly separatesAgents?: true;
       /** @internal Present if the rules of `handoff-limits.ts` apply from this attempt on. */
       readonly flattensHandoffs?: true;

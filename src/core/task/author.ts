@@ -16,7 +16,7 @@ export interface InputAuthors {
   readonly untrustedBy?: UntrustedAuthor;
 }
 
-/** Returns the steps in `inputFrom` whose text puts the guard on a model that reads the input. */
+/** Returns the steps in `inputFrom` whose text is untrusted. A model that reads it has its writes restricted. */
 export function listUntrustedSteps(
   inputFrom: readonly string[],
   { trustedSteps = [] }: InputAuthors = {},

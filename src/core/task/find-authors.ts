@@ -3,7 +3,11 @@
  *
  * 1. A person is trusted, and so is an agent with `trusted: true`.
  * 2. A handoff, a vote, a plan and a called task write nothing themselves, so they add no distrust.
- * 3. A model's request is no material of a stranger. It passes only the guard of its caller on.
+ * 3. A model's request to a delegate gets no marks. If the model has read untrusted text, the delegate's writes are
+ *    restricted too.
+ *
+ * Only a worker knows what a running caller has read. It reports that in `CallOrigin.untrusted`. `models/tools/trust.ts`
+ * applies the decisions to a model's tools.
  */
 import { callError, uncaughtCall } from '../delegation/call-errors';
 import { callsOf, isHandoff } from '../delegation/call-tree';

@@ -1,6 +1,6 @@
 /**
  * Journal of the model and tool calls that one agent makes for one action, over all attempts. It keeps the
- * order in which calls began, and their results. `recorded-calls.ts` decides how an attempt uses them.
+ * order in which calls began, and their results. `activities/calls/recorded-calls.ts` decides how an attempt uses them.
  *
  * 1. Entries are numbered from 1 without gaps. Two parallel attempts never write the same entry: each one
  *    reads the other's.
@@ -47,7 +47,7 @@ export interface CallEntry extends TranscriptFields {
   readonly at?: number;
   readonly attempt?: number;
   readonly sent?: SentPrompt;
-  /** Present if the call belongs to a conversation with a transcript. See `transcript/entries.ts`. */
+  /** Present if the call belongs to a conversation with a transcript. See `../transcript/entries.ts`. */
   readonly place?: string;
   readonly totals?: Totals;
   /** Absent in entries of formats 1 to 3. */

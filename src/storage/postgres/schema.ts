@@ -8,7 +8,7 @@ export const UNFINISHED_MOVE = 'move/unfinished';
 /**
  * Returns the statements that make the tables in an existing schema.
  *
- * - `objects` has artifacts and records under the paths of `artifact-path.ts`. With the collation "C", the paths below a
+ * - `objects` has artifacts and records under the paths of `../artifact-path.ts`. With the collation "C", the paths below a
  *   folder are one range of the index.
  * - `chunks` has the rest of an object that is larger than one chunk.
  * - `actions` has the effects and the tombstone of each action as JSON. It is text, because `jsonb` refuses some strings.

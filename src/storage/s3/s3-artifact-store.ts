@@ -1,4 +1,4 @@
-/** Artifacts in an S3 bucket. `s3-bucket.ts` sends the requests, and `artifact-path.ts` defines the keys. */
+/** Artifacts in an S3 bucket. `s3-bucket.ts` sends the requests, and `../artifact-path.ts` defines the keys. */
 import { CadreError } from '../../core/errors/failures';
 import type { ArtifactReference } from '../../core/values/stored';
 import { artifactPath, recordName, recordPath, referenceOf } from '../artifact-path';

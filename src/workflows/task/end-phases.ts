@@ -1,7 +1,7 @@
 /**
  * The order in which a task ends. It is the same for a task that completes or fails (`task-endings.ts`), for the class
- * `Saga` (`saga-api.ts`), and for the undo of a completed task (`take-back.ts`). Each of them says what it does in a
- * phase, and skips the phases that do not apply.
+ * `Saga` (`../saga/saga-api.ts`), and for the undo of a completed task (`../saga/take-back.ts`). Each of them says
+ * what it does in a phase, and skips the phases that do not apply.
  *
  * Running tasks replay this order. So a change needs `patched()`, even if it only adds or removes an `await`: that
  * changes when a phase starts relative to other work of the workflow, such as the start of a hook.

@@ -4,8 +4,9 @@
  *
  * 1. Every change of state is an event, recorded at the point where history records the same fact.
  * 2. After the pivot, neither a failure nor a cancellation stops the task.
- * 3. The leader plans, assigns steps, decides votes and makes the result (see `on-leader.ts`). A saga has no
- *    leader. A turn and a task from `defineTask` avoid the leader's queue if they can (see `decide-locally.ts`).
+ * 3. The leader plans, assigns steps, decides votes and makes the result (see `../election/on-leader.ts`). A saga has no
+ *    leader. A turn and a task from `defineTask` avoid the leader's queue if they can (see
+ *    `activities/election/decide-locally.ts`).
  */
 import {
   CancellationScope,

@@ -1,4 +1,4 @@
-/** Changes of a task's state when another agent takes a step over. `../replacement.ts` has the rules. */
+/** Changes of a task's state when another agent takes a step over. `core/task/replacement.ts` has the rules. */
 import { callerState, callsOf, subtreeOf } from '../../delegation/call-tree';
 import { PERSON } from '../../naming/names';
 import { omitUndefined } from '../../values/omit-undefined';
