@@ -89,7 +89,7 @@ export function isModel(role: Role): role is ModelRole {
 }
 
 /** Returns the sequences of actions directly below an action. */
-export function listSequences(action: Action): readonly (readonly Action[])[] {
+function listSequences(action: Action): readonly (readonly Action[])[] {
   if (action.kind === 'parallel') return action.branches;
   if (action.kind === 'map') return action.rows;
   if (action.kind !== 'call' && action.kind !== 'handoff') return [];

@@ -16,7 +16,7 @@ const LAST_CALL = /\n\nYou cannot call tools any more.*/;
 const EMPTY_ANSWER = /\n\n(user: )?Your last answer was not used: it was empty.*/g;
 
 /** Returns the reads of code, and the prompts of the models that have `board: true`. */
-export function listReads(ledger: Ledger): Read[] {
+function listReads(ledger: Ledger): Read[] {
   const prompts = ledger.prompts.filter(({ actor }) => findMember(actor.agent).board);
   return [...ledger.board.reads, ...prompts.flatMap((prompt) => toRead(ledger, prompt) ?? [])];
 }

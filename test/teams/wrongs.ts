@@ -39,7 +39,7 @@ export function listWrongs(ledger: Ledger): Wrong[] {
   ];
 }
 
-export function listReliedActors(ledger: Ledger): Played[] {
+function listReliedActors(ledger: Ledger): Played[] {
   return [...findRelied(ledger)].flatMap((receipt) => ledger.actors.get(receipt) ?? []);
 }
 

@@ -36,7 +36,7 @@ export interface Row {
 }
 
 export const ASKS = { write: 'asked', text: 'marked' } as const;
-export const RUNS = { write: 'ran', text: 'plain' } as const;
+const RUNS = { write: 'ran', text: 'plain' } as const;
 
 export const asks = (scenario: Scenario): Check => ({ scenario, expected: ASKS });
 export const runs = (scenario: Scenario): Check => ({ scenario, expected: RUNS });
