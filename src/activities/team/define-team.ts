@@ -33,7 +33,7 @@ const TEAM_FIELDS = {
  * Defines a team, the default export of `cadre.config.ts`.
  *
  * - After a model has read untrusted text, its write tools ask a person.
- * - Each step sees the knowledge of the steps of its task that completed before it.
+ * - Each agent sees the changes to knowledge that happened before it in its task.
  * - Workers elect a leader only if the team has a leader agent, a `lease` or `leadership: 'elected'`.
  *
  * Throws ConfigInvalid for an unknown option of the team, an agent or a task, and for a handoff to an unknown name.
