@@ -185,7 +185,10 @@ function isAdopted(ledger: Ledger, relied: readonly Played[], mail: Mail): boole
     const equal = ledger
       .listSentMails()
       .filter((one) => one.id === mail.id && hasSamePlace(ledger, one, actor));
-    return isExpected && equal.length === 1;
+    // A caller may repeat its call. It then needs the warning, and each replacement has only its step's mail.
+    const ofStep = equal.filter((one) => ledger.actors.get(one.by)?.step === actor.step);
+    const isOnlyOfStep = ofStep.length === 1 && ofStep[0] === mail;
+    return isExpected && (equal.length === 1 || isOnlyOfStep);
   });
 }
 
