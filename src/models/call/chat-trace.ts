@@ -5,6 +5,7 @@ import type {
   LanguageModelV3FinishReason,
   LanguageModelV3GenerateResult,
   LanguageModelV3Message,
+  LanguageModelV3ToolResultOutput,
 } from '@ai-sdk/provider';
 import type { CallTrace } from '../../activities/telemetry/call-trace';
 
@@ -60,7 +61,15 @@ function partOf(part: Part): object {
     return {
       type: 'tool_call_response',
       id: part.toolCallId,
-      response: 'output' in part ? part.output : part.result,
+      response: 'output' in part ? omitFiles(part.output) : part.result,
     };
   return { type: part.type };
+}
+
+function omitFiles(output: LanguageModelV3ToolResultOutput): object {
+  if (output.type !== 'content') return output;
+  return {
+    ...output,
+    value: output.value.map((part) => (part.type === 'text' ? part : { type: part.type })),
+  };
 }

@@ -6,7 +6,9 @@ import {
 } from '@opentelemetry/sdk-trace-base';
 import { z } from 'zod';
 import { telemetry } from '../../../src/activities/telemetry/telemetry';
+import { closeMcpServers } from '../../../src/models/mcp/mcp-connections';
 import { modelAgent } from '../../../src/models/model-agent';
+import { BASE64, mcp, shoot, tools } from '../../models/pictures/screen';
 import { callScripted, modelOfFile } from '../../models/scripted';
 
 const model = modelOfFile();
@@ -17,6 +19,7 @@ beforeAll(() => {
   telemetry.tracing = { tracer: provider.getTracer('test'), capturesContent: true, ratio: 1 };
 });
 beforeEach(() => exporter.reset());
+afterAll(() => closeMcpServers());
 
 function attributes(name: string): unknown[] {
   return exporter.getFinishedSpans().flatMap((span) => span.attributes[`gen_ai.${name}`] ?? []);
@@ -73,4 +76,22 @@ test('a result without long texts keeps its first entries', async () => {
   expect(json.length).toBeLessThanOrEqual(32_000);
   const { rows } = JSON.parse(json) as { rows: unknown[] };
   expect([rows[0], rows[2000]]).toEqual([{ id: 0 }, { id: 2000 }]);
+});
+
+test.each([
+  ['an MCP tool', { mcp }],
+  ['an ordinary tool', { tools }],
+])('messages have only the type of a picture from %s', async (_kind, fields) => {
+  const desk = modelAgent({
+    name: 'desk',
+    description: 'Helps',
+    model: 'anthropic/claude-haiku-4-5',
+    instructions: 'Look.',
+    ...fields,
+  });
+  await callScripted(model, desk, 'Go', ({ turn }) => (turn === 1 ? shoot({}) : 'done'));
+  const json = String(attributes('input.messages').at(-1));
+  expect(json).not.toMatch(BASE64);
+  expect(json).toContain('The login page');
+  expect(json).toContain('{"type":"image-data"}');
 });
