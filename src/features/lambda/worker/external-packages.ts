@@ -9,7 +9,7 @@ import {
   dependenciesOf,
   findImportedPackage,
   findPackage,
-  isPath,
+  isRelativePath,
   isScript,
   manifestOf,
   packageOf,
@@ -158,8 +158,8 @@ export class ExternalPackages {
       pluginData: this,
     });
     // A package may have optional dependencies. A missing import in the project's own code is an error.
-    const isOptional =
-      (isCadre || packageOf(importer) !== undefined) && !isPath(path) && !path.startsWith('#');
+    const isInPackage = isCadre || packageOf(importer) !== undefined;
+    const isOptional = isInPackage && !isRelativePath(path) && !path.startsWith('#');
     if (errors.length > 0) return isOptional ? { external: true } : undefined;
     const found = packageOf(file);
     if (found === undefined || !this.mustCopy(found)) return undefined;
@@ -176,7 +176,7 @@ export class ExternalPackages {
   /** Decides most imports without `build.resolve`, which reads all parent folders again in each call. */
   private isBundled({ path, resolveDir }: OnResolveArgs): boolean {
     const named = findImportedPackage(path, resolveDir);
-    if (named === undefined) return isPath(path);
+    if (named === undefined) return isRelativePath(path);
     const found = packageOf(named.folder);
     return found !== undefined && !this.mustCopy(found);
   }

@@ -52,14 +52,15 @@ export function findPackage(name: string, folder: string): InstalledPackage | un
   return folder === dirname(folder) ? undefined : findPackage(name, dirname(folder));
 }
 
-/** Returns true if `specifier` is a path. `.prisma/client` is a package. */
-export function isPath(specifier: string): boolean {
-  return /^\.\.?(?:\/|$)/.test(specifier) || isAbsolute(specifier);
+/** Returns true if `specifier` is a relative path. `.prisma/client` is a package. */
+export function isRelativePath(specifier: string): boolean {
+  return /^\.\.?(?:\/|$)/.test(specifier);
 }
 
 /** Returns the installed package that `specifier` names in a module of `folder`. Ignores aliases and linked folders. */
 export function findImportedPackage(specifier: string, folder: string): InstalledPackage | undefined {
-  const found = isPath(specifier)
+  const isPath = isRelativePath(specifier) || isAbsolute(specifier);
+  const found = isPath
     ? packageOf(resolve(folder, specifier))
     : findPackage(/^(?:@[^/]+\/)?[^/]*/.exec(specifier)?.[0] ?? '', folder);
   if (found === undefined || !existsSync(found.folder)) return undefined;

@@ -80,3 +80,11 @@ test('a package gets its files if it is imported by a path or by an entry of imp
     export const handler = () => [a(), b()].join();`;
   expect(await run(code)).toBe('relative,mapped');
 });
+
+test('a package may import an absolute path that exists only in the function', async () => {
+  project.write(
+    'node_modules/agent/index.js',
+    "exports.name = 'agent'; exports.loadLayer = () => require('/opt/nodejs/missing-layer.js');",
+  );
+  expect(await run("import { name } from 'agent'; export const handler = () => name;")).toBe('agent');
+});
