@@ -225,9 +225,11 @@ function findProjectPackages({ inputs }: Metafile, project: string): Set<string>
     for (const { path, kind, external } of imports) {
       const folder = external ? undefined : packageOf(resolve(project, path))?.folder;
       if (folder === undefined || folder === owner) continue;
-      // Lambda cannot require a copied ES module, and copies of Cadre's dependencies would slow each cold start.
-      const requiresEsModule = kind === 'require-call' && inputs[path]?.format === 'esm';
-      if (requiresEsModule || importer.startsWith(DIST + sep)) kept.add(folder);
+      // Lambda can neither require a copied ES module, nor import one that its package does not declare as such.
+      const needsBundler =
+        inputs[path]?.format === 'esm' && (kind === 'require-call' || !isEsModule(resolve(project, path)));
+      // Copies of Cadre's dependencies would slow each cold start.
+      if (needsBundler || importer.startsWith(DIST + sep)) kept.add(folder);
       else if (owner === undefined) imported.add(folder);
     }
   }

@@ -88,3 +88,18 @@ test('a package may import an absolute path that exists only in the function', a
   );
   expect(await run("import { name } from 'agent'; export const handler = () => name;")).toBe('agent');
 });
+
+test('an undeclared package stays bundled if only a bundler can load its ES modules', async () => {
+  const files = {
+    'reader/index.js': `exports.read = () => ${READ} + require('dual').form;`,
+    'reader/data.txt': 'orders,',
+    'dual/package.json': '{ "exports": { "import": "./esm/index.js", "require": "./index.js" } }',
+    'dual/index.js': "exports.form = 'required';",
+    'dual/esm/index.js': "export { form } from './form';",
+    'dual/esm/form.js': "export const form = 'imported';",
+  };
+  for (const [name, text] of Object.entries(files)) project.write(`node_modules/${name}`, text);
+  const code = `import { read } from 'reader'; import { form } from 'dual';
+    export const handler = () => [read(), form].join();`;
+  expect(await run(code)).toBe('orders,required,imported');
+});
