@@ -1,4 +1,5 @@
 import type { Client } from '@temporalio/client';
+import { msToTs } from '@temporalio/common/lib/time';
 import { Heartbeat } from '../../src/activities/attempt/heartbeat';
 import { isUndisturbed as askTemporal } from '../../src/activities/attempt/is-undisturbed';
 import { DEFAULT_HEARTBEAT_TIMEOUT, MODEL_HEARTBEAT_TIMEOUT } from '../../src/core/attempt/policy';
@@ -91,6 +92,14 @@ test('a heartbeat after the end of an attempt starts no timer', async () => {
   expect(beats).toHaveLength(1);
 });
 
+function toClient(describeWorkflowExecution: () => Promise<unknown>): Client {
+  return {
+    options: { namespace: 'default' },
+    withDeadline: (_: number, request: () => unknown) => request(),
+    workflowService: { describeWorkflowExecution },
+  } as unknown as Client;
+}
+
 describe('the attempts of a task share a check', () => {
   const listing = (fields: object) => async () => ({
     pendingActivities: ['a', 'b'].map((activityId) => ({ activityId, attempt: 1, state: 2, ...fields })),
@@ -108,17 +117,43 @@ describe('the attempts of a task share a check', () => {
     ['that is not answered', () => new Promise(() => undefined), [3000]],
   ])('%s', async (runId, answer, expected) => {
     const describeWorkflowExecution = jest.fn(answer);
-    const client = {
-      options: { namespace: 'default' },
-      withDeadline: (_: number, request: () => unknown) => request(),
-      workflowService: { describeWorkflowExecution },
-    } as unknown as Client;
+    const client = toClient(describeWorkflowExecution);
     const workflowExecution = { workflowId: 'task', runId };
     const attempts = ['a', 'b'].map((activityId) =>
-      start(HOUR, () => askTemporal(client, { workflowExecution, activityId, attempt: 1 })),
+      start(HOUR, () => askTemporal(client, { workflowExecution, activityId, attempt: 1 }, 0)),
     );
     await pass(3500);
     expect(attempts.map(({ beats }) => beats)).toEqual([expected, expected]);
     expect(describeWorkflowExecution).toHaveBeenCalledTimes(1);
   });
 });
+
+test.each([
+  ['arrives', 0, [20_000, 40_000]],
+  ['is lost', 1, [20_000, 22_000, 42_000]],
+])(
+  "a model agent's heartbeat is repeated only if needed: the first one %s",
+  async (runId, lost, expected) => {
+    // The server's clock is an hour behind.
+    const toServerTime = (ms: number) => msToTs(ms + HOUR);
+    jest.setSystemTime(2 * HOUR);
+    const sent = (): number[] => beats.map((time) => time - 2 * HOUR);
+    const describeWorkflowExecution = async () => {
+      const received = sent().slice(lost).at(-1);
+      const lastHeartbeatTime = received && toServerTime(received);
+      const times = { lastStartedTime: toServerTime(0), lastHeartbeatTime };
+      return { pendingActivities: [{ activityId: 'a', attempt: 1, state: 2, ...times }] };
+    };
+    const client = toClient(describeWorkflowExecution);
+    const workflowExecution = { workflowId: 'task', runId };
+    const info = {
+      workflowExecution,
+      activityId: 'a',
+      attempt: 1,
+      heartbeatTimeoutMs: MODEL_HEARTBEAT_TIMEOUT,
+    };
+    const { beats } = start(MODEL_HEARTBEAT_TIMEOUT, () => askTemporal(client, info, 0));
+    await pass(43_000);
+    expect(sent()).toEqual(expected);
+  },
+);

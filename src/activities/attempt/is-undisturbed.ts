@@ -5,6 +5,8 @@
 import type { Info } from '@temporalio/activity';
 import type { Client } from '@temporalio/client';
 import type { temporal } from '@temporalio/proto';
+import { heartbeatIntervalOf } from '../../core/attempt/heartbeat-interval';
+import { tsToMs } from '../../core/time/sdk-time';
 import { LATE, within } from '../../util/waiting';
 
 type PendingActivity = temporal.api.workflow.v1.IPendingActivityInfo;
@@ -20,16 +22,31 @@ const ANSWER_TIME = 1000;
 /** Open and recent requests, by the id of the run. */
 const requests = new Map<string, Promise<readonly PendingActivity[]>>();
 
-/** Returns false if a heartbeat may bring news, such as a cancellation, or if Temporal does not answer. Never rejects. */
+/**
+ * Returns false if a heartbeat may bring news, such as a cancellation, if the last one was lost, or if Temporal does not
+ * answer. Never rejects. `startedAt`: `performance.now()` at the start of the attempt.
+ */
 export async function isUndisturbed(
   client: Client,
-  { workflowExecution, activityId, attempt }: Pick<Info, 'workflowExecution' | 'activityId' | 'attempt'>,
+  info: Pick<Info, 'workflowExecution' | 'activityId' | 'attempt' | 'heartbeatTimeoutMs'>,
+  startedAt: number,
 ): Promise<boolean> {
+  const { workflowExecution, activityId, attempt, heartbeatTimeoutMs = Infinity } = info;
   if (workflowExecution === undefined) return false;
   const pending = await within(shareRequest(client, workflowExecution), ANSWER_TIME);
   if (pending === LATE) return false;
   const own = pending.find((activity) => activity.activityId === activityId && activity.attempt === attempt);
+  if (own !== undefined && measureSilence(own, startedAt) > heartbeatIntervalOf(heartbeatTimeoutMs))
+    return false;
   return Number(own?.state) === STARTED;
+}
+
+/** Returns the ms since Temporal received a heartbeat. It compares durations, because the two clocks may differ. */
+function measureSilence({ lastStartedTime, lastHeartbeatTime }: PendingActivity, startedAt: number): number {
+  if (!lastStartedTime) return 0;
+  const untilHeartbeat = tsToMs(lastHeartbeatTime ?? lastStartedTime) - tsToMs(lastStartedTime);
+  // A retry still has the heartbeat of the attempt before it.
+  return performance.now() - startedAt - Math.max(0, untilHeartbeat);
 }
 
 function shareRequest(client: Client, execution: Execution): Promise<readonly PendingActivity[]> {

@@ -99,6 +99,7 @@ export function makeActivityScope(activity: Context): AttemptScope {
   const { info, cancellationSignal: signal, log } = activity;
   const { namespace, taskQueue, activityType, activityId, attempt, isLocal, workflowExecution } = info;
   const task = workflowExecution?.workflowId ?? '';
+  const startedAt = performance.now();
   const confirmHeartbeat = (details: unknown): Promise<void> =>
     activity.client.activity.heartbeat(info.taskToken, details, {
       serializationContext: { type: 'activity', namespace, activityId, workflowId: task, isLocal: false },
@@ -125,7 +126,7 @@ export function makeActivityScope(activity: Context): AttemptScope {
     heartbeatTimeout: isLocal ? undefined : info.heartbeatTimeoutMs,
     lastHeartbeat: info.heartbeatDetails,
     heartbeat: (details) => (isLocal ? undefined : activity.heartbeat(details)),
-    isUndisturbed: hasClient(activity) ? () => isUndisturbed(activity.client, info) : undefined,
+    isUndisturbed: hasClient(activity) ? () => isUndisturbed(activity.client, info, startedAt) : undefined,
     confirmHeartbeat: !isLocal && hasClient(activity) ? confirmHeartbeat : undefined,
   };
 }
