@@ -16,18 +16,45 @@ const LENIENT = /--unhandled-rejections[= ](?:warn|none)/;
 /** Node 24 calls the listeners in the context of the code that rejects a promise, not of the code that has made it. */
 const LOSES_CONTEXT = Number.parseInt(process.versions.node, 10) >= 24;
 
-/** The activity in which each promise was made. A shared connection may reject it from outside of any activity. */
-const origins = new WeakMap<Promise<unknown>, Context>();
+/** Returns its argument as the new instance, so that a subclass adds its private fields to that object. */
+// oxlint-disable-next-line typescript/no-extraneous-class -- Only a constructor can give an object a private field.
+class Given {
+  constructor(given: object) {
+    return given;
+  }
+}
+
+/**
+ * Stores on a promise the activity in which it was made. A shared connection may reject it from outside of any activity.
+ * A WeakMap of all promises would cost an eighth of a worker's CPU time.
+ */
+class PromiseOrigin extends Given {
+  readonly #activity: Context;
+
+  private constructor(promise: Promise<unknown>, activity: Context) {
+    super(promise);
+    this.#activity = activity;
+  }
+
+  static add(promise: Promise<unknown>, activity: Context): void {
+    void new PromiseOrigin(promise, activity);
+  }
+
+  static read(promise: object): Context | undefined {
+    return #activity in promise ? promise.#activity : undefined;
+  }
+}
+
 let workers = 0;
 let stopNoting: (() => void) | undefined;
 
 function noteOrigin(promise: Promise<unknown>): void {
   const activity = findActivity();
-  if (activity !== undefined) origins.set(promise, activity);
+  if (activity !== undefined) PromiseOrigin.add(promise, activity);
 }
 
 function findOrigin(promise: Promise<unknown>): Context | undefined {
-  return origins.get(promise) ?? findActivity();
+  return PromiseOrigin.read(promise) ?? findActivity();
 }
 
 const onRejection: Listener = Object.assign(
