@@ -49,6 +49,12 @@ const CORRECTIONS = [
     facts: { efforts: ['none', 'low', 'medium', 'high', 'xhigh', 'max'] },
   },
   {
+    source:
+      'openai-language-model-capabilities.ts of @ai-sdk/openai 3.0.139, which does not send `none` to these models',
+    models: /^openai\/gpt-6(?:-luna|\.1-terra)-healthcare$/,
+    facts: { efforts: ['low', 'medium', 'high', 'xhigh', 'max'] },
+  },
+  {
     source: 'https://platform.claude.com/docs/en/about-claude/pricing#web-search-tool',
     models: /^anthropic\/claude-haiku-4-5$/,
     facts: { search: 0.01 },
