@@ -13,6 +13,16 @@
 /** @type {Guard[]} */
 const MONEY = [
   {
+    title: 'heartbeats: a lost one is sent again before the open call is paid twice',
+    file: 'src/activities/attempt/is-undisturbed.ts',
+    text: '> heartbeatIntervalOf(heartbeatTimeoutMs)',
+    replacement: '> heartbeatIntervalOf(heartbeatTimeoutMs) * Infinity',
+    test: {
+      file: 'test/activities/heartbeat.test.ts',
+      title: "a model agent's heartbeat is repeated only if needed: the first one %s",
+    },
+  },
+  {
     title: 'election: candidates let an idle election sleep',
     file: 'src/workers/election/candidate.ts',
     text: '(await countWaitingDecisions(client, cadre)) === 0',
@@ -856,6 +866,16 @@ const ENCRYPTION = [
 
 /** @type {Guard[]} */
 const ERASURE = [
+  {
+    title: 'traces: the pictures of tools stay out of spans, which no deletion reaches',
+    file: 'src/models/call/chat-trace.ts',
+    text: 'omitFiles(part.output)',
+    replacement: '(void omitFiles, part.output)',
+    test: {
+      file: 'test/server/telemetry/content.test.ts',
+      title: 'messages have only the type of a picture from %s',
+    },
+  },
   {
     title: 'a fork brings back no value of a deleted user',
     file: 'src/activities/crdt/task-knowledge.ts',
