@@ -255,10 +255,13 @@ describe('with the SDK of the repository', () => {
 test('the packed documents link only to packed files', () => {
   const packed = new Set(files);
   const isThere = (path: string) => packed.has(path) || files.some((file) => file.startsWith(`${path}/`));
+  // In a block of code, `services[name](query)` is a call.
+  const readProse = (file: string) =>
+    readFileSync(join(ROOT, file), 'utf8').replaceAll(/^```[^]*?^```/gm, '');
   const broken = files
     .filter((file) => file.endsWith('.md'))
     .flatMap((file) =>
-      [...readFileSync(join(ROOT, file), 'utf8').matchAll(/\]\((?![a-z]+:|#)([^)#\s]+)/g)]
+      [...readProse(file).matchAll(/\]\((?![a-z]+:|#)([^)#\s]+)/g)]
         .map(([, link = '']) => posix.join(posix.dirname(file), link).replace(/\/$/, ''))
         .filter((target) => !isThere(target))
         .map((target) => `${file}: ${target}`),
