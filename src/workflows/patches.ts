@@ -88,9 +88,9 @@ const PATCHES = {
   'flattens-handoffs': '0.6.0',
 
   /** No timer shows that a breaker is open. Only runs in which it is not closed record this patch. */
-  'shows-open-breaker': 'unreleased',
+  'shows-open-breaker': '0.7.0',
   /** An election offers the next term after an idle leader. Only runs with such a leader record this patch. */
-  'election-sleeps': 'unreleased',
+  'election-sleeps': '0.7.0',
 } as const satisfies Record<string, Release>;
 
 /** Calls Temporal's `patched`. It records a marker and returns true, except in the replay of a history without one. */
