@@ -130,6 +130,16 @@ const MONEY = [
     },
   },
   {
+    title: 'upgrade: the earlier view of knowledge does not reset a closed budget',
+    file: 'src/storage/compat/earlier-layout.ts',
+    text: "process.env['CADRE_FLAT_CALLS']",
+    replacement: "process.env['CADRE_EARLIER_KNOWLEDGE']",
+    test: {
+      file: 'test/server/crdt/earlier-view.test.ts',
+      title: 'with the earlier view, a closed budget reopens with its usage',
+    },
+  },
+  {
     title: 'shared budget: a cost outlasts its message',
     file: 'src/activities/budget/local-account.ts',
     text: 'this.waiting.unshift(',

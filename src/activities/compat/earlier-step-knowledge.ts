@@ -4,7 +4,12 @@ import { usesEarlierLayout } from '../../storage/compat/earlier-layout';
 import { type RecordedView, StepKnowledge, type StepKnowledgeOptions } from '../crdt/step-knowledge';
 
 export function createStepKnowledge(options: StepKnowledgeOptions): StepKnowledge {
-  return usesEarlierLayout() ? new EarlierStepKnowledge(options) : new StepKnowledge(options);
+  return usesEarlierView() ? new EarlierStepKnowledge(options) : new StepKnowledge(options);
+}
+
+/** Workers of 0.6.0 need only this view. The earlier layout would also reopen their closed budgets without the usage. */
+function usesEarlierView(): boolean {
+  return process.env['CADRE_EARLIER_KNOWLEDGE'] === '1' || usesEarlierLayout();
 }
 
 class EarlierStepKnowledge extends StepKnowledge {

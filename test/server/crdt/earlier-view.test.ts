@@ -1,0 +1,83 @@
+// The upgrade from 0.6.0 with workers of both versions. The variable must change the view of knowledge, and nothing else.
+import { z } from 'zod';
+import { type AgentContext, defineTask } from '../../../src';
+import { taskAccount } from '../../../src/core/budget/budget';
+import { stepState } from '../../../src/core/event-log/state';
+import { budgetId } from '../../../src/core/naming/names';
+import { threadKey, threadWorkflowId } from '../../../src/core/thread/turn';
+import type { ArtifactReference } from '../../../src/core/values/stored';
+import { agent, step } from '../../support/agents';
+import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
+
+const count = (name: unknown, { knowledge }: AgentContext) => knowledge.counter(name as string);
+
+const clerk = agent('clerk', async (name, context) => {
+  const seen = await count(name, context).value();
+  count(name, context).increment(10);
+  return seen;
+});
+const lead = agent('lead', async (name, context) => {
+  count(name, context).increment();
+  const clerkSaw = await context.call(clerk, name);
+  return { clerkSaw, leadSaw: await count(name, context).value() };
+});
+const work = defineTask({
+  name: 'work',
+  description: 'Lets a lead and its delegate count',
+  input: z.string(),
+  run: (name, { call }) => call(lead, name),
+});
+const reader = agent('reader', (name, context) => count(name, context).value());
+
+let steps = 0;
+const counted = agent('counted', () => (steps += 1));
+const writer = agent('writer', () => 'private '.repeat(100_000));
+
+let cadre: ServerCadre;
+
+beforeAll(async () => {
+  // A worker reads some variables only at its start.
+  process.env['CADRE_EARLIER_KNOWLEDGE'] = '1';
+  cadre = await startServerCadre([lead, clerk, reader, counted, writer], { tasks: [work] as never });
+});
+afterAll(() => {
+  delete process.env['CADRE_EARLIER_KNOWLEDGE'];
+  return cadre.close();
+});
+afterEach(() => jest.restoreAllMocks());
+
+test.each([
+  ['1', { clerkSaw: 0, leadSaw: 1 }],
+  ['', { clerkSaw: 1, leadSaw: 11 }],
+])('with CADRE_EARLIER_KNOWLEDGE=%j, a lead and its delegate read %j', async (value, reads) => {
+  jest.replaceProperty(process, 'env', { ...process.env, CADRE_EARLIER_KNOWLEDGE: value });
+  const name = `counter${value}`;
+  expect(await (await cadre.client.start('work', name)).result()).toEqual(reads);
+  const later = await cadre.client.start({
+    goal: 'read',
+    plan: { steps: [step('a', 'reader', { input: name })] },
+  });
+  expect(await later.result()).toEqual({ a: 11 });
+});
+
+test('with the earlier view, a closed budget reopens with its usage', async () => {
+  const thread = cadre.client.thread('chat', { agent: 'counted', budget: { steps: 1 } });
+  const say = async (): Promise<unknown> => (await thread.send('hello')).result();
+  await say();
+  const account = taskAccount(threadWorkflowId('cadre', threadKey(cadre.server.namespace, 'cadre', 'chat')));
+  // A cancellation closes an account at once.
+  const workflow = cadre.client.temporal.workflow.getHandle(budgetId('cadre', account));
+  await workflow.cancel();
+  await workflow.result();
+  await expect(say()).rejects.toMatchObject({ type: 'BudgetReached' });
+  expect(steps).toBe(1);
+});
+
+test('with the earlier view, a deletion removes the large values of a task', async () => {
+  const task = await cadre.client.start({ goal: 'write', plan: { steps: [step('a', 'writer')] } });
+  await task.result();
+  const { output } = stepState((await task.describe()).state, 'a') as { output: ArtifactReference };
+  expect(Buffer.from(await cadre.client.artifacts.get(output)).includes('private')).toBe(true);
+  await cadre.client.delete(task.id);
+  await expect(cadre.client.artifacts.get(output)).rejects.toMatchObject({ type: 'ArtifactMissing' });
+});
