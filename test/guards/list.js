@@ -140,6 +140,16 @@ const MONEY = [
     },
   },
   {
+    title: 'upgrade: with the earlier view, attempts on both versions take the same branch',
+    file: 'src/activities/crdt/callback-changes.ts',
+    text: 'if (usesEarlierView()) return {};',
+    replacement: 'void usesEarlierView;',
+    test: {
+      file: 'test/server/crdt/earlier-view.test.ts',
+      title: 'with CADRE_EARLIER_KNOWLEDGE=%j, a later attempt reads %j after changes in callbacks',
+    },
+  },
+  {
     title: 'shared budget: a cost outlasts its message',
     file: 'src/activities/budget/local-account.ts',
     text: 'this.waiting.unshift(',

@@ -1,15 +1,11 @@
 /** The knowledge of a step while workers of earlier releases may continue its task. */
 import type { LearnedStep, StepChanges } from '../../core/task/step-changes';
-import { usesEarlierLayout } from '../../storage/compat/earlier-layout';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { type RecordedView, StepKnowledge, type StepKnowledgeOptions } from '../crdt/step-knowledge';
+import { usesEarlierView } from './earlier-view';
 
 export function createStepKnowledge(options: StepKnowledgeOptions): StepKnowledge {
   return usesEarlierView() ? new EarlierStepKnowledge(options) : new StepKnowledge(options);
-}
-
-/** Workers of 0.6.0 need only this view. The earlier layout would also reopen their closed budgets without the usage. */
-function usesEarlierView(): boolean {
-  return process.env['CADRE_EARLIER_KNOWLEDGE'] === '1' || usesEarlierLayout();
 }
 
 class EarlierStepKnowledge extends StepKnowledge {
@@ -20,7 +16,8 @@ class EarlierStepKnowledge extends StepKnowledge {
 
   /** Those workers must find the same view in the record. They read neither causes nor a stored list. */
   protected override storeView(learned: readonly LearnedStep[]): Promise<RecordedView> {
-    return Promise.resolve({ learned });
+    const savedExecutions = this.options.causes?.earlier?.executions.length;
+    return Promise.resolve({ learned, ...omitUndefined({ savedExecutions }) });
   }
 
   /** Those workers need the whole list in each step. */

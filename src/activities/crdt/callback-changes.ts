@@ -12,6 +12,7 @@ import type { Change } from '../../core/task/step-changes';
 import type { Stored } from '../../core/values/stored';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { load, store } from '../../storage/stored-values';
+import { usesEarlierView } from '../compat/earlier-view';
 import { ReplayQueue } from './replay-queue';
 
 /** The methods of `Learning` that records need. That class imports this file. */
@@ -137,6 +138,8 @@ export class CallbackChanges {
     const { changes, recorder } = this;
     this.isApplied = true;
     if (changes.length === 0) return {};
+    // A worker of 0.6.0 would not replay the changes, so two attempts could take different branches.
+    if (usesEarlierView()) return {};
     const users = [...new Set(changes.flatMap(({ change }) => change.user ?? []))];
     // A read records the user's version, so that a later deletion also refuses the replayed changes.
     const reads = users.map((user) => recorder.learning.readUser(user));

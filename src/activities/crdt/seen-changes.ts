@@ -28,6 +28,8 @@ export interface Owner {
 export interface LaterView extends Pick<LaterRounds, 'learned' | 'hidden'> {
   /** May have more executions than the view of the step's start. */
   readonly earlier?: EarlierExecutions | undefined;
+  /** Number of those executions that the saved knowledge has. Default: those in the view of the step's start. */
+  readonly savedExecutions?: number | undefined;
 }
 
 /** A step that reads, at one point of its work. */
@@ -229,8 +231,9 @@ async function loadCompleted(
   for (const step of await steps.readEarlier(causes?.earlier))
     add({ ...step, isSeenAtStart: step.at < saw, saved: step.skipsUsers ? 'all' : 'team' });
 
+  const savedExecutions = later?.savedExecutions ?? causes?.earlier?.executions.length ?? 0;
   // These executions have ended after the step had read the saved knowledge.
-  const endedSince = later?.earlier?.executions.slice(causes?.earlier?.executions.length ?? 0) ?? [];
+  const endedSince = later?.earlier?.executions.slice(savedExecutions) ?? [];
   for (const latest of [...endedSince.map((one) => one.latest), { value: later?.learned ?? [] }])
     for (const step of await steps.read(await steps.load(latest))) add({ ...step, isSeenAtStart: false });
   return [...found.values()].sort((a, b) => a.at - b.at);

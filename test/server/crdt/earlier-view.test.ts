@@ -1,4 +1,4 @@
-// The upgrade from 0.6.0 with workers of both versions. The variable must change the view of knowledge, and nothing else.
+// The upgrade from 0.6.0 with workers of both versions. The variable must change only what agents read of knowledge.
 import { z } from 'zod';
 import { type AgentContext, defineTask } from '../../../src';
 import { taskAccount } from '../../../src/core/budget/budget';
@@ -27,10 +27,35 @@ const work = defineTask({
   input: z.string(),
   run: (name, { call }) => call(lead, name),
 });
+/** Changes knowledge in a callback, and reads it in the next attempt. */
+const cashier = agent('cashier', async (name, context) => {
+  await context.once('charge', () => count(name, context).increment());
+  const run = async (): Promise<void> => count(name, context).increment(100);
+  await context.calls.run({ kind: 'tool', name: 'charge', request: null, run });
+  await context.call(reader, name);
+  return count(name, context).value();
+});
+/** Reads before and after a delegate. Only its first attempt has the variable. */
+const restarted = agent('restarted', async (name, context) => {
+  const before = await count(name, context).value();
+  delete process.env['CADRE_EARLIER_KNOWLEDGE'];
+  await context.call(reader, name);
+  await context.call(clerk, name);
+  return [before, await count(name, context).value()];
+});
+const resumed = defineTask({
+  name: 'resumed',
+  description: 'Counts, and then starts a lead',
+  input: z.string(),
+  run: async (name, { call }) => {
+    await call(clerk, name);
+    return call(restarted, name);
+  },
+});
 const reader = agent('reader', (name, context) => count(name, context).value());
 
-let steps = 0;
-const counted = agent('counted', () => (steps += 1));
+let turns = 0;
+const counted = agent('counted', () => (turns += 1));
 const writer = agent('writer', () => 'private '.repeat(100_000));
 
 let cadre: ServerCadre;
@@ -38,7 +63,9 @@ let cadre: ServerCadre;
 beforeAll(async () => {
   // A worker reads some variables only at its start.
   process.env['CADRE_EARLIER_KNOWLEDGE'] = '1';
-  cadre = await startServerCadre([lead, clerk, reader, counted, writer], { tasks: [work] as never });
+  cadre = await startServerCadre([lead, clerk, cashier, restarted, reader, counted, writer], {
+    tasks: [work, resumed] as never,
+  });
 });
 afterAll(() => {
   delete process.env['CADRE_EARLIER_KNOWLEDGE'];
@@ -60,6 +87,27 @@ test.each([
   expect(await later.result()).toEqual({ a: 11 });
 });
 
+test.each([
+  ['1', 0],
+  ['', 101],
+])(
+  'with CADRE_EARLIER_KNOWLEDGE=%j, a later attempt reads %j after changes in callbacks',
+  async (value, read) => {
+    jest.replaceProperty(process, 'env', { ...process.env, CADRE_EARLIER_KNOWLEDGE: value });
+    const steps = [step('a', 'cashier', { input: `charges${value}` })];
+    const task = await cadre.client.start({ goal: 'charge', plan: { steps } });
+    expect(await task.result()).toEqual({ a: read });
+  },
+);
+
+test('a resumed task sees its saved changes once after the variable is removed', async () => {
+  jest.replaceProperty(process, 'env', { ...process.env });
+  const task = await cadre.client.start('resumed', 'saved', { budget: { steps: 1 } });
+  await expect(task.result()).rejects.toMatchObject({ type: 'BudgetReached' });
+  const next = await task.resume({ budget: { steps: 50 } });
+  expect(await next.result()).toEqual([10, 20]);
+});
+
 test('with the earlier view, a closed budget reopens with its usage', async () => {
   const thread = cadre.client.thread('chat', { agent: 'counted', budget: { steps: 1 } });
   const say = async (): Promise<unknown> => (await thread.send('hello')).result();
@@ -70,7 +118,7 @@ test('with the earlier view, a closed budget reopens with its usage', async () =
   await workflow.cancel();
   await workflow.result();
   await expect(say()).rejects.toMatchObject({ type: 'BudgetReached' });
-  expect(steps).toBe(1);
+  expect(turns).toBe(1);
 });
 
 test('with the earlier view, a deletion removes the large values of a task', async () => {
