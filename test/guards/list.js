@@ -140,6 +140,16 @@ const MONEY = [
     },
   },
   {
+    title: 'upgrade: the earlier view of knowledge does not prevent a deletion',
+    file: 'src/storage/copies/copies.ts',
+    text: 'canDelete(store) && !usesEarlierLayout()',
+    replacement: "canDelete(store) && !usesEarlierLayout() && !process.env['CADRE_EARLIER_KNOWLEDGE']",
+    test: {
+      file: 'test/server/crdt/earlier-view.test.ts',
+      title: 'with the earlier view, a deletion removes the large values of a task',
+    },
+  },
+  {
     title: 'upgrade: with the earlier view, attempts on both versions take the same branch',
     file: 'src/activities/crdt/callback-changes.ts',
     text: 'if (usesEarlierView()) return {};',

@@ -1,4 +1,4 @@
-// The upgrade from 0.6.0 with workers of both versions. The variable must change only what agents read of knowledge.
+// With CADRE_EARLIER_KNOWLEDGE, a worker treats knowledge as 0.6.0 does. Budgets and deletions work as usual.
 import { z } from 'zod';
 import { type AgentContext, defineTask } from '../../../src';
 import { taskAccount } from '../../../src/core/budget/budget';
@@ -74,11 +74,12 @@ afterAll(() => {
 afterEach(() => jest.restoreAllMocks());
 
 test.each([
-  ['1', { clerkSaw: 0, leadSaw: 1 }],
-  ['', { clerkSaw: 1, leadSaw: 11 }],
-])('with CADRE_EARLIER_KNOWLEDGE=%j, a lead and its delegate read %j', async (value, reads) => {
-  jest.replaceProperty(process, 'env', { ...process.env, CADRE_EARLIER_KNOWLEDGE: value });
-  const name = `counter${value}`;
+  ['CADRE_EARLIER_KNOWLEDGE', '1', { clerkSaw: 0, leadSaw: 1 }],
+  ['CADRE_FLAT_CALLS', '1', { clerkSaw: 0, leadSaw: 1 }],
+  ['CADRE_EARLIER_KNOWLEDGE', '', { clerkSaw: 1, leadSaw: 11 }],
+])('with %s=%j, a lead and its delegate read %j', async (variable, value, reads) => {
+  jest.replaceProperty(process, 'env', { ...process.env, CADRE_EARLIER_KNOWLEDGE: '', [variable]: value });
+  const name = `${variable}${value}`;
   expect(await (await cadre.client.start('work', name)).result()).toEqual(reads);
   const later = await cadre.client.start({
     goal: 'read',
