@@ -1,6 +1,6 @@
 /** A chat of the developer with one agent. */
 import type { JSX } from 'preact';
-import { useContext, useEffect, useState } from 'preact/hooks';
+import { useContext, useEffect, useLayoutEffect, useState } from 'preact/hooks';
 import { type ChatAgent, makeChatId, readChatAgent } from '../../chat-api';
 import { type PageError, call } from '../data/call';
 import { chatPath, go, redirect } from '../data/route';
@@ -49,7 +49,7 @@ export function ChatView({ id }: { readonly id: string | undefined }): JSX.Eleme
 function useIsWide(): boolean {
   const [query] = useState(() => matchMedia('(min-width: 52rem)'));
   const [isWide, setIsWide] = useState(query.matches);
-  useEffect(() => {
+  useLayoutEffect(() => {
     const update = (): void => setIsWide(query.matches);
     query.addEventListener('change', update);
     return () => query.removeEventListener('change', update);

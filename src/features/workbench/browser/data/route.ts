@@ -1,20 +1,23 @@
 /** The address of the page, and links that change it without loading the page again. */
-import { useEffect, useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 
 const CHANGED = 'cadre:route';
+
+/** Calls the `update` of the component's first render after each navigation. */
+function useNavigation(update: () => void): void {
+  // `useEffect` runs after the paint, and would miss a navigation before it.
+  useLayoutEffect(() => {
+    for (const type of ['popstate', CHANGED]) addEventListener(type, update);
+    return () => {
+      for (const type of ['popstate', CHANGED]) removeEventListener(type, update);
+    };
+  }, []);
+}
 
 /** Returns the parts of the path: `['tasks', 'my-task']`. */
 export function useRoute(): readonly string[] {
   const [path, setPath] = useState(location.pathname);
-  useEffect(() => {
-    const update = (): void => setPath(location.pathname);
-    addEventListener('popstate', update);
-    addEventListener(CHANGED, update);
-    return () => {
-      removeEventListener('popstate', update);
-      removeEventListener(CHANGED, update);
-    };
-  }, []);
+  useNavigation(() => setPath(location.pathname));
   return path.split('/').filter(Boolean).map(decoded);
 }
 
@@ -27,13 +30,7 @@ export function go(path: string): void {
 /** Returns the fields of the address's query, and a function that replaces them. Empty fields are left out. */
 export function useQueryFields(): [Record<string, string>, (fields: Record<string, string>) => void] {
   const [query, setQuery] = useState(location.search);
-  useEffect(() => {
-    const update = (): void => setQuery(location.search);
-    for (const type of ['popstate', CHANGED]) addEventListener(type, update);
-    return () => {
-      for (const type of ['popstate', CHANGED]) removeEventListener(type, update);
-    };
-  }, []);
+  useNavigation(() => setQuery(location.search));
   const replace = (fields: Record<string, string>): void => {
     const text = new URLSearchParams(Object.entries(fields).filter(([, value]) => value !== '')).toString();
     history.replaceState(null, '', location.pathname + (text && `?${text}`));
