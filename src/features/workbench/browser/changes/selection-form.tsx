@@ -1,6 +1,6 @@
 /** The selection of the task list. It has the fields of `cadre tasks`, `cadre rehearse` and `cadre undo`. */
 import type { JSX } from 'preact';
-import { useContext, useEffect, useState } from 'preact/hooks';
+import { useContext, useLayoutEffect, useState } from 'preact/hooks';
 import {
   SELECTION_KEYS,
   type TaskSelection,
@@ -52,8 +52,8 @@ export function SelectionForm({ selection, onSelect }: SelectionFormProps): JSX.
   const team = useContext(Team);
   const [edits, setEdits] = useState<TypedSelection>({});
   const applied = JSON.stringify(selection);
-  // The cleanup runs only after a change, so it cannot drop the first keys.
-  useEffect(() => () => setEdits({}), [applied]);
+  // The cleanup runs only after a change and before the next key, so it drops nothing that is typed later.
+  useLayoutEffect(() => () => setEdits({}), [applied]);
   const typed = { ...selection, ...edits };
   const apply = (): void => onSelect(pickSelection(typed));
   const names = { task: team?.forms, agent: team?.agents };

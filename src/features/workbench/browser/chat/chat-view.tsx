@@ -25,7 +25,8 @@ export function ChatView({ id }: { readonly id: string | undefined }): JSX.Eleme
   const wanted = id ?? localStorage.getItem(AGENT_KEY);
   const first =
     agents?.find((one) => one.name === wanted) ?? agents?.find((one) => !one.obstacle) ?? agents?.[0];
-  useEffect(() => {
+  // After the paint, the redirect could replace an address to which the person has gone back.
+  useLayoutEffect(() => {
     if (name !== undefined) localStorage.setItem(AGENT_KEY, name);
     else if (first !== undefined) redirect(chatPath(makeChatId(first.name)));
   }, [name, first?.name]);
@@ -49,6 +50,7 @@ export function ChatView({ id }: { readonly id: string | undefined }): JSX.Eleme
 function useIsWide(): boolean {
   const [query] = useState(() => matchMedia('(min-width: 52rem)'));
   const [isWide, setIsWide] = useState(query.matches);
+  // `useEffect` runs after the paint, and would miss a resize before it.
   useLayoutEffect(() => {
     const update = (): void => setIsWide(query.matches);
     query.addEventListener('change', update);

@@ -3,7 +3,7 @@ import { useLayoutEffect, useState } from 'preact/hooks';
 
 const CHANGED = 'cadre:route';
 
-/** Calls the `update` of the component's first render after each navigation. */
+/** Calls `update` after each navigation. Only the callback of the first render is used. */
 function useNavigation(update: () => void): void {
   // `useEffect` runs after the paint, and would miss a navigation before it.
   useLayoutEffect(() => {

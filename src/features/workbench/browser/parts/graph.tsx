@@ -1,7 +1,7 @@
 /** A graph whose nodes can be selected with the mouse or the arrow keys. It shows plans and teams. */
 import { memo } from 'preact/compat';
 import type { JSX } from 'preact';
-import { useEffect, useId, useRef, useState } from 'preact/hooks';
+import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { GraphLayout, PlacedNode } from '../data/graph-layout';
 import { Sign, type Tone } from './tone';
 
@@ -32,7 +32,7 @@ export function Graph({ label, layout, looks, selected, onSelect }: GraphProps):
   const frame = useRef<HTMLDivElement>(null);
   const [scale, setScale] = useState(1);
   // Each call changes the layout, but only a new width resets the zoom.
-  useEffect(() => setScale(fitting(layout, frame.current)), [layout.width]);
+  useLayoutEffect(() => setScale(fitting(layout, frame.current)), [layout.width]);
   const move = (event: KeyboardEvent): void => {
     const next = neighbour(layout.nodes, selected, event.key);
     if (next === undefined) return;
