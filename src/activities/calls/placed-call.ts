@@ -9,7 +9,10 @@ export interface PlacedCall<Result> extends Call<Result> {
   /** If true, `run` gets its reservation only if a budget applies. */
   readonly hasOwnLimit?: true;
   readonly placed?: Placed | undefined;
-  /** Settles when a write waits for nothing else. Only then is Temporal asked whether it may begin. */
+  /**
+   * Resolves when a write waits for nothing else. Only then is Temporal asked whether it may begin. If it rejects, the
+   * write has never begun. That also holds with `runsAsStep`.
+   */
   readonly ready?: Promise<unknown>;
   /** True if the call only approves a tool with `compensate`. The step of that tool asks Temporal. */
   readonly runsAsStep?: boolean;

@@ -347,8 +347,8 @@ export class AttemptCalls implements RecordedCalls {
   ): Promise<(() => void) | undefined> {
     const { gate, note, signal, onWrite } = this.options;
     try {
+      if (writes || call.runsAsStep) await call.ready;
       if (writes) {
-        await call.ready;
         await gate?.confirmWrite();
         note?.beginEffect();
         onWrite?.(entry.call);

@@ -42,20 +42,13 @@ export function frameworkTool<Input, Output>(
         run: (context) => calls.insideTool(() => run(input, context)),
       });
     };
-    return calls.run(execute, (error) => isToolError(error, tools)) as Promise<Awaited<Output>>;
+    return calls.run(execute, isToolError) as Promise<Awaited<Output>>;
   };
 }
 
-/** Returns true for the recorded error of a tool, which the framework may show to the model. */
-function isToolError(error: unknown, tools: ToolRun): boolean {
-  if (isCadreError(error) || error instanceof TemporalFailure) return false;
-  try {
-    tools.throwIfEnded();
-    return true;
-  } catch (ending) {
-    // Errors of the approval function and of the store are not results of the tool.
-    return ending !== error;
-  }
+/** Returns true for an error that the framework may show to the model as the result of the tool. */
+function isToolError(error: unknown): boolean {
+  return !isCadreError(error) && !(error instanceof TemporalFailure);
 }
 
 function nestedApprovalError(name: string): CadreError {

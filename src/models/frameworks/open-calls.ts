@@ -24,6 +24,7 @@ const TOOL = new AsyncLocalStorage<RunningTool>();
 export class OpenCalls {
   /** Running calls outside of tools. These promises never reject. */
   private readonly running = new Set<Promise<unknown>>();
+  private readonly notedFailures = new Set<unknown>();
   private failed: Failed | undefined;
 
   constructor(private readonly scope: Pick<ModelScope, 'context' | 'end'>) {
@@ -33,7 +34,13 @@ export class OpenCalls {
     else signal.addEventListener('abort', end, { once: true });
   }
 
-  /** Makes a call. Its error ends the attempt, unless `isHarmless` returns true for it. */
+  /** Takes the failure of a call that may still be running, such as an error of an approval function or of the store. */
+  noteFailure(error: unknown): void {
+    this.notedFailures.add(error);
+    this.failed ??= { error };
+  }
+
+  /** Makes a call. Its error ends the attempt if it is a noted failure, or if `isHarmless` returns false for it. */
   async run<Result>(call: () => Promise<Result>, isHarmless: (error: unknown) => boolean): Promise<Result> {
     const store = TOOL.getStore();
     const tool = store?.of === this ? store : undefined;
@@ -43,7 +50,7 @@ export class OpenCalls {
       if (failed !== undefined) throw failed.error;
       return await (tool === undefined ? this.track(call()) : call());
     } catch (error) {
-      if (isHarmless(error)) throw error;
+      if (!this.notedFailures.has(error) && isHarmless(error)) throw error;
       this.failed ??= { error };
       if (tool === undefined) {
         await Promise.all(this.running);

@@ -10,6 +10,7 @@ import { OpenCalls } from './open-calls';
 export function openModelAccess(scope: ModelScope): ContextModels {
   const calls = new OpenCalls(scope);
   const tools = new ToolRun(scope.context, readAttemptState(scope.context));
+  tools.onEnd = (error) => calls.noteFailure(error);
   return {
     model: (model) => frameworkModel(model, scope, calls),
     embeddingModel: (model) => frameworkEmbeddingModel(model, scope, calls),

@@ -4,15 +4,12 @@ import { ToolLoopAgent, tool } from 'ai';
 import { MockLanguageModelV3 } from 'ai/test';
 import { z } from 'zod';
 import type { AnyAgent } from '../../../src/activities/define-agent';
-import { idempotencyKey } from '../../../src/core/attempt/envelope';
 import { failureDetails, failureInfo } from '../../../src/core/errors/failure-info';
 import type { QuestionFailure } from '../../../src/core/task/questions';
 import { modelAgent } from '../../../src/models/model-agent';
 import type { ModelTool } from '../../../src/models/tools/model-tools';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
-import { CallJournal } from '../../../src/storage/calls/call-journal';
-import { readWrites } from '../../../src/storage/calls/read-writes';
-import { type CallOptions, TEST_ROOT, callAgent } from '../../../src/testing/call-agent';
+import { type CallOptions, callAgent } from '../../../src/testing/call-agent';
 import type { ScriptedToolCall } from '../../../src/testing/scripted-model';
 import { teamHash } from '../../../src/workers/hashes/team-hash';
 import { Gates } from '../../support/gates';
@@ -197,41 +194,6 @@ test.each([
 ])('a function that fails ends the attempt, and the tool does not run (%#)', async (approval, message) => {
   await expect(attempt(payer({ approval }), [[pay(40)]])).rejects.toThrow(message);
   expect(paid).toEqual([]);
-  await complete(payer({ approval: () => true }), [[pay(40)]], ['yes']);
-  expect(paid).toEqual([40]);
-});
-
-/** Holds the second record of a kind for many turns of I/O. The approval function has the first, and the tool the second. */
-class SlowStore extends FileArtifactStore {
-  readonly unfinished = new Set<string>();
-  private matches = 0;
-
-  constructor(private readonly slow: RegExp) {
-    super(folder.path);
-  }
-
-  override async record(name: string, content: Uint8Array): Promise<Uint8Array> {
-    this.unfinished.add(name);
-    if (this.slow.test(name)) this.matches += 1;
-    if (this.slow.test(name) && this.matches === 2)
-      for (let turn = 0; turn < 30; turn += 1) await super.record(`turn-${turn}`, content);
-    return super.record(name, content).finally(() => this.unfinished.delete(name));
-  }
-}
-
-test.each([
-  ['entry', /begun-0+[23]$/],
-  ['mark', /unpaid-1$/],
-])("after a function has failed, the attempt waits for the tool's %s in the journal", async (_what, slow) => {
-  const artifacts = new SlowStore(slow);
-  const approval = () => Promise.reject(new Error('no limits found'));
-  await expect(attempt(payer({ approval }), [[pay(40)]], { artifacts })).rejects.toThrow('no limits found');
-  expect([...artifacts.unfinished]).toEqual([]);
-
-  const action = idempotencyKey({ root: TEST_ROOT, step: 'step', kind: 'act', term: 1, version: 1 });
-  const journal = new CallJournal(artifacts, action, COMMON.name);
-  expect(await readWrites(journal, COMMON.name)).toEqual([]);
-  expect(journal.begun.map(({ name }) => name)).toContain('pay');
   await complete(payer({ approval: () => true }), [[pay(40)]], ['yes']);
   expect(paid).toEqual([40]);
 });
