@@ -3,6 +3,7 @@ import { TestWorkflowEnvironment } from '@temporalio/testing';
 import { Replica } from '../../../src/knowledge/replica';
 import { CadreClient } from '../../../src/assembly/cadre-client';
 import { TaskHandle } from '../../../src/assembly/task-handle';
+import { isOpen } from '../../../src/core/event-log/state';
 import { rehearse } from '../../../src/features/rehearsal/worker/rehearse';
 import { TestCadre } from '../../../src/testing';
 import { until } from '../../support/cli';
@@ -374,15 +375,17 @@ const ROWS: readonly Row[] = [
         () => client.sweepSagas(),
         (found) => JSON.stringify(found).includes('locked'),
       );
-      const resumed = await client.resumeSaga('locked').catch(({ type }) => type);
-      await saga.resume().catch((error) => (error.type === 'NothingToResume' ? null : Promise.reject(error)));
+      const resumed = await client.resumeSaga('locked');
+      // Until the undo has ended, `resume` only accepts higher limits.
+      await until(async () => !isOpen((await resumed.describe()).state.phase));
       return [
         JSON.stringify(holder).includes('locked'),
         JSON.stringify(swept).includes('locked'),
-        resumed !== undefined,
+        resumed.id,
+        await saga.resume().catch(({ type }) => type),
       ];
     },
-    [true, true, true],
+    [true, true, 'locked.resume', 'NothingToResume'],
   ),
   row(
     'rehearse',
