@@ -111,6 +111,15 @@ describe('a framework that catches errors', () => {
     await expect(callAgent(agent, {}, { artifacts })).rejects.toThrow(MESSAGE);
   });
 
+  test('fails if a deployment has added the function after the call was recorded', async () => {
+    const artifacts = new FileArtifactStore(folder.path);
+    const before = codeAgent((context) => context.tool('pay', pay.run)({}));
+    const after = codeAgent((context) => context.tool('pay', pay.run, { approval })({}).catch(String));
+    await callAgent(before, {}, { artifacts });
+    await expect(callAgent(after, {}, { artifacts, attempt: 2 })).rejects.toThrow(MESSAGE);
+    expect(ran).toEqual(['pay']);
+  });
+
   test('cannot start another tool while the attempt waits for the store', async () => {
     const artifacts = new SlowStore(RECORDS.mark);
     const agent = codeAgent((context) => {
