@@ -10,8 +10,8 @@ export interface PlacedCall<Result> extends Call<Result> {
   readonly hasOwnLimit?: true;
   readonly placed?: Placed | undefined;
   /**
-   * Resolves when a write waits for nothing else. Only then is Temporal asked whether it may begin. If it rejects, the
-   * write has never begun. That also holds with `runsAsStep`.
+   * Resolves when a write waits for nothing else. Only then is Temporal asked whether it may begin.
+   * If it rejects, a write or a call with `runsAsStep` is marked as never begun.
    */
   readonly ready?: Promise<unknown>;
   /** True if the call only approves a tool with `compensate`. The step of that tool asks Temporal. */

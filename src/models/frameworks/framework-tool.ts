@@ -46,7 +46,7 @@ export function frameworkTool<Input, Output>(
   };
 }
 
-/** Returns true for an error that the framework may show to the model as the result of the tool. */
+/** Returns true for an error that the framework may show to the model, unless `OpenCalls` has noted it as a failure. */
 function isToolError(error: unknown): boolean {
   return !isCadreError(error) && !(error instanceof TemporalFailure);
 }

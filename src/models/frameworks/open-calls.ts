@@ -34,7 +34,7 @@ export class OpenCalls {
     else signal.addEventListener('abort', end, { once: true });
   }
 
-  /** Takes the failure of a call that may still be running, such as an error of an approval function or of the store. */
+  /** Keeps new calls from starting after an error that is never harmless, such as that of an approval function. */
   noteFailure(error: unknown): void {
     this.notedFailures.add(error);
     this.failed ??= { error };
