@@ -5,9 +5,19 @@ const { z } = require('zod');
 const { CONVERSATION_SCENARIOS } = require('./conversation-scenarios');
 const { googleModel } = require('./google-model');
 const { RULE_SCENARIOS } = require('./rule-scenarios');
-const { TEAM_SCENARIOS } = require('./team-scenarios');
+const { TEAM_SCENARIOS, callDesk } = require('./team-scenarios');
 
-const RELEASES = ['0.1.0', 'f890a82', 'abab908d', '9ef85176', 'b730a9a5', 'd0d9f378', 'bc352c14', '5615c2b3'];
+const RELEASES = [
+  '0.1.0',
+  'f890a82',
+  'abab908d',
+  '9ef85176',
+  'b730a9a5',
+  'd0d9f378',
+  'bc352c14',
+  '5615c2b3',
+  'b54783c7',
+];
 const MODELS = ['openai/gpt-5-mini', 'anthropic/claude-sonnet-4-6', 'compatible/local'];
 const WORKBOOK = join(__dirname, '../../features/batch/client/fixtures/orders.xlsx');
 const order = z.object({ order: z.string() });
@@ -142,6 +152,16 @@ const SCENARIOS = {
         instruction: '',
       });
     },
+  },
+  'note on the board': {
+    since: 'b54783c7',
+    replies: [[['postNote', { text: 'Order A is late.' }]]],
+    run: (kit) => callDesk(kit, { board: true }),
+  },
+  'tool call as text': {
+    since: 'b54783c7',
+    replies: ['<tool_call>{"name":"find","arguments":{"order":"A"}}</tool_call>', [FIND]],
+    run: ({ call }) => call({ tools: { find } }),
   },
   ...TEAM_SCENARIOS,
   ...CONVERSATION_SCENARIOS,
